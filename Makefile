@@ -64,7 +64,7 @@ help: ## this list
 # compiled dependency: on cold caches that is half a minute of the stage.
 .PHONY: build
 build: ## the program, into bin/tenure
-	CGO_ENABLED=0 go build -buildvcs=false -ldflags '-X main.version=$(VERSION)' -o bin/tenure ./cmd/node
+	CGO_ENABLED=0 go build -buildvcs=false -ldflags '-X main.version=$(VERSION)' -o bin/tenure ./cmd/tenure
 
 .PHONY: run
 run: build ## build, then one node on this machine with its data in ./data
@@ -80,7 +80,7 @@ TEST_SHOWS = awk '{print; fflush()} \
 PARALLEL ?= 3
 
 # Packages whose tests wait the longest, to begin with: others compute meanwhile.
-LONGEST := ./cmd/node ./broker ./process ./turn ./seat ./duty
+LONGEST := ./internal/cli ./broker ./process ./turn ./seat ./duty
 
 # Of the race detector's default, each of the programs would sleep for a second before it
 # ends. Vet is part of `make lint`.
@@ -116,11 +116,11 @@ model: ## the models in docs/model, checked with spin, and their unsafe variants
 	tools/model
 
 .PHONY: proof
-proof: ## puts each fault of proof/ into the source, one at a time, and shows what notices it; FAULT=name for one
-	@go test -count=1 -v -timeout 120m ./proof -proof.run $(if $(FAULT),-proof.only=$(FAULT)) | { grep -vE '^(=== |    --- PASS)' || true; }
+proof: ## puts each fault of internal/proof/ into the source, one at a time, and shows what notices it; FAULT=name for one
+	@go test -count=1 -v -timeout 120m ./internal/proof -proof.run $(if $(FAULT),-proof.only=$(FAULT)) | { grep -vE '^(=== |    --- PASS)' || true; }
 
 ROBUST_RUN = $(BIN)/robust -test.run '^TestRobust$$' -test.timeout 0 2>&1 | tools/expect '[0-9] violations'
-ROBUST = CGO_ENABLED=0 go test -c -o $(BIN)/robust ./robust && ROBUST_SEED=$(SEED) ROBUST_KEEP=$(if $(KEEP),$(abspath $(KEEP)))
+ROBUST = CGO_ENABLED=0 go test -c -o $(BIN)/robust ./internal/robust && ROBUST_SEED=$(SEED) ROBUST_KEEP=$(if $(KEEP),$(abspath $(KEEP)))
 
 .PHONY: robust
 robust: ## real processes killed, stopped, cut off, with clocks stepped and disks full: SEED=1; LONG=1 for half an hour; KEEP=dir; LESS=1 without a network (Debian: iproute2, nftables)

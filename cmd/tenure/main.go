@@ -1,0 +1,9 @@
+// Command tenure runs a node, and inspects and operates a fleet.
+package main
+
+import "github.com/seat-tenure/tenure/internal/cli"
+
+// version is stamped by the build: -ldflags "-X main.version=...".
+var version string
+
+func main() { cli.Main(version) }

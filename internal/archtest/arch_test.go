@@ -1,0 +1,233 @@
+// Package archtest_test holds the rules about the code as a whole: which package
+// may import what (design §8), what the pure core may not touch, and that
+// docs/conformance.md and the tests agree. Every rule says why it exists, so
+// that a failure here can be acted on without asking anybody.
+package archtest_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+const module = "github.com/seat-tenure/tenure"
+
+// pure are the packages that decide and fold: values in, values out. Whatever
+// they are fed must give the same answer on every machine and for ever, since
+// who holds a seat is recomputed from the log by every reader.
+var pure = []string{"events", "refusal", "placement", "aggregates", "sagas", "projections"}
+
+// shell are the folders that may start goroutines and ask the clock.
+var shell = []string{
+	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
+	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/robust",
+}
+
+// folderRule is a row of the import table: what a folder, with all below it that
+// has no row of its own, may import of ours.
+type folderRule struct {
+	may []string
+	why string
+}
+
+const everything = "*"
+
+// folders is the table of design §8. A folder that is not in it may not exist;
+// a row whose folder does not exist yet says where it will stand.
+var folders = map[string]folderRule{
+	"events":      {nil, "the vocabulary everything else speaks must not depend on its speakers"},
+	"refusal":     {nil, "every layer refuses with the same type of error"},
+	"placement":   {[]string{"events"}, "share arithmetic is checked against a naive oracle; it can only be pure"},
+	"aggregates":  {[]string{"events", "refusal", "placement"}, "decisions are functions of folded events alone"},
+	"sagas":       {[]string{"events", "refusal", "aggregates"}, "a saga decides from facts and commands; who runs it is not its business"},
+	"projections": {[]string{"events", "placement"}, "views fold events; a view that sees decisions could disagree with the log"},
+	"audit":       {[]string{"events", "aggregates", "sagas", "projections", "plain"}, "an audit recomputes history and must work without a running node"},
+	"company":     {[]string{"events"}, "the company document is read by every layer and may know none of them"},
+	"clock":       {nil, "the clock seam sits under everything that waits"},
+	"lines":       {nil, "a log and a last word wait for no reader, whatever they say"},
+	"watchdog":    {[]string{"clock", "lines"}, "it watches the loops of all packages above it"},
+	"reload":      {nil, "files that are renewed while a process runs are read again in one way, whoever serves with them"},
+	"commands": {[]string{"events", "refusal", "placement", "aggregates", "sagas", "projections", "company", "clock"},
+		"the write shell takes the log as an interface of its own, so that any log will do"},
+	"duty": {[]string{"events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "broker", "badgerstore"},
+		"what one node does for the whole fleet holds leases of its own; it runs no seats and may not reach into the host"},
+	"part": {[]string{"events", "aggregates", "commands"},
+		"the host calls it, and the packages of what a seat has implement it"},
+	"tool": {[]string{"events", "refusal"},
+		"every kind of runner offers the same tools, and whatever a seat has adds some"},
+	"broker":      {[]string{"events", "refusal", "clock", "reload"}, "everything NATS behind the vocabulary of events; it decides nothing"},
+	"examples":    {nil, "files to copy, embedded in the binary"},
+	"badgerstore": {[]string{"events", "projections"}, "everything Badger behind the reader interfaces of projections"},
+	"handoff": {[]string{"events", "placement", "aggregates", "sagas", "commands", "watchdog"},
+		"handoffs are driven through an interface of the host, which they may not reach into"},
+	"seat": {[]string{"handoff", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore"},
+		"the host runs seats; turns come to it through an interface of its own"},
+	"secret": {[]string{"company"}, "whatever needs a secret, it is read in one way, and no error tells it"},
+	"child":  {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
+	"turn": {[]string{"child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
+		"a turn asks for admission through an interface; it may not reach into the host"},
+	"servers": {[]string{"child", "part", "tool"},
+		"a seat's MCP servers come up and go down with it, whoever calls their tools"},
+	"recall": {nil, "searching texts needs no idea of where they come from"},
+	"gateway": {[]string{"tool"},
+		"an agent may call the tools of its turn, whatever they are and whoever runs the turn"},
+	"openai": {[]string{"recall"},
+		"it asks models, and what the answers are for is not its business"},
+	"knowledge": {[]string{"events", "recall"}, "what a seat knows is a fold of its rows, and the same wherever it is read"},
+	"learning":  {[]string{"events", "knowledge", "recall"}, "what to keep, merge and drop is decided from what a seat knows"},
+	"memory": {[]string{"events", "refusal", "aggregates", "company", "clock", "commands", "part", "child", "tool", "turn", "knowledge", "learning", "recall", "openai", "broker"},
+		"a seat's memory is told about tenures; it may not reach into the host"},
+	"transcript": {[]string{"events", "refusal", "projections", "turn", "graph", "broker"},
+		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
+	"graph": {[]string{"events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
+		"the API reads views and sends commands; broker, store and host come as interfaces"},
+	"replay": {[]string{"events", "placement", "projections", "audit", "company", "badgerstore", "knowledge", "graph", "roster", "web"},
+		"an exported history is read with what nodes read theirs with, and without anything that runs a seat"},
+	"metrics": {[]string{"events", "placement", "projections", "seat", "turn"},
+		"metrics are told by whoever acts, through the actor's own interface; nobody who acts knows them"},
+	"web": {[]string{"events", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "graph"},
+		"the console talks to the API and to nothing behind it"},
+	"cmd": {[]string{"internal/cli"}, "both import paths of the program are the same command line"},
+	"internal/cli": {[]string{"audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway"},
+		"a command asks a node or starts one; what a seat, a lease or a broker is, it need not know"},
+	"cmd/node/demo": {nil, "the demo's agents know what every program on a seat knows: the protocol"},
+	"cmd/node/dev": {[]string{"broker", "company", "examples", "lines", "graph/client", "process/config", "plain/exit", "plain", "roster", "process", "process/statedir"},
+		"a fleet on one machine is nodes that are started, and nothing that a user could not start"},
+	"plain/exit":       {nil, "all packages that end the program use the same exit codes"},
+	"plain":            {nil, "all packages make text fit to be shown in the same way"},
+	"process/statedir": {nil, "nodes and commands share this folder, and nothing else"},
+	"process/config": {[]string{"events", "company"},
+		"reading, checking or showing a node file starts no node"},
+	"graph/client": {[]string{"events", "refusal", "audit", "plain"},
+		"a client knows the API and the events, and nothing that runs a node"},
+	"roster": {[]string{"events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "plain/exit"},
+		"every node registers its company's mailboxes, whatever runs there"},
+	"operate": {[]string{"events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
+		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
+	"process": {[]string{"events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
+		"lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir"},
+		"a node runs without a command line, and asks no other through its API"},
+	"bench":           {[]string{everything}, "measures whatever there is"},
+	"sim":             {[]string{everything}, "drives whatever there is"},
+	"internal/proof":  {nil, "puts faults into the source and runs what must notice; it knows files, not packages"},
+	"internal/robust": {[]string{everything}, "breaks whatever there is"},
+}
+
+// commandLine are the folders of the program, which may import each other.
+var commandLine = []string{"cmd", "internal/cli"}
+
+// nobodyImports are folders that only the outside runs.
+var nobodyImports = []string{"cmd", "internal/cli", "bench", "sim", "internal/proof", "internal/robust"}
+
+// thirdPartyRule says which folders may import the modules under a prefix.
+type thirdPartyRule struct {
+	prefix string
+	in     []string
+	tests  []string // folders whose tests may as well
+	why    string
+}
+
+const (
+	natsWhy  = "only broker/ speaks NATS: its pitfalls (stale direct gets, unfenced acks, two conflict codes) are handled there once"
+	testsWhy = "a test library has no place in the product"
+)
+
+// thirdParty lists every module the code may import directly. The pure folders
+// appear in no row.
+var thirdParty = []thirdPartyRule{
+	{"github.com/nats-io/", []string{"broker", "bench"}, []string{"cmd", "internal/cli", "process", "sim", "internal/robust"}, natsWhy},
+	{"github.com/ThreeDotsLabs/watermill", []string{"broker"}, nil, "only broker/ knows watermill: its reordering after a Nack and its lost acks must not leak"},
+	{"github.com/dgraph-io/", []string{"badgerstore", "bench"}, nil, "only badgerstore/ knows Badger: rows and checkpoint share one transaction there"},
+	{"github.com/99designs/gqlgen", []string{"graph"}, nil, "GraphQL ends at graph/"},
+	{"github.com/vektah/gqlparser", []string{"graph"}, nil, "GraphQL ends at graph/"},
+	{"github.com/coder/websocket", nil, []string{"graph"}, "gqlgen speaks WebSocket for the API; its tests are clients"},
+	{"github.com/hashicorp/golang-lru/v2", []string{"graph"}, nil, "events that were shown lately are kept in memory"},
+	{"github.com/spf13/", []string{"cmd", "internal/cli", "process"}, nil, "commands are parsed in cmd/ alone; what a flag says of the node file is decided beside it"},
+	{"github.com/mattn/go-isatty", []string{"plain"}, nil, "whether a person reads along is found out in one way"},
+	{"github.com/goccy/go-yaml", []string{"company", "cmd", "internal/cli"}, []string{"metrics"}, "YAML is for files that people write: company.yaml and node.yaml"},
+	{"github.com/prometheus/", []string{"metrics"}, nil, "what a metric is called is decided in one place; whoever is measured knows an interface"},
+	{"github.com/agnivade/levenshtein", []string{"company", "cmd", "internal/cli"}, nil, "did-you-mean is for people who write files and commands"},
+	{"github.com/blevesearch/", []string{"recall"}, nil, "word breaking and stems are for searching texts, and nothing else reads them"},
+	{"github.com/modelcontextprotocol/", []string{"gateway", "servers", "cmd", "internal/cli"}, []string{"turn"}, "gateway/ speaks MCP with agents, and servers/ with servers; the demo company in cmd/ has one"},
+	{"github.com/google/jsonschema-go", []string{"tool"}, nil, "what a tool's arguments may be is read off their type, once"},
+	{"github.com/google/uuid", append([]string{"company"}, shell...), nil, "ids are minted at the edge and travel inside commands; company/ derives an agent's from its name (G1)"},
+	{"github.com/klauspost/compress", []string{"broker", "badgerstore", "cmd", "internal/cli", "bench"}, nil, "compression belongs to what stores or ships"},
+	{"golang.org/x/sync", shell, nil, "goroutines belong to the shell"},
+	{"golang.org/x/time", shell, nil, "time belongs to the shell"},
+	{"golang.org/x/sys", shell, nil, "system calls belong to the shell"},
+	{"pgregory.net/rapid", nil, []string{everything}, testsWhy},
+	{"go.uber.org/goleak", nil, []string{everything}, testsWhy},
+	{"github.com/google/go-cmp", nil, []string{everything}, testsWhy},
+	{"github.com/cockroachdb/datadriven", []string{"sim"}, []string{everything}, testsWhy + "; sim/, which nobody imports, reads its scripts with it"},
+	{"github.com/anishathalye/porcupine", nil, []string{everything}, testsWhy},
+}
+
+// checks are all rules about source, each a function of the whole tree that
+// returns what is wrong with it. arch_self_test.go proves that each can fail.
+var checks = map[string]func(tree) []string{
+	"folders":      checkFolders,
+	"our imports":  checkOurImports,
+	"assembly":     checkAssembly,
+	"third party":  checkThirdParty,
+	"pure imports": checkPureImports,
+	"goroutines":   checkGoStatements,
+	"clock":        checkClock,
+	"sleep":        checkSleep,
+	"background":   checkBackground,
+	"file size":    checkFileSize,
+	"func size":    checkFuncSize,
+	"package docs": checkPackageDocs,
+	"examples":     checkExamples,
+	"names":        checkNames,
+	"test package": checkTestPackages,
+}
+
+// TestArchitecture holds the tree against every rule of this file.
+func TestArchitecture(t *testing.T) {
+	whole := loadTree(t)
+	if len(whole.packages) == 0 {
+		t.Fatal("go list found no packages: the rules were held against nothing")
+	}
+	for name, check := range checks {
+		t.Run(strings.ReplaceAll(name, " ", "-"), func(t *testing.T) {
+			for _, violation := range check(whole) {
+				t.Error(violation)
+			}
+		})
+	}
+}
+
+// TestArchitectureTableIsSound proves that the tables themselves keep what they
+// promise: rows name rows, the arrow has no cycle, the pure folders stay pure.
+func TestArchitectureTableIsSound(t *testing.T) {
+	for folder, rule := range folders {
+		if rule.why == "" {
+			t.Errorf("folder %s has no reason", folder)
+		}
+		for _, imported := range rule.may {
+			if imported == everything {
+				continue
+			}
+			row, known := folders[imported]
+			if !known {
+				t.Errorf("folder %s may import %s, which is not in the table", folder, imported)
+			}
+			if slices.Contains(row.may, folder) {
+				t.Errorf("%s and %s may import each other", folder, imported)
+			}
+			if slices.Contains(pure, folder) && !slices.Contains(pure, imported) {
+				t.Errorf("pure folder %s may import %s, which is not pure", folder, imported)
+			}
+		}
+	}
+	for _, rule := range thirdParty {
+		if rule.why == "" {
+			t.Errorf("third-party row %s has no reason", rule.prefix)
+		}
+		for _, folder := range rule.in {
+			if slices.Contains(pure, folder) {
+				t.Errorf("third-party row %s names the pure folder %s", rule.prefix, folder)
+			}
+		}
+	}
+}

@@ -1,0 +1,230 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+)
+
+// The API's answers, under the API's own names: -o json writes them again as
+// they are. A pointer is nil where the API answers null.
+
+type (
+	asOf     = client.AsOf
+	apiSeat  = client.Seat
+	pageInfo = client.PageInfo
+)
+
+const asOfFields = client.AsOfFields
+
+// sentence says how current an answer is.
+func sentence(a asOf, now time.Time) string {
+	text := "as of position " + plain.Text(a.Position)
+	switch {
+	case a.AsOf != nil && a.Copy == "CURRENT":
+		text += ", last changed " + ago(a.AsOf, now) // long ago in a fleet at rest
+	case a.AsOf != nil:
+		text += ", " + ago(a.AsOf, now)
+	}
+	return text + ", answered by " + plain.Text(a.AnsweredBy) + doubt(a)
+}
+
+// doubt is what there is to say of a copy that is not level with the log.
+func doubt(a asOf) string {
+	switch {
+	case a.Copy == "CURRENT":
+		return ""
+	case a.Copy == "BEHIND" && a.Lag != nil:
+		return fmt.Sprintf("; its copy is behind by %s", plain.Count(*a.Lag, "event"))
+	}
+	return "; its copy is " + plain.Text(a.Copy) + ", so this may be old"
+}
+
+type apiNode struct {
+	ID                string             `json:"id"`
+	Incarnation       string             `json:"incarnation"`
+	State             string             `json:"state"`
+	Roles             []string           `json:"roles"`
+	Labels            []apiLabel         `json:"labels"`
+	Protocol          int                `json:"protocol"`
+	PresenceExpiresAt *time.Time         `json:"presenceExpiresAt"`
+	Since             *time.Time         `json:"since"`
+	SeatsHeld         *int               `json:"seatsHeld"`
+	CompanyRevision   *int               `json:"companyRevision"`
+	Silence           *client.SilentNode `json:"silence"`
+}
+
+type apiLabel struct {
+	Key   string `json:"key"`
+	Value string `json:"value"`
+}
+
+const nodeFields = `id incarnation state roles labels { key value } protocol presenceExpiresAt since seatsHeld companyRevision ` + client.SilenceFields
+
+// condition is the node's state, and for how long it has been silent.
+func (n apiNode) condition(now time.Time) string {
+	if n.Silence == nil {
+		return n.State
+	}
+	return n.State + ", " + silent(*n.Silence, now) + ", its seats move " + soon(n.Silence.Moves, now)
+}
+
+func silent(s client.SilentNode, now time.Time) string {
+	return "silent for " + human(max(now.Sub(s.Since), 0))
+}
+
+// soon shows when something will happen. If t is past, it can happen any moment.
+func soon(t, now time.Time) string {
+	if t.After(now) {
+		return "in " + human(t.Sub(now))
+	}
+	return "any moment"
+}
+
+// roleList shows a node's roles; none of them means all.
+func (n apiNode) roleList() string {
+	if len(n.Roles) == 0 {
+		return "all"
+	}
+	return list(n.Roles)
+}
+
+func (n apiNode) labelList() string {
+	pairs := make([]string, len(n.Labels))
+	for i, l := range n.Labels {
+		pairs[i] = l.Key + "=" + l.Value
+	}
+	return list(pairs)
+}
+
+// pause is one in force.
+type pause struct {
+	By       string     `json:"by"`
+	Reason   string     `json:"reason"`
+	Since    *time.Time `json:"since"`
+	StopTurn bool       `json:"stopTurn"`
+}
+
+const pauseFields = `by reason since stopTurn`
+
+// row is how a pause shows among what is said of a seat.
+func (p pause) row(now time.Time) []string {
+	return []string{"paused", ago(p.Since, now) + " " + p.whose()}
+}
+
+func (p pause) whose() string { return "by " + plain.Text(p.By) + ": " + plain.Text(p.Reason) }
+
+// apiSeatInFull is a seat with what is asked for one alone.
+type apiSeatInFull struct {
+	apiSeat
+	ExpiresAt       *time.Time `json:"expiresAt"`
+	Preferred       *string    `json:"preferred"`
+	Pause           *pause     `json:"pause"`
+	UnprovenSeconds *int       `json:"unprovenSeconds"`
+	UnprovenWhy     *string    `json:"unprovenWhy"`
+	UnknownCalls    *int       `json:"unknownCalls"`
+	Handoff         *struct {
+		ID   string  `json:"id"`
+		Step string  `json:"step"`
+		To   *string `json:"to"`
+	} `json:"handoff"`
+	Tenures tenureList `json:"tenures"`
+}
+
+// holder is the node that the log names as the holder; "-" when nobody is.
+func holder(s apiSeat) string { return plain.Text(cmp.Or(s.Node(), none)) }
+
+// ofHolder shows a value that only a seat with a holder has.
+func ofHolder(s apiSeat, show func() string) string {
+	if s.Owner == nil {
+		return none
+	}
+	return show()
+}
+
+type tenureList struct {
+	Edges []struct {
+		Node apiTenure `json:"node"`
+	} `json:"edges"`
+	PageInfo pageInfo `json:"pageInfo"`
+}
+
+type apiTenure struct {
+	Handle          string     `json:"handle"`
+	Epoch           string     `json:"epoch"`
+	Owner           string     `json:"owner"`
+	NodeID          string     `json:"nodeId"`
+	ClaimedAt       time.Time  `json:"claimedAt"`
+	ClaimedPosition string     `json:"claimedPosition"`
+	EndedAt         *time.Time `json:"endedAt"`
+	EndedPosition   *string    `json:"endedPosition"`
+	End             *string    `json:"end"`
+	Reason          *string    `json:"reason"`
+}
+
+const tenureFields = `handle epoch owner nodeId claimedAt claimedPosition endedAt endedPosition end reason`
+
+type sendResult struct {
+	ID           string      `json:"id"`
+	MailSequence string      `json:"mailSequence"`
+	Completion   *completion `json:"completion"`
+	// Failures are the attempts that failed while the command waited.
+	Failures []client.LastError `json:"failures,omitempty"`
+
+	gone bool // the mail waits no more
+}
+
+type completion struct {
+	Handle     string          `json:"handle"`
+	WorkKey    *string         `json:"workKey"`
+	EventIDs   []string        `json:"eventIds"`
+	Epoch      *string         `json:"epoch"`
+	Node       *string         `json:"node"`
+	At         time.Time       `json:"at"`
+	Outcome    string          `json:"outcome"`
+	Skipped    bool            `json:"skipped"`
+	Attempts   *int            `json:"attempts"`
+	Reply      json.RawMessage `json:"reply"`
+	ReplyBytes *int            `json:"replyBytes"`
+	Why        *string         `json:"why"`
+}
+
+const completionFields = `handle workKey eventIds epoch node at outcome skipped attempts reply replyBytes why`
+
+// isoDuration is what of ISO 8601 the API writes: no years and no months, which
+// have no length.
+var isoDuration = regexp.MustCompile(`^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$`)
+
+// parseISO reads a duration of the API.
+func parseISO(s string) (time.Duration, bool) {
+	parts := isoDuration.FindStringSubmatch(s)
+	if parts == nil || s == "P" || strings.HasSuffix(s, "T") {
+		return 0, false
+	}
+	seconds := 0.0
+	for i, unit := range []float64{24 * 60 * 60, 60 * 60, 60, 1} {
+		if parts[i+1] == "" {
+			continue
+		}
+		n, err := strconv.ParseFloat(parts[i+1], 64)
+		if err != nil {
+			return 0, false
+		}
+		seconds += n * unit
+	}
+	d := seconds * float64(time.Second)
+	return time.Duration(math.Round(d)), d < math.MaxInt64
+}
+
+// writeISO writes a duration for the API.
+func writeISO(d time.Duration) string {
+	return "PT" + strconv.FormatFloat(d.Seconds(), 'f', -1, 64) + "S"
+}

@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain/exit"
+	"github.com/seat-tenure/tenure/process/statedir"
+)
+
+const (
+	addrVariable   = "TENURE_ADDR"
+	tokenVariable  = "TENURE_TOKEN_FILE"
+	defaultTimeout = 30 * time.Second
+	maxTokenFile   = 4 << 10 // bytes
+)
+
+func (c *cli) addGlobalFlags(flags *pflag.FlagSet) {
+	c.format = formatText
+	flags.StringVar(&c.addr, "addr", "", "node to ask (default $"+addrVariable+", else "+client.DefaultAddr+")")
+	flags.StringVar(&c.tokenFile, "token-file", "", "file that holds the token for the node's API (default $"+tokenVariable+", else the token of the node that you run there)")
+	flags.VarP(&c.format, "output", "o", "text, json (one document) or jsonl (one object per line)")
+	flags.DurationVar(&c.timeout, "timeout", defaultTimeout, "how long to wait for an answer, or for the next part of a long one")
+}
+
+// client is the client that the global flags ask for.
+func (c *cli) client(cmd *cobra.Command) (*client.Client, error) {
+	if c.timeout <= 0 {
+		return nil, exit.Usagef("--timeout: %s is not a time to wait; write one such as 30s", c.timeout)
+	}
+	from, addr := "--addr", c.addr
+	if addr == "" {
+		from, addr = addrVariable, os.Getenv(addrVariable)
+	}
+	if addr == "" {
+		addr = client.DefaultAddr
+	}
+	cl, err := client.New(addr, c.timeout)
+	if err != nil {
+		return nil, exit.Usagef("%s: %w", from, err)
+	}
+	if err := c.giveToken(cl); err != nil {
+		return nil, err
+	}
+	cl.Version = buildVersion()
+	cl.Warn = func(text string) { fmt.Fprintf(cmd.ErrOrStderr(), "tenure: %s\n", text) }
+	return cl, nil
+}
+
+// giveToken gives the client the token in the file that was named, else the one that this
+// user's own node left for its commands.
+func (c *cli) giveToken(cl *client.Client) (err error) {
+	path := c.tokenFile
+	if cl.From = "--token-file"; path == "" {
+		cl.From, path = tokenVariable, os.Getenv(tokenVariable)
+	}
+	if path == "" {
+		cl.OwnToken(statedir.Token)
+		return nil
+	}
+	if cl.Token, err = readToken(path); err != nil {
+		return fmt.Errorf("%s: %w", cl.From, err)
+	}
+	return nil
+}
+
+func readToken(path string) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, maxTokenFile+1))
+	if err != nil {
+		return "", err
+	}
+	token := strings.TrimSpace(string(text))
+	switch {
+	case token == "":
+		return "", fmt.Errorf("%s is empty", path)
+	case len(text) > maxTokenFile:
+		return "", fmt.Errorf("%s is longer than the %d bytes that a token may have", path, maxTokenFile)
+	case strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }):
+		return "", fmt.Errorf("%s has more than one token: leave only one", path)
+	}
+	return token, nil
+}

@@ -1,0 +1,108 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/audit"
+)
+
+func (c *cli) auditCommand() *cobra.Command {
+	var file string
+	cmd := &cobra.Command{
+		Use:   "audit",
+		Short: "prove from the history that ownership was legal",
+		Long: `Reads the whole history of a live node, or an export, and checks it:
+
+- no two tenures of a seat overlapped, and epochs only rose;
+- each node that took a seat over was allowed to;
+- completions, parked mail and memories were written by the seat's holder.
+
+Each line of an export has a hash over the lines before it, so the audit also finds
+lines that were removed, added or changed. To notice a file that was rewritten as a
+whole, keep the printed chain value somewhere else.
+
+The exit code is 0 if no rule was broken. Otherwise it is 1, and each violation is
+printed with its place. Notes are worth knowing and break no rule. They name each foreign
+message: one in the fleet's streams that is not an event.`,
+		Example: `  tenure audit
+  tenure audit --file history.jsonl
+  tenure event export | tenure audit --file -
+  tenure audit -o json | jq .violation_count`,
+		Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			report, err := c.audit(cmd, file)
+			if err != nil {
+				return err
+			}
+			return c.writeReport(cmd, report)
+		},
+	}
+	cmd.Flags().StringVarP(&file, "file", "f", "", "audit this export, - for stdin, instead of a live node")
+	return cmd
+}
+
+// audit reads the history and judges it. An error says that it could not be
+// read, which is no verdict.
+func (c *cli) audit(cmd *cobra.Command, file string) (audit.Report, error) {
+	history, name, err := c.history(cmd, file)
+	if err != nil {
+		return audit.Report{}, err
+	}
+	defer history.Close()
+	first := nodeCollects
+	if file != "" {
+		first = "reading " + name
+	}
+	report, done := progress(cmd.ErrOrStderr(), "audit", first)
+	found, err := audit.Check(&counted{Reader: history, report: report})
+	done()
+	var bad *audit.LineError
+	if errors.As(err, &bad) {
+		return audit.Report{}, fmt.Errorf("%s cannot be audited: %w", name, err)
+	}
+	return found, err
+}
+
+func (c *cli) history(cmd *cobra.Command, file string) (r io.ReadCloser, name string, err error) {
+	switch file {
+	case "":
+		cl, err := c.client(cmd)
+		if err != nil {
+			return nil, "", err
+		}
+		r, err = cl.Export(cmd.Context())
+		return r, "what the node at " + cl.Addr() + " sent", err
+	case "-":
+		return io.NopCloser(stdin(cmd)), "stdin", nil
+	}
+	f, err := os.Open(file)
+	if err != nil {
+		return nil, file, err
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{interruptible(cmd, f), f}, file, nil
+}
+
+func (c *cli) writeReport(cmd *cobra.Command, r audit.Report) error {
+	out := c.output(cmd)
+	var err error
+	switch out.format {
+	case formatText:
+		err = r.WriteText(out.w)
+	case formatJSON:
+		err = out.json(r)
+	case formatJSONL:
+		err = r.WriteJSON(out.w)
+	}
+	if err == nil && !r.OK() {
+		err = fmt.Errorf("the history is not legal; violations: %d", r.ViolationCount)
+	}
+	return err
+}

@@ -1,0 +1,158 @@
+package cli
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+)
+
+func (c *cli) callCommand() *cobra.Command {
+	return group(&cobra.Command{
+		Use:   "call",
+		Short: "what the agents of seats did outside",
+		Long: `A node records a call that reaches outside before it makes the call. So the log has every
+call that an agent made, or may have made, even if its node died.`,
+		Example: "  tenure call ls writer\n  tenure call ls writer --outcome unknown",
+	}, c.callListCommand())
+}
+
+const callsQuery = `query($handle: ID!, $outcomes: [CallOutcome!], $first: Int, $after: String) {
+  calls(handle: $handle, outcomes: $outcomes, first: $first, after: $after) {
+    ` + memoryAsOfFields + ` edges { node { position tool outcome why arguments result began ended epoch eventIds node } } pageInfo { hasNextPage endCursor }
+  }
+}`
+
+// outsideCall is a call as the API has it.
+type outsideCall struct {
+	Position  string          `json:"position"`
+	Tool      string          `json:"tool"`
+	Outcome   string          `json:"outcome"`
+	Why       *string         `json:"why"`
+	Arguments json.RawMessage `json:"arguments"`
+	Result    json.RawMessage `json:"result"`
+	Began     *time.Time      `json:"began"`
+	Ended     *time.Time      `json:"ended"`
+	Epoch     string          `json:"epoch"`
+	EventIDs  []string        `json:"eventIds"`
+	Node      *string         `json:"node"`
+}
+
+type callList struct {
+	AsOf  memoryAsOf    `json:"asOf"`
+	Calls []outsideCall `json:"calls"`
+}
+
+// callOutcomes are the outcomes to choose from.
+var callOutcomes = []string{"MADE", "FAILED", "REFUSED", "RUNNING", "UNKNOWN"}
+
+const maxCallsAsked = 100 // at once, because their results can be long
+
+const meansUnknown = "UNKNOWN: the call may have been made: the server did not answer, or the node ended or lost the seat too early; check what the tool has changed before you do the same by hand"
+
+func (c *cli) callListCommand() *cobra.Command {
+	var outcome word
+	var limit int
+	cmd := &cobra.Command{
+		Use:   "ls HANDLE",
+		Short: "the calls that a seat's agents made, newest first",
+		Long: `Lists the calls that reached outside. While the mail that led to a call is open, and for half a
+minute after that, the list has the call's arguments and result. For earlier work, it has only
+the calls that the seat still remembers, without these details.
+
+UNKNOWN means that the call may have been made: the server did not answer, or the node
+ended or lost the seat before it could record the result. An agent that tries the same work
+again learns about this call.`,
+		Example: "  tenure call ls writer\n  tenure call ls writer --outcome unknown\n  tenure call ls writer -o jsonl | jq .result",
+		Args:    oneHandle,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := checkLimit(limit, maxPage); err != nil {
+				return err
+			}
+			variables := map[string]any{"handle": args[0]}
+			if outcome.value != "" {
+				variables["outcomes"] = []string{outcome.value}
+			}
+			return c.listCalls(cmd, variables, limit)
+		},
+	}
+	outcome.words = callOutcomes
+	cmd.Flags().Var(&outcome, "outcome", "only calls with this outcome: "+outcome.choices())
+	cmd.Flags().IntVar(&limit, "limit", 50, "how many at most")
+	complete(cmd, "outcome", callOutcomes)
+	return cmd
+}
+
+func (c *cli) listCalls(cmd *cobra.Command, variables map[string]any, limit int) error {
+	cl, err := c.client(cmd)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	l := callList{Calls: []outsideCall{}}
+	for more := true; more && len(l.Calls) < limit; {
+		variables["first"] = min(maxCallsAsked, limit-len(l.Calls))
+		got, err := client.Ask[struct {
+			Calls struct {
+				AsOf            memoryAsOf
+				Edges           []struct{ Node outsideCall }
+				client.PageInfo `json:"pageInfo"`
+			}
+		}](cmd.Context(), cl, callsQuery, variables)
+		if err != nil {
+			return err
+		}
+		l.AsOf, more = got.Calls.AsOf, got.Calls.HasNextPage
+		for _, e := range got.Calls.Edges {
+			l.Calls = append(l.Calls, e.Node)
+		}
+		if more {
+			variables["after"] = *got.Calls.EndCursor
+			if len(l.Calls) >= limit {
+				cl.Warn(moreToShow)
+			}
+		}
+	}
+	for _, call := range l.Calls {
+		if call.Outcome == "UNKNOWN" {
+			cl.Warn(meansUnknown)
+			break
+		}
+	}
+	return c.writeMemory(cmd, l.AsOf, listing[outsideCall]{
+		whole: l, items: l.Calls,
+		header: []string{"BEGAN", "TOOL", "OUTCOME", "TOOK", "EPOCH", "MAIL", "SAYS"},
+		row: func(call outsideCall) []string {
+			return []string{ago(call.Began, c.now()), plain.Text(call.Tool), plain.Text(call.Outcome), call.took(), plain.Text(call.Epoch), list(call.EventIDs), call.brief()}
+		},
+	})
+}
+
+func (c outsideCall) took() string {
+	switch {
+	case c.Outcome == "RUNNING":
+		return none
+	case c.Began == nil || c.Ended == nil:
+		return unknown
+	}
+	return human(max(c.Ended.Sub(*c.Began), 0))
+}
+
+// brief is what the tool was called with, and why it failed.
+func (c outsideCall) brief() string {
+	var says []string
+	if len(c.Arguments) > 0 && string(c.Arguments) != "null" {
+		says = append(says, brief(string(c.Arguments)))
+	}
+	if c.Why != nil {
+		says = append(says, brief(*c.Why))
+	}
+	if len(says) == 0 {
+		return none
+	}
+	return strings.Join(says, ": ")
+}

@@ -1,0 +1,307 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+	"github.com/seat-tenure/tenure/roster"
+)
+
+func (c *cli) companyCommand() *cobra.Command {
+	return group(&cobra.Command{
+		Use:   "company",
+		Short: "the company document: who works there, and how it changes",
+		Long: `The company document says which seats there are, which nodes may run each of them, and
+what the seat's agent is. Each document that you apply becomes a revision in the log, from
+which every node reads it.`,
+		Example: "  tenure company validate company.yaml\n  tenure company diff company.yaml\n  tenure company apply company.yaml --reason 'a second writer'",
+	}, c.companyValidateCommand(), c.companyDiffCommand(), c.companyApplyCommand(), c.companyShowCommand(), c.companyRevisionsCommand())
+}
+
+// oneFile takes exactly one argument, a company file.
+func oneFile(cmd *cobra.Command, args []string) error {
+	if len(args) == 1 {
+		return nil
+	}
+	return exit.Usagef("expected one company file, got %d; usage: %s", len(args), usage(cmd))
+}
+
+// readDocument reads a company file, or stdin for "-".
+func readDocument(cmd *cobra.Command, path string) (name string, doc []byte, err error) {
+	return readWhole(cmd, "company file", path, company.MaxDocument)
+}
+
+// judged is a document's problems as they are printed.
+type judged struct {
+	File     string       `json:"file"`
+	Company  string       `json:"company,omitempty"`
+	Seats    int          `json:"seats"`
+	Humans   int          `json:"humans"`
+	Problems []apiProblem `json:"problems"`
+}
+
+type apiProblem struct {
+	Path    string  `json:"path"`
+	Line    *int    `json:"line"`
+	Column  *int    `json:"column"`
+	Message string  `json:"message"`
+	Fix     *string `json:"fix"`
+}
+
+const problemFields = `path line column message fix`
+
+// say is file:line:column: path: message; fix.
+func (p apiProblem) say(file string) string {
+	shown := company.Problem{Source: plain.Text(file), Path: plain.Text(p.Path), Message: plain.Text(p.Message)}
+	if p.Line != nil && p.Column != nil {
+		shown.Line, shown.Column = *p.Line, *p.Column
+	}
+	if p.Fix != nil {
+		shown.Fix = plain.Text(*p.Fix)
+	}
+	return shown.String()
+}
+
+// problemsOf puts what is wrong with a document into the API's form; nil when
+// err is about something else.
+func problemsOf(err error) []apiProblem {
+	var out []apiProblem
+	for _, p := range roster.ProblemsOf(err) {
+		one := apiProblem{Path: p.Path, Message: p.Message}
+		if p.Line > 0 {
+			one.Line, one.Column = &p.Line, &p.Column
+		}
+		if p.Fix != "" {
+			one.Fix = &p.Fix
+		}
+		out = append(out, one)
+	}
+	return out
+}
+
+// badDocument is how a command ends that was given one with problems.
+func badDocument(file string, problems []apiProblem) error {
+	lines := make([]string, len(problems))
+	for i, p := range problems {
+		lines[i] = p.say(file)
+	}
+	return &exit.Error{Code: exit.BadConfig, Err: errors.New(strings.Join(lines, "\n"))}
+}
+
+func (c *cli) companyValidateCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "validate FILE",
+		Short: "check a company file, without a node",
+		Long: `Reads a company file (- is stdin) and lists everything that is wrong with it, with
+line and column and what to write instead. No node is asked. Exit code 0 when it
+is fine, 78 when it is not.`,
+		Example: "  tenure company validate company.yaml\n  cat company.yaml | tenure company validate - -o json",
+		Args:    oneFile,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			name, doc, err := readDocument(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			acme, _, wrong := roster.Pack(name, doc)
+			agents := len(acme.AgentSeats())
+			j := judged{File: name, Company: acme.Name, Seats: agents, Humans: len(acme.Roles) - agents, Problems: []apiProblem{}}
+			if problems := problemsOf(wrong); problems != nil {
+				j = judged{File: name, Problems: problems}
+			} else if wrong != nil {
+				return wrong
+			}
+			out := c.output(cmd)
+			switch {
+			case out.format != formatText:
+				err = out.json(j)
+			case len(j.Problems) == 0:
+				err = out.table(nil, [][]string{{"company", plain.Text(j.Company)}, {"seats", fmt.Sprint(j.Seats)}, {"humans", fmt.Sprint(j.Humans)}})
+			}
+			if err == nil && len(j.Problems) > 0 {
+				err = badDocument(name, j.Problems)
+			}
+			return err
+		},
+	}
+}
+
+const applyMutation = `mutation($document: String!, $expected: Int, $dry: Boolean, $reason: String!) {
+  applyCompany(document: $document, expectedRevision: $expected, dryRun: $dry, reason: $reason) {
+    revision unchanged before added removed moved changed renamed problems { ` + problemFields + ` } } }`
+
+type applyResult struct {
+	Revision  *int         `json:"revision"`
+	Unchanged bool         `json:"unchanged"`
+	Before    *int         `json:"before"`
+	Added     []string     `json:"added"`
+	Removed   []string     `json:"removed"`
+	Moved     []string     `json:"moved"`
+	Changed   []string     `json:"changed"`
+	Renamed   bool         `json:"renamed"`
+	Problems  []apiProblem `json:"problems"`
+}
+
+// applyCompany asks for an apply, or with dry for what it would do.
+func applyCompany(ctx context.Context, cl *client.Client, doc []byte, expected int, dry bool, reason string) (applyResult, error) {
+	variables := map[string]any{"document": string(doc), "dry": dry, "reason": reason}
+	if expected >= 0 {
+		variables["expected"] = expected
+	}
+	got, err := client.Ask[struct{ ApplyCompany applyResult }](ctx, cl, applyMutation, variables)
+	var lost *client.LostError
+	if errors.As(err, &lost) {
+		err = fmt.Errorf("%w; the document may have been applied: apply it again; if it was, this changes nothing", err)
+	}
+	return got.ApplyCompany, err
+}
+
+// renaming says what a document of another name does; "" when it renames nothing.
+// The old name is left out where it cannot be read.
+func renaming(ctx context.Context, cl *client.Client, r applyResult, name string) string {
+	if !r.Renamed {
+		return ""
+	}
+	was := "the company"
+	type named struct{ Company *struct{ Name string } }
+	before, err := client.Ask[named](ctx, cl, `query($revision: Int) { company(revision: $revision) { name } }`, map[string]any{"revision": r.Before})
+	if err == nil && before.Company != nil {
+		was = "company " + plain.Text(before.Company.Name)
+	}
+	return was + " becomes " + plain.Text(name) + ": every agent gets a new id"
+}
+
+// changes prints what an apply did, or would do.
+func (o output) changes(r applyResult, renamed string) error {
+	if o.format != formatText {
+		return o.json(r)
+	}
+	before := none
+	if r.Before != nil {
+		before = fmt.Sprint(*r.Before)
+	}
+	rows := [][]string{{"against revision", before}}
+	for _, part := range []struct {
+		name    string
+		handles []string
+	}{{"added", r.Added}, {"removed", r.Removed}, {"moved", r.Moved}, {"changed", r.Changed}} {
+		rows = append(rows, []string{part.name, list(part.handles)})
+	}
+	if renamed != "" {
+		rows = append(rows, []string{"RENAMED", renamed})
+	}
+	switch {
+	case r.Unchanged:
+		rows = [][]string{{"unchanged", "the document is in force already"}, {"revision", known(r.Revision)}}
+	case r.Revision != nil:
+		rows = append([][]string{{"revision", known(r.Revision)}}, rows...)
+	}
+	return o.table(nil, rows)
+}
+
+func (c *cli) companyDiffCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "diff FILE",
+		Short: "what a company file would change",
+		Long: `Compares a company file (- is stdin) with the revision in force, and changes
+nothing. MOVED are seats whose placement changes. CHANGED are those whose title changes,
+or the way in which their turns run. A role that becomes a human's is REMOVED.`,
+		Example: "  tenure company diff company.yaml\n  tenure company diff company.yaml -o json | jq .removed",
+		Args:    oneFile,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.applyFile(cmd, args[0], int(noRevision), &act{dryRun: true})
+		},
+	}
+}
+
+func (c *cli) companyApplyCommand() *cobra.Command {
+	var a act
+	expected := noRevision
+	cmd := &cobra.Command{
+		Use:   "apply FILE",
+		Short: "make a company file the newest revision",
+		Long: `Makes a company file (- is stdin) the company's newest revision. If the file has
+problems, the command lists all of them, changes nothing, and ends with exit code 78.
+
+If two people apply at once, one wins; the other is refused and told which revision is
+in force. --expected-revision names the revision that you edited ("tenure company
+revisions" lists them). If another revision is in force by now, the file is refused.
+
+Nodes apply the new revision by themselves. They claim new seats, give up removed ones, and
+move seats whose placement has changed. The mail of removed seats is kept for the grace
+period. A running turn ends with the old runner.`,
+		Example: "  tenure company apply company.yaml --reason 'a second writer'\n  tenure company apply company.yaml --dry-run\n  tenure company apply company.yaml --expected-revision 7 --reason 'a second writer'",
+		Args:    oneFile,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := a.check(); err != nil {
+				return err
+			}
+			return c.applyFile(cmd, args[0], int(expected), &a)
+		},
+	}
+	a.add(cmd)
+	cmd.Flags().Var(&expected, "expected-revision", "refuse unless this revision is in force; 0: no revision yet (default the one in force now)")
+	return cmd
+}
+
+func (c *cli) applyFile(cmd *cobra.Command, path string, expected int, a *act) error {
+	name, doc, err := readDocument(cmd, path)
+	if err != nil {
+		return err
+	}
+	// Judged here first: what no node would take is not sent anywhere.
+	next, _, err := roster.Pack(name, doc)
+	if err != nil {
+		if problems := problemsOf(err); problems != nil {
+			return badDocument(name, problems)
+		}
+		return err
+	}
+	cl, err := c.client(cmd)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	if !a.dryRun && !a.yes && path != "-" && c.attended(cmd) { // stdin is taken
+		if expected, err = c.confirmApply(cmd, cl, a, path, doc, next.Name, expected); err != nil {
+			return err
+		}
+	}
+	reason := a.reason
+	if a.dryRun {
+		reason = lookOnly
+	}
+	got, err := applyCompany(cmd.Context(), cl, doc, expected, a.dryRun, reason)
+	if err != nil {
+		return err
+	}
+	if len(got.Problems) > 0 {
+		return badDocument(name, got.Problems)
+	}
+	return c.output(cmd).changes(got, renaming(cmd.Context(), cl, got, next.Name))
+}
+
+// confirmApply tells the person at the terminal what the apply would do, and asks for a
+// yes. It returns the revision that the answer holds for.
+func (c *cli) confirmApply(cmd *cobra.Command, cl *client.Client, a *act, path string, doc []byte, name string, expected int) (int, error) {
+	would, err := applyCompany(cmd.Context(), cl, doc, expected, true, lookOnly)
+	if err != nil || would.Unchanged || len(would.Problems) > 0 {
+		return expected, err // the apply says so itself
+	}
+	shown := output{format: formatText, w: cmd.ErrOrStderr()}
+	if err := shown.changes(would, renaming(cmd.Context(), cl, would, name)); err != nil {
+		return expected, err
+	}
+	if expected = 0; would.Before != nil {
+		expected = *would.Before
+	}
+	return expected, c.confirm(cmd, a, fmt.Sprintf("apply %s, which adds %s and removes %s",
+		path, plain.Count(len(would.Added), "seat"), plain.Count(len(would.Removed), "seat")))
+}

@@ -1,0 +1,270 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+)
+
+func (c *cli) memoryCommand() *cobra.Command {
+	return group(&cobra.Command{
+		Use:   "memory",
+		Short: "what seats remember, and how to change it",
+		Long: `A seat remembers facts, turns, people and skills. Its memory moves with it. You can
+ask any node, which then asks the one that holds the seat. If that node does not answer, the
+command fails; it never shows an incomplete memory.`,
+		Example: "  tenure memory ls\n  tenure memory recall writer 'release notes'\n  tenure memory ls writer --at 2026-03-01T09:00:00Z",
+	}, c.memoryListCommand(), c.memoryShowCommand(), c.memoryRecallCommand(), c.memoryForgetCommand(),
+		c.memoryDraftCommand(), c.memorySkillsCommand(), c.memoryTeachCommand(), c.memoryPinCommand(), c.memoryRestoreCommand())
+}
+
+const memoryAsOfFields = `asOf { holder epoch position }`
+
+const memoryRowFields = `id kind position replaces at epoch source who trust workKey from text`
+
+const memoryQuery = `query($handle: ID!, $kinds: [MemoryKind!], $conversation: String, $at: PointInTime, $first: Int, $after: String) {
+  memory(handle: $handle, kinds: $kinds, conversation: $conversation, at: $at, first: $first, after: $after) {
+    ` + memoryAsOfFields + ` edges { node { ` + memoryRowFields + ` } } pageInfo { hasNextPage endCursor }
+  }
+}`
+
+type memoryAsOf struct {
+	Holder   string `json:"holder"`
+	Epoch    string `json:"epoch"`
+	Position string `json:"position"`
+}
+
+func (a memoryAsOf) String() string {
+	text := fmt.Sprintf("answered by %s, which holds the seat (epoch %s)", plain.Text(a.Holder), plain.Text(a.Epoch))
+	if a.Position == "0" { // an empty list has no position
+		return text
+	}
+	return text + ", as of position " + plain.Text(a.Position) + " of its memory"
+}
+
+type memoryRow struct {
+	ID       string          `json:"id"`
+	Kind     string          `json:"kind"`
+	Position string          `json:"position"`
+	Replaces *string         `json:"replaces"`
+	At       *time.Time      `json:"at"`
+	Epoch    *string         `json:"epoch"`
+	Source   string          `json:"source"`
+	Who      *string         `json:"who"`
+	Trust    string          `json:"trust"`
+	WorkKey  *string         `json:"workKey"`
+	From     []string        `json:"from"`
+	Text     string          `json:"text"`
+	Content  json.RawMessage `json:"content,omitempty"`
+}
+
+// origin says in a few words where the row comes from.
+func (r memoryRow) origin() string {
+	says := strings.ToLower(r.Source) + ", "
+	if r.Who == nil || r.Trust != "OWN" {
+		says += strings.ToLower(r.Trust) + " "
+	}
+	if r.Who != nil {
+		says += "by " + *r.Who
+	}
+	return plain.Text(strings.TrimSpace(says))
+}
+
+const maxShownText = 100 // characters of a row in a list
+
+// brief is the beginning of what the row says.
+func (r memoryRow) brief() string {
+	return cmp.Or(brief(r.Text), "(forgotten)")
+}
+
+// brief is the beginning of a text, on one line.
+func brief(s string) string {
+	text := []rune(strings.Join(strings.Fields(s), " "))
+	if len(text) > maxShownText {
+		return plain.Text(string(text[:maxShownText-1])) + "…"
+	}
+	return plain.Text(string(text))
+}
+
+type memoryList struct {
+	AsOf memoryAsOf  `json:"asOf"`
+	Rows []memoryRow `json:"rows"`
+}
+
+// memoryKinds are the kinds of rows to choose from.
+var memoryKinds = []string{"NOTE", "EPISODE", "PERSON", "SKILL"}
+
+// moment is a flag that names a position or a time.
+type moment struct{ value map[string]any }
+
+func (m *moment) String() string {
+	for _, v := range m.value {
+		return fmt.Sprint(v)
+	}
+	return ""
+}
+
+// Set takes digits for a position, else a time, or how long ago that is.
+func (m *moment) Set(s string) error {
+	if n, err := strconv.ParseUint(s, 10, 64); err == nil && n > 0 {
+		m.value = map[string]any{"position": s}
+		return nil
+	}
+	t, err := time.Parse(time.RFC3339, s)
+	if ago, notAgo := time.ParseDuration(s); notAgo == nil && ago > 0 {
+		t, err = time.Now().Add(-ago), nil
+	}
+	if err != nil {
+		return errors.New("write a time such as 2026-03-01T09:00:00Z, how long ago it was, such as 5m, or a position")
+	}
+	m.value = map[string]any{"time": t.UTC().Format(time.RFC3339Nano)}
+	return nil
+}
+
+// Type names the flag's value in help.
+func (m *moment) Type() string { return "moment" }
+
+// into adds the moment to a query's variables, if there is one.
+func (m *moment) into(variables map[string]any) {
+	if m.value != nil {
+		variables["at"] = m.value
+	}
+}
+
+func (m *moment) add(cmd *cobra.Command) {
+	cmd.Flags().Var(m, "at", "what the seat remembered then: a time, how long ago (5m), or a position of its memory")
+}
+
+func (c *cli) memoryListCommand() *cobra.Command {
+	var at moment
+	var kind word
+	var conversation string
+	var limit int
+	cmd := &cobra.Command{
+		Use:   "ls [HANDLE]",
+		Short: "what one seat remembers, or how much each seat does",
+		Long: `Lists what a seat remembers, newest first; without a handle, how many rows each seat
+has. FROM says where a row comes from and how far to trust it: own experience, told by
+somebody, or read outside. An episode is a turn, or a summary of several.
+
+--at shows the memory as it was. To see what the agent knew in a turn, take the position
+from the field knew of the turn's row.`,
+		Example: "  tenure memory ls\n  tenure memory ls writer --kind note\n  tenure memory ls writer --at 2026-03-01T09:00:00Z\n  tenure memory ls writer --conversation acme-launch -o jsonl",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := checkLimit(limit, maxPage); err != nil {
+				return err
+			}
+			if len(args) == 0 {
+				if kind.value != "" || conversation != "" || at.value != nil {
+					return exit.Usagef("expected a seat's handle with these flags; write: tenure memory ls HANDLE")
+				}
+				return c.memoryOverview(cmd, limit)
+			}
+			variables := map[string]any{"handle": args[0]}
+			if kind.value != "" {
+				variables["kinds"] = []string{kind.value}
+			}
+			if conversation != "" {
+				variables["conversation"] = conversation
+			}
+			at.into(variables)
+			return c.listMemory(cmd, variables, limit)
+		},
+	}
+	kind.words = memoryKinds
+	cmd.Flags().Var(&kind, "kind", "only rows of this kind: "+kind.choices())
+	cmd.Flags().StringVar(&conversation, "conversation", "", "only turns of this conversation")
+	cmd.Flags().IntVar(&limit, "limit", 50, "how many at most")
+	at.add(cmd)
+	complete(cmd, "kind", memoryKinds)
+	return cmd
+}
+
+// memoryTries is how often a list is begun when the memory changes meanwhile.
+const memoryTries = 5
+
+var errMemoryChanged = errors.New("its memory changed each time while it was listed; try again, or add --at 1s to list it as it was a second ago")
+
+func (c *cli) listMemory(cmd *cobra.Command, variables map[string]any, limit int) error {
+	if err := validName(fmt.Sprint(variables["handle"])); err != nil {
+		return err
+	}
+	cl, err := c.client(cmd)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	var l memoryList
+	var more bool
+	for try := 0; try == 0 || errors.Is(err, errMemoryChanged) && try < memoryTries; try++ {
+		l, more, err = memoryRows(cmd.Context(), cl, maps.Clone(variables), limit)
+	}
+	if err != nil {
+		return err
+	}
+	if more {
+		cl.Warn(moreToShow)
+	}
+	return c.writeMemory(cmd, l.AsOf, listing[memoryRow]{
+		whole: l, items: l.Rows,
+		header: []string{"ID", "WHEN", "FROM", "SAYS"},
+		row: func(r memoryRow) []string {
+			return []string{plain.Text(r.ID), ago(r.At, c.now()), r.origin(), r.brief()}
+		},
+	})
+}
+
+// memoryRows asks until it has so many rows: long ones make short pages. A row that changes moves to the front of the
+// list, where the next page misses it. So all pages must be of the same memory, or the error is errMemoryChanged.
+func memoryRows(ctx context.Context, cl *client.Client, variables map[string]any, limit int) (l memoryList, more bool, err error) {
+	l.Rows = []memoryRow{}
+	for more = true; more && len(l.Rows) < limit; {
+		variables["first"] = limit - len(l.Rows)
+		got, err := client.Ask[struct {
+			Memory struct {
+				AsOf            memoryAsOf
+				Edges           []struct{ Node memoryRow }
+				client.PageInfo `json:"pageInfo"`
+			}
+		}](ctx, cl, memoryQuery, variables)
+		if err != nil {
+			return l, false, err
+		}
+		page := got.Memory
+		if len(l.Rows) > 0 && page.AsOf.Position != l.AsOf.Position {
+			return l, false, fmt.Errorf("seat %v: %w", variables["handle"], errMemoryChanged)
+		}
+		for _, e := range page.Edges {
+			l.Rows = append(l.Rows, e.Node)
+		}
+		if l.AsOf, more = page.AsOf, page.HasNextPage; more {
+			variables["after"] = *page.EndCursor
+		}
+	}
+	return l, more, nil
+}
+
+// writeMemory writes a list, and says to people who answered.
+func (c *cli) writeMemory(cmd *cobra.Command, a memoryAsOf, l interface{ write(output) error }) error {
+	out := c.output(cmd)
+	if err := l.write(out); err != nil {
+		return err
+	}
+	if out.format == formatText {
+		fmt.Fprintln(cmd.ErrOrStderr(), a)
+	}
+	return nil
+}

@@ -1,0 +1,84 @@
+package cli
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+)
+
+const memoryOverviewQuery = `query($first: Int) {
+  memoryOverview(first: $first) {
+    ` + asOfFields + ` edges { node { handle holder rows { notes episodes people skills changedAt } } }
+    silent { node why } pageInfo { hasNextPage endCursor }
+  }
+}`
+
+type memorySize struct {
+	Handle string  `json:"handle"`
+	Holder *string `json:"holder"`
+	Rows   *struct {
+		Notes     int        `json:"notes"`
+		Episodes  int        `json:"episodes"`
+		People    int        `json:"people"`
+		Skills    int        `json:"skills"`
+		ChangedAt *time.Time `json:"changedAt"`
+	} `json:"rows"`
+}
+
+type silentHolder struct {
+	Node string `json:"node"`
+	Why  string `json:"why"`
+}
+
+func warnSilent(cl *client.Client, silent []silentHolder) {
+	for _, s := range silent {
+		cl.Warn(fmt.Sprintf("what the seats of node %s remember is unknown: %s", plain.Text(s.Node), plain.Text(s.Why)))
+	}
+}
+
+func (c *cli) memoryOverview(cmd *cobra.Command, limit int) error {
+	cl, err := c.client(cmd)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	got, err := client.Ask[struct {
+		MemoryOverview struct {
+			client.Page[memorySize]
+			Silent []silentHolder
+		}
+	}](cmd.Context(), cl, memoryOverviewQuery, map[string]any{"first": limit})
+	if err != nil {
+		return err
+	}
+	page := got.MemoryOverview
+	warnSilent(cl, page.Silent)
+	if page.PageInfo.HasNextPage {
+		cl.Warn(moreToShow)
+	}
+	return writeAsOf(c, cmd, listing[memorySize]{
+		whole: struct {
+			AsOf   asOf           `json:"asOf"`
+			Seats  []memorySize   `json:"seats"`
+			Silent []silentHolder `json:"silent"`
+		}{page.AsOf, page.Nodes(), page.Silent},
+		items:  page.Nodes(),
+		header: []string{"SEAT", "NODE", "NOTES", "TURNS", "PEOPLE", "SKILLS", "CHANGED"},
+		row: func(s memorySize) []string {
+			row := []string{plain.Text(s.Handle), given(s.Holder)}
+			if s.Rows == nil {
+				return append(row, unknown, unknown, unknown, unknown, unknown)
+			}
+			changed := none
+			if s.Rows.ChangedAt != nil {
+				changed = ago(s.Rows.ChangedAt, c.now())
+			}
+			return append(row, strconv.Itoa(s.Rows.Notes), strconv.Itoa(s.Rows.Episodes), strconv.Itoa(s.Rows.People), strconv.Itoa(s.Rows.Skills), changed)
+		},
+	}, page.AsOf)
+}

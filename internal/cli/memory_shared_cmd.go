@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+)
+
+const sharedSkillsQuery = `query($first: Int) {
+  sharedSkills(first: $first) {
+    ` + asOfFields + ` skills { name id seats seatCount } totalCount silent { node why } unknown
+  }
+}`
+
+type sharedSkills struct {
+	AsOf       asOf           `json:"asOf"`
+	Skills     []sharedSkill  `json:"skills"`
+	TotalCount int            `json:"totalCount"`
+	Silent     []silentHolder `json:"silent"`
+	Unknown    int            `json:"unknown"`
+}
+
+type sharedSkill struct {
+	Name      string   `json:"name"`
+	ID        string   `json:"id"`
+	Seats     []string `json:"seats"`
+	SeatCount int      `json:"seatCount"`
+}
+
+const maxShownSeats = 5 // of one skill
+
+// having names the first seats that have the skill, and counts the others.
+func (s sharedSkill) having() string {
+	shown := s.Seats[:min(len(s.Seats), maxShownSeats)]
+	if more := s.SeatCount - len(shown); more > 0 {
+		return fmt.Sprintf("%s and %d more", list(shown), more)
+	}
+	return list(shown)
+}
+
+func (c *cli) memorySkillsCommand() *cobra.Command {
+	var limit int
+	cmd := &cobra.Command{
+		Use:   "skills [HANDLE]",
+		Short: "skills that more seats may need",
+		Long: `Lists the skills that three seats or more have under the same name, the most common
+first. Other seats may need them, too. Each seat has its own text: read it with "tenure
+memory show", and give it to other seats with "tenure memory teach".
+
+With a handle, lists work that this seat did three times or more within a week, each time
+with many tools and without a skill. A skill may help with such work.`,
+		Example: "  tenure memory skills\n  tenure memory skills writer\n  tenure memory teach editor --skill 'release notes' --like writer --reason 'the same for all'",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := checkLimit(limit, maxPage); err != nil {
+				return err
+			}
+			if len(args) > 0 {
+				return c.recurringWork(cmd, args[0])
+			}
+			cl, err := c.client(cmd)
+			if err != nil {
+				return err
+			}
+			defer cl.Close()
+			got, err := client.Ask[struct{ SharedSkills sharedSkills }](cmd.Context(), cl, sharedSkillsQuery, map[string]any{"first": limit})
+			if err != nil {
+				return err
+			}
+			return c.writeShared(cmd, cl, got.SharedSkills)
+		},
+	}
+	cmd.Flags().IntVar(&limit, "limit", 50, "how many at most")
+	return cmd
+}
+
+func (c *cli) writeShared(cmd *cobra.Command, cl *client.Client, s sharedSkills) error {
+	warnSilent(cl, s.Silent)
+	if s.Unknown > 0 {
+		cl.Warn(fmt.Sprintf("there may be more: the skills of %s are not known", plain.Count(s.Unknown, "seat")))
+	}
+	if len(s.Skills) < s.TotalCount {
+		cl.Warn(moreToShow)
+	}
+	err := writeAsOf(c, cmd, listing[sharedSkill]{
+		whole: s, items: s.Skills, header: []string{"SKILL", "SEATS", "ID"},
+		row: func(k sharedSkill) []string { return []string{plain.Text(k.Name), k.having(), plain.Text(k.ID)} },
+	}, s.AsOf)
+	if err == nil && c.format == formatText && len(s.Skills) > 0 {
+		fmt.Fprintln(cmd.ErrOrStderr(), "to give one to other seats: tenure memory teach HANDLE... --skill SKILL --like SEAT --reason WHY")
+	}
+	return err
+}
+
+type work struct {
+	Turns []string   `json:"turns"`
+	Tools []string   `json:"tools"`
+	Ended *time.Time `json:"ended"`
+	Asked string     `json:"asked"`
+}
+
+func (c *cli) recurringWork(cmd *cobra.Command, handle string) error {
+	if err := validName(handle); err != nil {
+		return err
+	}
+	cl, err := c.client(cmd)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	type answer struct {
+		AsOf  memoryAsOf `json:"asOf"`
+		Works []work     `json:"works"`
+	}
+	got, err := client.Ask[struct{ RecurringWork answer }](cmd.Context(), cl,
+		`query($handle: ID!) { recurringWork(handle: $handle) { `+memoryAsOfFields+` works { turns tools ended asked } } }`, map[string]any{"handle": handle})
+	if err != nil {
+		return err
+	}
+	found := got.RecurringWork
+	return c.writeMemory(cmd, found.AsOf, listing[work]{
+		whole: found, items: found.Works, header: []string{"TIMES", "LAST", "TOOLS", "ASKED"},
+		row: func(w work) []string {
+			return []string{strconv.Itoa(len(w.Turns)), ago(w.Ended, c.now()), list(w.Tools), plain.Text(w.Asked)}
+		},
+	})
+}

@@ -1,0 +1,50 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/seat-tenure/tenure/plain"
+)
+
+// nodeCollects is what is waited for before a node's history comes.
+const nodeCollects = "the node collects it"
+
+// counted tells report about every megabyte or so that was read.
+type counted struct {
+	io.Reader
+	report func(total int64)
+	total  int64
+	next   int64
+}
+
+func (c *counted) Read(p []byte) (int, error) {
+	n, err := c.Reader.Read(p)
+	c.total += int64(n)
+	if c.total >= c.next || (err != nil && c.total > 0) {
+		c.report(c.total)
+		c.next = c.total + 1<<20
+	}
+	return n, err
+}
+
+// showWait shows on a terminal what a command waits for, until done is called;
+// elsewhere it says nothing.
+func showWait(stderr io.Writer, what string) (done func()) {
+	if !plain.Terminal(stderr) {
+		return func() {}
+	}
+	fmt.Fprint(stderr, "waiting "+what)
+	return func() { fmt.Fprint(stderr, "\r\x1b[K") }
+}
+
+// progress shows on a terminal how much of a long answer has come, and until then
+// what is waited for; elsewhere it says nothing. done ends its line.
+func progress(stderr io.Writer, doing, first string) (report func(int64), done func()) {
+	if !plain.Terminal(stderr) {
+		return func(int64) {}, func() {}
+	}
+	fmt.Fprintf(stderr, "%s: %s", doing, first)
+	return func(total int64) { fmt.Fprintf(stderr, "\r\x1b[K%s: %.1f MB", doing, float64(total)/1e6) },
+		func() { fmt.Fprintln(stderr) }
+}

@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/process"
+	"github.com/seat-tenure/tenure/process/config"
+	"github.com/seat-tenure/tenure/roster"
+)
+
+// runCommand is `tenure run`: one node of a fleet.
+func runCommand() *cobra.Command {
+	var companyFile string
+	var supervised, ifNone bool
+	cmd := &cobra.Command{
+		Use:        "run",
+		SuggestFor: []string{"start", "serve", "daemon"},
+		Short:      "run a node",
+		Long: "Runs one node until SIGINT or SIGTERM. The node then hands its seats over, each after\n" +
+			"its running turn. After five minutes, or at a second signal, it ends the turns that\n" +
+			"still run. The seats' next holders repeat these turns, except those that have already\n" +
+			"changed something outside: they count as failed. A third signal ends the process\n" +
+			"immediately, and the seats lapse after one lease TTL.\n\n" +
+			"On SIGHUP, which a closing terminal sends too, the node reads the API's tokens and\n" +
+			"certificate again, opens the file of logging.file again, and goes on.\n\n" +
+			"With --company a document that the log has never had becomes the company's newest\n" +
+			"revision. A document that was replaced by a later one is not applied again, so a\n" +
+			"restart never undoes a \"tenure company apply\". A document with the name of another\n" +
+			"company than the one in force is refused with exit code 78.\n" +
+			"Without --company the node takes the revision that the log has.",
+		Example: "  tenure run --config node.yaml --company company.yaml\n" +
+			"  tenure run --node-id node-1 --stream-type external --stream-urls nats://127.0.0.1:4222 --coordination-type embedded-kv",
+		Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			cfg, _, err := configFromFlags(cmd.Flags())
+			if err != nil {
+				return err
+			}
+			var doc *roster.Document
+			if companyFile != "" {
+				if doc, err = roster.ReadDocument(companyFile); err != nil {
+					return err
+				}
+				doc.First = ifNone
+			}
+			start := process.Start{Config: cfg, Company: doc, Version: buildVersion(), Stderr: cmd.ErrOrStderr()}
+			if supervised {
+				start.Stay = func() { _, _ = io.Copy(io.Discard, cmd.InOrStdin()) }
+			}
+			return process.Run(cmd.Context(), start)
+		},
+	}
+	config.AddFlags(cmd.Flags())
+	cmd.Flags().StringVar(&companyFile, "company", "", "company file to apply at the start, if it is new to the log")
+	cmd.Flags().BoolVar(&ifNone, "company-if-none", false, "apply the company file only if the log has no company")
+	cmd.Flags().BoolVar(&supervised, "supervised", false, "told to stop, serve the log until stdin is closed, for the nodes that still give seats back")
+	for _, ours := range []string{"company-if-none", "supervised"} {
+		_ = cmd.Flags().MarkHidden(ours) // for a supervisor; it fails only for a flag that does not exist
+	}
+	return cmd
+}

@@ -1,0 +1,160 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+)
+
+func (c *cli) seatStopCommand() *cobra.Command {
+	var drop bool
+	cmd := c.seatCommandOf("stop", "end what a seat's agent does, now",
+		`Ends the turn that a seat runs, on any node and whatever the agent is doing. The turn's
+program is killed within three seconds, with all processes that it started. The mail of
+the turn is recorded as stopped and is not run again.
+
+The seat stays paused, and its waiting mail is kept, until "tenure seat resume".
+--drop-mail drops that mail, too. The command says what it ended. Its exit code is 4 if
+the command cannot tell, or if a program of the turn still runs.`,
+		"  tenure seat stop writer\n  tenure seat stop writer --drop-mail --reason 'sends the same mail again and again'\n  tenure seat resume writer --reason 'repaired'",
+		func(v *seatVerb) error {
+			v.act, v.dropMail = "pauseSeat", drop
+			v.arguments["stopTurn"] = true
+			return nil
+		}, func(cmd *cobra.Command) {
+			cmd.Flags().BoolVar(&drop, "drop-mail", false, "drop the waiting mail, too")
+		})
+	cmd.SuggestFor = []string{"kill", "abort", "cancel", "interrupt", "terminate", "end", "halt"}
+	return unasked(cmd, "stopped by hand") // a person in a hurry need not give a reason
+}
+
+const pausedTurnQuery = `query($handle: ID!, $position: Position!) {
+  pausedTurn(handle: $handle, position: $position) { state mail program processes ran detail }
+}`
+
+// pausedTurn is the API's answer about the turn that a pause found.
+type pausedTurn struct {
+	State     string   `json:"state"`
+	Mail      []string `json:"mail"`
+	Program   *string  `json:"program"`
+	Processes *int     `json:"processes"`
+	Ran       *string  `json:"ran"`
+	Detail    *string  `json:"detail"`
+}
+
+const unknownTurn = "UNKNOWN"
+
+// paused prints what a pause found, after it has dropped the waiting mail if that was asked for.
+func (c *cli) paused(cmd *cobra.Command, cl *client.Client, a *act, v seatVerb, op client.Accepted) error {
+	got, err := client.Ask[struct {
+		PausedTurn pausedTurn `json:"pausedTurn"`
+	}](cmd.Context(), cl, pausedTurnQuery, map[string]any{"handle": v.handle, "position": op.Position})
+	t := got.PausedTurn
+	if err != nil { // the pause is in force all the same
+		why := err.Error()
+		t = pausedTurn{State: unknownTurn, Detail: &why}
+	}
+	dropped, dropErr := 0, error(nil)
+	if v.dropMail {
+		dropped, dropErr = c.dropWaiting(cmd, cl, v.handle, a.reason)
+	}
+	if err := c.output(cmd).paused(v, op, t, dropped); err != nil {
+		return err
+	}
+	if dropErr != nil {
+		return fmt.Errorf("seat %s is paused, and not all of its mail was dropped; `tenure inbox drop %s --waiting --all` drops the rest: %w", v.handle, v.handle, dropErr)
+	}
+	if v.arguments["stopTurn"] != true {
+		return nil
+	}
+	switch t.State {
+	case unknownTurn:
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the turn may still run; seat %s is paused, so nothing new starts. "+
+			"Its node ends the turn when it reads the log. If the node does not answer, end its process. To look again: tenure seat stop %s", v.handle, v.handle)}
+	case "ENDING":
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("something of the turn still runs; seat %s is paused, so nothing new starts", v.handle)}
+	}
+	return nil
+}
+
+// dropWaiting drops all waiting mail, and returns how many mails that were.
+func (c *cli) dropWaiting(cmd *cobra.Command, cl *client.Client, handle, reason string) (int, error) {
+	positions, err := waitingPositions(cmd, cl, handle, true)
+	if err != nil || len(positions) == 0 {
+		return 0, err
+	}
+	d := decision{handle: handle, positions: positions, listed: true, verb: "drop", act: dropMail}
+	_, done, err := d.do(cmd, cl, reason)
+	return done, err
+}
+
+// waitingPositions lists the waiting mail, oldest first. Mail that counts as running is part of it if running is
+// true: its node may have died, and the turn with it.
+func waitingPositions(cmd *cobra.Command, cl *client.Client, handle string, running bool) (positions []string, err error) {
+	for variables := (map[string]any{"handle": handle, "first": maxWaitingPage}); ; {
+		l, err := waiting(cmd, cl, waitingQuery, variables)
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range l.Mail {
+			if running || m.State != "RUNNING" {
+				positions = append(positions, m.Position)
+			}
+		}
+		if !l.More {
+			return positions, nil
+		}
+		variables["after"] = l.next
+	}
+}
+
+func (o output) paused(v seatVerb, op client.Accepted, t pausedTurn, dropped int) error {
+	if o.format != formatText {
+		return o.json(struct {
+			client.Accepted
+			Turn    pausedTurn `json:"turn"`
+			Dropped int        `json:"dropped"`
+		}{op, t, dropped})
+	}
+	rows := [][]string{{"accepted", v.verb + " seat " + v.handle}, {"position", plain.Text(op.Position) + " or later"}, {"turn", t.became(v.handle)}}
+	if v.dropMail {
+		rows = append(rows, []string{"dropped", plain.Count(dropped, "waiting mail")})
+	}
+	return o.table(nil, append(rows, []string{"paused", "until `tenure seat resume " + v.handle + "`"}))
+}
+
+// became says in a line what became of the turn.
+func (t pausedTurn) became(handle string) string {
+	switch t.State {
+	case "NONE":
+		return "none runs"
+	case "RUNNING":
+		return "still runs, for " + humanISO(t.Ran) + " now: " + t.what() + "; `tenure seat stop " + handle + "` ends it"
+	case "STOPPED":
+		return "killed after " + humanISO(t.Ran) + ", not run again: " + t.what()
+	case "ENDED":
+		return "ended by itself after " + humanISO(t.Ran) + ": " + t.what()
+	case "ENDING":
+		return "not ended yet: " + given(t.Detail)
+	default:
+		return "not known: " + given(t.Detail)
+	}
+}
+
+// what names the turn.
+func (t pausedTurn) what() string {
+	text := "mail " + plain.Text(strings.Join(t.Mail, ", "))
+	if t.Program == nil {
+		return text
+	}
+	text += ", program " + plain.Text(*t.Program)
+	if t.Processes != nil {
+		text += " (" + plain.Count(*t.Processes, "process") + ")"
+	}
+	return text
+}

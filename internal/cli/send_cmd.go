@@ -1,0 +1,246 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+)
+
+const (
+	defaultWait = 2 * time.Minute
+	maxWait     = 10 * time.Minute // the most that a node waits
+	maxData     = events.MaxMailData
+)
+
+const sendMutation = `mutation($handle: ID!, $type: String!, $data: JSON!, $id: ID!, $conversation: String) {
+  sendMessage(handle: $handle, type: $type, data: $data, id: $id, conversation: $conversation) { id mailSequence }
+}`
+
+// sendFor is the mutation for mail with somebody's words. Only that names the sender, which older
+// nodes do not know.
+var sendFor = strings.NewReplacer("$conversation: String", "$conversation: String, $sender: MessageSender", "conversation: $conversation", "conversation: $conversation, sender: $sender").Replace(sendMutation)
+
+type sendFlags struct {
+	mailType     string
+	data         string
+	id           string
+	conversation string
+	from         string
+	fromName     string
+	wait         time.Duration
+}
+
+func (c *cli) sendCommand() *cobra.Command {
+	var f sendFlags
+	cmd := &cobra.Command{
+		Use:   "send HANDLE",
+		Short: "send mail to a seat, and wait for the answer",
+		Long: `Sends mail to a seat's inbox. The mail is kept even if no node holds the seat now. If you
+send it again with the same --id, the seat still works on it only once.
+
+--data is the content of the mail: JSON, @FILE, or - for stdin.
+
+With --wait, the command waits until the turn has ended, and prints the reply. The exit
+code is 0 if the turn is done, 1 if it failed or the mail was not sent, and 4 if the command
+timed out or an answer was lost. After a 4, the seat may still work on the mail: to go on
+waiting, repeat the command with the --id from the error. While the command waits, it says on
+stderr why an attempt failed, when the next one is due, and what keeps the seat from
+starting a turn.
+
+Only mail of the types task_assigned, external_notification, a2a_request and a2a_message
+runs a turn.`,
+		Example: `  tenure send writer --data '{"text":"write the release notes"}'
+  tenure send writer --data @task.json --wait
+  echo '{"text":"hello"}' | tenure send writer --data - --wait=5m -o json
+  tenure send writer --data @task.json --id order-4711 --conversation acme-launch
+  tenure send writer --data '{"text":"hello"}' --from chat:ada --from-name 'Ada'`,
+		Args: oneHandle,
+		RunE: func(cmd *cobra.Command, args []string) error { return c.send(cmd, args[0], f) },
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&f.mailType, "type", events.TaskAssigned, "type of the mail")
+	flags.StringVar(&f.data, "data", "{}", "content of the mail: JSON, @FILE, or - for stdin")
+	flags.StringVar(&f.id, "id", "", "event id; the seat works only once on mail with the same id (default a new UUID)")
+	flags.StringVar(&f.conversation, "conversation", "", "conversation that the mail belongs to")
+	flags.StringVar(&f.from, "from", "", "who wrote the mail: a handle of the company, or PLATFORM:ID")
+	flags.StringVar(&f.fromName, "from-name", "", "name of the writer")
+	flags.DurationVar(&f.wait, "wait", 0, "wait for the completion: --wait for "+human(defaultWait)+", --wait=5m for another time")
+	flags.Lookup("wait").NoOptDefVal = defaultWait.String()
+	complete(cmd, "type", []string{events.TaskAssigned, events.ExternalNotification, events.A2ARequest, events.A2AMessage})
+	return cmd
+}
+
+func (c *cli) send(cmd *cobra.Command, handle string, f sendFlags) error {
+	variables, err := c.mail(cmd, handle, f)
+	if err != nil {
+		return err
+	}
+	cl, err := c.client(cmd)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	mutation := sendMutation
+	if variables["sender"] != nil {
+		mutation = sendFor
+	}
+	got, err := client.Ask[struct{ SendMessage sendResult }](cmd.Context(), cl, mutation, variables)
+	var lost *client.LostError
+	if errors.As(err, &lost) {
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("%w; the mail may have been stored: send it again with --id %s, and the seat works on it only once", err, plain.Text(fmt.Sprint(variables["id"])))}
+	}
+	var told *client.APIError
+	if errors.As(err, &told) && told.Extensions.Outcome == "unknown" { // the node itself got no answer
+		return &exit.Error{Code: exit.TimedOut, Err: err}
+	}
+	if err != nil {
+		return err
+	}
+	var unseen error
+	if f.wait > 0 {
+		w := turnWait{cli: c, client: cl, handle: handle, sent: &got.SendMessage, stderr: cmd.ErrOrStderr(), limit: f.wait}
+		unseen = w.run(cmd.Context())
+	}
+	return c.sent(cmd, got.SendMessage, unseen, handle, f.wait)
+}
+
+// mail is the mutation's variables. What is wrong with them is wrong usage, and
+// nothing was sent.
+func (c *cli) mail(cmd *cobra.Command, handle string, f sendFlags) (map[string]any, error) {
+	waits := cmd.Flags().Changed("wait")
+	switch {
+	case events.ValidHandle(handle) != nil:
+		return nil, exit.Usagef("%w", events.ValidHandle(handle))
+	case waits && (f.wait <= 0 || f.wait > maxWait):
+		return nil, exit.Usagef("--wait: %s is not above zero and at most %s", f.wait, human(maxWait))
+	case waits && !events.Ledgered(f.mailType):
+		return nil, exit.Usagef("--wait: mail of type %q runs no turn, so there is nothing to wait for", f.mailType)
+	case cmd.Flags().Changed("id") && f.id == "":
+		return nil, exit.Usagef("--id: an event id is not empty; leave the flag out for a new one")
+	case f.from == "" && f.fromName != "":
+		return nil, exit.Usagef("--from-name: add --from, which says who that is")
+	}
+	data, err := readData(cmd, f.data)
+	if err != nil {
+		return nil, err
+	}
+	variables := map[string]any{"handle": handle, "type": f.mailType, "data": data, "id": f.id}
+	if f.id == "" {
+		// Minted here and not by the node, so that mail whose answer was lost can
+		// be sent again as the same.
+		variables["id"] = c.newID()
+	}
+	if f.conversation != "" {
+		variables["conversation"] = f.conversation
+	}
+	if f.from != "" {
+		variables["sender"] = sender(f.from, f.fromName)
+	}
+	return variables, nil
+}
+
+// sender names whose words mail has.
+func sender(from, name string) map[string]any {
+	s := map[string]any{"handle": from}
+	if platform, id, foreign := strings.Cut(from, ":"); foreign {
+		s = map[string]any{"platform": platform, "id": id}
+	}
+	if name != "" {
+		s["name"] = name
+	}
+	return s
+}
+
+// readData reads what --data names and holds it to be one JSON value.
+func readData(cmd *cobra.Command, from string) (json.RawMessage, error) {
+	name, text := "--data", []byte(from)
+	if path, file := strings.CutPrefix(from, "@"); file || from == "-" {
+		var err error
+		if name, text, err = readWhole(cmd, name, path, maxData); err != nil {
+			return nil, err
+		}
+	}
+	if len(text) > maxData {
+		return nil, exit.Usagef("%s is over %d bytes, the limit for mail", name, maxData)
+	}
+	if !utf8.Valid(text) {
+		return nil, exit.Usagef("%s is not UTF-8; write it in that encoding", name)
+	}
+	var value json.RawMessage
+	if err := json.Unmarshal(text, &value); err != nil {
+		var syntax *json.SyntaxError
+		if errors.As(err, &syntax) && len(bytes.TrimSpace(text)) > 0 {
+			return nil, exit.Usagef("%s is not JSON: %w, at byte %d; a text is JSON in double quotes: '\"hello\"'", name, err, syntax.Offset)
+		}
+		return nil, exit.Usagef("%s is not JSON: %w", name, err)
+	}
+	return value, nil
+}
+
+// sent prints what became of the mail, as far as was waited for. unseen is why
+// that cannot be told.
+func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string, wait time.Duration) error {
+	out := c.output(cmd)
+	if err := out.sent(r, handle); err != nil {
+		return err
+	}
+	switch {
+	case unseen != nil:
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail is sent and kept, but its result cannot be read: %w; the same command with --id %s goes on waiting", unseen, plain.Text(r.ID))}
+	case wait == 0:
+		return nil
+	case r.Completion == nil && r.gone:
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail no longer waits, and this node knows of no turn that completed on it: the mail was dropped or set aside (`tenure inbox parked %s` lists that), or this node has not read yet that its turn ended", handle)}
+	case r.Completion == nil:
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the turn has not completed within %s; the mail is kept, and the same command with --id %s goes on waiting. `tenure inbox ls %[3]s` shows the mail, `tenure seat logs %[3]s` what the agent writes, and `tenure seat show %[3]s` who holds the seat and whether it is paused", human(wait), plain.Text(r.ID), handle)}
+	case r.Completion.Outcome != string(events.OutcomeDone):
+		return fmt.Errorf("the turn on %s has %s and is not run again", plain.Text(r.ID), plain.Text(r.Completion.Outcome))
+	}
+	return nil
+}
+
+func (o output) sent(r sendResult, handle string) error {
+	if o.format != formatText {
+		return o.json(r)
+	}
+	rows := [][]string{{"sent", plain.Text(r.ID)}, {"to", handle}, {"mail", plain.Text(r.MailSequence)}}
+	if done := r.Completion; done != nil {
+		rows = append(rows, [][]string{
+			{"outcome", plain.Text(done.Outcome)},
+			{"node", known(done.Node)},
+			{"epoch", known(done.Epoch)},
+			{"attempts", known(done.Attempts)},
+			{"reply", done.reply()},
+		}...)
+		if done.Why != nil {
+			rows = append(rows, []string{"why", plain.Text(*done.Why)})
+		}
+	}
+	return o.table(nil, rows)
+}
+
+// reply shows what the turn answered. Views keep no long ones.
+func (c completion) reply() string {
+	switch {
+	case len(c.Reply) > 0 && string(c.Reply) != "null":
+		var compact bytes.Buffer
+		if err := json.Compact(&compact, c.Reply); err != nil {
+			return unknown
+		}
+		return plain.Text(compact.String())
+	case c.ReplyBytes != nil && *c.ReplyBytes > len("null"):
+		return fmt.Sprintf("%d bytes, more than is kept for queries", *c.ReplyBytes)
+	}
+	return none
+}

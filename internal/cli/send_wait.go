@@ -1,0 +1,137 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+)
+
+// The pause between two questions about mail that was sent grows from askSoon to askLate. It stays
+// shorter than the pause between two attempts on the mail.
+const (
+	askSoon = 50 * time.Millisecond
+	askLate = time.Second
+	// claimedSoon is how long a seat without a node is no news: after a start or a crash, a node soon claims it.
+	claimedSoon = 10 * time.Second
+)
+
+const progressQuery = `query($handle: ID!, $id: ID!, $after: String) {
+  completion(handle: $handle, eventId: $id) { ` + completionFields + ` }
+  seat(handle: $handle) { state pause { ` + pauseFields + ` } ` + client.SilenceFields + ` }
+  waitingMail(handle: $handle, first: 1, after: $after) { edges { node { position ` + client.LastErrorFields + ` } } }
+}`
+
+// turnProgress says how far a seat is with one mail.
+type turnProgress struct {
+	Completion *completion
+	Seat       *struct {
+		State   string
+		Pause   *pause
+		Silence *client.SilentNode
+	}
+	WaitingMail *client.Page[struct {
+		Position  string
+		LastError client.LastError
+	}]
+}
+
+// turnWait waits for the turn on mail that was sent, and tells what happens meanwhile.
+type turnWait struct {
+	*cli
+	client *client.Client
+	handle string
+	sent   *sendResult // gets the completion, and the attempts that failed before it
+	stderr io.Writer
+	limit  time.Duration
+
+	began    time.Time
+	hindered string // what was last said to keep the seat from starting a turn
+}
+
+// run waits until the turn has completed or the time is up. It returns an error if it cannot tell. If
+// the node does not answer, run asks it again.
+func (w *turnWait) run(ctx context.Context) error {
+	w.began = w.now()
+	what := "for the turn, " + human(w.limit) + " at most"
+	hide := showWait(w.stderr, what)
+	defer func() { hide() }()
+	over := time.NewTimer(w.limit)
+	defer over.Stop()
+	variables := map[string]any{"handle": w.handle, "id": w.sent.ID, "after": before(w.sent.MailSequence)}
+	for pause, last := askSoon, false; ; pause = min(pause*5/4, askLate) {
+		now, _, err := client.AskPart[turnProgress](ctx, w.client, progressQuery, variables)
+		if w.sent.Completion = now.Completion; now.Completion != nil {
+			return nil
+		}
+		w.sent.gone = now.WaitingMail != nil && !w.waits(now)
+		if last || err != nil && !client.Passing(err) {
+			return err
+		}
+		if news := w.news(now); len(news) > 0 {
+			hide()
+			for _, line := range news {
+				fmt.Fprintf(w.stderr, "tenure: %s\n", line)
+			}
+			hide = showWait(w.stderr, what)
+		}
+		select {
+		case <-ctx.Done():
+			return errors.New("interrupted")
+		case <-over.C:
+			last = true
+		case <-time.After(pause):
+		}
+	}
+}
+
+// waits tells whether the mail that was sent is still in the inbox.
+func (w *turnWait) waits(now turnProgress) bool {
+	return now.WaitingMail != nil && len(now.WaitingMail.Edges) > 0 && now.WaitingMail.Edges[0].Node.Position == w.sent.MailSequence
+}
+
+// news says what has happened since the last answer.
+func (w *turnWait) news(now turnProgress) (lines []string) {
+	if hindrance := w.hindrance(now); hindrance != w.hindered {
+		if w.hindered = hindrance; hindrance != "" {
+			lines = append(lines, hindrance)
+		}
+	}
+	if !w.waits(now) {
+		return lines
+	}
+	e := now.WaitingMail.Edges[0].Node.LastError
+	if e.Attempt == nil || len(w.sent.Failures) > 0 && *w.sent.Failures[len(w.sent.Failures)-1].Attempt >= *e.Attempt {
+		return lines
+	}
+	w.sent.Failures = append(w.sent.Failures, e)
+	line := fmt.Sprintf("attempt %d failed: %s", *e.Attempt, plain.Line(whyOf(e)))
+	if next := nextAttempt(e, w.now()); next != "" {
+		line += "; " + next
+	}
+	return append(lines, line)
+}
+
+// hindrance says why the seat starts no turn; "" when nothing is known to keep it from that.
+func (w *turnWait) hindrance(now turnProgress) string {
+	s := now.Seat
+	switch {
+	case s == nil:
+		return ""
+	case s.Pause != nil: // without since when: that would be news each time
+		return fmt.Sprintf("%s is paused (%s) and starts no turn until `tenure seat resume %[1]s`", w.handle, s.Pause.whose())
+	case s.Silence != nil: // the same
+		return fmt.Sprintf("the node of %s is silent; `tenure seat show %[1]s` says when the seat moves", w.handle)
+	case s.State == "UNPLACEABLE":
+		return fmt.Sprintf("no live node may run %s; `tenure seat explain %[1]s` says why", w.handle)
+	case s.State == "UNOWNED" && w.now().Sub(w.began) >= claimedSoon:
+		return fmt.Sprintf("no node holds %s just now; `tenure seat explain %[1]s` says which may", w.handle)
+	case s.State == "UNPROVEN":
+		return fmt.Sprintf("%s starts no turn until something that runs on its node has ended; `tenure seat show %[1]s` names it", w.handle)
+	}
+	return ""
+}

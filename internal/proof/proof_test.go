@@ -1,0 +1,231 @@
+package proof_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+var (
+	run  = flag.Bool("proof.run", false, "run what has to catch each fault; without, only whether the faults still fit the source")
+	only = flag.String("proof.only", "", "name of the one fault to look at")
+)
+
+// patience bounds one run.
+const patience = 10 * time.Minute
+
+// fault is source that is wrong on purpose, and what has to notice.
+type fault struct {
+	why    string
+	pkg    string   // whose tests catch it; several with commas
+	tests  string   // which of them, a pattern
+	flags  []string // of that run
+	blocks []block
+}
+
+// block replaces text that stands in its file exactly once.
+type block struct{ file, old, new string }
+
+func parse(text string) (f fault, err error) {
+	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
+	for i := 0; i < len(lines); i++ {
+		word, rest, _ := strings.Cut(lines[i], " ")
+		switch word {
+		case "#":
+			f.why += rest + " "
+		case "caught":
+			words := strings.Fields(rest)
+			if len(words) < 2 {
+				return f, fmt.Errorf("line %d: caught PACKAGE TESTS FLAG…", i+1)
+			}
+			f.pkg, f.tests, f.flags = words[0], words[1], words[2:]
+		case "file":
+			b := block{file: rest}
+			into := &b.old
+			for i++; i < len(lines) && lines[i] != ">>>>>>>"; i++ {
+				switch lines[i] {
+				case "<<<<<<<":
+				case "=======":
+					into = &b.new
+				default:
+					*into += lines[i] + "\n"
+				}
+			}
+			b.old, b.new = strings.TrimSuffix(b.old, "\n"), strings.TrimSuffix(b.new, "\n")
+			f.blocks = append(f.blocks, b)
+		default:
+			return f, fmt.Errorf("line %d: no word %q", i+1, word)
+		}
+	}
+	if f.why == "" || f.pkg == "" || len(f.blocks) == 0 {
+		return f, fmt.Errorf("a fault says why, who catches it, and what it changes")
+	}
+	return f, nil
+}
+
+// overlay writes the wrong files into dir and returns the file that puts them in
+// the place of the right ones.
+func (f fault) overlay(root, dir string) (string, error) {
+	files := map[string]string{}
+	for _, b := range f.blocks {
+		if files[b.file] == "" {
+			text, err := os.ReadFile(filepath.Join(root, b.file))
+			if err != nil {
+				return "", err
+			}
+			files[b.file] = string(text)
+		}
+		if n := strings.Count(files[b.file], b.old); n != 1 {
+			return "", fmt.Errorf("%s has this %d times, it has to stand there once; fit the fault to the source:\n%s", b.file, n, b.old)
+		}
+		files[b.file] = strings.Replace(files[b.file], b.old, b.new, 1)
+	}
+	replace := map[string]string{}
+	for name, text := range files {
+		wrong := filepath.Join(dir, strings.ReplaceAll(name, "/", "_"))
+		if err := os.WriteFile(wrong, []byte(text), 0o600); err != nil {
+			return "", err
+		}
+		replace[filepath.Join(root, name)] = wrong
+	}
+	data, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		return "", err
+	}
+	file := filepath.Join(dir, "overlay.json")
+	return file, os.WriteFile(file, data, 0o600)
+}
+
+// because finds in a run's output what it failed for.
+var because = regexp.MustCompile(`(?m)^\s+\w+_test\.go:\d+: .*|^panic: .*`)
+
+// command names what has to catch the fault.
+func (f fault) command() string {
+	return strings.Join(append([]string{f.pkg, f.tests}, f.flags...), " ")
+}
+
+// test runs it, over the source that the build flags say.
+func (f fault) test(ctx context.Context, root string, build ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	args := slices.Concat([]string{"test", "-count=1", "-run", f.tests}, build, strings.Split(f.pkg, ","), f.flags)
+	if f.pkg == "./sim" {
+		args = append(args, "-sim.minimise=false")
+	}
+	cmd := exec.CommandContext(ctx, "go", args...)
+	cmd.Dir = root
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+// caught says by which line of its output a run over the wrong source has caught the fault. A run
+// that did not fail by a test of its own has caught nothing: it did not build, found no test, or
+// ran out of time.
+func caught(out string, err error) (string, error) {
+	switch {
+	case err == nil:
+		return "", fmt.Errorf("nobody noticed:\n%s", out)
+	case strings.Contains(out, "[build failed]") || strings.Contains(out, "[setup failed]"):
+		return "", fmt.Errorf("it does not build:\n%s", out)
+	case strings.Contains(out, "panic: test timed out"):
+		return "", fmt.Errorf("the tests ran out of time, which proves nothing:\n%s", out)
+	case !strings.Contains(out, "--- FAIL: ") && !strings.Contains(out, "panic: "):
+		return "", fmt.Errorf("no test failed, %w:\n%s", err, out)
+	}
+	all := because.FindAllString(out, -1)
+	for _, line := range all {
+		if !strings.Contains(line, "sim_test.go") || strings.Contains(line, "seed ") {
+			return strings.TrimSpace(line), nil
+		}
+	}
+	return "", nil
+}
+
+// TestCaught: only a test that fails catches a fault.
+func TestCaught(t *testing.T) {
+	failed := errors.New("exit status 1")
+	for out, c := range map[string]struct {
+		err    error
+		caught bool
+	}{
+		"ok  	tenure/seat	0.1s": {nil, false},
+		"--- FAIL: TestX (0.00s)\n    x_test.go:7: two holders\nFAIL": {failed, true},
+		"panic: index out of range":                                   {failed, true},
+		"panic: test timed out after 10m0s":                           {failed, false},
+		"FAIL	tenure/seat [build failed]":                             {failed, false},
+		"signal: killed":                                              {failed, false},
+	} {
+		if _, err := caught(out, c.err); (err == nil) != c.caught {
+			t.Errorf("%q: %v", out, err)
+		}
+	}
+}
+
+// TestFaults proves that the proof can fail: each fault of this folder, put into
+// the source, is noticed. Without -proof.run it only proves that the faults are
+// still about the source as it is.
+func TestFaults(t *testing.T) {
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := filepath.Glob("*.fault")
+	if err != nil || len(files) < 15 {
+		t.Fatalf("%d faults (%v), there are 15 at least", len(files), err)
+	}
+	if *only != "" && !slices.Contains(files, *only+".fault") {
+		t.Fatalf("there is no fault %q; there are %s", *only, strings.Join(files, ", "))
+	}
+	type result struct {
+		out string
+		err error
+	}
+	without := map[string]result{} // of each command, on the source without a fault
+	for _, file := range files {
+		name := strings.TrimSuffix(file, ".fault")
+		if *only != "" && *only != name {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			f, err := parse(string(text))
+			if err != nil {
+				t.Fatalf("%s: %v", file, err)
+			}
+			overlay, err := f.overlay(root, t.TempDir())
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !*run {
+				return
+			}
+			with := f.command()
+			if _, known := without[with]; !known {
+				out, err := f.test(t.Context(), root)
+				without[with] = result{out, err}
+			}
+			if r := without[with]; r.err != nil {
+				t.Fatalf("%s: these tests fail without any fault, %v, so they catch none:\n%s", with, r.err, r.out)
+			}
+			began := time.Now()
+			how, err := caught(f.test(t.Context(), root, "-overlay", overlay))
+			if err != nil {
+				t.Fatalf("%s%s: %v", f.why, with, err)
+			}
+			t.Logf("%scaught by %s in %v: %s", f.why, with, time.Since(began).Round(time.Second), how)
+		})
+	}
+}
