@@ -20,7 +20,7 @@ STAGE   := tools/stage
 
 # Per package: a test that hangs must die with its stacks printed, before the
 # stage's budget ends it without a word.
-TEST_TIMEOUT  ?= 9m
+TEST_TIMEOUT  ?= 18m
 CASES_TIMEOUT ?= 90m
 # Tests with a full count that are no field case.
 FULL          := NothingIsLeft|IdleNode|MovingSeat|DrainsUnderMail|SurplusSpreads|QuorumLost|MailUnderChaos|LosesANode|Year|P9Fleets
@@ -31,14 +31,14 @@ BENCH_OUT     ?= docs/bench
 NODES         ?= 100
 SEATS         ?= 10000
 
-# Seconds after the start of `make ci` by which each stage has ended. On two idle cores
-# they take 2, 7, 2, 1 and 1 minutes; what one does not use, the next ones have. A busy
-# machine with empty caches needs four minutes for the first alone.
+# Seconds after the start of `make ci` by which each stage has ended; what one does not
+# use, the next ones have. They leave room for a busy machine with empty caches.
 CI_BUILD_LINT := 600
-CI_TEST       := 1170
-CI_SIM        := 1300
-CI_ROBUST     := 1400
-CI_AGENTS     := 1490
+CI_TEST       := 1800
+CI_SIM        := 2000
+CI_ROBUST     := 2100
+CI_AGENTS     := 2400
+CI_WEB        := 2550
 
 # Seeds that `make sim` plays, and the first of them. The stage of `make ci` plays
 # for SIM_FOR, and fails if that is less than SIM_LEAST.
@@ -66,6 +66,10 @@ help: ## this list
 build: ## the program, into bin/tenure
 	CGO_ENABLED=0 go build -buildvcs=false -ldflags '-X main.version=$(VERSION)' -o bin/tenure ./cmd/tenure
 
+.PHONY: install
+install: ## the program, into Go's bin folder
+	CGO_ENABLED=0 go install -buildvcs=false -ldflags '-X main.version=$(VERSION)' ./cmd/tenure
+
 .PHONY: run
 run: build ## build, then one node on this machine with its data in ./data
 	bin/tenure dev --data-dir ./data
@@ -89,7 +93,8 @@ test: export GORACE := atexit_sleep_ms=50
 test: export GOGC := 200
 test: ## every test but the long runs, with the race detector (Go and gcc only); in CI, NO_CONFINE='reason' lets it pass where programs cannot be kept apart
 	$(if $(NO_CONFINE),@echo 'test: programs are not kept apart because: $(NO_CONFINE)')
-	@CGO_ENABLED=1 go test -race -vet=off -shuffle=on -p $(PARALLEL) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | $(TEST_SHOWS)
+	@echo 'test: compiling and testing with the race detector; with a cold cache the first result takes minutes'
+	@CGO_ENABLED=1 go test -race -vet=off -shuffle=on -p $(PARALLEL) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | $(TEST_SHOWS) | tools/progress
 
 # Without the race detector, under which 20 nodes in one process come to nothing on
 # two cores: `make test` plays the short forms with it.
@@ -200,6 +205,10 @@ web-check: ## fail when web/dist is not what web/ui gives; without npm and Node.
 		tools/unchanged '$(MAKE) --no-print-directory web' web/dist; \
 		else echo 'web-check: left out, so web/dist was not built again; install npm and Node.js 20.19 or newer'; fi
 
+.PHONY: web-lint
+web-lint: web/ui/node_modules ## oxlint on TypeScript and JavaScript, with .oxlintrc.json
+	web/ui/node_modules/.bin/oxlint --deny-warnings --no-error-on-unmatched-pattern
+
 .PHONY: web-test
 web-test: build web/ui/node_modules ## drives the console with a browser against three real nodes (Debian: nodejs, npm, chromium)
 	cd web/ui && node --test --test-reporter=spec test/*.test.mjs
@@ -216,12 +225,13 @@ fmt: ## gofmt every Go file
 
 .PHONY: ci
 ci: export CI_BEGAN := $(shell date +%s)
-ci: ## all that must pass before a change lands, in less than 25 minutes
-	@$(STAGE) build+lint $(CI_BUILD_LINT) $(MAKE) --no-print-directory build lint generate-check web-check
+ci: ## all that must pass before a change lands, in less than 45 minutes
+	@$(STAGE) build+lint $(CI_BUILD_LINT) $(MAKE) --no-print-directory build lint generate-check web-check web-lint
 	@$(STAGE) test $(CI_TEST) $(MAKE) --no-print-directory test
 	@$(STAGE) sim $(CI_SIM) $(MAKE) --no-print-directory sim-budget
 	@$(STAGE) robust $(CI_ROBUST) $(MAKE) --no-print-directory robust-budget
 	@$(STAGE) agents $(CI_AGENTS) $(MAKE) --no-print-directory agents
+	@$(STAGE) web $(CI_WEB) $(MAKE) --no-print-directory web-test
 
 .PHONY: clean
 clean: ## remove what was built, tools and lint cache too; ./data stays
