@@ -26,6 +26,7 @@ type Mail struct {
 	SenderName string
 	Questions  Questions
 	Data       json.RawMessage
+	Baggage    Baggage
 }
 
 // From returns who wrote the mail: the sender, else the seat that sent it, "" if that is not
@@ -113,7 +114,7 @@ func (m Mail) bounded() error {
 	if err := ValidData(m.Data); err != nil {
 		return fmt.Errorf("the payload is %w", err)
 	}
-	return nil
+	return m.Baggage.validate()
 }
 
 // EncodeMail renders m for its subject. sendAttempt makes the broker collapse
@@ -145,6 +146,7 @@ func EncodeMail(s Subjects, m Mail, sendAttempt string) (Write, error) {
 			h.Set(key, value)
 		}
 	}
+	m.Baggage.encode(h)
 	return Write{Subject: s.Mail(m.Handle, m.Mailbox), Header: h, Data: m.Data}, nil
 }
 
@@ -175,7 +177,7 @@ func DecodeMail(s Subjects, msg Message) (Mail, error) {
 	m := Mail{
 		Handle: handle, Mailbox: Mailbox(box), ID: msg.Header.Get(HeaderID), Type: msg.Header.Get(HeaderType),
 		Conversation: msg.Header.Get(HeaderConversation), Source: msg.Header.Get(HeaderSource), Data: msg.Data,
-		Sender: msg.Header.Get(HeaderSender), SenderName: msg.Header.Get(HeaderSenderName),
+		Sender: msg.Header.Get(HeaderSender), SenderName: msg.Header.Get(HeaderSenderName), Baggage: decodeBaggage(msg.Header),
 	}
 	err := errors.Join(present("header "+HeaderID, m.ID), present("header "+HeaderType, m.Type))
 	if questions := msg.Header.Get(HeaderQuestions); err == nil && questions != "" {

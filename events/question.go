@@ -1,6 +1,7 @@
 package events
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -15,12 +16,16 @@ type OpenQuestion struct {
 	Text         string `json:"text,omitempty"` // shortened
 	// Owed are the questions that From was asked itself, and answers once it has this answer.
 	Owed []OpenQuestion `json:"owed,omitempty"`
+	// Audience is that of the turn that asked. The answer carries it back.
+	Audience Baggage `json:"audience,omitzero"`
 }
 
 // Questions are what mail says of the questions that led to it.
 type Questions struct {
 	Asked int            `json:"asked,omitempty"` // how many there were
 	Owed  []OpenQuestion `json:"owed,omitempty"`  // to be answered by the seat that sent a request, or that gets an answer
+	// Audience is set on a request, and becomes that of its OpenQuestion.
+	Audience Baggage `json:"audience,omitzero"`
 }
 
 // maxQuestions bounds what mail says of questions, in bytes: with the other headers it must fit a
@@ -46,14 +51,16 @@ func (m Mail) Answers() Questions {
 		return Questions{Asked: q.Asked}
 	}
 	var says struct{ Question string }
-	_ = json.Unmarshal(m.Data, &says) // requests that were not made with the tool `ask` may say anything
-	q.Owed = []OpenQuestion{{ID: m.ID, From: m.Source, Conversation: m.Conversation, Text: Shorten(says.Question, 200), Owed: q.Owed}}
-	return q
+	_ = json.Unmarshal(m.Data, &says)                               // requests that were not made with the tool `ask` may say anything
+	audience := cmp.Or(q.Audience, Baggage{Scope: m.Baggage.Scope}) // a request made with send names none
+	return Questions{Asked: q.Asked, Owed: []OpenQuestion{
+		{ID: m.ID, From: m.Source, Conversation: m.Conversation, Text: Shorten(says.Question, 200), Owed: q.Owed, Audience: audience},
+	}}
 }
 
 // And returns the questions of two messages that are worked on together.
 func (q Questions) And(other Questions) Questions {
-	all := Questions{max(q.Asked, other.Asked), slices.Clone(q.Owed)}
+	all := Questions{Asked: max(q.Asked, other.Asked), Owed: slices.Clone(q.Owed)}
 	for _, o := range other.Owed {
 		if !slices.ContainsFunc(all.Owed, func(have OpenQuestion) bool { return have.ID == o.ID && have.From == o.From }) {
 			all.Owed = append(all.Owed, o)
@@ -68,7 +75,7 @@ func (q Questions) And(other Questions) Questions {
 func (q OpenQuestion) Answer(seat string, asked int, reply json.RawMessage, failed string) Mail {
 	return Mail{
 		Handle: q.From, Mailbox: Inbox, ID: DigestAll("answer", seat, q.ID), Type: A2AMessage, Conversation: q.Conversation, Source: seat,
-		Data: q.answer(reply, failed), Questions: Questions{Asked: asked, Owed: q.Owed},
+		Data: q.answer(reply, failed), Questions: Questions{Asked: asked, Owed: q.Owed}, Baggage: q.Audience,
 	}
 }
 

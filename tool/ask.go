@@ -41,8 +41,8 @@ func Ask(sender func(context.Context, events.Mail) error) Tool {
 			data, _ := json.Marshal(map[string]string{"question": args.Question}) // strings always encode
 			m := events.Mail{
 				Handle: args.To, Mailbox: events.Inbox, ID: events.DigestAll("ask", c.Scope(), c.Key), Type: events.A2ARequest, Time: time.Now().UTC(),
-				Conversation: c.Conversation, Source: c.Seat, Data: data,
-				Questions: events.Questions{Asked: c.Questions.Asked + 1, Owed: c.Questions.Owed},
+				Conversation: c.Conversation, Source: c.Seat, Data: data, Baggage: c.Baggage.Forward(),
+				Questions: events.Questions{Asked: c.Questions.Asked + 1, Owed: c.Questions.Owed, Audience: c.Baggage.Audience()},
 			}
 			if m.Conversation == "" {
 				m.Conversation = m.ID

@@ -47,7 +47,7 @@ func Send(sender func(context.Context, events.Mail) error) Tool {
 			id := events.DigestAll("send", c.Scope(), c.Key)
 			err := sender(ctx, events.Mail{
 				Handle: args.To, Mailbox: events.Inbox, ID: id, Type: args.Type, Time: time.Now().UTC(),
-				Conversation: args.Conversation, Source: c.Seat, Data: args.Data,
+				Conversation: args.Conversation, Source: c.Seat, Data: args.Data, Baggage: c.Baggage.Forward(),
 			})
 			if err != nil {
 				return nil, unheard(fmt.Errorf("mail to %s: %w", args.To, err))

@@ -59,6 +59,7 @@ type Run struct {
 	// Conversation is the one that the turn's mail belongs to, "" for none.
 	Conversation string
 	Questions    events.Questions // that the turn answers
+	Baggage      events.Baggage   // of the turn
 }
 
 // Call is one call of a tool.

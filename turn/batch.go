@@ -122,7 +122,7 @@ func (b *inbox) after(ctx context.Context, seq uint64) (events.Message, error) {
 // that failed often enough runs alone.
 func (b *inbox) gather(ctx context.Context, first events.Message, due []events.OpenMail) (batch, error) {
 	found := batch{msgs: []events.Message{first}}
-	mail, err := events.DecodeMail(b.worker.Subjects, first)
+	mail, err := b.worker.decode(first)
 	if err != nil || !b.worker.takes(mail.Type) || mail.Conversation == "" || b.attempts(first.Seq) >= singlyAfter {
 		return found, nil
 	}
@@ -204,11 +204,11 @@ func (g *gathering) full() bool { return g.shut || len(g.msgs) >= maxBatch }
 
 // take adds the message if it belongs to the batch and fits.
 func (g *gathering) take(msg events.Message) bool {
-	mail, err := events.DecodeMail(g.worker.Subjects, msg)
+	mail, err := g.worker.decode(msg)
 	if err != nil || mail.Conversation != g.mail.Conversation || !g.worker.takes(mail.Type) || g.ids[mail.ID] {
 		return false
 	}
-	if g.bytes += len(mail.Data); g.bytes > maxBatchBytes {
+	if g.bytes += len(mail.Data); g.bytes > maxBatchBytes || mail.Baggage.Audience() != g.mail.Baggage.Audience() {
 		g.shut = true
 		return false
 	}

@@ -49,14 +49,15 @@ type Turn struct {
 // begin makes a turn of its triggers.
 func (w *Worker) begin(t commands.Tenure, agent Agent, todo []trigger, attempt int) *Turn {
 	turn := &Turn{
-		Request: Request{Seat: t.Lease.ID, AgentID: agent.ID, Epoch: t.Epoch, WorkKey: WorkKey(idsOf(todo)), Attempt: attempt},
+		Request: Request{Seat: t.Lease.ID, AgentID: agent.ID, Epoch: t.Epoch, WorkKey: WorkKey(idsOf(todo)), Attempt: attempt, Baggage: todo[0].mail.Baggage},
 		Run:     uuid.NewString(), Began: time.Now(),
 	}
 	for _, t := range todo {
 		turn.Events = append(turn.Events, TriggerEvent{
 			ID: t.mail.ID, Type: t.mail.Type, Time: t.mail.Time, Data: t.mail.Data, Conversation: t.mail.Conversation,
-			Sender: t.mail.From(), SenderName: t.mail.SenderName,
+			Sender: t.mail.From(), SenderName: t.mail.SenderName, Baggage: t.mail.Baggage,
 		})
+		turn.Baggage = turn.Baggage.Join(t.mail.Baggage)
 		turn.Questions = turn.Questions.And(t.mail.Answers())
 	}
 	if w.Memory != nil {
@@ -95,7 +96,7 @@ func (t *Turn) Caller() tool.Run {
 	}
 	return tool.Run{
 		ID: t.Run, Seat: t.Seat, Epoch: t.Epoch, WorkKey: t.WorkKey, From: t.People(), Names: names,
-		Conversation: t.Conversation(), Questions: t.Questions,
+		Conversation: t.Conversation(), Questions: t.Questions, Baggage: t.Baggage,
 		Outside: slices.ContainsFunc(t.Events, func(e TriggerEvent) bool { return e.Type == events.ExternalNotification }),
 	}
 }

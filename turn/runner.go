@@ -38,6 +38,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -55,6 +56,7 @@ type TriggerEvent struct {
 	Conversation string          `json:"conversation"`
 	Sender       string          `json:"sender,omitempty"` // who is speaking: a handle, or platform:id
 	SenderName   string          `json:"sender_name,omitempty"`
+	Baggage      events.Baggage  `json:"-"`
 }
 
 // Request is one attempt at one turn.
@@ -65,8 +67,9 @@ type Request struct {
 	WorkKey string // see WorkKey; "" when no constituent is ledgered
 	Attempt int    // from 1
 	Events  []TriggerEvent
-	Before  []tool.Past // calls that reached outside, of earlier attempts
-	Tools   []tool.Tool // that the agent is offered; Calls does them
+	Before  []tool.Past    // calls that reached outside, of earlier attempts
+	Tools   []tool.Tool    // that the agent is offered; Calls does them
+	Baggage events.Baggage // of the events together
 
 	// Remembers chooses what the seat knows that matters for the turn. That takes time, so a runner calls it
 	// only if its agent reads the result. Nil means that the seat knows nothing.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -90,6 +91,24 @@ type Worker struct {
 	GiveBack func(handle string)
 	// Observe is told what becomes of mail; nil: nothing counts it.
 	Observe Observer
+	// Scope returns the memory scope in which a seat works on the mail. If it is nil, that is the
+	// scope that the mail carries.
+	Scope func(events.Mail) string
+}
+
+// decode reads a message and completes its baggage.
+func (w *Worker) decode(msg events.Message) (events.Mail, error) {
+	mail, err := events.DecodeMail(w.Subjects, msg)
+	if err != nil {
+		return mail, err
+	}
+	if w.Scope != nil {
+		mail.Baggage.Scope = w.Scope(mail)
+	}
+	if mail.Baggage.Chain == "" {
+		mail.Baggage.Chain = events.DigestAll(mail.Handle, mail.ID, strconv.FormatUint(msg.Seq, 10))
+	}
+	return mail, nil
 }
 
 func (w *Worker) takes(mailType string) bool {
@@ -125,7 +144,7 @@ func (w *Worker) handle(ctx context.Context, in *inbox, b batch) then {
 	m := in.m
 	all := make([]trigger, len(b.msgs))
 	for i, msg := range b.msgs {
-		mail, err := events.DecodeMail(w.Subjects, msg)
+		mail, err := w.decode(msg)
 		switch {
 		case err != nil: // it is alone: only readable mail is gathered
 			return w.park(ctx, m, msg, mail, fmt.Sprintf("it cannot be read: %v", err))

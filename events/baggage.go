@@ -1,0 +1,99 @@
+package events
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"unicode/utf8"
+)
+
+// Baggage is the context that travels with a piece of work: from mail into its turn, and from
+// there into the mail, answers and jobs that the turn causes. Agents cannot set it.
+type Baggage struct {
+	Scope       string `json:"scope,omitempty"`       // the memory scope of the work
+	ReplyTo     string `json:"reply_to,omitempty"`    // where the final reply is posted
+	Chain       string `json:"chain,omitempty"`       // shared by all mail that one message caused
+	Hops        int    `json:"hops,omitempty"`        // turns since the start of the chain
+	TraceParent string `json:"traceparent,omitempty"` // W3C trace context
+}
+
+// Headers that hold a mail's Baggage.
+const (
+	HeaderScope       = "scope"
+	HeaderReplyTo     = "reply-to"
+	HeaderChain       = "chain"
+	HeaderHops        = "hops"
+	HeaderTraceParent = "traceparent"
+)
+
+// maxBaggage bounds each value, in bytes. A scope may hold a sender or a conversation.
+const maxBaggage = 2 * MaxMailText
+
+// Forward returns the baggage of mail that the work sends. The reply address stays behind,
+// or the receiver would post to it too.
+func (b Baggage) Forward() Baggage {
+	b.ReplyTo = ""
+	if b.Chain != "" {
+		b.Hops++
+	}
+	return b
+}
+
+// Audience returns the values that say whom the work is for. Mail shares a turn only if they are
+// equal, and an answer restores those of the turn that asked.
+func (b Baggage) Audience() Baggage { return Baggage{Scope: b.Scope, ReplyTo: b.ReplyTo} }
+
+// Join returns the baggage of a batch that gains a later message: the deeper chain wins.
+func (b Baggage) Join(later Baggage) Baggage {
+	if later.Hops > b.Hops {
+		b.Chain, b.Hops = later.Chain, later.Hops
+	}
+	return b
+}
+
+// Answer returns the baggage of the work's answer to q.
+func (b Baggage) Answer(q OpenQuestion) Baggage {
+	b = b.Forward()
+	b.Scope, b.ReplyTo = q.Audience.Scope, q.Audience.ReplyTo
+	return b
+}
+
+// validate checks the values that must not be dropped silently.
+func (b Baggage) validate() error {
+	return errors.Join(validBaggage(HeaderScope, b.Scope), validBaggage(HeaderReplyTo, b.ReplyTo))
+}
+
+func validBaggage(name, value string) error {
+	if len(value) > maxBaggage || !utf8.ValidString(value) {
+		return fmt.Errorf("%s: must be UTF-8 of at most %d bytes", name, maxBaggage)
+	}
+	return line(name, value)
+}
+
+func (b Baggage) encode(h Header) {
+	for _, kv := range [...][2]string{{HeaderScope, b.Scope}, {HeaderReplyTo, b.ReplyTo}, {HeaderChain, b.Chain}, {HeaderTraceParent, b.TraceParent}} {
+		if kv[1] != "" && validBaggage(kv[0], kv[1]) == nil {
+			h.Set(kv[0], kv[1])
+		}
+	}
+	if b.Chain != "" {
+		h.Set(HeaderHops, strconv.Itoa(b.Hops))
+	}
+}
+
+// decodeBaggage ignores an invalid chain or trace, because the mail is still worth working on.
+// Replayed mail starts a new chain.
+func decodeBaggage(h Header) Baggage {
+	b := Baggage{Scope: h.Get(HeaderScope), ReplyTo: h.Get(HeaderReplyTo)}
+	if parent := h.Get(HeaderTraceParent); validBaggage(HeaderTraceParent, parent) == nil {
+		b.TraceParent = parent
+	}
+	chain := h.Get(HeaderChain)
+	if chain == "" || validBaggage(HeaderChain, chain) != nil || h.Get(HeaderReplayOf) != "" {
+		return b
+	}
+	if hops, err := strconv.ParseUint(h.Get(HeaderHops), 10, 30); err == nil {
+		b.Chain, b.Hops = chain, int(hops)
+	}
+	return b
+}
