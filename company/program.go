@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/units"
 )
 
 // readProgramOf reads what a role says of its program: what it gets, which user runs it, and where.
@@ -47,7 +48,7 @@ func refuseProgram(fields strictyaml.Map, why string, keys ...string) {
 }
 
 func readUser(n strictyaml.Place) string {
-	user, ok := n.Text()
+	user, ok := n.Scalar()
 	switch {
 	case !ok:
 	case !userName.MatchString(user):
@@ -84,25 +85,32 @@ func readLimits(n strictyaml.Place) (l Limits) {
 	return l
 }
 
-// readSize reads bytes such as 500MB or 2GB. what and such are for errors.
+// readSize reads bytes such as 500MB or 2G. what and such are for errors.
 func readSize(n strictyaml.Place, least, most float64, what, such string) int64 {
-	text, ok := n.Text()
+	text, ok := n.Scalar()
 	if !ok {
 		return 0
 	}
-	number, unit := text, 0.0
-	for name, bytes := range map[string]float64{"KB": 1e3, "KiB": 1 << 10, "MB": 1e6, "GB": 1e9, "MiB": 1 << 20, "GiB": 1 << 30} {
-		if before, found := strings.CutSuffix(text, name); found {
-			number, unit = strings.TrimSpace(before), bytes
+	// Stored revisions may have any number that strconv reads, such as 1e3MB.
+	decimal, original := text, false
+	if parts := originalSize.FindStringSubmatch(text); parts != nil {
+		if number, err := strconv.ParseFloat(strings.TrimSpace(parts[1]), 64); err == nil {
+			decimal, original = strconv.FormatFloat(number, 'f', -1, 64)+parts[2], true
 		}
 	}
-	size, err := strconv.ParseFloat(number, 64)
-	if size *= unit; err != nil || !(size >= least && size <= most) {
+	size, err := units.Size(decimal)
+	if err != nil || float64(size) < least || float64(size) > most {
 		n.Refuse(strictyaml.Quote(text)+" is not "+what, "write one such as "+such)
 		return 0
 	}
-	return int64(size)
+	if !original {
+		n.Extension("the size "+strictyaml.Quote(text), "write one such as "+such)
+	}
+	return size
 }
+
+// originalSize matches the sizes of feature level 1.
+var originalSize = regexp.MustCompile(`(?s)^(.*)([KMG]i?B)$`)
 
 func readSecrets(n strictyaml.Place) map[string]string {
 	names, values, ok := n.Entries(MaxEnv)
@@ -136,7 +144,7 @@ func readEnv(n strictyaml.Place, secrets map[string]string) map[string]string {
 	}
 	env := make(map[string]string, len(names))
 	for i, name := range names {
-		text, ok := values[i].Text()
+		text, ok := values[i].Scalar()
 		switch {
 		case !ok:
 		case !variableName.MatchString(name):

@@ -78,7 +78,7 @@ func readLabels(n strictyaml.Place, limit int) map[string]string {
 		if !ValidLabel(key) {
 			values[i].Refuse(strictyaml.Quote(key)+" is not a label's key: a key is "+LabelRule, "write one such as zone")
 		}
-		value, ok := values[i].Text()
+		value, ok := values[i].Scalar()
 		if ok && !ValidLabel(value) {
 			values[i].Refuse(strictyaml.Quote(value)+" is not a label's value: a value is "+LabelRule, "write one such as eu-west")
 		}
@@ -277,7 +277,7 @@ func readArgs(n strictyaml.Place) []string {
 	}
 	args := make([]string, len(list))
 	for i, one := range list {
-		arg, ok := one.Text()
+		arg, ok := one.Scalar()
 		switch {
 		case !ok:
 		case len(arg) > MaxArg:

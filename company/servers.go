@@ -135,7 +135,7 @@ func readTexts(n strictyaml.Place) map[string]string {
 	}
 	all := make(map[string]string, len(names))
 	for i, name := range names {
-		text, ok := values[i].Text()
+		text, ok := values[i].Scalar()
 		switch {
 		case !ok:
 		case name == "" || strings.ContainsAny(name, "= \t\r\n\x00:"):

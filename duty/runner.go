@@ -29,6 +29,10 @@ type Duty struct {
 	// Tick does it once. ctx ends when the node stops or has lost the duty; what
 	// must not be cut short by that is for Tick to finish, within a bound.
 	Tick func(ctx context.Context) error
+	// Ready, unless nil, reports whether this node can do the duty. It is called
+	// before and between ticks, and must not block. A node that is not ready
+	// does not claim the duty, and releases it if it holds it.
+	Ready func() bool
 }
 
 // Leases writes the leases of duties; *commands.Shell does.
@@ -102,7 +106,9 @@ func (r *Runner) Run(ctx context.Context) error {
 	loops.Wait()
 	stop()
 	beats.Wait()
-	r.giveBack(context.WithoutCancel(ctx))
+	for _, d := range r.duties {
+		r.release(ctx, d.Name)
+	}
 	return context.Cause(ctx)
 }
 
@@ -119,6 +125,8 @@ func (r *Runner) loop(ctx context.Context, d Duty) {
 		case <-ctx.Done():
 			return
 		case <-idle.C:
+			beat.Waits(releaseTimeout)
+			r.releaseIfUnready(ctx, d)
 			beat.Waits(0)
 			continue
 		case <-due.C:
@@ -135,6 +143,9 @@ const tickTimeout = 10 * time.Minute
 
 // tick does the duty once, if it is this node's.
 func (r *Runner) tick(ctx context.Context, d Duty) {
+	if r.releaseIfUnready(ctx, d) {
+		return
+	}
 	t := r.ensure(ctx, d.Name)
 	if t == nil {
 		return
@@ -264,25 +275,33 @@ func (r *Runner) renew(ctx context.Context) {
 	}
 }
 
-// giveBack releases every duty that is held.
-func (r *Runner) giveBack(ctx context.Context) {
+// releaseIfUnready releases a duty that this node cannot do, and reports whether that is so.
+func (r *Runner) releaseIfUnready(ctx context.Context, d Duty) (unready bool) {
+	if d.Ready == nil || d.Ready() {
+		return false
+	}
+	r.release(ctx, d.Name)
+	return true
+}
+
+// release releases a lease if it is held, even after ctx has ended.
+func (r *Runner) release(ctx context.Context, name string) {
 	r.mu.Lock()
-	terms := r.held
-	r.held = map[string]*term{}
+	t := r.held[name]
+	delete(r.held, name)
 	r.mu.Unlock()
-	for name, t := range terms {
-		t.lapse.Stop()
-		t.end(context.Canceled)
-		releasing, cancel := context.WithTimeout(ctx, releaseTimeout)
-		err := r.deps.Leases.Release(releasing, t.tenure, events.ReasonDrain, "")
-		cancel()
-		var ended *aggregates.EndedError
-		switch {
-		case errors.As(err, &ended):
-		case err != nil:
-			r.log.Warn(logNotReleased, keyDuty, name, keyEpoch, t.tenure.Epoch, keyErr, err)
-		default:
-			r.log.Info(logReleased, keyDuty, name, keyEpoch, t.tenure.Epoch)
-		}
+	if t == nil {
+		return
+	}
+	t.lapse.Stop()
+	t.end(context.Canceled)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+	defer cancel()
+	switch err := r.deps.Leases.Release(ctx, t.tenure, events.ReasonDrain, ""); {
+	case errors.As(err, new(*aggregates.EndedError)):
+	case err != nil:
+		r.log.Warn(logNotReleased, keyDuty, name, keyEpoch, t.tenure.Epoch, keyErr, err)
+	default:
+		r.log.Info(logReleased, keyDuty, name, keyEpoch, t.tenure.Epoch)
 	}
 }

@@ -19,9 +19,10 @@ import (
 // worker is a node that runs duties.
 type worker struct {
 	*node
-	shell *commands.Shell
-	ticks atomic.Int32
-	stop  func() // tells it to stop, and waits for the end
+	shell   *commands.Shell
+	ticks   atomic.Int32
+	unready atomic.Bool
+	stop    func() // tells it to stop, and waits for the end
 }
 
 // worker starts a node whose duty "sweep" is due every so often. ticking, unless
@@ -31,7 +32,7 @@ func (w *world) worker(id string, every time.Duration, ticking func(ctx context.
 	k := &worker{node: n, shell: commands.New(broker.NewLog(n.conn), w.subjects, w.incarnation(id))}
 	r := duty.NewRunner(duty.Config{NodeID: id, TTL: ttl, Protocol: 4}, duty.Deps{
 		Leases: k.shell, Unseen: n.logClock.UnseenFor, Now: n.clocks.now, Log: slog.New(slog.NewTextHandler(n.log, nil)),
-	}, duty.Duty{Name: "sweep", Every: every, Tick: func(ctx context.Context) error {
+	}, duty.Duty{Name: "sweep", Every: every, Ready: func() bool { return !k.unready.Load() }, Tick: func(ctx context.Context) error {
 		k.ticks.Add(1)
 		if ticking != nil {
 			return ticking(ctx)
@@ -212,5 +213,23 @@ func TestTickEndsWithTheTenure(t *testing.T) {
 		}
 		b.stop()
 		a.stop()
+	})
+}
+
+func TestUnreadyNodeReleasesItsDuty(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		a := w.worker("a", time.Minute, nil)
+		time.Sleep(10 * time.Second)
+		a.unready.Store(true)
+		time.Sleep(5 * time.Minute)
+		if l := w.duty(); l.Status != aggregates.LeaseFree || l.Epoch != 1 || a.ticks.Load() != 1 {
+			t.Fatalf("lease %+v after %d ticks; want it released after the first, and not claimed again", l, a.ticks.Load())
+		}
+		a.unready.Store(false)
+		time.Sleep(time.Minute)
+		if l := w.duty(); l.Epoch != 2 || a.ticks.Load() != 2 {
+			t.Errorf("lease %+v after %d ticks; want a second tenure and a second tick", l, a.ticks.Load())
+		}
 	})
 }

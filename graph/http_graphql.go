@@ -17,6 +17,7 @@ import (
 	"github.com/vektah/gqlparser/v2/gqlerror"
 
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/units"
 )
 
 // The media type of answers to callers who know it, and of all others.
@@ -136,7 +137,7 @@ func patienceOf(r *http.Request) (time.Duration, error) {
 	if said == "" {
 		return most, nil
 	}
-	patience, err := time.ParseDuration(said)
+	patience, err := units.Duration(said)
 	if err != nil || patience <= 0 {
 		return 0, model.Badf(headerTimeLeft, "%q is not a duration; write for example 30s", said)
 	}

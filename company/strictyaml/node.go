@@ -1,11 +1,14 @@
 package strictyaml
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/seat-tenure/tenure/internal/units"
 )
 
 // Place is one in a document. Every reading method reports what it cannot
@@ -26,8 +29,17 @@ func (n Place) Column() int { return n.v.column }
 func (n Place) Path() string { return n.path }
 
 // Refuse reports what is wrong with the node, and what to write instead.
-func (n Place) Refuse(message, fix string) {
-	n.report.Add(Problem{Path: n.path, Line: n.v.line, Column: n.v.column, Message: message, Fix: fix})
+func (n Place) Refuse(message, fix string) { n.report.Add(n.problem(message, fix)) }
+
+// Warn reports something that is allowed, but probably a mistake.
+func (n Place) Warn(message, fix string) { n.report.note(&n.report.warnings, n.problem(message, fix)) }
+
+// Extension records a spelling that builds at feature level 1 cannot read.
+// what names it, and fix gives a spelling that they can.
+func (n Place) Extension(what, fix string) { n.report.note(&n.report.extensions, n.problem(what, fix)) }
+
+func (n Place) problem(message, fix string) Problem {
+	return Problem{Path: n.path, Line: n.v.line, Column: n.v.column, Message: message, Fix: fix}
 }
 
 func (n Place) wrongType(want, fix string) {
@@ -120,20 +132,34 @@ func (n Place) Bool() (bool, bool) {
 	return strings.EqualFold(n.v.text, "true"), true
 }
 
-// Duration reads text such as 10m or 1m30s.
+// Duration reads text such as 10m, 1m30s or 1d.
 func (n Place) Duration() (time.Duration, bool) {
-	const fix = "write a number and a unit, such as 500ms, 30s or 10m"
 	if n.v.kind != kindText {
-		n.wrongType("a duration", fix)
+		n.wrongType("a duration", "write a number and a unit, such as 500ms, 30s or 10m")
 		return 0, false
 	}
-	d, err := time.ParseDuration(n.v.text)
-	if err != nil {
-		n.Refuse(Quote(n.v.text)+" is not a duration", fix)
+	d, err := units.Duration(n.v.text)
+	if bad, ok := errors.AsType[*units.ParseError](err); ok {
+		n.Refuse(Quote(n.v.text)+" is not a duration", bad.Fix)
 		return 0, false
+	}
+	if _, err := time.ParseDuration(n.v.text); err != nil {
+		n.Extension("the duration "+Quote(n.v.text), "write "+ShortDuration(d))
 	}
 	return d, true
 }
+
+// Scalar reads text, a number, true or false, exactly as it is written.
+func (n Place) Scalar() (string, bool) {
+	if k := n.v.kind; k == kindInteger || k == kindBool || k == kindOther {
+		n.Extension(Quote(n.v.text)+" without quotes", "write it in quotes")
+		return n.v.text, true
+	}
+	return n.Text()
+}
+
+// Empty reports whether the value is null, or nothing is written.
+func (n Place) Empty() bool { return n.v.kind == kindNull }
 
 // List reads a list of at most limit values.
 func (n Place) List(limit int) ([]Place, bool) {
@@ -162,7 +188,7 @@ func (n Place) Texts(limit int) ([]string, bool) {
 	list, ok := n.List(limit)
 	out := make([]string, 0, len(list))
 	for _, one := range list {
-		s, good := one.Text()
+		s, good := one.Scalar()
 		ok = ok && good
 		out = append(out, s)
 	}

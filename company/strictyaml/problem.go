@@ -53,6 +53,8 @@ type ProblemReport struct {
 	source   string
 	problems Problems
 	dropped  int
+
+	warnings, extensions *ProblemReport // nil while there are none
 }
 
 // NewReport returns an empty report on the named source.
@@ -75,7 +77,7 @@ func (r *ProblemReport) Add(p Problem) {
 // The order of problems without a line among themselves is the order of Add,
 // and they come first.
 func (r *ProblemReport) Problems() Problems {
-	if len(r.problems) == 0 {
+	if r == nil || len(r.problems) == 0 {
 		return nil
 	}
 	out := slices.Clone(r.problems)
@@ -91,6 +93,20 @@ func (r *ProblemReport) Problems() Problems {
 	}
 	return out
 }
+
+// note adds p to one of the lists that do not make a document invalid.
+func (r *ProblemReport) note(list **ProblemReport, p Problem) {
+	if *list == nil {
+		*list = NewReport(r.source)
+	}
+	(*list).Add(p)
+}
+
+// Warnings returns what Place.Warn reported, by line and column.
+func (r *ProblemReport) Warnings() Problems { return r.warnings.Problems() }
+
+// Extensions returns the spellings that builds at feature level 1 cannot read, by line and column.
+func (r *ProblemReport) Extensions() Problems { return r.extensions.Problems() }
 
 // Err returns Problems as an error, and nil when there is none.
 func (r *ProblemReport) Err() error {

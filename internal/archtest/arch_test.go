@@ -93,6 +93,7 @@ var folders = map[string]folderRule{
 	"cmd/node/demo": {nil, "the demo's agents know what every program on a seat knows: the protocol"},
 	"cmd/node/dev": {[]string{"broker", "company", "examples", "lines", "graph/client", "process/config", "plain/exit", "plain", "roster", "process", "process/statedir"},
 		"a fleet on one machine is nodes that are started, and nothing that a user could not start"},
+	"internal/units":   {nil, "every folder may import it, so that durations, sizes and times are parsed in one way"},
 	"plain/exit":       {nil, "all packages that end the program use the same exit codes"},
 	"plain":            {nil, "all packages make text fit to be shown in the same way"},
 	"process/statedir": {nil, "nodes and commands share this folder, and nothing else"},

@@ -46,6 +46,7 @@ type judged struct {
 	Seats    int          `json:"seats"`
 	Humans   int          `json:"humans"`
 	Problems []apiProblem `json:"problems"`
+	Warnings []apiProblem `json:"warnings,omitempty"`
 }
 
 type apiProblem struct {
@@ -87,6 +88,15 @@ func problemsOf(err error) []apiProblem {
 	return out
 }
 
+// printWarnings prints a document's warnings and returns them.
+func printWarnings(cmd *cobra.Command, file string, doc []byte) []apiProblem {
+	warnings := problemsOf(company.Warnings(file, doc))
+	for _, w := range warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", w.say(file))
+	}
+	return warnings
+}
+
 // badDocument is how a command ends that was given one with problems.
 func badDocument(file string, problems []apiProblem) error {
 	lines := make([]string, len(problems))
@@ -118,6 +128,7 @@ is fine, 78 when it is not.`,
 			} else if wrong != nil {
 				return wrong
 			}
+			j.Warnings = printWarnings(cmd, name, doc)
 			out := c.output(cmd)
 			switch {
 			case out.format != formatText:
@@ -264,6 +275,7 @@ func (c *cli) applyFile(cmd *cobra.Command, path string, expected int, a *act) e
 		}
 		return err
 	}
+	printWarnings(cmd, name, doc)
 	cl, err := c.client(cmd)
 	if err != nil {
 		return err

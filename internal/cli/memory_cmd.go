@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/units"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -122,12 +123,9 @@ func (m *moment) Set(s string) error {
 		m.value = map[string]any{"position": s}
 		return nil
 	}
-	t, err := time.Parse(time.RFC3339, s)
-	if ago, notAgo := time.ParseDuration(s); notAgo == nil && ago > 0 {
-		t, err = time.Now().Add(-ago), nil
-	}
+	t, err := units.PastTime(s, time.Now())
 	if err != nil {
-		return errors.New("write a time such as 2026-03-01T09:00:00Z, how long ago it was, such as 5m, or a position")
+		return fmt.Errorf("%w, or a position", err)
 	}
 	m.value = map[string]any{"time": t.UTC().Format(time.RFC3339Nano)}
 	return nil

@@ -16,7 +16,7 @@ func TestMomentAgo(t *testing.T) {
 	if err != nil || got.Before(before.Add(-5*time.Minute)) || got.After(time.Now().Add(-5*time.Minute)) {
 		t.Errorf("5m at %s: got %s, %v", before, m.String(), err)
 	}
-	for _, wrong := range []string{"-5m", "0s", "0", "yesterday", ""} {
+	for _, wrong := range []string{"0s", "0", "soon", ""} {
 		if err := m.Set(wrong); err == nil {
 			t.Errorf("%q: got no error", wrong)
 		}

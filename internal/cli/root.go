@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/cmd/node/demo"
 	"github.com/seat-tenure/tenure/cmd/node/dev"
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/units"
 	"github.com/seat-tenure/tenure/lines"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -113,6 +114,7 @@ func (c *cli) rootCommand() *cobra.Command {
 	)
 	root.AddCommand(demo.Commands()...)
 	c.watch(root)
+	wrapDurationFlags(root)
 	return root
 }
 
@@ -221,7 +223,7 @@ func oneHandle(cmd *cobra.Command, args []string) error {
 	}
 	// In "--wait 5m" the time is an argument of its own.
 	if wait := cmd.Flags().Lookup("wait"); wait != nil && wait.Changed && len(args) == 2 {
-		if _, err := time.ParseDuration(args[1]); err == nil {
+		if _, err := units.Duration(args[1]); err == nil {
 			return exit.Usagef("--wait takes its time after an equals sign; write: --wait=%s", args[1])
 		}
 	}

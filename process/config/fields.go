@@ -1,12 +1,14 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/units"
 )
 
 // field is one value that can be set: in the node file under its path, in
@@ -107,7 +109,7 @@ func setFromNode(at any, n strictyaml.Place) bool {
 		keys, values, ok := n.Entries(maxNodeLabels)
 		labels := make(map[string]string, len(keys))
 		for i, key := range keys {
-			text, good := values[i].Text()
+			text, good := values[i].Scalar()
 			ok = ok && good
 			labels[key] = text
 		}
@@ -144,9 +146,9 @@ func setFromText(at any, text string) (message, fix string) {
 		}
 		*at = text == "true"
 	case *time.Duration:
-		d, err := time.ParseDuration(text)
-		if err != nil {
-			return strictyaml.Quote(text) + " is not a duration", "write a number and a unit, such as 500ms, 30s or 10m"
+		d, err := units.Duration(text)
+		if bad, ok := errors.AsType[*units.ParseError](err); ok {
+			return strictyaml.Quote(text) + " is not a duration", bad.Fix
 		}
 		*at = d
 	case *[]string:

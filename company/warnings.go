@@ -1,0 +1,41 @@
+package company
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/seat-tenure/tenure/company/strictyaml"
+)
+
+// Warnings returns what a document may say but probably does not mean.
+// Warnings never keep a document from being applied.
+func Warnings(name string, doc []byte) Problems {
+	root, report, ok := strictyaml.Parse(name, doc, MaxDocument)
+	if !ok {
+		return nil
+	}
+	readCompany(root)
+	root.EachText(warnOfPlaceholders)
+	return report.Warnings()
+}
+
+var (
+	// expanded matches the paths of values in which people expect substitution.
+	// Arguments are left out, since they are often shell scripts.
+	expanded = regexp.MustCompile(`\.(env|headers)\.|\.(url|dir)$`)
+	// placeholder matches the ways of shells, Compose, editors and CI systems to name a variable.
+	placeholder = regexp.MustCompile(`\$?\{\{[^{}]*\}\}|\$\{[^}]*\}?|\$?\{?\bsecrets?:[\w.-]+\}|\$secrets?:[\w.-]+|\$\(\w+\)|\$[A-Z_][A-Z0-9_]+`)
+)
+
+func warnOfPlaceholders(n strictyaml.Place, text string) {
+	if !expanded.MatchString(n.Path()) {
+		return
+	}
+	for _, found := range placeholder.FindAllString(text, -1) {
+		if secretPattern.MatchString(found) || found == SeatDir && strings.HasPrefix(n.Path(), "servers.") {
+			continue
+		}
+		n.Warn(strictyaml.Quote(found)+" is not replaced, and is passed on as written",
+			"write the value, or ${secret:NAME} in env or headers with NAME listed in the role's secrets")
+	}
+}
