@@ -43,8 +43,8 @@ type Asker struct {
 
 // Serve has the bus answer other nodes.
 func (a *Asker) Serve() {
-	a.Bus.Answer(questionSeat, a.serveSeat)
-	a.Bus.Answer(questionSeats, a.serveSeats)
+	a.seatMethod().Serve()
+	a.seatsMethod().Serve()
 }
 
 // Ask has the seat's holder answer. Errors: *knowledge.BeforeHistoryError, and refusals with the
@@ -91,16 +91,12 @@ func (a *Asker) newest(ctx context.Context, handle string) (commands.Tenure, err
 
 // of asks one holder. It drops the answer if the seat is known to have had a later tenure.
 func (a *Asker) of(ctx context.Context, h commands.Tenure, handle string, q knowledge.Inquiry) (answer knowledge.Answer, err error) {
-	if h.Owner == a.Self {
-		answer, err = a.answer(ctx, handle, q)
-	} else {
-		var told toldSeat
-		if err = a.Bus.Inquire(ctx, h.Owner.NodeID(), questionSeat, askSeat{handle, q}, &told); err == nil {
-			answer, err = told.answer()
-		}
-		if err == nil && q.Want == knowledge.WantCalls && answer.Calls == nil {
-			err = errListsNoCalls
-		}
+	told, err := a.seatMethod().Call(ctx, h.Owner.NodeID(), askSeat{handle, q})
+	if err == nil {
+		answer, err = told.answer()
+	}
+	if err == nil && q.Want == knowledge.WantCalls && answer.Calls == nil {
+		err = errListsNoCalls
 	}
 	if err != nil {
 		return answer, err
@@ -199,11 +195,8 @@ func (a *Asker) Summaries(ctx context.Context, held map[events.Incarnation][]str
 
 // summariesOf asks one holder.
 func (a *Asker) summariesOf(ctx context.Context, owner events.Incarnation, ask askSeats) (map[string]knowledge.Summary, error) {
-	if owner == a.Self {
-		return a.summaries(ask).Seats, nil
-	}
-	var told toldSeats
-	if err := a.Bus.Inquire(ctx, owner.NodeID(), questionSeats, ask, &told); err != nil {
+	told, err := a.seatsMethod().Call(ctx, owner.NodeID(), ask)
+	if err != nil {
 		return nil, err
 	}
 	for _, s := range told.Seats {
@@ -215,7 +208,7 @@ func (a *Asker) summariesOf(ctx context.Context, owner events.Incarnation, ask a
 }
 
 // summaries leaves out the seats that this node does not hold.
-func (a *Asker) summaries(ask askSeats) toldSeats {
+func (a *Asker) summaries(_ context.Context, ask askSeats) (toldSeats, error) {
 	told := toldSeats{Seats: map[string]knowledge.Summary{}}
 	for _, handle := range ask.Handles {
 		s := a.Here.of(handle)
@@ -234,5 +227,5 @@ func (a *Asker) summaries(ask askSeats) toldSeats {
 			told.Seats[handle] = sum
 		}
 	}
-	return told
+	return told, nil
 }

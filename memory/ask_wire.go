@@ -2,14 +2,12 @@ package memory
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/peer"
 	"github.com/seat-tenure/tenure/knowledge"
-	"github.com/seat-tenure/tenure/refusal"
 )
 
 type askSeat struct {
@@ -110,36 +108,34 @@ func (t toldSeat) answer() (knowledge.Answer, error) {
 	return a, nil
 }
 
-// serveSeat answers another node. A page that is too long for one answer ends earlier.
-func (a *Asker) serveSeat(ctx context.Context, req broker.Request) (json.RawMessage, error) {
-	var ask askSeat
-	if err := json.Unmarshal(req.Args, &ask); err != nil {
-		return nil, refusal.New(refusal.Unreadable, "%v", err)
-	}
+func (a *Asker) seatMethod() peer.Method[askSeat, toldSeat] {
+	return peer.Method[askSeat, toldSeat]{Name: questionSeat, Bus: a.Bus, Self: a.Self, Handle: a.serveSeat, Shrink: (*toldSeat).halve}
+}
+
+func (a *Asker) seatsMethod() peer.Method[askSeats, toldSeats] {
+	return peer.Method[askSeats, toldSeats]{Name: questionSeats, Bus: a.Bus, Self: a.Self, Handle: a.summaries}
+}
+
+func (a *Asker) serveSeat(ctx context.Context, ask askSeat) (toldSeat, error) {
 	answer, err := a.answer(ctx, ask.Handle, ask.Inquiry)
 	told := toldSeat{Holder: answer.Holder, Epoch: answer.Epoch, UpTo: answer.UpTo, Conversations: answer.Conversations, Works: answer.Works, Calls: answer.Calls, More: answer.More, Total: answer.Total}
 	if err != nil && !errors.As(err, &told.Before) {
-		return nil, err
+		return toldSeat{}, err
 	}
 	for _, f := range answer.Rows {
 		told.Rows = append(told.Rows, tell(f))
 	}
-	for {
-		raw, err := json.Marshal(told)
-		if err != nil || len(raw) <= broker.MaxReply || len(told.Rows)+len(told.Conversations)+len(told.Calls) < 2 {
-			return raw, err
-		}
-		told.More = true
-		told.Rows, told.Conversations, told.Calls = half(told.Rows), half(told.Conversations), half(told.Calls)
+	return told, nil
+}
+
+// halve ends the page earlier.
+func (t *toldSeat) halve() bool {
+	if len(t.Rows)+len(t.Conversations)+len(t.Calls) < 2 {
+		return false
 	}
+	t.More = true
+	t.Rows, t.Conversations, t.Calls = half(t.Rows), half(t.Conversations), half(t.Calls)
+	return true
 }
 
 func half[T any](all []T) []T { return all[:len(all)/2] }
-
-func (a *Asker) serveSeats(_ context.Context, req broker.Request) (json.RawMessage, error) {
-	var ask askSeats
-	if err := json.Unmarshal(req.Args, &ask); err != nil {
-		return nil, refusal.New(refusal.Unreadable, "%v", err)
-	}
-	return json.Marshal(a.summaries(ask))
-}

@@ -113,7 +113,7 @@ func New(d Deps) *Operator {
 			return o.serve(commands.DryRun(ctx), name, do, req)
 		})
 	}
-	d.Bus.Answer(questionPaused, o.servePaused)
+	o.pausedMethod().Serve()
 	return o
 }
 

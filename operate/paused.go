@@ -2,15 +2,14 @@ package operate
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/peer"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -34,16 +33,8 @@ type askPaused struct {
 	Position uint64 `json:"position"` // of the pause in FLEET
 }
 
-func (o *Operator) servePaused(ctx context.Context, req broker.Request) (json.RawMessage, error) {
-	var a askPaused
-	if err := json.Unmarshal(req.Args, &a); err != nil {
-		return nil, refusal.New(refusal.Unreadable, "%v", err)
-	}
-	found, err := o.found(ctx, a)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(found)
+func (o *Operator) pausedMethod() peer.Method[askPaused, turn.PauseFound] {
+	return peer.Method[askPaused, turn.PauseFound]{Name: questionPaused, Bus: o.Bus, Self: o.Self, Handle: o.found}
 }
 
 // found answers for a seat of this node.
@@ -65,7 +56,7 @@ func (o *Operator) Paused(ctx context.Context, handle string, position uint64) *
 		if now.Status == aggregates.LeaseFree { // its last holder has proven that nothing of it is left (H6)
 			return &model.PausedTurn{State: model.PausedTurnStateNone, Mail: []string{}}
 		}
-		found, err := o.askHolder(ctx, now.Owner, askPaused{handle, now.Epoch, position})
+		found, err := o.pausedMethod().Call(ctx, now.Owner.NodeID(), askPaused{handle, now.Epoch, position})
 		switch {
 		case err == nil:
 			return pausedTurn(found)
@@ -79,14 +70,6 @@ func (o *Operator) Paused(ctx context.Context, handle string, position uint64) *
 		case <-ctx.Done():
 		}
 	}
-}
-
-func (o *Operator) askHolder(ctx context.Context, holder events.Incarnation, a askPaused) (found turn.PauseFound, err error) {
-	if holder == o.Self {
-		return o.found(ctx, a)
-	}
-	err = o.Bus.Inquire(ctx, holder.NodeID(), questionPaused, a, &found)
-	return found, err
 }
 
 func notKnown(format string, args ...any) *model.PausedTurn {

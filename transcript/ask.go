@@ -3,7 +3,6 @@ package transcript
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/peer"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -22,7 +22,7 @@ const (
 	askFor     = 2 * time.Second        // how long people wait for a node
 	waitFor    = 5 * time.Second        // how long a node waits for new entries before it says that there are none
 	roundEvery = 500 * time.Millisecond // at most, the others are asked again
-	maxWaiting = 16                     // other nodes' followers for whom this one waits; more are answered at once
+	maxWaiting = 16                     // followers for whom this node waits; more are answered at once
 	maxTenures = 100                    // of a seat whose holders are asked
 	maxNamed   = 5                      // nodes that one entry names
 )
@@ -55,16 +55,22 @@ type Collector struct {
 // Serve has the bus answer other nodes.
 func (c *Collector) Serve() {
 	c.waiting = make(chan struct{}, maxWaiting)
-	c.Bus.Answer(question, c.serve)
+	c.method().Serve()
 }
 
-func (c *Collector) serve(ctx context.Context, req broker.Request) (json.RawMessage, error) {
-	var ask asked
-	if err := json.Unmarshal(req.Args, &ask); err != nil {
-		return nil, refusal.New(refusal.Unreadable, "%v", err)
-	}
+func (c *Collector) method() peer.Method[asked, told] {
+	return peer.Method[asked, told]{Name: question, Bus: c.Bus, Self: c.Self, Handle: c.serve, Shrink: (*told).dropOlderHalf}
+}
+
+func (t *told) dropOlderHalf() bool {
+	half := len(t.Entries) / 2
+	t.Entries = t.Entries[half:]
+	return half > 0
+}
+
+func (c *Collector) serve(ctx context.Context, ask asked) (told, error) {
 	if ask.Owner != c.Self {
-		return nil, refusal.New(refusal.HolderUnavailable, "the process that ran the agent has ended, and what it kept is gone")
+		return told{}, refusal.New(refusal.HolderUnavailable, "the process that ran the agent has ended, and what it kept is gone")
 	}
 	if ask.Wait {
 		select {
@@ -74,12 +80,7 @@ func (c *Collector) serve(ctx context.Context, req broker.Request) (json.RawMess
 		default:
 		}
 	}
-	for most := maxEntries; ; most /= 2 { // of text that is long in JSON the newest half is sent
-		raw, err := json.Marshal(told{c.Here.since(ask.Handle, ask.After, most)})
-		if err != nil || len(raw) <= broker.MaxReply || most < 2 {
-			return raw, err
-		}
-	}
+	return told{c.Here.since(ask.Handle, ask.After, maxEntries)}, nil
 }
 
 func (c *Collector) await(ctx context.Context, ask asked) {
@@ -190,19 +191,12 @@ func lost(nodes []string) string {
 }
 
 func (c *Collector) ask(ctx context.Context, ask asked) ([]graph.TranscriptEntry, error) {
-	if ask.Owner == c.Self {
-		if ask.Wait {
-			c.await(ctx, ask)
-		}
-		return c.Here.since(ask.Handle, ask.After, maxEntries), nil
-	}
 	patience := askFor
 	if ask.Wait {
 		patience += waitFor
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	var answer told
-	err := c.Bus.Inquire(ctx, ask.Owner.NodeID(), question, ask, &answer)
+	answer, err := c.method().Call(ctx, ask.Owner.NodeID(), ask)
 	return answer.Entries, err
 }

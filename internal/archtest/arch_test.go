@@ -19,6 +19,7 @@ var pure = []string{"events", "refusal", "placement", "aggregates", "sagas", "pr
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
+	"internal/sandbox",
 	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
 	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/robust",
 }
@@ -66,6 +67,10 @@ var folders = map[string]folderRule{
 	"child":  {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
 	"turn": {[]string{"child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
 		"a turn asks for admission through an interface; it may not reach into the host"},
+	"internal/peer": {[]string{"events", "refusal", "broker"},
+		"a request reaches its handler in one way, on this node or another"},
+	"internal/sandbox": {[]string{"events", "refusal", "company", "child", "secret", "internal/peer"},
+		"a sandbox outlives turns and tenures, so it may depend on neither"},
 	"servers": {[]string{"child", "part", "tool"},
 		"a seat's MCP servers come up and go down with it, whoever calls their tools"},
 	"recall": {nil, "searching texts needs no idea of where they come from"},
@@ -75,9 +80,9 @@ var folders = map[string]folderRule{
 		"it asks models, and what the answers are for is not its business"},
 	"knowledge": {[]string{"events", "recall"}, "what a seat knows is a fold of its rows, and the same wherever it is read"},
 	"learning":  {[]string{"events", "knowledge", "recall"}, "what to keep, merge and drop is decided from what a seat knows"},
-	"memory": {[]string{"events", "refusal", "aggregates", "company", "clock", "commands", "part", "child", "tool", "turn", "knowledge", "learning", "recall", "openai", "broker"},
+	"memory": {[]string{"internal/peer", "events", "refusal", "aggregates", "company", "clock", "commands", "part", "child", "tool", "turn", "knowledge", "learning", "recall", "openai", "broker"},
 		"a seat's memory is told about tenures; it may not reach into the host"},
-	"transcript": {[]string{"events", "refusal", "projections", "turn", "graph", "broker"},
+	"transcript": {[]string{"internal/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
 		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
 	"graph": {[]string{"events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
 		"the API reads views and sends commands; broker, store and host come as interfaces"},
@@ -103,9 +108,9 @@ var folders = map[string]folderRule{
 		"a client knows the API and the events, and nothing that runs a node"},
 	"roster": {[]string{"events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "plain/exit"},
 		"every node registers its company's mailboxes, whatever runs there"},
-	"operate": {[]string{"events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
+	"operate": {[]string{"internal/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
 		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
-	"process": {[]string{"events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
+	"process": {[]string{"internal/sandbox", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
 		"lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir"},
 		"a node runs without a command line, and asks no other through its API"},
 	"bench":           {[]string{everything}, "measures whatever there is"},

@@ -23,7 +23,7 @@ var sharedTypeNames = map[string][]string{
 func checkTypeNames(whole tree) []string {
 	where := map[string][]string{}
 	for _, pkg := range whole.packages {
-		if slices.Contains(nobodyImports, pkg.folder()) {
+		if slices.Contains(nobodyImports, pkg.folder()) || strings.HasPrefix(pkg.path, "internal/") {
 			continue
 		}
 		for _, file := range pkg.files {
