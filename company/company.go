@@ -46,6 +46,11 @@ type Role struct {
 	Limits  Limits            // of its program
 	Confine bool              // bubblewrap hides the node, other seats and their processes from its program
 	Servers []ToolServer      // whose tools its agent can call
+	// Supervisor is the human role that decides approvals and answers sandboxes; "" for any operator.
+	Supervisor string
+	Approve    []string            // tools whose calls wait for approval; see NeedsApproval
+	Sandbox    *events.SandboxSpec // nil: the agent cannot call run_sandbox
+	SlackUser  string              // a human's member ID on Slack
 	// Again: a turn that breaks after it acted is run again, and is told what was done.
 	Again bool
 }

@@ -98,9 +98,11 @@ func readRoles(n strictyaml.Place, servers map[string]ToolServer) []Role {
 	}
 	roles := make([]Role, 0, len(list))
 	lines := map[string]int{}
+	people := &humans{slackUsers: map[string]string{}}
 	for _, one := range list {
-		roles = append(roles, readRole(one, lines, servers))
+		roles = append(roles, readRole(one, people, lines, servers))
 	}
+	people.check(roles)
 	return roles
 }
 
@@ -114,9 +116,9 @@ var notForHumans = [...]struct{ field, why, fix string }{
 }
 
 // readRole reads one role. lines has the line of each handle so far, and servers those of the document.
-func readRole(n strictyaml.Place, lines map[string]int, servers map[string]ToolServer) Role {
+func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers map[string]ToolServer) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.Fields("handle", "title", "kind", "placement", "runner", "learning", "secrets", "env", "user", "dir", "limits", "confine", "servers", "when_broken")
+	fields, ok := n.Fields("handle", "title", "kind", "placement", "runner", "learning", "secrets", "env", "user", "dir", "limits", "confine", "servers", "when_broken", "supervisor", "approve", "sandbox", "slack_user")
 	if !ok {
 		return role
 	}
@@ -139,6 +141,7 @@ func readRole(n strictyaml.Place, lines map[string]int, servers map[string]ToolS
 			}
 		}
 		refuseProgram(fields, "a human has no programs", "secrets", "env", "user", "dir", "limits", "confine")
+		people.read(&role, fields)
 		return role
 	}
 	if placement, has := fields.Get("placement"); has {
@@ -153,6 +156,7 @@ func readRole(n strictyaml.Place, lines map[string]int, servers map[string]ToolS
 		role.Reflects = readLearning(learning, role.Runner)
 	}
 	readProgramOf(&role, fields)
+	people.read(&role, fields)
 	if names, has := fields.Get("servers"); has {
 		role.Servers = serversOf(names, role, servers)
 	}

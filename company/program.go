@@ -17,7 +17,10 @@ func readProgramOf(role *Role, fields strictyaml.Map) {
 		role.Secrets = readSecrets(n)
 	}
 	if role.Runner.Echo || role.Runner.Model.Prompt != "" {
-		refuseProgram(fields, "is only for programs and agents", "env", "dir", "limits", "confine")
+		refuseProgram(fields, "is only for programs and agents", "dir")
+		if _, ok := fields.Get("sandbox"); !ok { // a sandbox and its provider are programs
+			refuseProgram(fields, "is only for programs and agents", "env", "limits", "confine")
+		}
 	}
 	if n, ok := fields.Get("env"); ok {
 		role.Env = readEnv(n, role.Secrets)

@@ -1,0 +1,196 @@
+package company
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/events"
+)
+
+// Defaults and limit of a sandbox's times.
+const (
+	defaultSandboxTimeout = 24 * time.Hour
+	defaultKeep           = 30 * time.Minute
+	defaultLocalKeep      = 7 * 24 * time.Hour // an idle directory costs next to nothing
+	defaultLostAfter      = 15 * time.Minute
+	maxSandboxTime        = 365 * 24 * time.Hour
+	// maxSandboxText bounds the texts of a sandbox's definition, which every version of a job's record repeats.
+	maxSandboxText = 32 << 10
+)
+
+// jobVariables are set by the node for each launch.
+var jobVariables = []string{"JOB_ID", "JOB_SEAT", "JOB_LAUNCH", "JOB_QUESTION_FILE", "JOB_USAGE_FILE", "JOB_ANSWER", "JOB_RESEEDED"}
+
+var slackUserID = regexp.MustCompile(`^[A-Z0-9]{2,32}$`)
+
+// NeedsApproval reports whether a person must approve each call of the tool.
+func (r Role) NeedsApproval(tool string) bool {
+	return slices.ContainsFunc(r.Approve, func(entry string) bool { return approves(entry, tool) })
+}
+
+// UnmatchedApprovals returns the entries of Approve that match none of the tools.
+func (r Role) UnmatchedApprovals(tools []string) []string {
+	return slices.DeleteFunc(slices.Clone(r.Approve), func(entry string) bool {
+		return slices.ContainsFunc(tools, func(tool string) bool { return approves(entry, tool) })
+	})
+}
+
+// approves reports whether an entry of Approve covers the tool. Only send and the tools of servers can be covered.
+func approves(entry, tool string) bool {
+	if tool != "send" && !strings.Contains(tool, "__") {
+		return false
+	}
+	prefix, wildcard := strings.CutSuffix(entry, "*")
+	return entry == tool || wildcard && strings.HasPrefix(tool, prefix)
+}
+
+// HumanOf returns the human role that a mail's sender stands for: its handle, or slack: and its SlackUser.
+func (c Company) HumanOf(sender string) (handle string, ok bool) {
+	if r, ok := c.Role(sender); ok && r.Kind == Human {
+		return sender, true
+	}
+	if id, ok := strings.CutPrefix(sender, "slack:"); ok && id != "" {
+		for _, r := range c.Roles {
+			if r.SlackUser == id {
+				return r.Handle, true
+			}
+		}
+	}
+	return "", false
+}
+
+// humans collects the references between roles, which can be checked only after all roles are read.
+type humans struct {
+	supervisors []strictyaml.Place
+	slackUsers  map[string]string // handle by member id
+}
+
+// read reads the keys of a role that concern jobs. The role's kind, runner and program must have been read.
+func (h *humans) read(role *Role, fields strictyaml.Map) {
+	if role.Kind == Human {
+		refuseProgram(fields, "a human has no jobs", "supervisor", "approve", "sandbox")
+		if n, ok := fields.Get("slack_user"); ok {
+			role.SlackUser = h.readSlackUser(n, role.Handle)
+		}
+		return
+	}
+	refuseProgram(fields, "is only for humans", "slack_user")
+	if role.Runner.Echo {
+		refuseProgram(fields, "an echo calls no tools", "approve", "sandbox")
+	}
+	if n, ok := fields.Get("supervisor"); ok {
+		if role.Supervisor, ok = n.Text(); ok {
+			h.supervisors = append(h.supervisors, n)
+		}
+	}
+	if n, ok := fields.Get("approve"); ok {
+		role.Approve, _ = n.Texts(MaxArgs)
+	}
+	if n, ok := fields.Get("sandbox"); ok {
+		role.Sandbox = readSandbox(n, *role)
+	}
+}
+
+func (h *humans) readSlackUser(n strictyaml.Place, handle string) string {
+	id, ok := n.Text()
+	switch other, taken := h.slackUsers[id]; {
+	case !ok:
+	case !slackUserID.MatchString(id):
+		n.Refuse(strictyaml.Quote(id)+" is not a Slack member ID", "copy the member ID from the person's profile, such as U024BE7LH")
+	case taken:
+		n.Refuse("is already the slack_user of "+other, "give each person one role")
+	default:
+		h.slackUsers[id] = handle
+	}
+	return id
+}
+
+// check refuses supervisors that are not human roles.
+func (h *humans) check(roles []Role) {
+	var handles []string
+	for _, r := range roles {
+		if r.Kind == Human {
+			handles = append(handles, r.Handle)
+		}
+	}
+	slices.Sort(handles)
+	for _, n := range h.supervisors {
+		name, _ := n.Text()
+		if _, ok := slices.BinarySearch(handles, name); ok {
+			continue
+		}
+		fix := "name a role with kind: human, or remove supervisor to let any operator decide"
+		if near := strictyaml.Nearest(name, handles[:min(len(handles), 100)], 1); len(near) == 1 {
+			fix = "write " + near[0]
+		}
+		n.Refuse("the company has no human role "+strictyaml.Quote(name), fix)
+	}
+}
+
+func readSandbox(n strictyaml.Place, role Role) *events.SandboxSpec {
+	fields, ok := n.Fields("command", "provider", "env", "timeout", "keep", "lost_after")
+	if !ok {
+		return nil
+	}
+	s := &events.SandboxSpec{Secrets: role.Secrets}
+	if command, ok := fields.Require("command", "write command: [program, argument]"); ok {
+		s.Command = readSandboxProgram(command, "sandbox.env")
+		if len(s.Command) > 0 && strings.Contains(s.Command[0], "/") && !filepath.IsAbs(s.Command[0]) {
+			command.Refuse(strictyaml.Quote(s.Command[0])+" is a relative path, and a sandbox starts in an empty directory", "write the absolute path, or a name on PATH")
+		}
+	}
+	if env, ok := fields.Get("env"); ok {
+		s.Env = readEnv(env, role.Secrets)
+		for _, name := range jobVariables {
+			if _, set := s.Env[name]; set {
+				env.Refuse(name+" is set by the node", "choose another name")
+			}
+		}
+	}
+	keep := defaultLocalKeep
+	if provider, ok := fields.Get("provider"); ok && !isText(provider, "local") {
+		s.Provider, s.ProviderEnv, keep = readSandboxProgram(provider, "the role's env"), role.Env, defaultKeep
+	} else {
+		s.User, s.Confine = role.User, role.Confine
+		s.Memory, s.CPU, s.Processes = role.Limits.Memory, role.Limits.CPU, role.Limits.Processes
+	}
+	s.Timeout = readSandboxTime(fields, "timeout", defaultSandboxTimeout)
+	s.Keep = readSandboxTime(fields, "keep", keep)
+	s.LostAfter = readSandboxTime(fields, "lost_after", defaultLostAfter)
+	if size := len(fmt.Sprint(s.Command, s.Env, s.Provider, s.ProviderEnv)); size > maxSandboxText {
+		n.Refuse(fmt.Sprintf("has %d bytes of arguments and variables, and at most %d are allowed", size, maxSandboxText), "put long texts into files")
+	}
+	return s
+}
+
+// isText reports whether n is exactly that text. It reports no problem.
+func isText(n strictyaml.Place, want string) (is bool) {
+	n.EachText(func(at strictyaml.Place, text string) { is = is || at.Path() == n.Path() && text == want })
+	return is
+}
+
+// readSandboxProgram reads a command line. env names the place for its secrets.
+func readSandboxProgram(n strictyaml.Place, env string) []string {
+	program := readProgram(n)
+	if slices.ContainsFunc(program, secretPattern.MatchString) {
+		n.Refuse("has a secret, and everybody on the machine can read a program's arguments", "write the secret into "+env)
+	}
+	return program
+}
+
+func readSandboxTime(fields strictyaml.Map, key string, fallback time.Duration) events.Millis {
+	n, ok := fields.Get(key)
+	if !ok {
+		return events.MillisOf(fallback)
+	}
+	d, ok := n.Duration()
+	if ok && (d < time.Millisecond || d > maxSandboxTime) {
+		n.Refuse("must be above zero and at most a year", "write one such as "+strictyaml.ShortDuration(fallback))
+	}
+	return events.MillisOf(d)
+}

@@ -1,0 +1,27 @@
+package events
+
+// SandboxSpec defines a role's sandbox. A job stores it, so that the sandbox can be polled and stopped after the
+// company has changed. It names secrets and never holds their values.
+type SandboxSpec struct {
+	Command []string          `json:"command"`
+	Env     map[string]string `json:"env,omitempty"`
+	// Provider is the program that hosts the sandbox; empty for the local provider.
+	Provider    []string          `json:"provider,omitempty"`
+	ProviderEnv map[string]string `json:"provider_env,omitempty"`
+	// Secrets maps the names in Env and ProviderEnv to the names on the nodes.
+	Secrets map[string]string `json:"secrets,omitempty"`
+
+	Timeout   Millis `json:"timeout_ms"`    // of one launch
+	Keep      Millis `json:"keep_ms"`       // while a question is open
+	LostAfter Millis `json:"lost_after_ms"` // without a poll
+
+	// The remaining fields restrict a local sandbox.
+	User      string  `json:"user,omitempty"`
+	Confine   bool    `json:"confine,omitempty"`
+	Memory    int64   `json:"memory,omitempty"`
+	CPU       float64 `json:"cpu,omitempty"`
+	Processes int     `json:"processes,omitempty"`
+}
+
+// Local reports whether the sandbox runs on the node that launches it.
+func (s SandboxSpec) Local() bool { return len(s.Provider) == 0 }
