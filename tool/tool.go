@@ -36,7 +36,14 @@ type Tool struct {
 	// Hints are the annotations of a tool of an MCP server, as the server wrote them; nil for ours. The
 	// results of such a tool are as the server wrote them, too: {"content": […], …}.
 	Hints json.RawMessage
-	call  func(ctx context.Context, c Call, raw json.RawMessage) (any, error)
+	// Title is the display name that an MCP server gave the tool, if any.
+	Title string
+	// Instructions are those of the tool's MCP server, and apply to all of its tools.
+	Instructions string
+	// Resources marks the tool that lists and reads the resources of an MCP server.
+	Resources bool
+
+	call func(ctx context.Context, c Call, raw json.RawMessage) (any, error)
 }
 
 // UnheardError is the error of a call that was made, or may have been, and whose result did not arrive. Any other
