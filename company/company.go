@@ -26,6 +26,9 @@ type Company struct {
 	Name  string
 	Roles []Role // in the document's order
 
+	Timezone string          // an IANA name; "" for UTC
+	Hooks    map[string]Hook // by name
+
 	places map[string]int // by handle: the index of its role
 }
 
@@ -51,6 +54,9 @@ type Role struct {
 	Approve    []string            // tools whose calls wait for approval; see NeedsApproval
 	Sandbox    *events.SandboxSpec // nil: the agent cannot call run_sandbox
 	SlackUser  string              // a human's member ID on Slack
+	// Schedules and Slack bring the seat work. Slack is nil if it has no app.
+	Schedules []Schedule
+	Slack     *SlackApp
 	// Again: a turn that breaks after it acted is run again, and is told what was done.
 	Again bool
 }

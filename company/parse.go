@@ -38,12 +38,12 @@ func parse(name string, doc []byte, newer func(root strictyaml.Place)) (Company,
 
 func readCompany(root strictyaml.Place) Company {
 	var c Company
-	fields, ok := root.Fields("company", "servers", "roles")
+	fields, ok := root.Fields("company", "servers", "hooks", "roles")
 	if !ok {
 		return c
 	}
 	if n, ok := fields.Require("company", "write company: {name: …}"); ok {
-		c.Name = readName(n)
+		c.readSettings(n)
 	}
 	var servers map[string]ToolServer
 	if n, ok := fields.Get("servers"); ok {
@@ -56,15 +56,27 @@ func readCompany(root strictyaml.Place) Company {
 	for i, r := range c.Roles {
 		c.places[r.Handle] = i
 	}
+	c.inheritTimezone()
+	if n, ok := fields.Get("hooks"); ok {
+		c.Hooks = readHooks(n, c)
+	}
 	return c
 }
 
-func readName(n strictyaml.Place) string {
-	fields, ok := n.Fields("name")
+// readSettings reads the map under the key company.
+func (c *Company) readSettings(n strictyaml.Place) {
+	fields, ok := n.Fields("name", "timezone")
 	if !ok {
-		return ""
+		return
 	}
-	n, ok = fields.Require("name", "write name: and the company's name")
+	c.Name = readName(fields)
+	if n, ok := fields.Get("timezone"); ok {
+		c.Timezone = readTimezone(n)
+	}
+}
+
+func readName(fields strictyaml.Map) string {
+	n, ok := fields.Require("name", "write name: and the company's name")
 	if !ok {
 		return ""
 	}
@@ -110,6 +122,8 @@ func readRoles(n strictyaml.Place, servers map[string]ToolServer) []Role {
 var notForHumans = [...]struct{ field, why, fix string }{
 	{"placement", "a human holds no seat, so there is nothing to place", "remove placement"},
 	{"runner", "a human has no runner", "remove runner, or write kind: agent"},
+	{"schedules", "a human has no mailbox", "remove schedules"},
+	{"slack", "only an agent has a Slack app", "remove slack"},
 	{"learning", "a human's seat remembers nothing", "remove learning"},
 	{"servers", "a human calls no tools", "remove servers"},
 	{"when_broken", "a human has no turns", "remove when_broken"},
@@ -118,7 +132,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 // readRole reads one role. lines has the line of each handle so far, and servers those of the document.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers map[string]ToolServer) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.Fields("handle", "title", "kind", "placement", "runner", "learning", "secrets", "env", "user", "dir", "limits", "confine", "servers", "when_broken", "supervisor", "approve", "sandbox", "slack_user")
+	fields, ok := n.Fields("handle", "title", "kind", "placement", "runner", "learning", "secrets", "env", "user", "dir", "limits", "confine", "servers", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "slack")
 	if !ok {
 		return role
 	}
@@ -157,6 +171,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers 
 	}
 	readProgramOf(&role, fields)
 	people.read(&role, fields)
+	readTriggersOf(&role, fields)
 	if names, has := fields.Get("servers"); has {
 		role.Servers = serversOf(names, role, servers)
 	}

@@ -1,0 +1,137 @@
+// Package cron computes when a schedule is due. It never reads the clock.
+package cron
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+	_ "time/tzdata" // zones must resolve on machines that have no zone files
+
+	gocron "github.com/netresearch/go-cron"
+)
+
+// ErrNever is returned by Parse for a valid expression that matches no date, such as 30 February.
+var ErrNever = errors.New("it never fires")
+
+// parser combines day of month and weekday as crontab does: either may match. Leap days can be eight years apart.
+var parser = gocron.NewParser(gocron.Minute | gocron.Hour | gocron.Dom | gocron.Month | gocron.Dow | gocron.DowOrDom).WithMaxSearchYears(9)
+
+// A Timetable is an endless sequence of due times.
+type Timetable struct {
+	every time.Duration
+
+	fields gocron.Schedule // matches wall-clock readings, which it is given as UTC
+	zone   *time.Location
+	hourly bool // the hour field is *
+}
+
+// Every returns the timetable of the multiples of d since the Unix epoch. d must be positive.
+func Every(d time.Duration) Timetable { return Timetable{every: d} }
+
+// Parse returns the timetable of a five-field crontab expression in a zone.
+//
+// If the hour field is *, the timetable follows real time through clock changes. Otherwise a local time that
+// occurs twice is due on its first pass, and skipped times are due once, at the end of the gap.
+func Parse(expr string, zone *time.Location) (Timetable, error) {
+	fields := strings.Fields(expr)
+	switch {
+	case strings.Contains(expr, "="):
+		return Timetable{}, errors.New("a time zone belongs in the key timezone")
+	case len(fields) != 5:
+		return Timetable{}, fmt.Errorf("it needs 5 fields, and has %d", len(fields))
+	}
+	for _, field := range fields {
+		if strings.Contains(","+field+",", ",,") { // the library reads "," as a field that nothing matches
+			return Timetable{}, fmt.Errorf("the list %q has an empty item", field)
+		}
+	}
+	parsed, err := parser.Parse("TZ=UTC " + strings.Join(fields, " "))
+	if err != nil {
+		return Timetable{}, err
+	}
+	if parsed.Next(time.Unix(0, 0)).IsZero() {
+		return Timetable{}, ErrNever
+	}
+	return Timetable{fields: parsed, zone: zone, hourly: fields[1] == "*"}, nil
+}
+
+// Next returns the first due time after t, in UTC.
+func (tt Timetable) Next(t time.Time) time.Time {
+	if tt.every > 0 {
+		// Truncate counts from year 1, so shift by where the Unix epoch lies in its interval.
+		epoch := time.Unix(0, 0)
+		shift := epoch.Sub(epoch.Truncate(tt.every))
+		return t.Add(-shift).Truncate(tt.every).Add(shift).Add(tt.every).UTC()
+	}
+	// The library assumes that clocks change by an hour, and not at midnight. So it is only asked about one
+	// period of constant offset at a time.
+	for from := t.UTC().Truncate(time.Second).Add(time.Second); ; {
+		start, end := tt.period(from)
+		offset := tt.offset(from)
+		wall := from.Add(offset)
+		if !tt.hourly && !start.IsZero() {
+			// Continue from the reading at which the clock was changed: that takes in a gap, and leaves out a repeat.
+			if changedAt := start.Add(tt.offset(start.Add(-time.Second))); from.Equal(start) || changedAt.After(wall) {
+				wall = changedAt
+			}
+		}
+		switch due := tt.fields.Next(wall.Add(-time.Second)).Add(-offset); {
+		case due.Before(from):
+			return from
+		case end.IsZero() || due.Before(end):
+			return due
+		}
+		from = end
+	}
+}
+
+// period returns bounds around t within which the zone's offset is constant. A zero time is no bound.
+func (tt Timetable) period(t time.Time) (start, end time.Time) {
+	start, end = t.In(tt.zone).ZoneBounds()
+	if !end.IsZero() && !end.After(t) { // ZoneBounds can end a leap year a day early
+		end = end.Add(24 * time.Hour)
+	}
+	return start.UTC(), end.UTC()
+}
+
+func (tt Timetable) offset(t time.Time) time.Duration {
+	_, seconds := t.In(tt.zone).Zone()
+	return time.Duration(seconds) * time.Second
+}
+
+// Between returns the newest due time in (after, until], and how many there are.
+func (tt Timetable) Between(after, until time.Time) (newest time.Time, count int) {
+	due := tt.Next(after)
+	if tt.every > 0 && !due.After(until) {
+		more := until.Sub(due) / tt.every
+		return due.Add(more * tt.every), int(more) + 1
+	}
+	for ; !due.After(until); due = tt.Next(due) {
+		newest, count = due, count+1
+	}
+	return newest, count
+}
+
+// zones caches *time.Location by name, because loading one reads a file.
+var zones sync.Map
+
+// Zone returns the IANA time zone with that name; "" is UTC.
+func Zone(name string) (*time.Location, error) {
+	if name == "" || strings.EqualFold(name, "UTC") {
+		return time.UTC, nil
+	}
+	if zone, ok := zones.Load(name); ok {
+		return zone.(*time.Location), nil
+	}
+	// "Local", "localtime", "posix/…" and paths that only a file system resolves differ from node to node.
+	if name == "Local" || name[0] < 'A' || name[0] > 'Z' || strings.Contains(name, "//") || strings.Contains(name, ".") {
+		return nil, fmt.Errorf("unknown time zone %s", name)
+	}
+	zone, err := time.LoadLocation(name)
+	if err == nil {
+		zones.Store(name, zone)
+	}
+	return zone, err
+}
