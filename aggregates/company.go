@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 // Company is the newest revision of the company, as far as deciding the next
@@ -13,11 +15,12 @@ type Company struct {
 	Revision uint64
 	Name     string
 	Digest   string
+	Level    int // the fleet's feature level; 0 means 1
 }
 
 // EvolveCompany applies the event at seq. It is total.
 func EvolveCompany(_ Company, seq uint64, e events.CompanyApplied) Company {
-	return Company{Last: seq, Revision: e.Revision, Name: e.Name, Digest: e.Digest}
+	return Company{Last: seq, Revision: e.Revision, Name: e.Name, Digest: e.Digest, Level: e.Level}
 }
 
 // ApplyCompany makes Next the newest revision.
@@ -70,5 +73,22 @@ func DecideApply(s Company, cmd ApplyCompany) ([]events.Event, error) {
 	}
 	next := cmd.Next
 	next.Revision = s.Revision + 1
+	if s.Revision > 0 { // only the first revision and an upgrade choose the level
+		next.Level = s.Level
+	}
 	return []events.Event{next}, nil
+}
+
+// DecideUpgrade raises the feature level by repeating the newest revision at that level. newest is zero if
+// there is no revision. No event is needed if the fleet has the level already.
+func DecideUpgrade(newest events.CompanyApplied, to int) ([]events.Event, error) {
+	switch {
+	case newest.Revision == 0:
+		return nil, refusal.New(refusal.NoCompany, "the fleet has no company yet: run `tenure company apply`; the first revision takes the highest level that all nodes support")
+	case level.Reported(newest.Level) >= to:
+		return nil, nil
+	}
+	newest.Revision++
+	newest.Level = to
+	return []events.Event{newest}, nil
 }

@@ -72,6 +72,7 @@ type ClaimLease struct {
 	Preferred string
 	TTL       time.Duration // the fleet's, in force for every lease (L7)
 	Protocol  int
+	Level     int    // the highest feature level that the claimant supports
 	Local     string // this process's data directory under local coordination, else ""
 	Node      *events.NodeFacts
 
@@ -232,7 +233,7 @@ func (s Lease) renewable(owner events.Incarnation, epoch uint64) bool {
 func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 	claim := events.LeaseClaimed{
 		Lease: cmd.Lease, Epoch: s.Epoch + 1, Owner: cmd.Owner, Preferred: cmd.Preferred,
-		TTL: events.MillisOf(cmd.TTL), Protocol: cmd.Protocol, Local: cmd.Local, Node: cmd.Node,
+		TTL: events.MillisOf(cmd.TTL), Protocol: cmd.Protocol, Local: cmd.Local, Node: cmd.Node, Level: cmd.Level,
 	}
 	if cmd.Saga != "" && !s.reservedTo(cmd.Owner, cmd.Saga) {
 		return nil, s.notReserved(cmd.Lease, cmd.Owner)

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/streams"
 )
 
 // MaxLine bounds a line in bytes, its line break not counted: above what the
@@ -163,11 +164,8 @@ func parseHeader(line []byte) (ExportHeader, error) {
 	return h, errors.Join(err, h.ordered())
 }
 
-// order is the order of streams in an export. FLEET comes first, so that every
-// tenure is known before a record of another stream names it.
-var order = []events.Stream{
-	events.StreamFleet, events.StreamCursor, events.StreamWork, events.StreamDead, events.StreamMail, events.StreamMemories,
-}
+// order is the order of streams in an export.
+var order = streams.All()
 
 func (h ExportHeader) ordered() error {
 	last := -1

@@ -11,6 +11,7 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/streams"
 )
 
 // Bounds of one store.
@@ -51,7 +52,7 @@ const realarm = 20
 
 func (o *Options) defaults() {
 	if o.Streams == nil {
-		o.Streams = []events.Stream{events.StreamFleet, events.StreamWork, events.StreamDead}
+		o.Streams = streams.Projected()
 	}
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)

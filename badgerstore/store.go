@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/streams"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -159,7 +160,7 @@ func (s *Store) refreshLocked() {
 		}
 		all = all && c.reached
 	}
-	for _, st := range []events.Stream{events.StreamFleet, events.StreamWork, events.StreamDead} {
+	for _, st := range streams.Projected() {
 		if _, followed := s.copies[st]; !followed {
 			refused[st] = &projections.NotServedError{Stream: st, State: projections.CopyUnknown, Why: "this node does not follow the stream"}
 		}

@@ -50,7 +50,7 @@ func ServerID(name string) string {
 // CopyCommand returns the shell command that gives each stream of a fleet so many copies, over a server's url.
 func CopyCommand(url, prefix string, copies int) string {
 	var names []string
-	for _, s := range streams(prefix) {
+	for _, s := range allSettings(prefix) {
 		names = append(names, s.name)
 	}
 	return fmt.Sprintf("for s in %s; do nats --server %s --user %s --password SECRET stream edit $s --replicas %d --force; done",

@@ -34,8 +34,12 @@ type Marker struct {
 // FLEET comes first: the sooner after a restore it is marked, the fewer positions are
 // below its marker. It returns the new identities.
 func (k Marker) Mark(ctx context.Context) (map[events.Stream]events.StreamIdentity, error) {
+	fleet, err := FleetLevel(ctx, k.Store)
+	if err != nil {
+		return nil, err
+	}
 	identities := map[events.Stream]events.StreamIdentity{}
-	for _, s := range streams(k.Store.Subjects().Prefix()) { // FLEET first
+	for _, s := range settingsAt(k.Store.Subjects().Prefix(), fleet) { // FLEET first
 		id, marked, err := k.mark(ctx, s)
 		if err != nil {
 			return nil, fmt.Errorf("mark stream %s: %w", s.stream, err)
@@ -239,7 +243,7 @@ func noForeign(ctx context.Context, s Stream, filter string, from, upTo uint64, 
 }
 
 func markerFilterOf(store Store, st events.Stream) string {
-	for _, s := range streams(store.Subjects().Prefix()) {
+	for _, s := range allSettings(store.Subjects().Prefix()) {
 		if s.stream == st {
 			return s.markers("*")
 		}

@@ -23,7 +23,7 @@ const (
 // connection is closed. A server that is cut off from the others still answers pings, so the client would stay with it
 // for ever.
 func (c *Conn) seekLeader(ctx context.Context, prefix string, log *slog.Logger) {
-	fleet := &jsStream{settings: streams(prefix)[0], js: &JetStream{conn: c, timeout: askedAgain}}
+	fleet := &jsStream{settings: allSettings(prefix)[0], js: &JetStream{conn: c, timeout: askedAgain}}
 	ask := func() (asked, answered bool) {
 		if !c.Connected() || len(c.nc.Servers()) < 2 {
 			return false, false // there is nothing to leave

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 // Memory is a connection to a broker in this process's memory, with the same
@@ -40,6 +41,7 @@ type memoryHub struct {
 
 	mu      sync.Mutex // guards all below, the streams' content included
 	streams map[events.Stream]*memoryLog
+	absent  map[events.Stream]bool // not created yet: see CreateStreams
 	subs    map[*memorySub]struct{}
 
 	listeners []*memoryListener // of buses; whose turn it is comes first
@@ -57,10 +59,11 @@ func NewMemory(cfg Config) (*Memory, error) {
 	}
 	hub := &memoryHub{
 		subjects: subjects, ttl: cfg.LeaseTTL,
-		streams: map[events.Stream]*memoryLog{}, subs: map[*memorySub]struct{}{},
+		streams: map[events.Stream]*memoryLog{}, absent: map[events.Stream]bool{}, subs: map[*memorySub]struct{}{},
 	}
-	for _, s := range streams(cfg.Prefix) {
+	for _, s := range allSettings(cfg.Prefix) {
 		hub.streams[s.stream] = newMemoryLog(s, hub.wall)
+		hub.absent[s.stream] = s.level() > level.Base
 	}
 	return hub.connect(), nil
 }
@@ -242,6 +245,9 @@ func (h *memoryHub) announce(w events.Wake) {
 func (h *memoryHub) store(st events.Stream, ws []events.Write) (uint64, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if err := h.exists(st); err != nil {
+		return 0, err
+	}
 	log := h.streams[st]
 	last, err := log.store(ws)
 	if err != nil {
@@ -267,6 +273,9 @@ func (h *memoryHub) store(st events.Stream, ws []events.Write) (uint64, error) {
 func (h *memoryHub) read(st events.Stream, fn func(*memoryLog) error) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if err := h.exists(st); err != nil {
+		return err
+	}
 	return fn(h.streams[st])
 }
 

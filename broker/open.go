@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 // Limits of opening a store.
@@ -30,6 +31,7 @@ type JetStream struct {
 	streams  map[events.Stream]*jsStream
 	timeout  time.Duration
 	ttl      time.Duration
+	replicas int
 	known    floors
 	// clustered is whether several servers carry the log, or could: an operator may copy it to them at any time.
 	clustered bool
@@ -49,7 +51,7 @@ func Open(ctx context.Context, conn *Conn, cfg Config) (*JetStream, error) {
 		conn.Close()
 		return nil, err
 	}
-	j := &JetStream{conn: conn, subjects: subjects, streams: map[events.Stream]*jsStream{}, timeout: cfg.Timeout}
+	j := &JetStream{conn: conn, subjects: subjects, streams: map[events.Stream]*jsStream{}, timeout: cfg.Timeout, replicas: cfg.Replicas}
 	if j.timeout <= 0 {
 		j.timeout = DefaultTimeout
 	}
@@ -67,7 +69,7 @@ func (j *JetStream) open(ctx context.Context, cfg Config) error {
 	if err != nil {
 		return fmt.Errorf("open the broker's streams: %w", err)
 	}
-	all := streams(cfg.Prefix)
+	all := allSettings(cfg.Prefix)
 	if err := j.mayFound(ctx, js, all[0].name, cfg); err != nil {
 		return err
 	}
@@ -75,7 +77,9 @@ func (j *JetStream) open(ctx context.Context, cfg Config) error {
 	var wg sync.WaitGroup
 	for i, s := range all {
 		j.streams[s.stream] = &jsStream{settings: s, js: j, queue: newQueue(cfg.Replicas)}
-		wg.Go(func() { errs[i] = j.openStream(ctx, js, s, cfg) })
+		if s.level() == level.Base { // CreateStreams opens the others
+			wg.Go(func() { errs[i] = j.openStream(ctx, js, s, cfg) })
+		}
 	}
 	wg.Wait()
 	for _, err := range errs { // the same for each stream
@@ -92,7 +96,7 @@ func (j *JetStream) open(ctx context.Context, cfg Config) error {
 // Over returns the same streams over conn, which it owns: for reads so large that the
 // broker may cut their connection, or that other requests should not wait for.
 func (j *JetStream) Over(conn *Conn) *JetStream {
-	o := &JetStream{conn: conn, subjects: j.subjects, streams: map[events.Stream]*jsStream{}, timeout: j.timeout, ttl: j.ttl, clustered: j.clustered}
+	o := &JetStream{conn: conn, subjects: j.subjects, streams: map[events.Stream]*jsStream{}, timeout: j.timeout, ttl: j.ttl, replicas: j.replicas, clustered: j.clustered}
 	for st, s := range j.streams {
 		o.streams[st] = &jsStream{settings: s.settings, js: o, queue: s.queue}
 	}

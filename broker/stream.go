@@ -124,6 +124,9 @@ type Store interface {
 	// from the store that it embeds.
 	floors() *floors
 
+	// create creates a stream, or verifies the one that exists.
+	create(context.Context, settings) error
+
 	// Close ends the connection and waits for its goroutines. Streams fail with
 	// ErrUnavailable from then on.
 	Close() error

@@ -46,12 +46,12 @@ type settings struct {
 // CompletionsStay is how long WORK has a completion.
 const CompletionsStay = 7 * 24 * time.Hour
 
-// streams lists the settings of a fleet's streams.
+// allSettings lists the settings of a fleet's streams.
 //
 // Where a stream keeps one message per subject, each marker needs a subject of
 // its own: a newer one must not remove the one that a checkpoint rests on. In
 // CURSOR it has a token more than cursors have, so that no filter takes it for one.
-func streams(prefix string) []settings {
+func allSettings(prefix string) []settings {
 	all := []settings{
 		{stream: events.StreamFleet, token: "fleet", marker: "log", perSubj: -1, batches: true, noDel: true},
 		{stream: events.StreamMail, token: "agent", marker: "_log", wake: "wake", perSubj: -1},

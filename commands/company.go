@@ -71,23 +71,39 @@ func (s *Shell) ApplyAtStart(ctx context.Context, revision uint64, c events.Comp
 }
 
 func (s *Shell) apply(ctx context.Context, cmd aggregates.ApplyCompany) (RevisionInForce, error) {
+	return s.revise(ctx, func(position uint64, newest events.CompanyApplied) ([]events.Event, error) {
+		return aggregates.DecideApply(aggregates.EvolveCompany(aggregates.Company{}, position, newest), cmd)
+	})
+}
+
+// Upgrade raises the fleet's feature level, unless it is that high already. This cannot be undone. The caller
+// must have checked that no older node is alive, and created the level's streams.
+func (s *Shell) Upgrade(ctx context.Context, to int) (RevisionInForce, error) {
+	return s.revise(ctx, func(_ uint64, newest events.CompanyApplied) ([]events.Event, error) {
+		return aggregates.DecideUpgrade(newest, to)
+	})
+}
+
+// revise appends the revision that decide derives from the newest one, which is zero if there is none.
+func (s *Shell) revise(ctx context.Context, decide func(position uint64, newest events.CompanyApplied) ([]events.Event, error)) (RevisionInForce, error) {
 	var out RevisionInForce
 	err := tries(name("company"), func() error {
 		r, _, err := s.Company(ctx)
 		if err != nil {
 			return err
 		}
-		var now aggregates.Company
-		if before, applied := r.Event.(events.CompanyApplied); applied {
-			now = aggregates.EvolveCompany(now, r.Seq, before)
-		}
-		decided, err := aggregates.DecideApply(now, cmd)
+		newest, _ := r.Event.(events.CompanyApplied)
+		decided, err := decide(r.Seq, newest)
 		if err != nil {
 			return err
 		}
-		out = RevisionInForce{Revision: now.Revision, Position: now.Last}
+		out = RevisionInForce{Revision: newest.Revision, Position: r.Seq}
 		for _, e := range decided {
-			w, err := s.write(signed(ctx, s.meta()), e, &events.Check{Subject: s.subjects.Company(), Last: now.Last})
+			next := e.(events.CompanyApplied)
+			if err := checkDocument(next); err != nil {
+				return err
+			}
+			w, err := s.write(signed(ctx, s.meta()), e, &events.Check{Subject: s.subjects.Company(), Last: r.Seq})
 			if err != nil {
 				return err
 			}
@@ -98,7 +114,8 @@ func (s *Shell) apply(ctx context.Context, cmd aggregates.ApplyCompany) (Revisio
 			if err != nil {
 				return err
 			}
-			out = RevisionInForce{Revision: e.(events.CompanyApplied).Revision, Position: stored.Seq, New: true}
+			s.Observe(next)
+			out = RevisionInForce{Revision: next.Revision, Position: stored.Seq, New: true}
 		}
 		return nil
 	})
@@ -108,5 +125,9 @@ func (s *Shell) apply(ctx context.Context, cmd aggregates.ApplyCompany) (Revisio
 // Company reads the newest revision from the log's leader; found is false when
 // none was applied.
 func (s *Shell) Company(ctx context.Context) (r events.Recorded, found bool, err error) {
-	return s.newest(ctx, events.StreamFleet, s.subjects.Company())
+	r, found, err = s.newest(ctx, events.StreamFleet, s.subjects.Company())
+	if newest, ok := r.Event.(events.CompanyApplied); ok {
+		s.Observe(newest)
+	}
+	return r, found, err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 // Tenure is a lease that this process claimed: the capability to write as its
@@ -72,7 +73,7 @@ func (s *Shell) Claim(ctx context.Context, l events.Lease, c Claim, unseen Unsee
 
 func (s *Shell) decideClaim(l events.Lease, c Claim, now aggregates.Lease, unseen Unseen) (events.Event, error) {
 	cmd := aggregates.ClaimLease{
-		Lease: l, Owner: s.self, Preferred: c.Preferred, TTL: c.TTL, Protocol: c.Protocol,
+		Lease: l, Owner: s.self, Preferred: c.Preferred, TTL: c.TTL, Protocol: c.Protocol, Level: level.Max,
 		Local: c.Local, Node: c.Node, DeadLocal: c.DeadLocal, Saga: c.Saga,
 	}
 	cmd.Unseen, cmd.Known = unseen(now.Last)

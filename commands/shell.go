@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 // Log is what the shell needs of the event log. Append and AppendBatch settle
@@ -33,11 +34,14 @@ type Shell struct {
 	log      Log
 	subjects events.Subjects
 	self     events.Incarnation
+	known    *knownLevel
 }
 
 // New returns a shell that writes as self.
 func New(log Log, subjects events.Subjects, self events.Incarnation) *Shell {
-	return &Shell{dryLog{log}, subjects, self}
+	s := &Shell{subjects: subjects, self: self, known: &knownLevel{level: level.Base, raised: make(chan struct{})}}
+	s.log = leveledLog{dryLog{log}, s}
+	return s
 }
 
 // Self returns the incarnation that the shell writes as.

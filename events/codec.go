@@ -2,7 +2,6 @@ package events
 
 import (
 	"fmt"
-	"strconv"
 )
 
 // UnknownError says that this build cannot know what an event means: its name
@@ -61,7 +60,11 @@ func Decode(s Subjects, msg Message) (Recorded, error) {
 	}
 	name, version := msg.Header.Get(HeaderType), msg.Header.Get(HeaderVersion)
 	r, known := byName[name]
-	if !known || version != strconv.Itoa(r.version) {
+	var number int
+	if known {
+		number, known = r.reads(version)
+	}
+	if !known {
 		return Recorded{}, &UnknownError{msg.Stream, msg.Seq, name, version}
 	}
 	fail := func(err error) (Recorded, error) {
@@ -77,6 +80,10 @@ func Decode(s Subjects, msg Message) (Recorded, error) {
 	}
 	if err := e.validate(); err != nil {
 		return fail(err)
+	}
+	if c, ok := e.(CompanyApplied); ok && number > 1 {
+		c.Level = number
+		e = c
 	}
 	return Recorded{msg.Stream, msg.Seq, msg.Subject, msg.At, meta, e}, nil
 }

@@ -1,6 +1,12 @@
 package events
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/seat-tenure/tenure/internal/level"
+)
 
 // CompanyApplied is one revision of the company, whole.
 type CompanyApplied struct {
@@ -12,6 +18,9 @@ type CompanyApplied struct {
 	Kept
 
 	Seats []RosterSeat `json:"-"` // Roster, unpacked by Decode and packed by Encode
+	// Level is the fleet's feature level from this revision on; 0 means 1. It is stored as the event's
+	// schema version, so that builds of a lower level refuse the revision.
+	Level int `json:"-"`
 }
 
 // RosterSeat is a seat an agent works on, as routing and placement need it (G1).
@@ -24,5 +33,22 @@ type RosterSeat struct {
 }
 
 func (e CompanyApplied) validate() error {
+	if e.Level > level.Max {
+		return fmt.Errorf("feature level %d is above this build's, %d", e.Level, level.Max)
+	}
 	return errors.Join(positive("revision", e.Revision), present("name", e.Name), present("digest", e.Digest))
+}
+
+// versionOf returns the schema version that e is written with.
+func (r *entry) versionOf(e Event) int {
+	if c, ok := e.(CompanyApplied); ok {
+		return level.Reported(c.Level)
+	}
+	return r.version
+}
+
+// reads parses a schema version, and reports whether this build reads it.
+func (r *entry) reads(text string) (version int, ok bool) {
+	version, _ = strconv.Atoi(text)
+	return version, version >= 1 && version <= r.version && strconv.Itoa(version) == text
 }

@@ -51,7 +51,7 @@ func (m Meta) header(e Event) Header {
 	set(HeaderID, m.ID)
 	set(HeaderSpec, "1.0")
 	set(HeaderType, r.name)
-	set(HeaderVersion, strconv.Itoa(r.version))
+	set(HeaderVersion, strconv.Itoa(r.versionOf(e)))
 	set(HeaderTime, m.Time.UTC().Format(time.RFC3339Nano))
 	set(HeaderSource, string(m.Source))
 	set(HeaderCommand, m.Command)

@@ -43,6 +43,8 @@ type LeaseClaimed struct {
 	// Waited is the evidence for claiming what was reserved for another.
 	Waited *Waited    `json:"waited,omitempty"`
 	Node   *NodeFacts `json:"node,omitempty"` // on presence only
+	// Level is the highest feature level that the claimant supports; 0 means 1.
+	Level int `json:"level,omitempty"`
 	Kept
 }
 
@@ -73,6 +75,8 @@ type NodeFacts struct {
 	// Answers says that its seats answer the questions of others. Earlier builds run a question as any
 	// other mail, and the seat that asked waits for ever. Views do not keep it.
 	Answers bool `json:"answers,omitempty"`
+	// Level is the highest feature level that it supports; 0 means 1.
+	Level int `json:"level,omitempty"`
 }
 
 // RoleSeats is the role of nodes that run seats.

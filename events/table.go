@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 // NameStreamMarked is the one wire name that readers look for before they decode.
@@ -14,7 +16,7 @@ const NameStreamMarked = "stream-marked"
 // row describes the events of one wire name.
 type row struct {
 	name    string // never derived from a Go type, and never reused once it is retired
-	version int    // of the payload
+	version int    // of the payload; earlier ones are read, too
 	stream  Stream // "" for any
 	subject string // a form of the grammar in subject.go; its braces name fields of the event
 	event   Event  // what every such event has in common: its type, and the kind of its lease
@@ -22,7 +24,8 @@ type row struct {
 
 // table has every event that this build writes and reads. A new one takes its type with
 // validate, a row here, an example of it in examples_test.go, a case in projections.Apply
-// and in audit's judge, and a line in docs/reference/events.md. Tests tell what is missing.
+// and in audit's judge, and a line in internal/level/features and in docs/reference/events.md.
+// Tests tell what is missing.
 var table = []row{
 	{"seat-claimed", 1, StreamFleet, atTenure, LeaseClaimed{Lease: Lease{Kind: KindSeat}}},
 	{"seat-renewed", 1, StreamFleet, atRenewal, LeaseRenewed{Lease: Lease{Kind: KindSeat}}},
@@ -69,7 +72,7 @@ var table = []row{
 	{"retirement-purged", 1, StreamFleet, atRetirement, RetirementPurged{}},
 	{"retirement-completed", 1, StreamFleet, atRetirement, RetirementCompleted{}},
 
-	{"company-applied", 1, StreamFleet, atCompany, CompanyApplied{}},
+	{"company-applied", level.Max, StreamFleet, atCompany, CompanyApplied{}},
 	{"mail-replayed", 1, StreamFleet, atParked, MailReplayed{}},
 	{"mail-returned", 1, StreamFleet, atParked, MailReturned{}},
 	{"mail-dropped", 1, StreamFleet, atParked, MailDropped{}},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/placement"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -36,6 +37,8 @@ type Deps struct {
 	// Tokens returns the tokens that are valid now. Every path but /health and /ready asks for
 	// one.
 	Tokens func() *Tokens
+	// Level returns the fleet's feature level; nil stands for level 1.
+	Level func(context.Context) (int, error)
 	// ReadOnly says why nothing can be changed here; "" if tokens decide.
 	ReadOnly string
 	// SpoolDir is where exports are collected before they are sent; "" is the
@@ -48,10 +51,13 @@ type Deps struct {
 	Log *slog.Logger
 }
 
-// clocked is d with a clock.
+// clocked is d with a clock and a level.
 func (d Deps) clocked() *Deps {
 	if d.Now == nil {
 		d.Now = time.Now
+	}
+	if d.Level == nil {
+		d.Level = func(context.Context) (int, error) { return level.Base, nil }
 	}
 	return &d
 }

@@ -9,28 +9,27 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/streams"
 )
 
 const mediaLines = "application/x-ndjson"
 
-// everyStream are the streams that may be named, in the order of the format; exported are those of
-// an export for which none were: all that an audit judges.
-var (
-	everyStream = []events.Stream{events.StreamFleet, events.StreamCursor, events.StreamWork, events.StreamDead, events.StreamMail, events.StreamMemories}
-	exported    = slices.DeleteFunc(slices.Clone(everyStream), func(st events.Stream) bool { return st == events.StreamMail })
-)
+// formerMemories is the name that MEMORIES had in the first release.
+const formerMemories = "MEMORY"
 
 // afterNewest is the value of after that skips all events there are.
 const afterNewest = "newest"
 
 // wanted is what a request to /events asks for.
 type wanted struct {
-	streams []events.Stream
+	streams []events.Stream // none: those of a default export
 	after   uint64
 	newest  bool // after the newest event there is
 	follow  bool
@@ -44,6 +43,9 @@ type wanted struct {
 // because that is not known.
 func (a *api) events(w http.ResponseWriter, r *http.Request) {
 	want, err := wantedOf(r.URL.Query())
+	if err == nil {
+		want.streams, err = a.existing(r.Context(), want.streams)
+	}
 	if err != nil {
 		a.fail(w, r, err)
 		return
@@ -63,6 +65,27 @@ func (a *api) events(w http.ResponseWriter, r *http.Request) {
 	stream(ctx, w, r, want)
 }
 
+// existing checks that the fleet's feature level has the named streams. For none it returns those of a
+// default export.
+func (a *api) existing(ctx context.Context, named []events.Stream) ([]events.Stream, error) {
+	if len(named) > 0 && !slices.ContainsFunc(named, func(st events.Stream) bool { return streams.Of(st).Level > level.Base }) {
+		return named, nil
+	}
+	fleet, err := whileUnavailable(ctx, func() (int, error) { return a.deps.Level(ctx) })
+	if err != nil {
+		return nil, err
+	}
+	if len(named) == 0 {
+		return streams.Exported(fleet), nil
+	}
+	for _, st := range named {
+		if err := level.Check("the stream "+string(st), streams.Of(st).Level, fleet); err != nil {
+			return nil, err
+		}
+	}
+	return named, nil
+}
+
 func wantedOf(q url.Values) (wanted, error) {
 	var want wanted
 	for name, values := range q {
@@ -75,13 +98,16 @@ func wantedOf(q url.Values) (wanted, error) {
 	}
 	for _, name := range q["stream"] {
 		st := events.Stream(name)
-		if !slices.Contains(everyStream, st) {
-			return want, model.Badf("stream", "no such stream; there are FLEET, CURSOR, WORK, DEAD, MAIL and MEMORIES")
+		if name == formerMemories {
+			st = events.StreamMemories
+		}
+		if all := streams.All(); !slices.Contains(all, st) {
+			return want, model.Badf("stream", "no such stream; there are %s", strings.Join(streams.Strings(all), ", "))
 		}
 		want.streams = append(want.streams, st)
 	}
 	// In the order of the format, each once.
-	want.streams = slices.DeleteFunc(slices.Clone(everyStream), func(st events.Stream) bool { return !slices.Contains(want.streams, st) })
+	want.streams = slices.DeleteFunc(streams.All(), func(st events.Stream) bool { return !slices.Contains(want.streams, st) })
 	var err error
 	if s := q.Get("after"); s == afterNewest {
 		want.newest = true
@@ -100,9 +126,7 @@ func wantedOf(q url.Values) (wanted, error) {
 	case want.newest && !want.follow:
 		return want, model.Badf("after", "%s needs follow=true", afterNewest)
 	case len(want.streams) == 0 && one:
-		want.streams = exported[:1]
-	case len(want.streams) == 0:
-		want.streams = exported
+		want.streams = []events.Stream{events.StreamFleet}
 	case len(want.streams) > 1 && one:
 		return want, model.Badf("stream", "after and follow are for one stream at a time: each counts its own positions")
 	}

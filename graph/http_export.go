@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/streams"
 )
 
 // spool is the messages of one stream on disk. The header of an export comes
@@ -149,7 +150,7 @@ const maxAgain = 100
 // may say that nothing is pending and have it right behind, so the end is one only
 // when a reader that is made anew finds nothing.
 func (a *api) collect(ctx context.Context, st events.Stream, after uint64, keep func(events.Message) error) (createdAt string, err error) {
-	bounds, err := a.bounds(ctx, st)
+	bounds, err := whileUnavailable(ctx, func() (Bounds, error) { return a.deps.Events.Bounds(ctx, st) })
 	if err != nil {
 		return "", err
 	}
@@ -159,7 +160,7 @@ func (a *api) collect(ctx context.Context, st events.Stream, after uint64, keep 
 	}
 	for range maxAgain {
 		next, err := a.read(ctx, st, from, bounds.Last, keep)
-		if err != nil || next == from || !replaces(st) {
+		if err != nil || next == from || !streams.Of(st).Compacted {
 			return bounds.createdAt(), err
 		}
 		from = next
@@ -167,16 +168,13 @@ func (a *api) collect(ctx context.Context, st events.Stream, after uint64, keep 
 	return bounds.createdAt(), nil
 }
 
-// replaces reports whether the stream keeps only the last message per subject.
-func replaces(st events.Stream) bool { return st == events.StreamCursor || st == events.StreamMemories }
-
-// bounds asks for as long as the log does not answer, up to maxIdle: when the server that
+// whileUnavailable asks for as long as the log does not answer, up to maxIdle: when the server that
 // led a stream has died, another leads it within seconds, and reading waits for that too.
-func (a *api) bounds(ctx context.Context, st events.Stream) (Bounds, error) {
+func whileUnavailable[T any](ctx context.Context, ask func() (T, error)) (T, error) {
 	again := time.NewTicker(boundsAgain)
 	defer again.Stop()
 	for began := time.Now(); ; {
-		b, err := a.deps.Events.Bounds(ctx, st)
+		b, err := ask()
 		if !errors.Is(err, events.ErrUnavailable) || time.Since(began) >= maxIdle {
 			return b, err
 		}
@@ -197,7 +195,7 @@ func (a *api) read(ctx context.Context, st events.Stream, from, last uint64, kee
 	defer idle.Stop()
 	next = from
 	end := last
-	if replaces(st) {
+	if streams.Of(st).Compacted {
 		end = math.MaxUint64
 	}
 	err = a.deps.Events.Follow(reading, st, from, func(batch []events.Message, caughtUp bool) error {

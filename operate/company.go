@@ -2,6 +2,7 @@ package operate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -9,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/upgrade"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/roster"
 )
@@ -46,12 +48,20 @@ func (o *Operator) Apply(ctx context.Context, by graph.Act, document string, exp
 	case expected != nil && *expected != now.Revision:
 		return graph.Applied{}, &aggregates.StaleRevisionError{Expected: *expected, Current: now.Revision}
 	case dry:
-		return out, nil
+		ctx = commands.DryRun(ctx)
+	}
+	if !found {
+		if next.Level, err = upgrade.First(ctx, o.Store, o.Lapsed); err != nil {
+			return graph.Applied{}, err
+		}
 	}
 	if err := inTime(ctx); err != nil {
 		return graph.Applied{}, fmt.Errorf("%w: %w (%s)", events.ErrUnavailable, err, refusal.TooLate)
 	}
 	applied, err := o.Shell.ApplyOver(commands.Acting(ctx, by.Actor, by.Reason), now.Revision, next)
+	if errors.Is(err, commands.ErrDryRun) {
+		return out, nil
+	}
 	if problems := roster.ProblemsOf(err); problems != nil {
 		return graph.Applied{Problems: problems}, nil
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/streams"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -42,7 +42,11 @@ func watchCopies(ctx context.Context, store broker.Store, nodes func() []string,
 }
 
 func missingCopies(ctx context.Context, store broker.Store) (servers []string, err error) {
-	for _, st := range []events.Stream{events.StreamFleet, events.StreamMail, events.StreamCursor, events.StreamWork, events.StreamDead, events.StreamMemories} {
+	fleet, err := broker.FleetLevel(ctx, store)
+	if err != nil {
+		return nil, err
+	}
+	for _, st := range streams.At(fleet) {
 		info, err := store.Stream(st).Info(ctx)
 		if err != nil {
 			return nil, err

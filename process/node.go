@@ -112,6 +112,9 @@ func (n *Node) markLog(ctx context.Context) error {
 	if err := insist(ctx, n.logClock.Sample); err != nil {
 		return err
 	}
+	if err := insist(ctx, n.createStreams); err != nil {
+		return err
+	}
 	return insist(ctx, func(ctx context.Context) error { _, err := n.marks().Mark(ctx); return err })
 }
 

@@ -10,6 +10,8 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/streams"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/plain"
@@ -23,13 +25,13 @@ import (
 )
 
 // followed are the streams of which a node keeps a copy.
-var followed = []events.Stream{events.StreamFleet, events.StreamWork, events.StreamDead}
+var followed = streams.Projected()
 
 // wireSeats makes what runs seats: the host, and each seat's parts.
 func (n *Node) wireSeats(ctx context.Context) {
 	ctx = context.WithoutCancel(ctx) // what a seat does outlives the start
 	cfg := seat.Config{
-		NodeID: n.Config.Node.ID, Facts: events.NodeFacts{Roles: n.Config.Node.Roles, Labels: n.Config.Node.Labels, Answers: true},
+		NodeID: n.Config.Node.ID, Facts: events.NodeFacts{Roles: n.Config.Node.Roles, Labels: n.Config.Node.Labels, Answers: true, Level: level.Max},
 		TTL: n.Store.LeaseTTL(), SweepInterval: n.Config.Seat.SweepInterval,
 		Limits: seat.Limits{
 			Claim: n.Config.Seat.ClaimLimitPerSweep, Release: n.Config.Seat.ReleaseLimitPerSweep,
@@ -48,7 +50,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 	n.servers.Gone = func(handle string) { n.old.start(serversFolder(n.SeatsDir, handle).Empty()) }
 	worker := &turn.Worker{
 		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.shell,
-		Agents: agents{n}, Tools: n.tools, Send: agents{n}.send, Memory: n.memories, Observe: n.Metrics.Turns(), Log: n.Log,
+		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Memory: n.memories, Observe: n.Metrics.Turns(), Log: n.Log,
 		// Given back for its mail, the seat is claimed anew and refused at the takeover,
 		// in every pass: the alarm stays as long as the stream is wrong. Given back for a
 		// program that does not end, it is undead until that is gone (H6).

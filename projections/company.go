@@ -38,7 +38,7 @@ func applyCompany(rows Rows, r events.Recorded, e events.CompanyApplied) error {
 	}
 	now := Company{
 		Revision: e.Revision, Name: e.Name, Digest: e.Digest, Seats: len(e.Seats), Position: r.Seq, At: stamp(r),
-		Source: r.Meta.Source, Actor: clip(r.Meta.Actor), Reason: clip(r.Meta.Reason),
+		Source: r.Meta.Source, Actor: clip(r.Meta.Actor), Reason: clip(r.Meta.Reason), Level: e.Level,
 	}
 	if err := put(rows, keyRevisions+descending(e.Revision), now); err != nil {
 		return err

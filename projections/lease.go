@@ -70,7 +70,7 @@ func (t *Tenancy) begin(r events.Recorded, e events.LeaseClaimed) {
 	t.Epoch, t.Ended, t.Preferred = e.Epoch, nil, e.Preferred
 	t.Holder = &Holder{
 		Owner: e.Owner, Epoch: e.Epoch, Since: stamp(r), Claimed: r.Seq,
-		Preferred: e.Preferred, TTL: e.TTL, Protocol: e.Protocol,
+		Preferred: e.Preferred, TTL: e.TTL, Protocol: e.Protocol, Level: e.Level,
 	}
 }
 

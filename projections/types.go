@@ -17,6 +17,7 @@ type Holder struct {
 	Preferred     string             `json:"preferred,omitempty"`
 	TTL           events.Millis      `json:"ttl_ms"`
 	Protocol      int                `json:"protocol"`
+	Level         int                `json:"level,omitempty"`       // the highest feature level that the owner supports; 0 means 1
 	Established   uint64             `json:"established,omitempty"` // position, 0: not yet
 	EstablishedAt *time.Time         `json:"established_at,omitempty"`
 }
@@ -137,6 +138,8 @@ type Node struct {
 	SeatsSaid *int `json:"seats_said,omitempty"`
 	// CompanyRevision is what the node says it has applied; 0: it does not say.
 	CompanyRevision uint64 `json:"company_revision,omitempty"`
+	// Level is the highest feature level that the node supports; 0 means 1.
+	Level int `json:"level,omitempty"`
 	Tenancy
 	SeatsHeld int `json:"-"` // seats whose tenure in force is an incarnation of this node
 }
@@ -145,14 +148,14 @@ type Node struct {
 func (n Node) Facts() events.NodeFacts {
 	return events.NodeFacts{
 		Roles: n.Roles, Labels: n.Labels, Draining: n.Draining, Cordoned: n.Cordoned,
-		Withdrawn: n.Withdrawn, SeatsHeld: n.SeatsSaid, CompanyRevision: n.CompanyRevision,
+		Withdrawn: n.Withdrawn, SeatsHeld: n.SeatsSaid, CompanyRevision: n.CompanyRevision, Level: n.Level,
 	}
 }
 
 func (n *Node) said(f events.NodeFacts) {
 	n.Roles, n.Labels, n.SeatsSaid = f.Roles, f.Labels, f.SeatsHeld
 	n.Draining, n.Cordoned, n.Withdrawn = f.Draining, f.Cordoned, f.Withdrawn
-	n.CompanyRevision = f.CompanyRevision
+	n.CompanyRevision, n.Level = f.CompanyRevision, f.Level
 }
 
 // Duty is a singleton duty (Y1).
@@ -210,6 +213,7 @@ type Company struct {
 	Source   events.Incarnation `json:"source,omitempty"` // the process that wrote it
 	Actor    string             `json:"actor,omitempty"`  // "": a node brought it along at its start
 	Reason   string             `json:"reason,omitempty"`
+	Level    int                `json:"level,omitempty"` // the fleet's feature level; 0 means 1
 }
 
 // Skip is a trigger that was settled without a turn (K5, B3).

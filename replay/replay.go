@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/streams"
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/web"
 )
@@ -49,7 +50,7 @@ func Open(ctx context.Context, in io.ReaderAt, lines io.Reader, dir string) (*Re
 		return nil, err
 	}
 	var followed []events.Stream
-	for _, st := range []events.Stream{events.StreamFleet, events.StreamWork, events.StreamDead} {
+	for _, st := range streams.Projected() {
 		if h.streams[st] != nil {
 			followed = append(followed, st)
 		}

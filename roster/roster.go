@@ -88,6 +88,7 @@ func (r *Keeper) Share() (at, of int, err error) {
 
 // Take puts a revision that the node's view has read in force.
 func (r *Keeper) Take(e events.CompanyApplied) {
+	r.Shell.Observe(e)
 	if err := r.set(e); err != nil {
 		r.Log.Error("company_unreadable", "revision", e.Revision, "err", err,
 			"do", "this node goes on with the revision before; run a build at least as new as the one that applied it")

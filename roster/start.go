@@ -9,8 +9,11 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/upgrade"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 // Start applies the document that the start brings, if the log has never had it, and then reads
@@ -81,7 +84,17 @@ func (r *Keeper) bringOnce(ctx context.Context, doc *Document, next events.Compa
 			return nil
 		}
 	}
+	if !found {
+		if next.Level, err = upgrade.First(ctx, r.Store, nil); err != nil {
+			return err
+		}
+	}
 	applied, err := r.Shell.ApplyAtStart(ctx, now.Revision, next)
+	if refusal.Is(err, refusal.NeedsUpgrade) {
+		r.Log.Warn("company_file_needs_upgrade", "file", doc.Name, "revision", now.Revision, "err", err,
+			"do", level.Advice+" and `tenure company apply FILE`; until then the stored revision stays in force")
+		return nil
+	}
 	if err != nil || !applied.New {
 		return err
 	}

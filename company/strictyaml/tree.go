@@ -35,6 +35,7 @@ type value struct {
 	list    []*value
 	entries []entry
 	size    int // values below and with this one, aliases expanded
+	level   int // see Place.NeedsLevel
 
 	braces  bool // a map within {}
 	missing bool // null because nothing is written

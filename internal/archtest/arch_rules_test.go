@@ -54,7 +54,7 @@ func checkOurImports(whole tree) []string {
 			switch rule := folders[from]; {
 			case isTestHelper(imported) && !file.test:
 				violations = append(violations, fmt.Sprintf("%s: imports %s: test helpers are for tests", file.at(spec), imported))
-			case file.test || target == from || target == "internal/units":
+			case file.test || target == from || slices.Contains(anywhere, target):
 			case slices.Contains(nobodyImports, goPackage{path: imported}.folder()) && !sameProgram(goPackage{path: imported}.folder(), file.folder()):
 				violations = append(violations, fmt.Sprintf("%s: imports %s, which nobody may import: it stands at the end of the arrow", file.at(spec), imported))
 			case !slices.Contains(rule.may, target) && !slices.Contains(rule.may, everything):

@@ -15,7 +15,7 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
@@ -33,6 +33,9 @@ type folderRule struct {
 }
 
 const everything = "*"
+
+// anywhere are the folders that every other may import: tables and parsers with no behaviour of their own.
+var anywhere = []string{"internal/units", "internal/level", "internal/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.
@@ -53,6 +56,10 @@ var folders = map[string]folderRule{
 		"the write shell takes the log as an interface of its own, so that any log will do"},
 	"duty": {[]string{"events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "broker", "badgerstore"},
 		"what one node does for the whole fleet holds leases of its own; it runs no seats and may not reach into the host"},
+	"internal/level":   {[]string{"refusal"}, "every layer asks which level a feature needs"},
+	"internal/streams": {[]string{"events"}, "the streams are listed once"},
+	"internal/upgrade": {[]string{"events", "refusal", "aggregates", "projections", "commands", "broker"},
+		"raising the level needs the log and the views, and nothing that runs a seat"},
 	"part": {[]string{"events", "aggregates", "commands"},
 		"the host calls it, and the packages of what a seat has implement it"},
 	"tool": {[]string{"events", "refusal"},
@@ -114,11 +121,11 @@ var folders = map[string]folderRule{
 		"reading, checking or showing a node file starts no node"},
 	"graph/client": {[]string{"events", "refusal", "audit", "plain"},
 		"a client knows the API and the events, and nothing that runs a node"},
-	"roster": {[]string{"events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "plain/exit"},
+	"roster": {[]string{"internal/upgrade", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "plain/exit"},
 		"every node registers its company's mailboxes, whatever runs there"},
-	"operate": {[]string{"internal/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
+	"operate": {[]string{"internal/upgrade", "internal/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
 		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
-	"process": {[]string{"internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
+	"process": {[]string{"internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
 		"lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir"},
 		"a node runs without a command line, and asks no other through its API"},
 	"bench":           {[]string{everything}, "measures whatever there is"},

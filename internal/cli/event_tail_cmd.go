@@ -16,6 +16,8 @@ import (
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/streams"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -72,7 +74,7 @@ what it says. -o jsonl has each event whole, as exports have it.`,
 	return cmd
 }
 
-var tailStreams = []string{string(events.StreamFleet), string(events.StreamCursor), string(events.StreamWork), string(events.StreamDead), string(events.StreamMemories)}
+var tailStreams = streams.Strings(streams.Exported(level.Max))
 
 func (c *cli) tail(cmd *cobra.Command, t *tail) error {
 	if c.format == formatJSON {

@@ -13,6 +13,8 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/streams"
 	"github.com/seat-tenure/tenure/process/statedir"
 )
 
@@ -21,10 +23,8 @@ func Outsider(store broker.Store) *commands.Shell {
 	return commands.New(broker.NewLog(store), store.Subjects(), "op:00000000")
 }
 
-// Streams are all streams of a fleet.
-var Streams = []events.Stream{
-	events.StreamFleet, events.StreamMail, events.StreamCursor, events.StreamWork, events.StreamMemories, events.StreamDead,
-}
+// Streams are the streams that every fleet has, whatever its feature level.
+var Streams = streams.At(level.Base)
 
 // History reads the events of these streams from the beginning, in the order of each
 // stream.

@@ -1,0 +1,57 @@
+package company
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/level"
+)
+
+// CheckLevel returns a refusal with the code NEEDS_UPGRADE if a document uses keys or spellings above the
+// fleet's feature level. Other problems are left to Parse.
+func CheckLevel(doc []byte, fleet int) error {
+	check := levelCheck{fleet: fleet}
+	_, err := parse("", doc, func(root strictyaml.Place) { check.walk(root, "") })
+	if err != nil {
+		return nil
+	}
+	const maxNamed = 5
+	if more := len(check.found) - maxNamed; more > 0 {
+		check.found = append(check.found[:maxNamed], fmt.Sprintf("%d more", more))
+	}
+	return level.Check(strings.Join(check.found, ", "), check.needs, fleet)
+}
+
+// levelCheck collects what a document uses above the fleet's level.
+type levelCheck struct {
+	fleet int
+	needs int
+	found []string
+}
+
+// walk checks n and all below it. pattern is n's path as package level spells it, such as roles[].env.*.
+func (c *levelCheck) walk(n strictyaml.Place, pattern string) {
+	if n.Level() > c.fleet {
+		c.add(n, n.Level(), "the spelling of ")
+	}
+	_, anyKey := level.Declared(level.Key, pattern+".*")
+	for key, child := range n.Children() {
+		switch below := strings.TrimPrefix(pattern+"."+key, "."); {
+		case anyKey:
+			c.walk(child, pattern+".*")
+		case key == "":
+			c.walk(child, pattern+"[]")
+		case level.Of(level.Key, below) > c.fleet:
+			c.add(child, level.Of(level.Key, below), "")
+		default:
+			c.walk(child, below)
+		}
+	}
+}
+
+func (c *levelCheck) add(n strictyaml.Place, needs int, prefix string) {
+	c.needs = max(c.needs, needs)
+	c.found = append(c.found, fmt.Sprintf("%s%s (line %d)", prefix, cmp.Or(n.Path(), "the document"), n.Line()))
+}

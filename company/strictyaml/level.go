@@ -1,0 +1,25 @@
+package strictyaml
+
+import "iter"
+
+// NeedsLevel records that builds below that feature level would refuse the value, or read it differently.
+func (n Place) NeedsLevel(level int) { n.v.level = max(n.v.level, level) }
+
+// Level returns the highest level that NeedsLevel recorded for the value, 0 for none.
+func (n Place) Level() int { return n.v.level }
+
+// Children yields the values of a map with their keys, or those of a list with "". It reports nothing.
+func (n Place) Children() iter.Seq2[string, Place] {
+	return func(yield func(string, Place) bool) {
+		for i := range n.v.list {
+			if !yield("", n.item(i)) {
+				return
+			}
+		}
+		for _, e := range n.v.entries {
+			if !yield(e.key, n.child(e)) {
+				return
+			}
+		}
+	}
+}
