@@ -152,6 +152,11 @@ func (a *Auditor) judge(rec events.Recorded) {
 	case events.MemoryTrimmed:
 		a.rests(RuleMemory, claimOf{e.Handle, rec.Meta.Epoch, rec.Meta.Source, rec.Meta})
 		a.changed(rec, e.Handle, "dropped rows")
+	case events.JobRecorded:
+		a.rests(RuleMemory, claimOf{e.Handle, e.Epoch, e.Owner, rec.Meta})
+		a.changed(rec, e.Handle, "changed "+e.ID())
+	case events.JobPartStored:
+		a.rests(RuleMemory, claimOf{e.Handle, rec.Meta.Epoch, rec.Meta.Source, rec.Meta})
 	case events.MemoryEvent:
 		a.remembered(rec, e)
 	case events.SeatPaused, events.SeatResumed, events.ParkedEvent: // an operator's, at any time and on no tenure (H3)

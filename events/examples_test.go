@@ -147,7 +147,7 @@ func makeExamples() map[string]example {
 		add(all, example{events.LeaseFenced{Lease: l, Epoch: 7, Owner: alpha, Reason: "node is sick", By: "ops@acme.example", Local: "d-1"},
 			events.LeaseFenced{Lease: l, Epoch: 1, Owner: alpha, Reason: "r", By: "b"}})
 	}
-	for _, e := range memoryExamples() {
+	for _, e := range append(memoryExamples(), jobExamples()...) {
 		add(all, e)
 	}
 	return all

@@ -99,6 +99,8 @@ var table = []row{
 	{"call-begun", 1, StreamMemories, atCall, CallBegun{}},
 	{"call-returned", 1, StreamMemories, atCall, CallReturned{}},
 	{"row-forgotten", 1, StreamMemories, atRow, RowForgotten{}},
+	{"job-recorded", 1, StreamMemories, atJob, JobRecorded{}},
+	{"job-part-stored", 1, StreamMemories, atJobPart, JobPartStored{}},
 
 	{NameStreamMarked, 1, "", "", StreamMarked{}}, // see Subjects.Marker
 }

@@ -34,6 +34,8 @@ type TurnCompleted struct {
 	// Unanswered: the node let go of the seat before MAIL took the answers to the questions behind the turn. The
 	// successor sends them from this record. Older builds ignore this, and send none.
 	Unanswered bool `json:"unanswered,omitempty"`
+	// Next is the id of the mail that continues the work, if the turn asked a seat or suspended on a job.
+	Next string `json:"next,omitempty"`
 	Kept
 }
 

@@ -70,6 +70,7 @@ type Request struct {
 	Before  []tool.Past    // calls that reached outside, of earlier attempts
 	Tools   []tool.Tool    // that the agent is offered; Calls does them
 	Baggage events.Baggage // of the events together
+	Resume  *Resume        // nil unless the turn continues one that asked or suspended
 
 	// Remembers chooses what the seat knows that matters for the turn. That takes time, so a runner calls it
 	// only if its agent reads the result. Nil means that the seat knows nothing.
@@ -88,6 +89,17 @@ func (r Request) Memory() json.RawMessage {
 type Reply struct {
 	JSON json.RawMessage // the program's `reply`; nil only beside an error
 	Did  Did
+	// Messages is the conversation of a model whose turn asked or suspended. It may come with an error.
+	Messages json.RawMessage
+}
+
+// Resume is what a turn that asked or suspended hands to the turn that continues its work.
+type Resume struct {
+	State  json.RawMessage `json:"state"`  // the agent's reply; null if it failed or was too long
+	Events []TriggerEvent  `json:"events"` // the mail that began the work
+	Calls  []tool.Past     `json:"calls"`  // earlier outside calls; they are not replayed
+	// Messages is the Reply's. Only a Model reads it.
+	Messages json.RawMessage `json:"-"`
 }
 
 // inWords is the reply of an agent that answers with a text.

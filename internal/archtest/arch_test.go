@@ -15,11 +15,11 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/job", "internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
-	"internal/sandbox",
+	"internal/sandbox", "internal/jobhost",
 	"internal/hook", "internal/schedule", "internal/slack",
 	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
 	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/robust",
@@ -79,6 +79,9 @@ var folders = map[string]folderRule{
 		"a request reaches its handler in one way, on this node or another"},
 	"internal/sandbox": {[]string{"events", "refusal", "company", "child", "secret", "internal/peer"},
 		"a sandbox outlives turns and tenures, so it may depend on neither"},
+	"internal/job": {[]string{"events", "refusal"}, "how a job changes, and what it owes, follows from its record alone"},
+	"internal/jobhost": {[]string{"events", "refusal", "company", "commands", "broker", "part", "tool", "turn", "internal/job", "internal/sandbox"},
+		"jobs are a part of the seat; memory and inboxes come as interfaces"},
 	"servers": {[]string{"child", "part", "tool"},
 		"a seat's MCP servers come up and go down with it, whoever calls their tools"},
 	"internal/cron": {nil, "due times are computed in one way, for validation and for firing"},

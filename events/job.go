@@ -1,0 +1,208 @@
+package events
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// JobKind says what a suspended turn waits for.
+type JobKind string
+
+// The kinds of jobs.
+const (
+	JobSandbox  JobKind = "sandbox"
+	JobQuestion JobKind = "question" // to a person
+	JobApproval JobKind = "approval"
+	// JobContinuation only keeps the context of a turn that asked another seat, until the answer has
+	// been worked on. It is not shown as a job.
+	JobContinuation JobKind = "continuation"
+)
+
+// JobState is the state of a job.
+type JobState string
+
+// The states of a job.
+const (
+	JobRunning  JobState = "running"  // its sandbox command was launched
+	JobWaiting  JobState = "waiting"  // for a person
+	JobReady    JobState = "ready"    // a resume or a launch is due
+	JobResuming JobState = "resuming" // claimed by one control message
+	JobStuck    JobState = "stuck"    // its resumes keep failing
+	JobEnded    JobState = "ended"
+)
+
+// JobOutcome is the result that the agent resumes with.
+type JobOutcome string
+
+// The outcomes of jobs.
+const (
+	JobDone     JobOutcome = "done"
+	JobFailed   JobOutcome = "failed" // a command or an approved call
+	JobTimeout  JobOutcome = "timeout"
+	JobLost     JobOutcome = "lost"
+	JobAnswered JobOutcome = "answered"
+	JobMade     JobOutcome = "made"
+	JobUnknown  JobOutcome = "unknown"
+	JobDenied   JobOutcome = "denied"
+)
+
+// JobEnd says how a job ended.
+type JobEnd string
+
+// The ends of jobs.
+const (
+	JobCompleted   JobEnd = "completed"
+	JobBroke       JobEnd = "broke"
+	JobCancelled   JobEnd = "cancelled"
+	JobSeatRemoved JobEnd = "seat_removed"
+)
+
+// JobFinished is the type of the control mail with which a holder resumes or relaunches a job.
+const JobFinished = "job_finished"
+
+// JobRecorded is the whole state of a job after a change. Only the tenure that has the seat's memory
+// can store it (F1).
+type JobRecorded struct {
+	Handle string      `json:"-"`
+	Key    string      `json:"-"`
+	Change string      `json:"change"` // unique, so that the writer recognises its own write
+	Epoch  uint64      `json:"epoch"`
+	Owner  Incarnation `json:"owner"`
+
+	Kind    JobKind    `json:"kind"`
+	State   JobState   `json:"state"`
+	Outcome JobOutcome `json:"outcome,omitempty"`
+	End     JobEnd     `json:"end,omitempty"`
+	Why     string     `json:"why,omitempty"`
+	To      string     `json:"to,omitempty"` // who decides; "" for any operator
+	By      string     `json:"by,omitempty"` // who decided
+	Created time.Time  `json:"created"`
+	Since   time.Time  `json:"since"` // when it entered State
+
+	// The work that was suspended.
+	Mail         []JobMail `json:"mail,omitempty"` // that of the turn, then mail that answered
+	Conversation string    `json:"conversation,omitempty"`
+	Sender       string    `json:"sender,omitempty"`
+	SenderName   string    `json:"sender_name,omitempty"`
+	Baggage      Baggage   `json:"baggage,omitzero"`
+	Questions    Questions `json:"questions,omitzero"` // of seats that wait for the final reply
+	Context      JobData   `json:"context,omitzero"`   // what the agent resumes from; erased at the end
+	Previous     string    `json:"previous,omitempty"` // the job whose resume created this one
+
+	Exchanges   []JobExchange `json:"exchanges,omitempty"`
+	AnswerAfter uint64        `json:"answer_after,omitempty"` // MAIL's position at the open question
+
+	// A sandbox job.
+	Spec     *SandboxSpec `json:"spec,omitempty"`
+	Brief    JobData      `json:"brief,omitzero"`
+	Sandbox  JobLaunch    `json:"sandbox,omitzero"` // the newest launch; its ID is "" once it is to be stopped
+	Stop     []JobLaunch  `json:"stop,omitempty"`   // sandboxes that have yet to be stopped
+	Result   JobData      `json:"result,omitzero"`  // text; for an approved call, its JSON value
+	Log      JobData      `json:"log,omitzero"`
+	ExitCode *int         `json:"exit_code,omitempty"`
+
+	// An approval.
+	Tool     string  `json:"tool,omitempty"`
+	Args     JobData `json:"args,omitzero"`
+	Approved bool    `json:"approved,omitempty"`
+	Spent    bool    `json:"spent,omitempty"` // an attempt may have made the call, so no other will
+
+	// The resume.
+	Round    int     `json:"round,omitempty"`    // how often the job has become ready
+	Claim    uint64  `json:"claim,omitempty"`    // position in MAIL of this round's control message
+	Attempts int     `json:"attempts,omitempty"` // number of the latest attempt
+	Retried  bool    `json:"retried,omitempty"`
+	Failure  string  `json:"failure,omitempty"` // why it is stuck, or ended without a reply
+	Reply    JobData `json:"reply,omitzero"`
+	Next     string  `json:"next,omitempty"`   // the job on which the resume suspended
+	Awaits   string  `json:"awaits,omitempty"` // id of the answer to the seat's own question
+	Post     string  `json:"post,omitempty"`   // id of a message that is owed to Baggage.ReplyTo
+	Closed   bool    `json:"closed,omitempty"` // the ledger and the seats that asked know of the end
+	Kept
+}
+
+// JobMail is mail that a job consumed. It never starts a turn again.
+type JobMail struct {
+	EventIDs  []string `json:"event_ids"`
+	Attempts  int      `json:"attempts,omitempty"`
+	Completed bool     `json:"completed,omitempty"` // the ledger has it
+}
+
+// JobExchange is a question to a person, and the answer once there is one.
+type JobExchange struct {
+	Launch   int     `json:"launch,omitempty"` // that asked
+	Question JobData `json:"question"`
+	Answer   JobData `json:"answer,omitzero"`
+}
+
+// JobLaunch is one launch of a job's command.
+type JobLaunch struct {
+	ID     string `json:"id,omitempty"`   // of the sandbox
+	Node   string `json:"node,omitempty"` // that hosts a local sandbox
+	Launch int    `json:"launch"`
+}
+
+// JobData is a value of a job. A short one is in the record; a long one is stored in parts.
+type JobData struct {
+	Bytes []byte   `json:"bytes,omitempty"`
+	Parts []string `json:"parts,omitempty"` // digests, in order
+}
+
+// IsZero reports whether the value is empty.
+func (d JobData) IsZero() bool { return len(d.Bytes) == 0 && len(d.Parts) == 0 }
+
+const jobPrefix = "job-"
+
+// ID returns the id by which people and agents know the job.
+func (e JobRecorded) ID() string { return jobPrefix + e.Key }
+
+// JobKey returns the key in a job's id, and whether the id is well formed.
+func JobKey(id string) (key string, ok bool) {
+	key, ok = strings.CutPrefix(id, jobPrefix)
+	return key, ok && isRowKey(key)
+}
+
+func (e JobRecorded) validate() error {
+	errs := []error{ValidHandle(e.Handle), tenure(e.Epoch, e.Owner), present("change", e.Change)}
+	if !isRowKey(e.Key) {
+		errs = append(errs, fmt.Errorf("%q is not the key of a job", e.Key))
+	}
+	if !slices.Contains([]JobKind{JobSandbox, JobQuestion, JobApproval, JobContinuation}, e.Kind) {
+		errs = append(errs, fmt.Errorf("kind cannot be %q", e.Kind))
+	}
+	if !slices.Contains([]JobState{JobRunning, JobWaiting, JobReady, JobResuming, JobStuck, JobEnded}, e.State) {
+		errs = append(errs, fmt.Errorf("state cannot be %q", e.State))
+	}
+	if e.Spec == nil && (e.Kind == JobSandbox || e.State == JobRunning || e.Sandbox.ID != "" || len(e.Stop) > 0) {
+		errs = append(errs, errors.New("a job with a sandbox needs its spec"))
+	}
+	return errors.Join(errs...)
+}
+
+// JobPartStored is a chunk of a long value of a job. It is stored before the record that names it, is never
+// overwritten, and is not read when a seat is acquired.
+type JobPartStored struct {
+	Handle string `json:"-"`
+	Key    string `json:"-"`
+	Data   []byte `json:"data"`
+	Kept
+}
+
+func (e JobPartStored) digest() string  { return Digest(string(e.Data)) }
+func (e JobPartStored) validate() error { return ValidHandle(e.Handle) }
+
+const (
+	atJob     = "memories.{Handle}.job.{Key}"
+	atJobPart = "memories._jobs.{Handle}.{Key}.{digest}"
+)
+
+// Job is the subject of a job's record. Either argument may be "*".
+func (s Subjects) Job(handle, key string) string { return s.at(atJob, handle, key) }
+
+// JobPart is the subject of a part of a job. Any argument may be "*".
+func (s Subjects) JobPart(handle, key, digest string) string {
+	return s.at(atJobPart, handle, key, digest)
+}

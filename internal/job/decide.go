@@ -1,0 +1,153 @@
+package job
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+// Verb is what a person does to a job.
+type Verb string
+
+// The verbs.
+const (
+	Answer  Verb = "answer"
+	Approve Verb = "approve"
+	Deny    Verb = "deny"
+	Cancel  Verb = "cancel"
+	Retry   Verb = "retry"
+)
+
+// Decision is a person's decision about a job. Nodes send it to each other.
+type Decision struct {
+	ID     string `json:"id"`
+	Verb   Verb   `json:"verb"`
+	Text   string `json:"text,omitempty"`
+	Launch int    `json:"launch,omitempty"` // whose question is answered; 0 for the newest
+	By     string `json:"by"`               // the name of the token
+	Admin  bool   `json:"admin,omitempty"`
+	Reason string `json:"reason,omitempty"`
+	DryRun bool   `json:"dry_run,omitempty"`
+}
+
+// Decide applies d to j. The first decision wins, and repeating it changes nothing. inFlight says whether an
+// attempt at resuming j is under way. Every error is a refusal.
+func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, changed bool, err error) {
+	if d.Verb != Cancel && d.Verb != Retry && j.To != "" && d.By != j.To && !d.Admin {
+		return j, false, refusal.New(refusal.NotYours, "%s is for %s to decide: use a token named %s, or an admin token", j.ID(), j.To, j.To)
+	}
+	switch d.Verb {
+	case Answer:
+		return answer(j, d, now)
+	case Approve, Deny:
+		return judge(j, d, now)
+	case Cancel:
+		return cancel(j, d, inFlight, now)
+	case Retry:
+		if j.State == events.JobStuck {
+			j.Retried, j.Failure = true, ""
+			return Ready(j, now), true, nil
+		}
+		if j.Retried && (j.State != events.JobEnded || j.End == events.JobCompleted) {
+			return j, false, nil
+		}
+		return j, false, wrongState(j, "only a stuck job can be retried")
+	}
+	return j, false, refusal.New(refusal.BadArguments, "%q is not a decision about a job", d.Verb)
+}
+
+func wrongState(j Record, hint string) error {
+	return refusal.New(refusal.WrongState, "%s (%s) is %s: %s", j.ID(), j.Kind, strings.ToUpper(string(j.State)), hint)
+}
+
+func answer(j Record, d Decision, now time.Time) (Record, bool, error) {
+	switch {
+	case j.Kind == events.JobApproval:
+		return j, false, wrongState(j, "it takes approve or deny, not an answer")
+	case strings.TrimSpace(d.Text) == "":
+		return j, false, refusal.New(refusal.BadArguments, "the answer is empty")
+	case len(d.Text) > MaxText:
+		return j, false, refusal.New(refusal.BadArguments, "the answer has %d bytes, and the limit is %d", len(d.Text), MaxText)
+	case strings.ContainsRune(d.Text, 0): // it becomes an environment variable
+		return j, false, refusal.New(refusal.BadArguments, "the answer contains a NUL character")
+	}
+	i := len(j.Exchanges) - 1
+	for i >= 0 && d.Launch != 0 && j.Exchanges[i].Launch > d.Launch {
+		i--
+	}
+	switch {
+	case i >= 0 && equal(j.Exchanges[i].Answer, d.Text):
+		return j, false, nil
+	case i >= 0 && !j.Exchanges[i].Answer.IsZero():
+		return j, false, refusal.New(refusal.AlreadyDecided, "the question of %s already has another answer; see `tenure job show %[1]s`", j.ID())
+	case i < 0 || j.State != events.JobWaiting:
+		return j, false, wrongState(j, "it has no open question")
+	case j.Kind == events.JobSandbox && d.Launch > j.Sandbox.Launch:
+		return j, false, wrongState(j, "its open question is from an earlier launch")
+	}
+	j.Exchanges = slices.Clone(j.Exchanges)
+	j.Exchanges[i].Answer, j.By = Text(d.Text), d.By
+	if j.Kind == events.JobQuestion {
+		j.Outcome = events.JobAnswered
+	}
+	return Ready(j, now), true, nil
+}
+
+func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
+	denied := j.Outcome == events.JobDenied
+	switch {
+	case j.Approved && d.Verb == Approve, denied && d.Verb == Deny:
+		return j, false, nil
+	case j.Approved:
+		return j, false, refusal.New(refusal.AlreadyDecided, "%s has already approved %s", j.By, j.ID())
+	case denied:
+		return j, false, refusal.New(refusal.AlreadyDecided, "%s has already denied %s", j.By, j.ID())
+	case j.Kind != events.JobApproval || j.State != events.JobWaiting:
+		return j, false, wrongState(j, "it does not wait for an approval")
+	}
+	j.By, j.Approved = d.By, d.Verb == Approve
+	if !j.Approved {
+		j.Outcome, j.Why = events.JobDenied, events.Shorten(d.Reason, maxWhy)
+	}
+	return Ready(j, now), true, nil
+}
+
+func cancel(j Record, d Decision, inFlight bool, now time.Time) (Record, bool, error) {
+	switch {
+	case j.End == events.JobCancelled:
+		return j, false, nil
+	case j.State == events.JobEnded:
+		return j, false, wrongState(j, "there is nothing left to cancel")
+	case j.State == events.JobResuming && inFlight:
+		return j, false, refusal.New(refusal.TurnRunning, "the agent is resuming from %s; end that turn with `tenure seat stop %s`", j.ID(), j.Handle)
+	}
+	why := "cancelled by " + d.By
+	if d.Reason != "" {
+		why += ": " + d.Reason
+	}
+	j.By = cmp.Or(j.By, d.By)
+	return End(j, events.JobCancelled, why, now), true, nil
+}
+
+// AnsweredBy reports whether the mail at seq, written by a human role, can answer j. Mail never approves,
+// because its sender is not authenticated.
+func AnsweredBy(j Record, m events.Mail, seq uint64, human string) bool {
+	return j.State == events.JobWaiting && len(j.Exchanges) > 0 && seq > j.AnswerAfter &&
+		m.Conversation == j.Conversation && (j.To == "" || j.To == human)
+}
+
+// AnswerByMail answers j with the mail's text, or else its JSON, and consumes the mail.
+func AnswerByMail(j Record, m events.Mail, human string, now time.Time) (Record, error) {
+	var data struct{ Text string }
+	if json.Unmarshal(m.Data, &data) != nil || strings.TrimSpace(data.Text) == "" {
+		data.Text = string(m.Data)
+	}
+	j.Mail = append(slices.Clip(j.Mail), events.JobMail{EventIDs: []string{m.ID}})
+	j, _, err := answer(j, Decision{Text: data.Text, By: human}, now)
+	return j, err
+}

@@ -1,0 +1,193 @@
+// Package job decides how a job changes and what its record still owes.
+//
+// Every function takes a record by value and returns the next one, without changing what the two share.
+// Package jobhost stores the result before it acts on it.
+package job
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// Record is the state of one job.
+type Record = events.JobRecorded
+
+// Limits of jobs.
+const (
+	// MaxOpen is how many open jobs a seat may have. Their held resumes fit its control cursor.
+	MaxOpen = 500
+	// MaxText bounds arguments, answers and an agent's saved state, in bytes.
+	MaxText = 64 << 10
+
+	maxExchanges = 100 // keeps the record within one message of the broker
+	maxWhy       = 4 << 10
+	keepEnded    = 100
+	keepEndedFor = 7 * 24 * time.Hour
+)
+
+// FinishedID returns the id of the mail that resumes a job.
+func FinishedID(jobID string) string { return jobID + ".finished" }
+
+// Open reports whether j is a job that has not ended.
+func Open(j Record) bool { return j.Kind != events.JobContinuation && j.State != events.JobEnded }
+
+// Holds reports whether other work of the seat waits behind j: from a launch until its question, its first
+// resume attempt or its end (S2).
+func Holds(j Record) bool {
+	return j.State == events.JobRunning ||
+		j.State == events.JobReady && j.Kind == events.JobSandbox && j.Outcome != "" && j.Attempts == 0
+}
+
+// LaunchDue reports whether j is ready for a launch rather than a resume.
+func LaunchDue(j Record) bool {
+	return j.State == events.JobReady && j.Kind == events.JobSandbox && j.Outcome == ""
+}
+
+// LastExchange returns the newest question of j, or the zero value.
+func LastExchange(j Record) events.JobExchange {
+	if len(j.Exchanges) == 0 {
+		return events.JobExchange{}
+	}
+	return j.Exchanges[len(j.Exchanges)-1]
+}
+
+// Ready makes a resume or a launch due. The new round makes earlier control mail stale.
+func Ready(j Record, now time.Time) Record {
+	j.State, j.Since, j.Claim = events.JobReady, now, 0
+	j.Round++
+	return j
+}
+
+// Wait makes j wait for a person.
+func Wait(j Record, now time.Time) Record {
+	j.State, j.Since, j.By = events.JobWaiting, now, ""
+	return post(j, fmt.Sprintf("%s.%d%s", j.ID(), j.Sandbox.Launch, waitingSuffix))
+}
+
+// Ask makes j wait for an answer. Only mail past mailEnd can give it.
+func Ask(j Record, question string, mailEnd uint64, now time.Time) Record {
+	j.Exchanges = append(slices.Clip(j.Exchanges), events.JobExchange{Launch: j.Sandbox.Launch, Question: Text(question)})
+	j.AnswerAfter = mailEnd
+	return Wait(j, now)
+}
+
+// Launch records the next launch in a sandbox. If j had another sandbox, that is to be stopped.
+func Launch(j Record, sandbox, node string, now time.Time) Record {
+	if sandbox != j.Sandbox.ID {
+		j = ReleaseSandbox(j)
+	}
+	j.State, j.Since, j.Claim = events.JobRunning, now, 0
+	j.Sandbox = events.JobLaunch{ID: sandbox, Node: node, Launch: j.Sandbox.Launch + 1}
+	return j
+}
+
+// ReleaseSandbox marks the sandbox of j, if any, to be stopped.
+func ReleaseSandbox(j Record) Record {
+	if j.Sandbox.ID != "" {
+		j.Stop = append(slices.Clip(j.Stop), j.Sandbox)
+		j.Sandbox.ID = ""
+	}
+	return j
+}
+
+// Exit is how a launch ended.
+type Exit struct {
+	Outcome     events.JobOutcome
+	Code        *int // nil unless the command exited
+	Result, Log string
+	Why         string
+	Question    string
+	MailEnd     uint64 // MAIL's position, if there is a question
+}
+
+// Finish records the end of the running launch.
+func Finish(j Record, e Exit, now time.Time) Record {
+	j.Log = Text(e.Log)
+	if e.Outcome == events.JobDone && e.Question != "" {
+		if len(j.Exchanges) < maxExchanges {
+			return Ask(j, e.Question, e.MailEnd, now)
+		}
+		e.Outcome, e.Why = events.JobFailed, fmt.Sprintf("the command asked more than %d questions", maxExchanges)
+	}
+	j.Outcome, j.ExitCode, j.Result, j.Why = e.Outcome, e.Code, Text(e.Result), events.Shorten(e.Why, maxWhy)
+	return Ready(ReleaseSandbox(j), now)
+}
+
+// Accepts reports whether the control message at seq, sent for a round, is the one that continues j.
+// Any other is a copy or stale.
+func Accepts(j Record, round int, seq uint64) bool {
+	return (j.State == events.JobReady || j.State == events.JobResuming) && j.Round == round && (j.Claim == 0 || j.Claim == seq)
+}
+
+// Resume claims j for an attempt on the control message at seq. call reports whether this attempt is the one
+// that makes the approved call, once the record is stored.
+func Resume(j Record, seq uint64, attempt int, now time.Time) (_ Record, call bool) {
+	call = j.Approved && !j.Spent
+	j.State, j.Since, j.Claim, j.Attempts, j.Spent = events.JobResuming, now, seq, attempt, j.Approved
+	return j, call
+}
+
+// Called records the outcome of the approved call.
+func Called(j Record, outcome events.CallOutcome, value []byte, why string) Record {
+	j.Result, j.Why = events.JobData{Bytes: value}, events.Shorten(why, maxWhy)
+	switch outcome {
+	case events.CallMade:
+		j.Outcome = events.JobMade
+	case events.CallFailed, events.CallRefused:
+		j.Outcome = events.JobFailed
+	default:
+		j.Outcome = events.JobUnknown
+		j.Why = "the call may have been made, or may still arrive; check before you ask for it again"
+	}
+	return j
+}
+
+// Stick gives up resuming j until a person retries it.
+func Stick(j Record, why string, now time.Time) Record {
+	j.State, j.Since, j.Claim, j.Failure = events.JobStuck, now, 0, events.Shorten(why, maxWhy)
+	j.Attempts = max(j.Attempts, 1) // a retry must not hold the seat again
+	return post(j, fmt.Sprintf("%s.%d.stuck", j.ID(), j.Round))
+}
+
+// End ends j. Seats that asked get j.Reply, or why there is none. An ended job stays as it is.
+func End(j Record, end events.JobEnd, why string, now time.Time) Record {
+	if j.State == events.JobEnded {
+		return j
+	}
+	if j.Spent && j.Outcome == "" {
+		j = Called(j, events.CallUnknown, nil, "")
+	}
+	j.State, j.Since, j.End, j.Failure = events.JobEnded, now, end, events.Shorten(why, maxWhy)
+	if j.Next != "" || j.Awaits != "" { // the work goes on, and replies later
+		j.Questions.Owed, j.Post = nil, ""
+		return ReleaseSandbox(j)
+	}
+	return post(ReleaseSandbox(j), FinishedID(j.ID()))
+}
+
+// Succeed ends j, whose resume suspended on the job next.
+func Succeed(j Record, next string, now time.Time) Record {
+	if j.State == events.JobEnded {
+		return j
+	}
+	j.Next, j.Reply = next, events.JobData{Bytes: Reply(next)}
+	return End(j, events.JobCompleted, "", now)
+}
+
+// Reply returns the reply with which mail completes when a job consumes it.
+func Reply(jobID string) []byte { return fmt.Appendf(nil, `{"job":%q}`, jobID) }
+
+// Expired lists the keys of ended jobs that need not be kept any longer.
+func Expired(jobs []*Record, now time.Time) (keys []string) {
+	ended := slices.DeleteFunc(slices.Clone(jobs), func(j *Record) bool { return j.State != events.JobEnded })
+	slices.SortFunc(ended, func(a, b *Record) int { return b.Since.Compare(a.Since) })
+	for i, j := range ended {
+		if (i >= keepEnded || now.Sub(j.Since) > keepEndedFor) && len(Owed(*j)) == 0 {
+			keys = append(keys, j.Key)
+		}
+	}
+	return keys
+}

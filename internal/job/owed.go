@@ -1,0 +1,86 @@
+package job
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// EffectKind is a kind of Effect.
+type EffectKind string
+
+// The effects that a record can owe.
+const (
+	Complete EffectKind = "complete" // record Mail[N] in the ledger
+	Wake     EffectKind = "wake"     // send the control mail of round N
+	Close    EffectKind = "close"    // answer the seats that asked, complete the resume, erase the context
+	Post     EffectKind = "post"     // deliver the message ID to the reply address
+	Stop     EffectKind = "stop"     // stop Sandbox
+)
+
+// Effect is something that must follow from a stored record. All effects are safe to repeat.
+type Effect struct {
+	Kind    EffectKind
+	N       int
+	ID      string
+	Sandbox events.JobLaunch
+}
+
+const waitingSuffix = ".waiting"
+
+// Notice reports whether e posts that the job waits for a person.
+func (e Effect) Notice() bool { return strings.HasSuffix(e.ID, waitingSuffix) }
+
+func post(j Record, id string) Record {
+	if j.Baggage.ReplyTo != "" {
+		j.Post = id
+	}
+	return j
+}
+
+// Owed lists the effects that j still owes. They do not depend on each other.
+func Owed(j Record) (owed []Effect) {
+	if j.Kind == events.JobContinuation {
+		return nil
+	}
+	for i, m := range j.Mail {
+		if !m.Completed {
+			owed = append(owed, Effect{Kind: Complete, N: i})
+		}
+	}
+	if j.State == events.JobReady && j.Claim == 0 {
+		owed = append(owed, Effect{Kind: Wake, N: j.Round})
+	}
+	if j.State == events.JobEnded && !j.Closed {
+		owed = append(owed, Effect{Kind: Close})
+	}
+	if j.Post != "" {
+		owed = append(owed, Effect{Kind: Post, ID: j.Post})
+	}
+	for _, s := range j.Stop {
+		owed = append(owed, Effect{Kind: Stop, Sandbox: s})
+	}
+	return owed
+}
+
+// Performed records that e has happened. A Wake stays owed until its mail claims the job.
+func Performed(j Record, e Effect) (_ Record, changed bool) {
+	if !slices.Contains(Owed(j), e) {
+		return j, false
+	}
+	switch e.Kind {
+	case Complete:
+		j.Mail = slices.Clone(j.Mail)
+		j.Mail[e.N].Completed = true
+	case Close:
+		j.Closed, j.Context = true, events.JobData{}
+	case Post:
+		j.Post = ""
+	case Stop:
+		j.Stop = slices.DeleteFunc(slices.Clone(j.Stop), func(s events.JobLaunch) bool { return s == e.Sandbox })
+	case Wake:
+		return j, false
+	}
+	return j, true
+}
