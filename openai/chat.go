@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -53,10 +54,21 @@ type offered struct {
 // unfinished explains why an answer ends too early, by its finish_reason. Calls that were cut off are not JSON, and
 // the model can repeat them.
 var unfinished = map[string]string{
-	"length":         tooLong,
-	"model_length":   tooLong,
-	"content_filter": "its content filter withheld the rest; change what the model is asked, or use another model",
+	"length":                        tooLong,
+	"model_length":                  tooLong,
+	"max_tokens":                    tooLong,
+	"model_context_window_exceeded": tooLong,
+	"content_filter":                filtered,
+	"safety":                        filtered,
+	"recitation":                    filtered,
+	"refusal":                       filtered,
+	"repetition":                    "the model kept repeating itself; change what it is asked, or use another model",
 }
+
+const filtered = "its content filter withheld the rest; change what the model is asked, or use another model"
+
+// ErrAborted matches the error of an answer that the endpoint aborted. The same request may well succeed.
+var ErrAborted = errors.New("aborted its answer")
 
 // ErrNoMessage is the error of an answer in which there is nothing. The same question may well get an answer.
 var ErrNoMessage = errors.New("answers without a message; if it does so again, change what the model is asked, or use another model")
@@ -65,7 +77,7 @@ const tooLong = "it reached its limit of length; give the model a longer context
 
 // brokeDown has each finish_reason that says that the endpoint failed while the model answered. Other words than these
 // and those of unfinished end a good answer: some servers have their own.
-var brokeDown = map[string]bool{"error": true, "aborted": true, "insufficient_system_resource": true}
+var brokeDown = map[string]bool{"error": true, "insufficient_system_resource": true}
 
 // Answer returns what the model says next. Errors: *LaterError; the cause when ctx ends; any other error
 // is about this conversation.
@@ -82,7 +94,7 @@ func (c *Chat) Answer(ctx context.Context, said []ChatMessage, functions []Funct
 	var refused error
 	if !isPlain {
 		m, err := c.answer(ctx, said, functions)
-		if !written || !errors.As(err, new(*refusedError)) {
+		if !written || !errors.As(err, new(*refusedError)) || errors.Is(err, ErrContextLength) {
 			return m, err
 		}
 		refused = err
@@ -109,9 +121,18 @@ func (c *Chat) answer(ctx context.Context, said []ChatMessage, functions []Funct
 		patience = math.MaxInt64
 	}
 	body, err := c.ask(ctx, patience, question, maxAnswer)
-	if err != nil {
-		return ChatMessage{}, err
+	var m ChatMessage
+	if err == nil {
+		m, err = c.read(body, len(said))
 	}
+	if used := usageIn(body); used.Reported || !unbilled(err) {
+		m.Usage = used
+	}
+	return m, err
+}
+
+// read decodes a response, which follows so many messages.
+func (c *Chat) read(body []byte, position int) (ChatMessage, error) {
 	var answer struct {
 		Choices []struct {
 			Message ChatMessage `json:"message"`
@@ -129,11 +150,17 @@ func (c *Chat) answer(ctx context.Context, said []ChatMessage, functions []Funct
 		}
 		return ChatMessage{}, c.refused(*answer.Error, 0)
 	}
-	m, ended := answer.Choices[0].Message, answer.Choices[0].Ended
-	if why := unfinished[ended]; why != "" && len(m.Calls) == 0 {
+	m, ended := answer.Choices[0].Message, strings.ToLower(answer.Choices[0].Ended)
+	if why := m.refusal(); why != "" {
+		return ChatMessage{}, fmt.Errorf("the model at %s refuses to answer: %.200s", c.where(), why)
+	}
+	if ended == "abort" || ended == "aborted" {
+		return ChatMessage{}, later("%s %w: it ended with %q", c.where(), ErrAborted, ended)
+	}
+	if why := unfinished[ended]; why != "" && (why != tooLong || len(m.Calls) == 0) {
 		return ChatMessage{}, fmt.Errorf("%s broke its answer off: %s", c.where(), why)
 	}
-	if brokeDown[ended] && len(m.Calls) == 0 {
+	if brokeDown[ended] {
 		if failed := answer.Choices[0].Error; failed != nil {
 			return ChatMessage{}, c.refused(*failed, 0)
 		}
@@ -145,7 +172,7 @@ func (c *Chat) answer(ctx context.Context, said []ChatMessage, functions []Funct
 	m.Role = Assistant
 	for i := range m.Calls {
 		if m.Calls[i].Type = "function"; m.Calls[i].ID == "" { // some servers name none
-			m.Calls[i].ID = strconv.Itoa(len(said)) + "-" + strconv.Itoa(i)
+			m.Calls[i].ID = strconv.Itoa(position) + "-" + strconv.Itoa(i)
 		}
 	}
 	return m, nil

@@ -15,6 +15,8 @@ type ChatMessage struct {
 	Content string         `json:"content"`
 	Calls   []FunctionCall `json:"tool_calls,omitempty"`   // by the assistant
 	CallID  string         `json:"tool_call_id,omitempty"` // the call that a tool answers
+	// Usage is set by Chat.Answer, also beside an error. It is nil if the request certainly used no tokens.
+	Usage *Usage `json:"-"`
 
 	written json.RawMessage // by the endpoint; nil for a message of ours
 }
@@ -60,6 +62,19 @@ func (m *ChatMessage) UnmarshalJSON(written []byte) error {
 	err := json.Unmarshal(written, &read)
 	m.Content, m.written = string(read.Content), append(json.RawMessage(nil), written...)
 	return err
+}
+
+// refusal returns why the model declined to answer, or "".
+func (m ChatMessage) refusal() string {
+	var read struct {
+		Refusal string
+		Content []struct{ Refusal string }
+	}
+	_ = json.Unmarshal(m.written, &read) // content is usually a string
+	for _, part := range read.Content {
+		read.Refusal += part.Refusal
+	}
+	return read.Refusal
 }
 
 // MarshalJSON implements json.Marshaler.

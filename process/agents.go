@@ -181,7 +181,7 @@ func (n *Node) runner(role company.Role) turn.Runner {
 		program.Program, program.Timeout = kind.Program[:1], r.Agent.Timeout
 		return turn.CLI{Exec: program, Kind: kind.With(r.Agent.Args), Task: r.Agent.Prompt + howTurnsWork, Gateway: n.Gateway}
 	case r.Model.Prompt != "":
-		return turn.Model{Chat: n.Chat.Of(r.Model.Name), Task: r.Model.Prompt + howTurnsWork, Review: r.Model.Review, Timeout: r.Model.Timeout}
+		return turn.Model{Chat: n.Chat.Of(r.Model.Name), Task: r.Model.Prompt + howTurnsWork, Review: r.Model.Review, Timeout: r.Model.Timeout, Log: n.Log}
 	}
 	return turn.Echo{}
 }

@@ -32,15 +32,6 @@ func SameCall(name string, args json.RawMessage) string {
 	return events.DigestAll(name, canonical(args))
 }
 
-// canonical returns arguments in the form that all equal ones have.
-func canonical(args json.RawMessage) string {
-	var value any
-	if json.Unmarshal(args, &value) == nil { // else the tool refuses it
-		args, _ = json.Marshal(value) // with the keys of its objects in order
-	}
-	return string(args)
-}
-
 // Earlier answers calls of a re-run from the record of earlier attempts, each record once. Its methods may be
 // called from several goroutines.
 type Earlier struct {
@@ -56,7 +47,13 @@ type Earlier struct {
 
 // NewEarlier returns what answers the calls of run from these records.
 func NewEarlier(run Run, before []Past, rewords bool) *Earlier {
-	return &Earlier{scope: run.Scope(), rewords: rewords, left: slices.Clone(before)}
+	left := slices.Clone(before)
+	for i, p := range left {
+		if p.Same == events.DigestAll(p.Tool, rounded(p.Args)) { // an earlier build may have recorded it
+			left[i].Same = SameCall(p.Tool, p.Args)
+		}
+	}
+	return &Earlier{scope: run.Scope(), rewords: rewords, left: left}
 }
 
 // Answer returns what a call is to be answered with, instead of being made; answered is false if it is to be

@@ -111,7 +111,7 @@ func (r *cliRun) call(ctx context.Context, id, name string, args json.RawMessage
 	r.wrote(clip("calls "+name+" "+string(args), maxShownCall), false)
 	value, err = r.calls.Call(ctx, id, name, args)
 	switch {
-	case errors.Is(err, ErrFenced):
+	case errors.Is(err, ErrFenced), errors.Is(err, errStuck):
 		r.end(err)
 	case err == nil && name == tool.NameAsk: // the turn ends with it
 		r.answer(value)
@@ -162,7 +162,7 @@ func (c CLI) Run(ctx context.Context, req Request, calls Calls) (reply Reply, er
 	if c.Exec, err = c.settled(ctx); err != nil {
 		return Reply{}, err
 	}
-	r := &cliRun{calls: calls, hide: c.env.Hide, wrote: c.wrote(req), end: end, answered: make(chan struct{})}
+	r := &cliRun{calls: guardRepeats(calls, req.Tools), hide: c.env.Hide, wrote: c.wrote(req), end: end, answered: make(chan struct{})}
 	open := c.Gateway.Open(ctx, append(req.Tools[:len(req.Tools):len(req.Tools)], submit), r.call)
 	defer open.Close()
 	program, err := c.prepare(open.Token)

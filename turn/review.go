@@ -31,13 +31,13 @@ var review = tool.New("verdict", "Says whether the answer will do.", false, func
 
 // objection has the reviewer look at an answer. It returns what the agent is to mend, "" for nothing. An error ends
 // the turn.
-func (m Model) objection(ctx context.Context, asked, answer string, before int) (string, error) {
-	if m.Review == "" {
+func (r *modelRun) objection(ctx context.Context, asked, answer string, before int) (string, error) {
+	if r.Review == "" {
 		return "", nil
 	}
-	said, err := m.answer(ctx, []openai.ChatMessage{
-		{Role: openai.System, Content: m.Review + reviewTask}, {Role: openai.User, Content: asked + "\n\nThe answer:\n" + answer},
-	}, []openai.Function{{Name: review.Name, Description: review.Does, Parameters: review.Args}}, true, true)
+	said, err := r.answer(ctx, []openai.ChatMessage{
+		{Role: openai.System, Content: r.Review + reviewTask}, {Role: openai.User, Content: asked + "\n\nThe answer:\n" + answer},
+	}, []openai.Function{{Name: review.Name, Description: review.Does, Parameters: review.Args}})
 	if err != nil {
 		return "", err
 	}
@@ -51,7 +51,7 @@ func (m Model) objection(ctx context.Context, asked, answer string, before int) 
 	case v.Verdict == "again" && before < maxReviews:
 		return cmp.Or(v.Why, "the answer will not do"), nil
 	case v.Verdict == "again" || v.Verdict == "failed":
-		return "", fmt.Errorf("the reviewer refuses the answer of %s: %s", m, clip(v.Why, maxWhy))
+		return "", fmt.Errorf("the reviewer refuses the answer of %s: %s", r.Model, clip(v.Why, maxWhy))
 	}
-	return "", fmt.Errorf("the reviewer of %s gave no verdict: %s", m, clip(said.Content, maxExcerpt))
+	return "", fmt.Errorf("the reviewer of %s gave no verdict: %s", r.Model, clip(said.Content, maxExcerpt))
 }

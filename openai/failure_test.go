@@ -1,0 +1,89 @@
+package openai_test
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/openai"
+)
+
+// canned is an endpoint with one response.
+type canned struct {
+	status int
+	body   string
+	header http.Header
+}
+
+func (c canned) RoundTrip(*http.Request) (*http.Response, error) {
+	return &http.Response{StatusCode: c.status, Header: c.header, Body: io.NopCloser(strings.NewReader(c.body))}, nil
+}
+
+func (c canned) answer(t *testing.T) (openai.ChatMessage, error) {
+	chat := openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: c}}}
+	return chat.Answer(t.Context(), nil, nil)
+}
+
+func TestRetryAfter(t *testing.T) {
+	t.Parallel()
+	for want, header := range map[time.Duration]http.Header{
+		20 * time.Second:        {"Retry-After": {"20"}},
+		1500 * time.Millisecond: {"Retry-After": {"1.5"}},
+		250 * time.Millisecond:  {"Retry-After": {"1"}, "Retry-After-Ms": {"250"}},
+		time.Minute:             {"Retry-After": {"Mon, 02 Mar 2026 10:01:00 GMT"}, "Date": {"Mon, 02 Mar 2026 10:00:00 GMT"}},
+		32 * 24 * time.Hour:     {"Retry-After": {"1e300"}},
+		0:                       {"Retry-After": {"NaN"}},
+	} {
+		_, err := canned{429, "", header}.answer(t)
+		if later := (*openai.LaterError)(nil); !errors.As(err, &later) || later.After != want || !later.Limited {
+			t.Errorf("%v: got %#v, want a limit of %v", header, err, want)
+		}
+	}
+}
+
+func TestContextLength(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		status int
+		body   string
+		want   bool
+	}{
+		{400, `{"error":{"code":"context_length_exceeded"}}`, true},
+		{400, `{"error":{"message":"prompt is too long: 210000 tokens > 200000 maximum"}}`, true},
+		{400, `[{"error":{"message":"The input token count (9) exceeds the maximum"}}]`, true},
+		{500, `{"error":{"type":"exceed_context_size_error"}}`, true},
+		{413, `<html>`, true},
+		{429, `{"error":{"message":"Request too large for m on tokens per min"}}`, true},
+		{429, `{"error":{"message":"Too many tokens, please wait"}}`, false},
+		{400, `{"error":{"message":"Invalid 'tools': array too long"}}`, false},
+	} {
+		if _, err := (canned{c.status, c.body, nil}).answer(t); errors.Is(err, openai.ErrContextLength) != c.want {
+			t.Errorf("%d %s: got %v, want an overflow: %t", c.status, c.body, err, c.want)
+		}
+	}
+}
+
+// TestUsage: figures come with cut answers too, bad ones are unknown, and a rejected request is free.
+func TestUsage(t *testing.T) {
+	t.Parallel()
+	const hello = `{"choices":[{"message":{"content":"Hello."}}],"usage":`
+	for body, want := range map[string]*openai.Usage{
+		hello + `{"prompt_tokens":9,"completion_tokens":2,"prompt_tokens_details":{"cached_tokens":4}}}`: {Reported: true, Input: 9, Cached: 4, Output: 2},
+		`{"choices":[{"finish_reason":"length"}],"usage":{"prompt_tokens":9,"completion_tokens":2}}`:     {Reported: true, Input: 9, Output: 2},
+
+		hello + `null}`:                                         {},
+		hello + `{"prompt_tokens":9}}`:                          {},
+		hello + `{"prompt_tokens":0,"completion_tokens":0}}`:    {},
+		hello + `{"prompt_tokens":1e40,"completion_tokens":2}}`: {},
+		`{"error":{"code":429}}`:                                nil,
+	} {
+		m, err := canned{200, body, nil}.answer(t)
+		if !reflect.DeepEqual(m.Usage, want) || strings.HasPrefix(body, hello) != (err == nil) {
+			t.Errorf("%s: got %+v, %v; want %+v", body, m.Usage, err, want)
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package tool
+
+import (
+	"bytes"
+	"encoding/json"
+	"strconv"
+	"strings"
+)
+
+// canonical returns arguments in the form that all equal ones have: keys sorted, and each number in one spelling.
+func canonical(args json.RawMessage) string {
+	var value any
+	d := json.NewDecoder(bytes.NewReader(args))
+	d.UseNumber()
+	if json.Valid(args) && d.Decode(&value) == nil { // else the tool refuses it
+		args, _ = json.Marshal(canonicalNumbers(value))
+	}
+	return string(args)
+}
+
+// rounded is the canonical form of earlier builds, which rounded numbers to float64.
+func rounded(args json.RawMessage) string {
+	var value any
+	if json.Unmarshal(args, &value) == nil {
+		args, _ = json.Marshal(value)
+	}
+	return string(args)
+}
+
+// canonicalNumbers spells a number as a float64 where that loses nothing, because stored call records and mail ids
+// were derived from that spelling.
+func canonicalNumbers(value any) any {
+	switch v := value.(type) {
+	case map[string]any:
+		for key := range v {
+			v[key] = canonicalNumbers(v[key])
+		}
+	case []any:
+		for i := range v {
+			v[i] = canonicalNumbers(v[i])
+		}
+	case json.Number:
+		exact := scientific(v.String())
+		if f, err := v.Float64(); err == nil && scientific(strconv.FormatFloat(f, 'e', -1, 64)) == exact {
+			return f
+		}
+		return json.Number(exact)
+	}
+	return value
+}
+
+// scientific rewrites a JSON number as its significant digits and an exponent. Unlike math/big, it does not expand
+// 1e999999.
+func scientific(number string) string {
+	mantissa, exponent, has := strings.Cut(strings.ToLower(number), "e")
+	power, err := strconv.ParseInt(exponent, 10, 32)
+	if has && err != nil {
+		return number
+	}
+	whole, fraction, _ := strings.Cut(mantissa, ".")
+	all := strings.TrimLeft(whole+fraction, "-0")
+	digits := strings.TrimRight(all, "0")
+	if digits == "" {
+		return "0"
+	}
+	power += int64(len(all) - len(digits) - len(fraction))
+	if number[0] == '-' {
+		digits = "-" + digits
+	}
+	return digits + "e" + strconv.FormatInt(power, 10)
+}

@@ -1,0 +1,181 @@
+package turn
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/tool"
+)
+
+// minAbridged is the size in bytes below which shortening a text is not worth what is lost.
+const minAbridged = 1 << 10
+
+// shrink shortens, in place, a conversation that overflowed the model's context, and reports whether it could. The
+// size of the context is unknown, so each call cuts the longest texts to half of the longest. What the model can
+// fetch again goes first, and the mail last. No message is removed: the model must know which calls it has made.
+func shrink(said []openai.ChatMessage) bool {
+	for _, texts := range []func(*openai.ChatMessage, func(string) string){editCalls, editMemory, editMail} {
+		longest := 0
+		for i := range said {
+			texts(&said[i], func(text string) string { longest = max(longest, len(text)); return text })
+		}
+		if longest > minAbridged {
+			for i := range said {
+				texts(&said[i], func(text string) string { return abridge(text, longest/2) })
+			}
+			return true
+		}
+	}
+	return false
+}
+
+const abridgedNotice = "\n[… shortened: the middle is left out because the whole does not fit your context …]\n"
+
+// abridge shortens text to limit bytes. It keeps the end too, where totals and errors tend to be.
+func abridge(text string, limit int) string {
+	if len(text) <= limit {
+		return text
+	}
+	quarter := (limit - len(abridgedNotice)) / 4
+	return strings.ToValidUTF8(text[:3*quarter]+abridgedNotice+text[len(text)-quarter:], "")
+}
+
+// editJSON edits a JSON value as text. A changed value becomes {"shortened": text}, so that it is still JSON.
+func editJSON(value string, edit func(string) string) string {
+	wrapped := struct {
+		Text string `json:"shortened"`
+	}{value}
+	if strings.HasPrefix(value, `{"shortened":`) {
+		_ = json.Unmarshal([]byte(value), &wrapped) // else Text is the whole value
+	}
+	before := wrapped.Text
+	if wrapped.Text = edit(before); wrapped.Text == before {
+		return value
+	}
+	out, _ := json.Marshal(wrapped) // a string always encodes
+	return string(out)
+}
+
+func editCalls(m *openai.ChatMessage, edit func(string) string) {
+	if m.Role == openai.Tool {
+		m.Content = edit(m.Content)
+	}
+	for i := range m.Calls {
+		m.Calls[i].Function.Arguments = editJSON(m.Calls[i].Function.Arguments, edit)
+	}
+}
+
+func editMemory(m *openai.ChatMessage, edit func(string) string) {
+	if memory := string(turnIn(m).Memory); memory != "" {
+		m.Content = strings.Replace(m.Content, `"memory":`+memory, `"memory":`+editJSON(memory, edit), 1)
+	}
+}
+
+func editMail(m *openai.ChatMessage, edit func(string) string) {
+	t := turnIn(m)
+	for _, e := range append(t.Events, t.Resume.Events...) {
+		m.Content = strings.Replace(m.Content, `"data":`+string(e.Data), `"data":`+editJSON(string(e.Data), edit), 1)
+	}
+}
+
+// turnTexts are the parts of a turn line that may be shortened.
+type turnTexts struct {
+	Memory json.RawMessage
+	Events []TriggerEvent
+	Resume struct{ Events []TriggerEvent }
+}
+
+// turnIn decodes the turn line that m begins with, if any. A reflection has nothing to shorten: when it overflows, it
+// is retried with fewer turns.
+func turnIn(m *openai.ChatMessage) (t turnTexts) {
+	if m.Role != openai.User || json.NewDecoder(strings.NewReader(m.Content)).Decode(&t) != nil ||
+		len(t.Events) > 0 && t.Events[0].Type == events.ReflectionDue {
+		return turnTexts{}
+	}
+	return t
+}
+
+var dataURL = regexp.MustCompile(`(data:[\w.+\\/-]+;base64,)(?:[A-Za-z0-9+=]|\\?/){256,}`)
+
+// withoutBinary replaces the images, sounds and files in a tool's result with a note. As base64 they would fill the
+// context and tell the model nothing.
+func withoutBinary(result json.RawMessage) string {
+	var r struct {
+		Content []struct {
+			Data     json.RawMessage
+			Resource struct{ Blob json.RawMessage }
+		}
+	}
+	_ = json.Unmarshal(result, &r) // results of other shapes have no such parts
+	for _, part := range r.Content {
+		for _, encoded := range []json.RawMessage{part.Data, part.Resource.Blob} {
+			if len(encoded) > 32 && encoded[0] == '"' { // structuredContent often has a copy
+				result = bytes.ReplaceAll(result, encoded, fmt.Appendf(nil, `"[about %d bytes of binary data, which you cannot see]"`, len(encoded)*3/4))
+			}
+		}
+	}
+	return dataURL.ReplaceAllString(string(result), "${1}[binary data, which you cannot see]")
+}
+
+// functionsOf describes tools to a model.
+func functionsOf(tools []tool.Tool) []openai.Function {
+	functions := make([]openai.Function, len(tools))
+	for i, t := range tools {
+		functions[i] = openai.Function{Name: t.Name, Description: t.Does, Parameters: t.Args}
+		encoded, _ := json.Marshal(t.Args) // if it fails, so does the request
+		var schema map[string]any
+		d := json.NewDecoder(bytes.NewReader(encoded))
+		if d.UseNumber(); d.Decode(&schema) != nil || schema == nil {
+			continue
+		}
+		// OpenAI insists on keywords that JSON Schema makes optional. Other schemas keep the order of their keys.
+		if schema["properties"] == nil {
+			schema["type"], schema["properties"] = "object", struct{}{}
+			functions[i].Parameters = schema
+		}
+		if addItems(schema) {
+			functions[i].Parameters = schema
+		}
+	}
+	return functions
+}
+
+// addItems gives each array in a schema the keyword items, and reports whether one lacked it.
+func addItems(schema any) (added bool) {
+	switch s := schema.(type) {
+	case []any:
+		for _, inner := range s {
+			added = addItems(inner) || added
+		}
+	case map[string]any:
+		if s["type"] == "array" && s["items"] == nil {
+			s["items"], added = struct{}{}, true
+		}
+		inner := []any{s["items"], s["anyOf"], s["oneOf"], s["allOf"], s["additionalProperties"]}
+		for _, keyword := range []string{"properties", "$defs", "definitions"} {
+			named, _ := s[keyword].(map[string]any)
+			for _, one := range named {
+				inner = append(inner, one)
+			}
+		}
+		added = addItems(inner) || added
+	}
+	return added
+}
+
+// maxBytesPerToken is about twice what tokenizers achieve on prose or JSON.
+const maxBytesPerToken = 8
+
+// promptSize is the size of a request as it was sent, and as the endpoint counted it.
+type promptSize struct{ bytes, tokens int64 }
+
+// truncated reports whether the endpoint seems to have dropped part of a request: it counts too few tokens, or no more
+// than for the much shorter request before.
+func (p promptSize) truncated(before promptSize) bool {
+	return p.bytes > 16<<10 && p.bytes > p.tokens*maxBytesPerToken || p.bytes > before.bytes+2<<10 && p.tokens < before.tokens
+}

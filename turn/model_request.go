@@ -1,0 +1,113 @@
+package turn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/seat-tenure/tenure/openai"
+)
+
+// promptAttempts is how many attempts at a turn fail at once when the endpoint is not available, so that
+// people soon see why. The later ones wait for it: an outage of an hour must not use up all attempts.
+const promptAttempts = 2
+
+// Pauses before the endpoint is asked again.
+const (
+	modelSoon = time.Second
+	modelLate = time.Minute
+)
+
+const (
+	maxBrokenAnswers = 3   // empty or aborted answers that make a request fail
+	maxShrinks       = 32  // times that one request is shortened
+	maxFunctions     = 128 // that OpenAI accepts
+)
+
+// rateLimitError says that a provider's rate or usage limit ended a run. That is no fault of the mail, so the seat
+// waits instead of spending an attempt.
+type rateLimitError struct {
+	err     error
+	until   time.Time     // when the limit ends; zero if the provider does not say
+	backoff time.Duration // the first pause, in that case
+	idle    bool          // the agent had used no tool
+}
+
+func (e *rateLimitError) Error() string { return e.err.Error() }
+
+func (e *rateLimitError) Unwrap() error { return e.err }
+
+// modelRun is one run of a Model.
+type modelRun struct {
+	Model
+	req   Request
+	calls Calls
+
+	begun  bool // the endpoint has answered, so URL, key and model are right, and there is work to lose
+	prompt promptSize
+	warned bool // of a truncated prompt
+}
+
+// answer returns what the model says next, and may shorten said to get it. It waits for an endpoint that is not
+// available in later attempts, and once the run has begun, for then the turn may not be run again (B1).
+func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
+	for broken, shrinks, backoff := 0, 0, modelSoon; ; {
+		answer, err := r.request(ctx, said, functions)
+		var later *openai.LaterError
+		retry, wait := false, backoff
+		switch {
+		case errors.Is(err, openai.ErrContextLength):
+			if shrinks++; shrinks <= maxShrinks && shrink(said) {
+				continue
+			}
+			err = fmt.Errorf("%w; nothing is left to shorten: give the model a longer context, a shorter prompt or fewer tools", err)
+		case errors.Is(err, openai.ErrNoMessage), errors.Is(err, openai.ErrAborted):
+			broken++
+			retry = broken < maxBrokenAnswers
+		case errors.As(err, &later):
+			retry, wait = r.begun || r.req.Attempt > promptAttempts && !later.Refused, max(backoff, later.After)
+			if deadline, _ := ctx.Deadline(); later.Limited && (!retry || wait > time.Until(deadline)/2) {
+				return answer, &rateLimitError{err: err, until: time.Now().Add(later.After), backoff: backoff}
+			}
+		}
+		if !retry || !pause(ctx, wait) {
+			return answer, err
+		}
+		backoff = min(2*backoff, modelLate)
+	}
+}
+
+// request makes one request.
+func (r *modelRun) request(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
+	if err := r.calls.Fence(); err != nil {
+		return openai.ChatMessage{}, err
+	}
+	answer, err := r.Chat.Answer(ctx, said, functions)
+	r.begun = r.begun || err == nil
+	return answer, err
+}
+
+// checkTools warns of more tools than OpenAI accepts. Other providers take more, so it refuses nothing.
+func (r *modelRun) checkTools() {
+	if n := len(r.req.Tools); n > maxFunctions && r.Log != nil {
+		r.Log.Warn("model_tools_many", keySeat, r.req.Seat, "tools", n, "limit", maxFunctions,
+			"do", "choose fewer with the role's key tools: OpenAI refuses more than 128")
+	}
+}
+
+// checkPrompt warns if the endpoint silently drops what does not fit, as Ollama does. The signs are not certain enough
+// to fail a turn.
+func (r *modelRun) checkPrompt(said []openai.ChatMessage, used *openai.Usage) {
+	if used == nil || !used.Reported || r.warned || r.Log == nil {
+		return
+	}
+	size := promptSize{tokens: used.Input}
+	for _, m := range said {
+		size.bytes += int64(len(m.Content))
+	}
+	if r.warned, r.prompt = size.truncated(r.prompt), size; r.warned {
+		r.Log.Warn("model_prompt_truncated", keySeat, r.req.Seat, "sent_bytes", size.bytes, "prompt_tokens", size.tokens,
+			"do", "raise the endpoint's context length (Ollama: OLLAMA_CONTEXT_LENGTH): the model may not have seen the mail")
+	}
+}
