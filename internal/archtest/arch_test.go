@@ -21,6 +21,7 @@ var pure = []string{"internal/job", "internal/level", "internal/streams", "event
 var shell = []string{
 	"internal/sandbox", "internal/jobhost",
 	"internal/hook", "internal/schedule", "internal/slack",
+	"openai",
 	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
 	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/robust",
 }
