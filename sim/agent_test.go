@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/sim"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
@@ -28,6 +29,9 @@ type agent struct{ p *process }
 // Run implements turn.Runner: a few calls with pauses, some of which send mail on,
 // unless the script has other plans for the turn.
 func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+	if req.Events[0].Type == events.ReflectionDue {
+		return a.reflect(ctx, req, calls)
+	}
 	if !a.p.dead.Load() {
 		a.knew(req)
 	}
@@ -81,6 +85,9 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 			return turn.Reply{}, err
 		}
 		plan.how = ""
+	}
+	if err := a.maybeAsk(ctx, req, calls); err != nil {
+		return turn.Reply{}, err
 	}
 	return turn.Reply{JSON: json.RawMessage(`{"ok":true}`)}, nil
 }

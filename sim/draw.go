@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -45,6 +46,13 @@ func Draw(seed uint64) Script {
 			at += d.ms(1, int(3*mean/time.Millisecond))
 		}
 	}
+	// Mail waits mostly in the wake of a fault, so that is when operators drop it.
+	for _, step := range slices.Clone(s.Steps) {
+		if at := step.At + d.ms(1, 10_000); r.IntN(6) == 0 && at < s.For {
+			s.Steps = append(s.Steps, Step{At: at, Do: Drop, Times: 1 + r.IntN(3)})
+		}
+	}
+	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	return s
 }
 

@@ -26,6 +26,8 @@ func (w *world) happen(s sim.Step) {
 		}
 	case sim.Move, sim.Release, sim.Fence, sim.Pause:
 		w.operate(s)
+	case sim.Drop:
+		w.drop(s)
 	case sim.Remove:
 		w.removed[s.Seat]++
 		w.apply()
@@ -150,7 +152,7 @@ func (w *world) intrude(s sim.Step) {
 
 // ask lets an operator want something of the fleet, by way of any node. It may take its time,
 // or be refused.
-func (w *world) ask(verb sim.Verb, op graph.Operation) {
+func (w *world) ask(verb sim.Verb, op graph.Operation, onSuccess ...func()) {
 	var asked []*node.Node
 	for _, id := range slices.Sorted(maps.Keys(w.nodes)) {
 		if n := w.nodes[id].Up(); n != nil && w.nodes[id].running() {
@@ -160,7 +162,16 @@ func (w *world) ask(verb sim.Verb, op graph.Operation) {
 	if len(asked) > 0 {
 		w.asked++
 		by := asked[w.asked%len(asked)].Operator()
-		w.acts.Go(func() { _, err := by.Operate(w.ctx, byScript, op); w.answered(verb, err) })
+		w.acts.Go(func() {
+			_, err := by.Operate(w.ctx, byScript, op)
+			w.answered(verb, err)
+			if err != nil {
+				return
+			}
+			for _, f := range onSuccess {
+				f()
+			}
+		})
 	}
 }
 

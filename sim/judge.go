@@ -25,6 +25,8 @@ type Deed struct {
 	Start bool     // it began; else it had an effect
 	Rerun bool     // it began, and the node's log says that an earlier attempt never ended
 	At    time.Time
+
+	Reflection bool // the turn reflects, and has no triggers
 }
 
 func (d Deed) String() string {
@@ -48,7 +50,8 @@ func (d Deed) String() string {
 //   - a turn that was begun before, and of which nobody knows how it ended, is
 //     reported when it is run again;
 //   - mail that was acknowledged ends in the ledger after a turn was given it, or parked
-//     with a reason; mail that can run a turn is parked only after all its attempts;
+//     with a reason; mail that can run a turn is parked only after all its attempts, or by an operator;
+//   - each question of a seat gets one answer;
 //   - a turn begins with all that its seat was told is stored, on whichever node, and
 //     with nothing that was forgotten; each piece of work is remembered once.
 //
@@ -79,6 +82,10 @@ type Judge struct {
 	works    map[letter]string // keys of the work that is done, by mail
 	knew     []Knew            // not judged yet
 
+	roster    []events.RosterSeat
+	questions map[letter]*question
+	drops     map[uint64]time.Time // by position in MAIL: when a node confirmed the drop; zero until then
+
 	faults []string
 	tally  Tally
 }
@@ -86,6 +93,7 @@ type Judge struct {
 // Tally is how much a Judge has seen.
 type Tally struct {
 	Mails, Turns, Deeds, Tenures int
+	Questions, Reflections       int
 	Edges                        int // events of FLEET but renewals
 	Reruns                       int // turns that were reported as run again
 	Duplicated                   int // deeds past the end of a tenure, after an uncounted pause
@@ -130,6 +138,7 @@ func NewJudge(ttl time.Duration) *Judge {
 		given: map[letter]bool{}, done: map[letter]time.Time{}, stopped: map[letter]bool{}, parked: map[letter]string{}, excused: map[string]bool{},
 		naps:     map[events.Incarnation][]time.Time{},
 		memories: map[string]*memory{}, episodes: map[letter]bool{}, works: map[letter]string{},
+		questions: map[letter]*question{}, drops: map[uint64]time.Time{},
 	}
 }
 
@@ -149,6 +158,9 @@ func (j *Judge) Did(d Deed) {
 		return
 	}
 	j.tally.Turns++
+	if d.Reflection {
+		j.tally.Reflections++
+	}
 	here := string(d.Owner) + " " + d.Seat
 	if before, busy := j.running[here]; busy {
 		j.fault("%v while that one had not ended: %v", d, before)
@@ -257,6 +269,9 @@ func (j *Judge) beganOn(d Deed, mail letter, seq uint64) {
 	case on.again && j.starts[at] == 1 && earlier > 0 && !d.Rerun:
 		j.fault("%v, once more for mail %d, and the log does not say so", d, seq)
 	}
+	if dropped := j.drops[seq]; !dropped.IsZero() && dropped.Before(d.At) && !j.slept(d.Owner, dropped, d.At) {
+		j.fault("%v, and an operator dropped mail %d at %s", d, seq, clockOf(dropped))
+	}
 	done, is := j.done[mail]
 	switch {
 	case !is || !done.Before(d.At) || j.excused[Unread+" "+mail.seat+" "+mail.id]:
@@ -339,15 +354,21 @@ func (j *Judge) Finish(kept func(seq uint64) bool) []string {
 		}
 	}
 	j.forgotten()
+	j.checkAnswers()
 	return j.faults
 }
 
-// Waiting says how much mail nobody is done with.
+// Waiting says how much mail nobody is done with, unanswered questions included.
 func (j *Judge) Waiting() (n int) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, m := range j.sent {
 		if !j.settled(m.letter) {
+			n++
+		}
+	}
+	for _, q := range j.questions {
+		if q.open() {
 			n++
 		}
 	}

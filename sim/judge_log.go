@@ -17,6 +17,8 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 	switch e := r.Event.(type) {
 	case events.LeaseClaimed:
 		j.claimed(e, at)
+	case events.CompanyApplied:
+		j.applied(e)
 	case events.LeaseRenewed:
 		if t := j.tenureOf(e.Lease, e.Epoch); t != nil {
 			t.extended = append(t.extended, at)
@@ -42,7 +44,7 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 		if e.Reason == "" {
 			j.fault("%s on %s was parked without a reason", e.EventID, e.Handle)
 		}
-		if events.Ledgered(e.Header.Get(events.HeaderType)) && e.Attempts < budget {
+		if _, dropped := j.drops[e.MailSeq]; !dropped && events.Ledgered(e.Header.Get(events.HeaderType)) && e.Attempts < budget {
 			j.fault("%s on %s was parked after %d attempts of %d: %s", e.EventID, e.Handle, e.Attempts, budget, e.Reason)
 		}
 		j.parked[letter{e.Handle, e.EventID}] = e.Reason

@@ -60,6 +60,7 @@ const (
 	Release Verb = "release" // an operator lets seat go
 	Fence   Verb = "fence"   // an operator fences seat
 	Pause   Verb = "pause"   // an operator pauses seat for that long; how=turn: and stops its turn
+	Drop    Verb = "drop"    // an operator drops times waiting messages, questions first
 	Cordon  Verb = "cordon"  // an operator cordons node for that long
 	Drain   Verb = "drain"   // an operator empties node, within for; it stays cordoned as long again
 	Remove  Verb = "remove"  // the company does without seat for that long
@@ -72,7 +73,7 @@ const (
 
 var verbs = []Verb{
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Move,
-	Release, Fence, Pause, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
+	Release, Fence, Pause, Drop, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }
 
 // String is the step as a script has it.

@@ -27,7 +27,7 @@ func TestScriptsAreText(t *testing.T) {
 			verbs[step.Do] = true
 		}
 	}
-	if len(verbs) < 24 {
+	if len(verbs) < 25 {
 		t.Errorf("200 seeds know only %d verbs: %v", len(verbs), verbs)
 	}
 }

@@ -137,9 +137,10 @@ const enough = 60
 // missing lists what did not happen in any seed, though it should have.
 func (s *sum) missing() (all []string) {
 	seen := map[string]int{"turn": s.tally.Turns, "call or effect of a turn": s.tally.Deeds - s.tally.Turns, "mail": s.tally.Mails}
+	seen["question"], seen["reflection"] = s.tally.Questions, s.tally.Reflections
 	if s.seeds >= enough {
 		seen["turn that was run again"] = s.tally.Reruns
-		for _, verb := range []sim.Verb{sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Cordon, sim.Drain} {
+		for _, verb := range []sim.Verb{sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Drop, sim.Cordon, sim.Drain} {
 			seen[string(verb)+" that a node accepted"] = s.granted[verb]
 		}
 	}
@@ -160,6 +161,8 @@ func (s *sum) add(o outcome) {
 		s.granted[verb] += n
 	}
 	s.tally.Mails += o.tally.Mails
+	s.tally.Questions += o.tally.Questions
+	s.tally.Reflections += o.tally.Reflections
 	s.tally.Turns += o.tally.Turns
 	s.tally.Deeds += o.tally.Deeds
 	s.tally.Tenures += o.tally.Tenures
@@ -170,6 +173,6 @@ func (s *sum) add(o outcome) {
 func (s *sum) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return fmt.Sprintf("%d seeds: %d mails, %d turns with %d deeds, %d tenures, %d turns run again and reported, %d deeds duplicated by uncounted pauses; nodes accepted %v; at rest after %v at the latest",
-		s.seeds, s.tally.Mails, s.tally.Turns, s.tally.Deeds-s.tally.Turns, s.tally.Tenures, s.tally.Reruns, s.tally.Duplicated, s.granted, s.longest.Round(time.Millisecond))
+	return fmt.Sprintf("%d seeds: %d mails, %d questions, %d reflections, %d turns with %d deeds, %d tenures, %d turns run again and reported, %d deeds duplicated by uncounted pauses; nodes accepted %v; at rest after %v at the latest",
+		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.Reflections, s.tally.Turns, s.tally.Deeds-s.tally.Turns, s.tally.Tenures, s.tally.Reruns, s.tally.Duplicated, s.granted, s.longest.Round(time.Millisecond))
 }

@@ -86,6 +86,7 @@ func play(t *testing.T, s sim.Script) outcome {
 	for _, st := range []events.Stream{events.StreamFleet, events.StreamCursor, events.StreamWork, events.StreamDead, events.StreamMemories} {
 		w.watch(st)
 	}
+	w.watch(events.StreamMail)
 	w.apply()
 	start := time.Now()
 	for _, id := range s.Nodes {
@@ -148,6 +149,12 @@ func (w *world) landed(st events.Stream, batch []events.Message) {
 	w.mu.Unlock()
 	for _, msg := range batch {
 		if msg.Foreign() {
+			continue
+		}
+		if st == events.StreamMail {
+			if m, err := events.DecodeMail(w.f.Subjects, msg); err == nil {
+				w.judge.Mailed(m, msg.Seq, time.Now())
+			}
 			continue
 		}
 		r, err := events.Decode(w.f.Subjects, msg)
@@ -237,9 +244,18 @@ func (w *world) apply() {
 			roster = append(roster, events.RosterSeat{Handle: seat, Node: w.placed[seat]})
 		}
 	}
-	if err := nodetest.Apply(w.ctx, w.f, roster...); err != nil {
+	if err := nodetest.ApplyRoles(w.ctx, w.f, w.roleKeys, roster...); err != nil {
 		w.fault("apply the company: %v", err)
 	}
+}
+
+// roleKeys describes a seat's role. Every other seat reflects.
+func (w *world) roleKeys(seat string) string {
+	keys := "runner: {exec: [simulated]}"
+	if slices.Index(w.script.Seats, seat)%2 == 0 {
+		keys += ", learning: {by: runner}"
+	}
+	return keys
 }
 
 // heal makes all well: what was begun ends, and what was taken away comes back.

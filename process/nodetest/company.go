@@ -12,10 +12,15 @@ import (
 // Apply makes the company exactly these seats, of which handle and node count. The nodes
 // register their mailboxes.
 func Apply(ctx context.Context, f *seattest.Fleet, seats ...events.RosterSeat) error {
+	return ApplyRoles(ctx, f, func(string) string { return "runner: {echo: {}}" }, seats...)
+}
+
+// ApplyRoles is Apply with each role's runner and further keys, in YAML's flow style.
+func ApplyRoles(ctx context.Context, f *seattest.Fleet, keys func(handle string) string, seats ...events.RosterSeat) error {
 	var doc strings.Builder
 	doc.WriteString("company: {name: Acme}\nroles:\n")
 	for _, s := range seats {
-		doc.WriteString("  - {handle: " + s.Handle + ", runner: {echo: {}}")
+		doc.WriteString("  - {handle: " + s.Handle + ", " + keys(s.Handle))
 		if s.Node != "" {
 			doc.WriteString(", placement: {node: " + s.Node + "}")
 		}
