@@ -73,7 +73,7 @@ type NodeFacts struct {
 	// CompanyRevision is what it has applied, mailboxes and all; 0: it does not say.
 	CompanyRevision uint64 `json:"company_revision,omitempty"`
 	// Answers says that its seats answer the questions of others. Earlier builds run a question as any
-	// other mail, and the seat that asked waits for ever. Views do not keep it.
+	// other mail, and the seat that asked waits for ever.
 	Answers bool `json:"answers,omitempty"`
 	// Level is the highest feature level that it supports; 0 means 1.
 	Level int `json:"level,omitempty"`

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -35,8 +36,12 @@ func (q queryResolver) Fleet(ctx context.Context, at *model.PointInTime) (*model
 	if err != nil {
 		return nil, err
 	}
+	fleetLevel, err := r.level(ctx)
+	if err != nil {
+		return nil, err
+	}
 	return &model.Fleet{
-		AsOf: r.asOf, SeatCount: known.counts.Seats, HeldCount: known.counts.Held, LeaseTTL: q.deps.LeaseTTL,
+		AsOf: r.asOf, SeatCount: known.counts.Seats, HeldCount: known.counts.Held, LeaseTTL: q.deps.LeaseTTL, Level: fleetLevel,
 	}, nil
 }
 
@@ -67,7 +72,7 @@ func (r *reading) node(known roster, id string) *model.Node {
 func (r *reading) nodeOf(known roster, n projections.Node) *model.Node {
 	out := &model.Node{
 		ID: n.ID, Incarnation: string(n.Holder.Owner), State: nodeState(r.liveness(n.Holder.Owner), n),
-		Roles: n.Roles, Labels: []*model.Label{}, Protocol: n.Holder.Protocol,
+		Roles: n.Roles, Labels: []*model.Label{}, Protocol: n.Holder.Protocol, Level: level.Reported(n.Holder.Level),
 		Since: stamped(n.Holder.Since), SeatsHeld: &n.SeatsHeld, SeatsWithdrawn: n.Withdrawn, Epoch: n.Holder.Epoch,
 		Silence: r.silence(known, n.Holder.Owner),
 	}

@@ -79,7 +79,7 @@ func schema() *ast.Schema {
 
 func (a *api) routes() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("/graphql", a.only(a.authorize(a.graphql), http.MethodPost))
+	mux.HandleFunc("/graphql", a.only(a.authorize(withLevel(a.graphql)), http.MethodPost))
 	mux.HandleFunc("GET /graphql", a.authorize(a.socket))
 	mux.HandleFunc("POST /session/code", a.authorize(a.mintCode))
 	mux.HandleFunc("POST /session", a.signIn)

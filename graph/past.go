@@ -30,9 +30,9 @@ func rootOf(ctx context.Context) ast.PathName {
 // knownThen are the fields whose past is known. All others of these types are about the present,
 // or change without an event.
 var knownThen = map[string][]string{
-	"Fleet": {"asOf", "nodes", "seatCount", "heldCount", "unplaceable", "leaseTtl"},
+	"Fleet": {"asOf", "nodes", "seatCount", "heldCount", "unplaceable", "leaseTtl", "level"},
 	"Node": {
-		"id", "incarnation", "state", "roles", "labels", "protocol", "since", "seatsHeld", "seatsWithdrawn", "companyRevision", "seats",
+		"id", "incarnation", "state", "roles", "labels", "protocol", "level", "since", "seatsHeld", "seatsWithdrawn", "companyRevision", "seats",
 	},
 	"Seat": {"handle", "agentId", "title", "state", "holder", "owner", "epoch", "since", "paused"},
 }
@@ -102,7 +102,8 @@ type pastFleet struct {
 	deps               *Deps
 	asOf               projections.AsOf
 	fleet              projections.Fleet
-	seats              []projections.Seat // by handle, without what mark adds
+	company            projections.Company // only its revision and level
+	seats              []projections.Seat  // by handle, without what mark adds
 	read               func(fn func(now projections.Reader) error) error
 	lives              map[events.Incarnation]events.Liveness
 
@@ -115,6 +116,11 @@ func (p *pastFleet) AsOf() (projections.AsOf, error) { return p.asOf, nil }
 
 // Fleet implements projections.FleetReader.
 func (p *pastFleet) Fleet() (projections.Fleet, error) { return p.fleet, nil }
+
+// Company implements projections.FleetReader.
+func (p *pastFleet) Company() (projections.Company, bool, error) {
+	return p.company, p.company.Revision > 0, nil
+}
 
 // Seats implements projections.SeatReader.
 func (p *pastFleet) Seats(f projections.SeatFilter, after string, limit int) (page projections.Page[projections.Seat], err error) {

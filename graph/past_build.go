@@ -44,6 +44,7 @@ func (p *pastFleet) roster(ctx context.Context, now projections.Reader) (map[str
 		return listed, err
 	}
 	applied, _ := found[0].Event.(events.CompanyApplied)
+	p.company = projections.Company{Revision: applied.Revision, Level: applied.Level}
 	for _, s := range applied.Seats {
 		listed[s.Handle] = &s
 	}

@@ -50,6 +50,7 @@ var needs = map[string]TokenRole{
 	"restoreSkill":  RoleOperate,
 	"teachSkill":    RoleOperate,
 	"draftSkill":    RoleOperate,
+	"upgradeFleet":  RoleAdmin,
 	"applyCompany":  RoleAdmin,
 	"retireMailbox": RoleAdmin,
 }

@@ -41,6 +41,7 @@ type Deps struct {
 	Copy     func(events.Stream) projections.Copy // what the view of a stream is worth
 	Company  func() (c company.Company, known bool)
 	Lapsed   func(events.Incarnation) bool // that process has certainly lost its presence
+	Unseen   commands.Unseen               // the log clock
 	Retire   func(ctx context.Context, handle string, now bool) (sagas.Retirement, error)
 	Progress seat.Progress    // of a drain
 	Mail     graph.Mailboxes  // what is kept of it
@@ -230,6 +231,8 @@ func (o *Operator) act(ctx context.Context, by graph.Act, op graph.Operation) (g
 	switch op := op.(type) {
 	case graph.RetireMailbox:
 		return o.retireMailbox(ctx, op, by)
+	case graph.UpgradeFleet:
+		return o.here(ctx, "fleet-upgrade", o.upgradeFleet, by, busArgs{})
 	case graph.DrainNode:
 		return o.onNode(ctx, op.Node, cmdDrain, by, busArgs{Deadline: events.MillisOf(op.Deadline)})
 	case graph.CordonNode:

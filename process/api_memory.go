@@ -20,13 +20,13 @@ func (a answers) holding(handle string) (held commands.Tenure, err error) {
 	return held, err
 }
 
-// served returns the epoch of the seat's last tenure that ran turns and is older than the epoch before, as far as
+// served returns the epoch of the seat's last tenure that ran turns with a memory and is older than the epoch before, as far as
 // this node's view says. It returns 0 if there is none.
 func (a answers) served(handle string, before uint64) (epoch uint64) {
 	_ = a.n.view(func(r projections.Reader) error { // without a view nothing is known
 		page, err := r.Tenures(projections.TenureFilter{Handle: handle}, 0, maxLooked)
 		for _, t := range page.Items {
-			if t.Epoch < before && t.Established > 0 {
+			if t.Epoch < before && t.Established > 0 && t.HadMemory {
 				epoch = max(epoch, t.Epoch)
 			}
 		}

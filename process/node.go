@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/upgrade"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/roster"
@@ -30,6 +31,7 @@ type Node struct {
 	logClock *broker.LogClock
 	shell    *commands.Shell
 	cursors  *commands.Cursors
+	fencer   *upgrade.Fencer
 	foreign  *foreign
 	roster   *roster.Keeper
 	inboxes  *turn.Inboxes
@@ -65,6 +67,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		return nil, err
 	}
 	n.shell = commands.New(broker.NewLog(n.Store), n.Store.Subjects(), n.self)
+	n.fencer = upgrade.NewFencer(&upgrade.Fleet{Store: n.Store, Shell: n.shell, Views: n.Views, Unseen: n.logClock.UnseenFor}, n.Log)
 	n.feed = graph.NewFeed(n.Store.Subjects())
 	n.mail = broker.NewMailboxes(n.Store)
 	n.mail.Wakes = n.Wakes

@@ -10,7 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/internal/streams"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
@@ -31,7 +30,7 @@ var followed = streams.Projected()
 func (n *Node) wireSeats(ctx context.Context) {
 	ctx = context.WithoutCancel(ctx) // what a seat does outlives the start
 	cfg := seat.Config{
-		NodeID: n.Config.Node.ID, Facts: events.NodeFacts{Roles: n.Config.Node.Roles, Labels: n.Config.Node.Labels, Answers: true, Level: level.Max},
+		NodeID: n.Config.Node.ID, Facts: events.NodeFacts{Roles: n.Config.Node.Roles, Labels: n.Config.Node.Labels, Answers: true},
 		TTL: n.Store.LeaseTTL(), SweepInterval: n.Config.Seat.SweepInterval,
 		Limits: seat.Limits{
 			Claim: n.Config.Seat.ClaimLimitPerSweep, Release: n.Config.Seat.ReleaseLimitPerSweep,
@@ -136,7 +135,7 @@ func (n *Node) newOperator() (*operate.Operator, error) {
 	n.learns()
 	return operate.New(operate.Deps{
 		Self: n.self, Bus: bus, Host: n.host, Store: n.Store, Shell: n.shell, Views: n.Views,
-		Copy: answers{n}.Copy, Company: n.roster.Current, Lapsed: answers{n}.lapsed, Retire: n.retire.Retire,
+		Copy: answers{n}.Copy, Company: n.roster.Current, Lapsed: answers{n}.lapsed, Unseen: n.logClock.UnseenFor, Retire: n.retire.Retire,
 		Progress: n.progress, Mail: answers{n}, Memories: n.memories, Pauses: n.pauses, Now: n.Now, Log: n.Log,
 	}), nil
 }
@@ -163,6 +162,7 @@ func (n *Node) view(fn func(projections.Reader) error) error {
 func (n *Node) parts() []func(context.Context) error {
 	parts := []func(context.Context) error{
 		n.logClock.Run,
+		n.fencer.Run,
 		func(ctx context.Context) error {
 			return n.marks().Run(ctx, func(err error) { n.Log.Warn("stream_mark_failed", "err", err) })
 		},

@@ -7,7 +7,14 @@ func beginTenure(rows Rows, s Seat) error {
 	at := descending(s.Holder.Claimed)
 	t := Tenure{
 		Handle: s.Handle, Epoch: s.Holder.Epoch, Owner: s.Holder.Owner,
-		Claimed: s.Holder.Claimed, ClaimedAt: s.Holder.Since,
+		Claimed: s.Holder.Claimed, ClaimedAt: s.Holder.Since, HadMemory: s.Holder.Level > 0,
+	}
+	if !t.HadMemory { // the claims of both level-1 releases look the same, but their presences differ
+		n, _, err := get[Node](rows, keyNodes+t.NodeID())
+		if err != nil {
+			return err
+		}
+		t.HadMemory = n.Answers
 	}
 	memory, _ := rows.(Remembering)
 	for key, row := range map[string]any{

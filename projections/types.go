@@ -140,6 +140,8 @@ type Node struct {
 	CompanyRevision uint64 `json:"company_revision,omitempty"`
 	// Level is the highest feature level that the node supports; 0 means 1.
 	Level int `json:"level,omitempty"`
+	// Answers is as in events.NodeFacts. Every release that reports it keeps seats' memories.
+	Answers bool `json:"answers,omitempty"`
 	Tenancy
 	SeatsHeld int `json:"-"` // seats whose tenure in force is an incarnation of this node
 }
@@ -155,7 +157,7 @@ func (n Node) Facts() events.NodeFacts {
 func (n *Node) said(f events.NodeFacts) {
 	n.Roles, n.Labels, n.SeatsSaid = f.Roles, f.Labels, f.SeatsHeld
 	n.Draining, n.Cordoned, n.Withdrawn = f.Draining, f.Cordoned, f.Withdrawn
-	n.CompanyRevision, n.Level = f.CompanyRevision, f.Level
+	n.CompanyRevision, n.Level, n.Answers = f.CompanyRevision, f.Level, f.Answers
 }
 
 // Duty is a singleton duty (Y1).
@@ -196,6 +198,8 @@ type Tenure struct {
 	Established   uint64             `json:"established,omitempty"`
 	EstablishedAt *time.Time         `json:"established_at,omitempty"`
 	Ended         *Ended             `json:"ended,omitempty"`
+	// HadMemory is false for tenures of the first release, which wrote nothing to MEMORIES.
+	HadMemory bool `json:"had_memory,omitempty"`
 }
 
 // NodeID is the stable id of the node that held.

@@ -13,6 +13,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/streams"
 )
 
 // history is the lines of an export. It keeps where each is, and reads what it says when asked.
@@ -219,4 +221,13 @@ func (h *history) Follow(ctx context.Context, st events.Stream, from uint64, fn 
 
 func absent(st events.Stream) error {
 	return model.Unavailablef("the export has nothing of %s", st)
+}
+
+// level returns the lowest feature level that has all streams of the history.
+func (h *history) level(context.Context) (int, error) {
+	highest := level.Base
+	for st := range h.streams {
+		highest = max(highest, streams.Of(st).Level)
+	}
+	return highest, nil
 }

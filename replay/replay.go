@@ -123,6 +123,7 @@ func (r *Replay) Serve(ctx context.Context, l net.Listener, token string, log *s
 		Mail: none{}, Host: none{}, Readiness: none{}, Operator: none{}, Mailboxes: none{}, Transcripts: none{},
 		Feed: graph.NewFeed(r.history.subjects), Tokens: func() *graph.Tokens { return tokens }, Log: log,
 		ReadOnly: "this is a replay of an exported history, in which nothing can be changed",
+		Level:    r.history.level,
 		Ended:    r.history.ended,
 	})
 	mux := http.NewServeMux()

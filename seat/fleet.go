@@ -45,6 +45,8 @@ type Sight struct {
 	// Older are the leases in force at a lower protocol than this build's, the
 	// presences first (V1).
 	Older []Older
+
+	level int // the fleet's feature level
 }
 
 // Owner is who has a seat's newest tenure.

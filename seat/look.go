@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -49,6 +50,12 @@ func (s *Sighting) Look(ctx context.Context) (Sight, error) {
 	}
 	sight.Behind, sight.Unread = behind, unread
 	sight.Presences, err = s.presences(ctx)
+	for i := range sight.Presences {
+		// A node below the fleet's level can run no seat. It must get no share, and leaves no question unanswered.
+		if f := &sight.Presences[i].Facts; level.Reported(f.Level) < sight.level {
+			f.Withdrawn, f.Answers = true, true
+		}
+	}
 	return sight, err
 }
 
@@ -67,9 +74,11 @@ func (s *Sighting) look(r projections.Reader) (Sight, error) {
 		return s.last, nil
 	}
 	sight := Sight{Position: at.Position}
-	if _, sight.CompanyKnown, err = r.Company(); err != nil {
+	newest, known, err := r.Company()
+	if err != nil {
 		return Sight{}, err
 	}
+	sight.CompanyKnown, sight.level = known, newest.Level
 	if sight.Older, err = olderNodes(r, s.Protocol); err != nil {
 		return Sight{}, err
 	}
@@ -179,6 +188,9 @@ func (s *Sighting) presences(ctx context.Context) ([]Presence, error) {
 		}
 		if facts != nil {
 			p.Facts = *facts
+		}
+		if claim, ok := r.Event.(events.LeaseClaimed); ok {
+			p.Facts.Level = claim.Level
 		}
 	}
 	var out []Presence

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/clock"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 // presence is the lease that this process has of its node id, and what the node says
@@ -153,6 +154,7 @@ func (p *presence) facts() events.NodeFacts {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f := p.cfg.Facts
+	f.Level = level.Max
 	f.Draining, f.Cordoned = p.draining || p.emptying, p.cordoned
 	f.CompanyRevision = p.revision
 	return f

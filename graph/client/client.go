@@ -68,6 +68,13 @@ func New(addr string, timeout time.Duration) (*Client, error) {
 	return cl, nil
 }
 
+// WithExtraTime returns a copy of cl that waits d longer for an answer. Both share their connections.
+func (cl *Client) WithExtraTime(d time.Duration) *Client {
+	longer := *cl
+	longer.timeout += d
+	return &longer
+}
+
 // Addr is the node's address, for messages.
 func (cl *Client) Addr() string { return cl.base.String() }
 

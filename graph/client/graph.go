@@ -54,6 +54,9 @@ type answer[T any] struct {
 
 // Ask sends a query to the node's API and returns its answer as a T. Fields that the node cannot
 // tell now are nil, and Warn says why.
+//
+// A node of an older release answers without the nested fields that it does not have. If it lacks a top-level
+// field, or an argument that has a value, the error is a *TooOldError.
 func Ask[T any](ctx context.Context, cl *Client, query string, variables map[string]any) (T, error) {
 	got, unseen, err := AskPart[T](ctx, cl, query, variables)
 	if unseen != nil {
@@ -67,7 +70,7 @@ func AskPart[T any](ctx context.Context, cl *Client, query string, variables map
 	var none T
 	ctx, cancel := context.WithTimeoutCause(ctx, cl.timeout, errNoAnswer)
 	defer cancel()
-	resp, body, err := cl.question(ctx, query, variables)
+	resp, body, err := cl.exchange(ctx, query, variables)
 	if err != nil {
 		return none, nil, err
 	}

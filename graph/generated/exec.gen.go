@@ -224,6 +224,7 @@ type ComplexityRoot struct {
 		AsOf        func(childComplexity int) int
 		HeldCount   func(childComplexity int) int
 		LeaseTTL    func(childComplexity int) int
+		Level       func(childComplexity int) int
 		Nodes       func(childComplexity int) int
 		SeatCount   func(childComplexity int) int
 		Unplaceable func(childComplexity int) int
@@ -363,6 +364,7 @@ type ComplexityRoot struct {
 		SendMessage   func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) int
 		TeachSkill    func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
 		UncordonNode  func(childComplexity int, id string, dryRun *bool, reason string) int
+		UpgradeFleet  func(childComplexity int, dryRun *bool, reason *string) int
 	}
 
 	Node struct {
@@ -370,6 +372,7 @@ type ComplexityRoot struct {
 		ID                func(childComplexity int) int
 		Incarnation       func(childComplexity int) int
 		Labels            func(childComplexity int) int
+		Level             func(childComplexity int) int
 		PresenceExpiresAt func(childComplexity int) int
 		Protocol          func(childComplexity int) int
 		Roles             func(childComplexity int) int
@@ -719,6 +722,7 @@ type MutationResolver interface {
 	ReleaseSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error)
 	FenceSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error)
 	PauseSeat(ctx context.Context, handle string, stopTurn *bool, dryRun *bool, reason string) (model.OperationResult, error)
+	UpgradeFleet(ctx context.Context, dryRun *bool, reason *string) (model.OperationResult, error)
 	ApplyCompany(ctx context.Context, document string, expectedRevision *int, dryRun *bool, reason string) (*model.ApplyResult, error)
 	RetireMailbox(ctx context.Context, handle string, now *bool, dryRun *bool, reason string) (model.OperationResult, error)
 	ResumeSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error)
@@ -1548,6 +1552,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Fleet.LeaseTTL(childComplexity), true
+	case "Fleet.level":
+		if e.ComplexityRoot.Fleet.Level == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Fleet.Level(childComplexity), true
 	case "Fleet.nodes":
 		if e.ComplexityRoot.Fleet.Nodes == nil {
 			break
@@ -2205,6 +2215,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.UncordonNode(childComplexity, args["id"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.upgradeFleet":
+		if e.ComplexityRoot.Mutation.UpgradeFleet == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_upgradeFleet_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.UpgradeFleet(childComplexity, args["dryRun"].(*bool), args["reason"].(*string)), true
 
 	case "Node.companyRevision":
 		if e.ComplexityRoot.Node.CompanyRevision == nil {
@@ -2230,6 +2251,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Node.Labels(childComplexity), true
+	case "Node.level":
+		if e.ComplexityRoot.Node.Level == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Node.Level(childComplexity), true
 	case "Node.presenceExpiresAt":
 		if e.ComplexityRoot.Node.PresenceExpiresAt == nil {
 			break
@@ -4243,6 +4270,13 @@ type Mutation {
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
+  "Raises the fleet's feature level to the highest that this node supports. It cannot be undone; repeating it changes nothing. Refused with OLDER_NODE while an older build has a live presence or seat, and with NO_COMPANY before the first revision."
+  upgradeFleet(
+    "Say what it would do, and change nothing."
+    dryRun: Boolean = false
+    "The reason, which the log keeps: 1 to 500 bytes without line breaks."
+    reason: String
+  ): OperationResult!
   "Makes a document the company's newest revision. A document with problems changes nothing and lists them all; the document that is in force already makes no new revision. REFUSED with extensions.refusal stale_revision, and extensions.revision the one in force, when that is not the expected one."
   applyCompany(
     "The company document, YAML or JSON."
@@ -4583,6 +4617,8 @@ type Fleet {
   unplaceable: [ID!]!
   "How long a lease lasts without a renewal."
   leaseTtl: Duration!
+  "The fleet's feature level. Features above it are refused with NEEDS_UPGRADE; upgradeFleet raises it."
+  level: Int!
 }
 
 "A node that is present in the fleet."
@@ -4601,6 +4637,8 @@ type Node {
   labels: [Label!]!
   "Lease protocol that it speaks."
   protocol: Int!
+  "The highest feature level that its build supports."
+  level: Int!
   "When its presence ends without a renewal, by the store's clock; read from the log."
   presenceExpiresAt: Time
   "When this incarnation's presence began."
@@ -5937,6 +5975,8 @@ func (ec *executionContext) childFields_Fleet(ctx context.Context, field graphql
 		return ec.fieldContext_Fleet_unplaceable(ctx, field)
 	case "leaseTtl":
 		return ec.fieldContext_Fleet_leaseTtl(ctx, field)
+	case "level":
+		return ec.fieldContext_Fleet_level(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Fleet", field.Name)
 }
@@ -6159,6 +6199,8 @@ func (ec *executionContext) childFields_Node(ctx context.Context, field graphql.
 		return ec.fieldContext_Node_labels(ctx, field)
 	case "protocol":
 		return ec.fieldContext_Node_protocol(ctx, field)
+	case "level":
+		return ec.fieldContext_Node_level(ctx, field)
 	case "presenceExpiresAt":
 		return ec.fieldContext_Node_presenceExpiresAt(ctx, field)
 	case "since":
@@ -7522,6 +7564,28 @@ func (ec *executionContext) field_Mutation_uncordonNode_args(ctx context.Context
 		return nil, err
 	}
 	args["reason"] = arg2
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_upgradeFleet_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["dryRun"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "reason",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["reason"] = arg1
 	return args, nil
 }
 
@@ -11436,6 +11500,29 @@ func (ec *executionContext) fieldContext_Fleet_leaseTtl(_ context.Context, field
 	return graphql.NewScalarFieldContext("Fleet", field, false, false, "Duration")
 }
 
+func (ec *executionContext) _Fleet_level(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Fleet_level(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Level, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Fleet_level(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Fleet", field, false, false, "Int")
+}
+
 func (ec *executionContext) _Forgotten_by(ctx context.Context, field graphql.CollectedField, obj *model.Forgotten) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -13501,6 +13588,50 @@ func (ec *executionContext) fieldContext_Mutation_pauseSeat(ctx context.Context,
 	return fc, nil
 }
 
+func (ec *executionContext) _Mutation_upgradeFleet(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_upgradeFleet(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().UpgradeFleet(ctx, fc.Args["dryRun"].(*bool), fc.Args["reason"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.OperationResult) graphql.Marshaler {
+			return ec.marshalNOperationResult2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐOperationResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_upgradeFleet(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type OperationResult does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_upgradeFleet_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Mutation_applyCompany(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -14161,6 +14292,29 @@ func (ec *executionContext) _Node_protocol(ctx context.Context, field graphql.Co
 	)
 }
 func (ec *executionContext) fieldContext_Node_protocol(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Node", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Node_level(ctx context.Context, field graphql.CollectedField, obj *model.Node) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Node_level(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Level, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Node_level(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Node", field, false, false, "Int")
 }
 
@@ -22750,6 +22904,11 @@ func (ec *executionContext) _Fleet(ctx context.Context, sel ast.SelectionSet, ob
 			if out.Values[i] == graphql.Null {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
+		case "level":
+			out.Values[i] = ec._Fleet_level(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -23607,6 +23766,13 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "upgradeFleet":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_upgradeFleet(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		case "applyCompany":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_applyCompany(ctx, field)
@@ -23744,6 +23910,11 @@ func (ec *executionContext) _Node(ctx context.Context, sel ast.SelectionSet, obj
 			}
 		case "protocol":
 			out.Values[i] = ec._Node_protocol(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "level":
+			out.Values[i] = ec._Node_level(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				atomic.AddUint32(&out.Invalids, 1)
 			}

@@ -13,6 +13,7 @@ type Fleet struct {
 	SeatCount int
 	HeldCount int
 	LeaseTTL  time.Duration
+	Level     int
 }
 
 // Node is a node with a presence.
@@ -31,6 +32,7 @@ type Node struct {
 	Silence         *Silence
 
 	Epoch uint64 // of its presence, by which its expiry is read
+	Level int
 }
 
 // Seat is a seat, with what reading more of it takes.

@@ -19,6 +19,7 @@ var pure = []string{"internal/job", "internal/level", "internal/streams", "event
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
+	"internal/upgrade",
 	"internal/sandbox", "internal/jobhost",
 	"internal/hook", "internal/schedule", "internal/slack",
 	"openai",
@@ -114,7 +115,8 @@ var folders = map[string]folderRule{
 	"cmd": {[]string{"internal/cli"}, "both import paths of the program are the same command line"},
 	"internal/cli": {[]string{"internal/schedule", "internal/slack", "audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway"},
 		"a command asks a node or starts one; what a seat, a lease or a broker is, it need not know"},
-	"cmd/node/demo": {nil, "the demo's agents know what every program on a seat knows: the protocol"},
+	"cmd/node/client": {[]string{"graph/client", "process/statedir"}, "a deprecated import path only forwards"},
+	"cmd/node/demo":   {nil, "the demo's agents know what every program on a seat knows: the protocol"},
 	"cmd/node/dev": {[]string{"broker", "company", "examples", "lines", "graph/client", "process/config", "plain/exit", "plain", "roster", "process", "process/statedir"},
 		"a fleet on one machine is nodes that are started, and nothing that a user could not start"},
 	"internal/units":   {nil, "every folder may import it, so that durations, sizes and times are parsed in one way"},

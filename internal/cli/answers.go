@@ -55,6 +55,7 @@ type apiNode struct {
 	Roles             []string           `json:"roles"`
 	Labels            []apiLabel         `json:"labels"`
 	Protocol          int                `json:"protocol"`
+	Level             *int               `json:"level"`
 	PresenceExpiresAt *time.Time         `json:"presenceExpiresAt"`
 	Since             *time.Time         `json:"since"`
 	SeatsHeld         *int               `json:"seatsHeld"`
@@ -67,7 +68,7 @@ type apiLabel struct {
 	Value string `json:"value"`
 }
 
-const nodeFields = `id incarnation state roles labels { key value } protocol presenceExpiresAt since seatsHeld companyRevision ` + client.SilenceFields
+const nodeFields = `id incarnation state roles labels { key value } protocol level presenceExpiresAt since seatsHeld companyRevision ` + client.SilenceFields
 
 // condition is the node's state, and for how long it has been silent.
 func (n apiNode) condition(now time.Time) string {

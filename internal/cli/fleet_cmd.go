@@ -20,20 +20,22 @@ type apiFleet struct {
 	SeatCount int       `json:"seatCount"`
 	HeldCount int       `json:"heldCount"`
 	LeaseTTL  string    `json:"leaseTtl"`
+	// Level is nil if the node is too old to say.
+	Level *int `json:"level"`
 	// Unplaceable is nil while nobody can tell.
 	Unplaceable []string `json:"unplaceable"`
 	// Failing are the first seats whose newest turn failed; nil while nobody can tell.
 	Failing []apiSeat `json:"failing"`
 }
 
-const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` } seatCount heldCount leaseTtl } }`
+const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` } seatCount heldCount leaseTtl level } }`
 
 // Asked alone: while one node may be alive or not, this part cannot be seen, and
 // must not take the rest of the fleet with it.
 const unplaceableQuery = `query { fleet { unplaceable } }`
 
 func (c *cli) fleetCommand() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:        "fleet",
 		SuggestFor: []string{"status", "ps", "top", "health", "info"},
 		Short:      "the fleet in a few lines: nodes, seats, what no node may run",
@@ -67,6 +69,8 @@ which position it has read the log. What it does not know is shown as unknown.`,
 			return nil
 		},
 	}
+	cmd.AddCommand(c.fleetUpgradeCommand())
+	return cmd
 }
 
 func askFleet(ctx context.Context, cl *client.Client) (apiFleet, error) {
@@ -151,13 +155,13 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 		failing = fmt.Sprint(n)
 	}
 	nodes, seats := f.counts()
-	err := o.table(nil, [][]string{
+	err := o.table(nil, append([][]string{
 		{"nodes", nodes},
 		{"seats", seats},
 		{"failing", failing},
 		{"unplaceable", unplaceable},
 		{"lease", ttl},
-	})
+	}, f.levelRows()...))
 	if err != nil || len(f.Nodes) == 0 {
 		return err
 	}

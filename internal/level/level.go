@@ -23,6 +23,9 @@ const (
 // Reported returns the level that a stored field stands for. Builds of the base level leave the field out.
 func Reported(field int) int { return max(field, Base) }
 
+// Header is the HTTP response header in which a node reports Max.
+const Header = "Tenure-Level"
+
 // Advice tells an operator how to raise the level.
 const Advice = "upgrade every node, then run `tenure fleet upgrade`"
 
