@@ -41,6 +41,8 @@ type Role struct {
 	Runner    RunnerSpec // zero for a human
 	// Reflects: the seat's own agent looks back at its turns and decides what to remember.
 	Reflects bool
+	// MemoryScope says whose turns share what the seat remembers.
+	MemoryScope events.ScopeMode
 	// Secrets are those that the seat may use: the name in the document → the name on the nodes.
 	Secrets map[string]string
 	Env     map[string]string // of its program; a value may have ${secret:NAME}

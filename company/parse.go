@@ -125,6 +125,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 	{"schedules", "a human has no mailbox", "remove schedules"},
 	{"slack", "only an agent has a Slack app", "remove slack"},
 	{"learning", "a human's seat remembers nothing", "remove learning"},
+	{"memory", "a human's seat remembers nothing", "remove memory"},
 	{"servers", "a human calls no tools", "remove servers"},
 	{"when_broken", "a human has no turns", "remove when_broken"},
 }
@@ -132,7 +133,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 // readRole reads one role. lines has the line of each handle so far, and servers those of the document.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers map[string]ToolServer) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.Fields("handle", "title", "kind", "placement", "runner", "learning", "secrets", "env", "user", "dir", "limits", "confine", "servers", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "slack")
+	fields, ok := n.Fields("handle", "title", "kind", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "slack")
 	if !ok {
 		return role
 	}
@@ -168,6 +169,9 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers 
 	}
 	if learning, has := fields.Get("learning"); has {
 		role.Reflects = readLearning(learning, role.Runner)
+	}
+	if memory, has := fields.Get("memory"); has {
+		role.MemoryScope = readMemory(memory)
 	}
 	readProgramOf(&role, fields)
 	people.read(&role, fields)

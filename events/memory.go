@@ -58,6 +58,7 @@ type Origin struct {
 	Run     string  `json:"run,omitempty"`      // of a turn without a work key
 	From    []RowID `json:"from,omitempty"`     // rows that it was derived from
 	Trust   Trust   `json:"trust"`
+	Scope   string  `json:"scope,omitempty"` // whose row it is; see ScopeMode
 }
 
 // OriginKind says what wrote a row.
@@ -147,6 +148,14 @@ func (r RowBody) whole(kind MemoryKind, of string) error {
 	return err
 }
 
+// wholeScoped is whole for the kinds whose key includes the scope.
+func (r RowBody) wholeScoped(kind MemoryKind, of string) error {
+	if of != "" {
+		of = Scoped(r.Origin.Scope, of)
+	}
+	return r.whole(kind, of)
+}
+
 // RowKey returns the key that NewRowID gives to a row about that.
 func RowKey(of string) string { return Digest(of)[:rowKey] }
 
@@ -196,10 +205,14 @@ type NoteKept struct {
 	Text  string    `json:"text"`
 	Until time.Time `json:"until,omitzero"` // when it expires; zero for never
 	About []string  `json:"about,omitempty"`
+	// First and FirstAt are the position and time of the note's first version, if it has only been
+	// repeated since. They answer questions about the past once that version is gone from the log.
+	First   uint64    `json:"first,omitempty"`
+	FirstAt time.Time `json:"first_at,omitzero"`
 }
 
 func (e NoteKept) validate() error {
-	return errors.Join(e.whole(KindNote, e.Text), characters("text", e.Text, MaxNote))
+	return errors.Join(e.wholeScoped(KindNote, e.Text), characters("text", e.Text, MaxNote))
 }
 
 // EpisodeRecorded: a turn is remembered, or several in a summary.
@@ -280,7 +293,7 @@ type KnownFact struct {
 }
 
 func (e PersonLearned) validate() error {
-	errs := []error{e.whole(KindPerson, e.Person)}
+	errs := []error{e.wholeScoped(KindPerson, e.Person)}
 	for _, k := range e.Known {
 		errs = append(errs, characters("known", k.Text, MaxNote), k.Origin.validate())
 	}
@@ -310,7 +323,7 @@ type SkillLearned struct {
 }
 
 func (e SkillLearned) validate() error {
-	return errors.Join(e.whole(KindSkill, e.Name), characters("body", e.Body, MaxSkillBody), present("state", string(e.State)))
+	return errors.Join(e.wholeScoped(KindSkill, e.Name), characters("body", e.Body, MaxSkillBody), present("state", string(e.State)))
 }
 
 // SeatIntroduced: the agent was told its place in the company.

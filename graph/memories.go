@@ -307,13 +307,18 @@ func countsOf(s knowledge.Summary) *model.MemoryCounts {
 	}
 }
 
-// ForgetMemory forgets a row.
+// ForgetMemory forgets a row. A row of a kind that lists do not show can be dropped only if it is unreadable.
 func (m mutationResolver) ForgetMemory(ctx context.Context, handle, id string, dryRun *bool, reason string) (model.OperationResult, error) {
 	row := events.RowID(id)
-	if !knowledge.Tells(row) {
-		return nil, model.Badf("id", "this is not the id of a row; use one that a list gave")
+	bad := model.Badf("id", "this is not the id of a row; use one that a list gave")
+	if !strings.Contains(id, "-") || len(id) > events.MaxMailID {
+		return nil, bad
 	}
-	return m.onSeat(ctx, handle, asked(reason, dryRun), ForgetMemory{handle, row})
+	result, err := m.onSeat(ctx, handle, asked(reason, dryRun), ForgetMemory{handle, row})
+	if _, refused := result.(model.Refusal); refused && !knowledge.Tells(row) {
+		return nil, bad
+	}
+	return result, err
 }
 
 // PinSkill pins a skill, or takes the pin away.

@@ -20,6 +20,8 @@ type Change struct {
 	// Else it is stored over the version at position Over, 0 for none.
 	Fenced bool
 	Over   uint64
+	// Repeated means that the seat knew the fact, and the change only makes it the newest again.
+	Repeated bool
 }
 
 // body begins a new version of the row that of names.
@@ -27,26 +29,50 @@ func (s *Seat) body(handle string, kind events.MemoryKind, of string, origin eve
 	return events.RowBody{Handle: handle, Key: events.RowKey(of), Origin: origin, Prev: s.rows[events.NewRowID(kind, of)].Seq}
 }
 
-// KeepNote decides how to keep a fact. known means that the seat has it already, and for at least as
-// long. A fact that a person had forgotten is refused.
+// KeepNote decides how to keep a fact. known means that it is the newest note of its scope already,
+// and kept for at least as long. A fact that a person had forgotten is refused.
 func (s *Seat) KeepNote(handle string, note events.NoteKept, now time.Time) (c Change, known bool, err error) {
 	note.Text = strings.TrimSpace(note.Text)
 	if err := oneFact("text", note.Text); err != nil {
 		return c, false, err
 	}
-	note.RowBody = s.body(handle, events.KindNote, note.Text, note.Origin)
-	old := s.rows[events.NewRowID(events.KindNote, note.Text)]
-	switch e := old.Event.(type) {
-	case events.NoteKept:
-		if !old.Expired(now) && !longer(note.Until, e.Until) {
-			return c, true, nil
-		}
-	case events.RowForgotten:
-		if e.By != "" {
-			return c, false, fmt.Errorf("%s had this fact forgotten: %s", e.By, e.Why)
+	if gone, is := s.banned(events.KindNote, note.Origin.Scope, note.Text); is {
+		return c, false, fmt.Errorf("%s had this fact forgotten: %s", gone.By, gone.Why)
+	}
+	of := events.Scoped(note.Origin.Scope, note.Text)
+	note.RowBody = s.body(handle, events.KindNote, of, note.Origin)
+	old := s.rows[events.NewRowID(events.KindNote, of)]
+	e, has := old.Event.(events.NoteKept)
+	if !has || old.Expired(now) || longer(note.Until, e.Until) {
+		return Change{Event: note, Over: old.Seq}, false, nil
+	}
+	if !s.hasLaterNote(old) || !s.toldAfter(note.Origin, old.At) {
+		return c, true, nil
+	}
+	if e.Prev == 0 {
+		e.First, e.FirstAt = old.Seq, old.At
+	}
+	e.Prev = old.Seq // the origin stays: repeating a fact does not make it more trustworthy
+	return Change{Event: e, Over: old.Seq, Repeated: true}, false, nil
+}
+
+// hasLaterNote reports whether the note's scope has a newer one, which may contradict it.
+func (s *Seat) hasLaterNote(note Row) bool {
+	for r := range s.All() {
+		if r.Seq > note.Seq && r.Kind() == events.KindNote && r.Scope() == note.Scope() {
+			return true
 		}
 	}
-	return Change{Event: note, Over: old.Seq}, false, nil
+	return false
+}
+
+// toldAfter reports whether a fact of that origin was told after it was stored. Reflection comes
+// late, and must not revive an outdated fact by rereading the turn that first told it.
+func (s *Seat) toldAfter(o events.Origin, stored time.Time) bool {
+	return o.By != events.ByReflection || slices.ContainsFunc(o.From, func(id events.RowID) bool {
+		turn, _ := s.rows[id].Event.(events.EpisodeRecorded)
+		return turn.Began.After(stored)
+	})
 }
 
 // oneFact refuses a text that is empty or too long.
@@ -84,6 +110,7 @@ func (s *Seat) Forget(handle string, id events.RowID, by, why string, origin eve
 	case row.Forgotten() && (by == "" || row.Event.(events.RowForgotten).By != ""):
 		return c, true, nil // else a person's wish replaces the agent's, which can be undone
 	}
+	origin.Scope = cmp.Or(row.Scope(), origin.Scope)
 	origin.From = s.beneath(row) // they are forgotten with it
 	body := events.RowBody{Handle: handle, Key: key, Origin: origin, Prev: row.Seq}
 	e := events.RowForgotten{RowBody: body, Kind: kind, By: by, Why: why, Calls: s.callsOf(row)}
@@ -122,42 +149,48 @@ func refused(row Row, by string) (never, undone []string) {
 }
 
 // LearnPerson decides how to keep a fact about a person. name is what the person is called, "" if that
-// is unknown. known means that the seat has the fact already.
+// is unknown. known means that it is the newest fact about them already.
 func (s *Seat) LearnPerson(handle, person, name, learned string, at time.Time, origin events.Origin) (c Change, known bool, err error) {
 	learned = strings.TrimSpace(learned)
 	if err := oneFact("learned", learned); err != nil {
 		return c, false, err
 	}
 	e := events.PersonLearned{Person: person}
-	switch old := s.rows[events.NewRowID(events.KindPerson, person)].Event.(type) {
+	of := events.Scoped(origin.Scope, person)
+	switch old := s.rows[events.NewRowID(events.KindPerson, of)].Event.(type) {
 	case events.PersonLearned:
 		e = old
 	case events.RowForgotten:
 		e.Refused = old.Refused
 	}
-	if slices.Contains(e.Refused, events.RowKey(learned)) {
+	unscoped, _ := refused(s.rows[events.NewRowID(events.KindPerson, person)], "")
+	if slices.Contains(slices.Concat(e.Refused, unscoped), events.RowKey(learned)) {
 		return c, false, fmt.Errorf("learned: a person had the seat forget this fact about %s", person)
 	}
-	for _, k := range e.Known {
-		if k.Text == learned {
+	facts, fact := slices.Clone(e.Known), events.KnownFact{Text: learned, At: at, Origin: origin}
+	had := slices.IndexFunc(facts, func(k events.KnownFact) bool { return k.Text == learned })
+	if had >= 0 {
+		if had == len(facts)-1 || !s.toldAfter(origin, facts[had].At) {
 			return c, true, nil
 		}
+		fact.Origin = facts[had].Origin
+		facts = slices.Delete(facts, had, had+1)
 	}
-	facts := append(e.Known[:len(e.Known):len(e.Known)], events.KnownFact{Text: learned, At: at, Origin: origin})
+	facts = append(facts, fact)
 	trust := make([]events.Trust, len(facts))
 	for i, f := range facts {
 		trust[i] = f.Origin.Trust
 	}
 	origin.Trust = events.Weakest(trust...)
-	e.RowBody = s.body(handle, events.KindPerson, person, origin)
+	e.RowBody = s.body(handle, events.KindPerson, of, origin)
 	e.Known = facts[max(0, len(facts)-maxKnown):]
 	if name != "" {
 		e.Name = name
 	}
-	return Change{Event: e, Fenced: true}, false, nil
+	return Change{Event: e, Fenced: true, Repeated: had >= 0}, false, nil
 }
 
-// maxSkills bounds how many skills a seat has.
+// maxSkills bounds how many skills a seat has in one scope.
 const maxSkills = 50
 
 // Limits of a skill beside events.MaxSkillBody, in characters.
@@ -192,26 +225,27 @@ func (s *Seat) RefineSkill(handle, name, body, why string, origin events.Origin)
 		return Change{}, errors.New("reason: say why the skill changes")
 	}
 	e := events.SkillLearned{Name: name}
-	row, there := s.Row(events.NewRowID(events.KindSkill, name))
+	of := events.Scoped(origin.Scope, name)
+	row, there := s.Row(events.NewRowID(events.KindSkill, of))
 	if there {
 		e = row.Event.(events.SkillLearned)
-	} else if f, is := row.Event.(events.RowForgotten); is && f.By != "" {
+	} else if f, is := s.banned(events.KindSkill, origin.Scope, name); is {
 		return Change{}, fmt.Errorf("%s had the seat forget the skill %q: %s; give a new one another name", f.By, name, f.Why)
-	} else if have := s.count(events.KindSkill); have >= maxSkills {
+	} else if have := s.count(events.KindSkill, origin.Scope); have >= maxSkills {
 		return Change{}, fmt.Errorf("the seat has %d skills, and can have no more: refine or forget one of them", have)
 	}
 	if len(origin.From) == 0 {
 		origin.From = e.Origin.From // it still helps with the same work
 	}
-	e.RowBody = s.body(handle, events.KindSkill, name, origin)
+	e.RowBody = s.body(handle, events.KindSkill, of, origin)
 	e.Body, e.Why, e.State = body, why, events.SkillActive
 	e.Summary = FirstLine(body, maxSkillSummary)
 	return Change{Event: e, Fenced: true}, nil
 }
 
-func (s *Seat) count(kind events.MemoryKind) (n int) {
+func (s *Seat) count(kind events.MemoryKind, scope string) (n int) {
 	for _, r := range s.rows {
-		if r.Kind() == kind && !r.Forgotten() {
+		if r.Kind() == kind && r.Scope() == scope && !r.Forgotten() {
 			n++
 		}
 	}

@@ -87,7 +87,7 @@ func (s *Seat) Review(turns []Row, now time.Time) (o Opening, shown []events.Row
 	var texts []string
 	for _, r := range turns {
 		e := r.Event.(events.EpisodeRecorded)
-		texts, a.People = append(texts, e.Asked, e.Account), append(a.People, e.People...)
+		texts, a.People = append(texts, e.Asked, e.Answered, e.Account), append(a.People, e.People...)
 	}
 	slices.Sort(a.People)
 	a.Text, a.People = lines(texts...), slices.Compact(a.People)

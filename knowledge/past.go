@@ -100,6 +100,10 @@ func (r Row) asOf(m When, earlier func(seq uint64) (events.Recorded, error)) (th
 		}
 		before, err := earlier(prev)
 		if errors.Is(err, events.ErrNotFound) {
+			if note, is := r.Event.(events.NoteKept); is && note.First > 0 { // the lost versions said the same
+				note.Prev = 0
+				return Row{ID: r.ID, Seq: note.First, At: note.FirstAt, Event: note}, m.includes(note.First, note.FirstAt), nil
+			}
 			if gone, is := r.Event.(events.RowForgotten); is && m.includes(prev, gone.First) {
 				return Row{ID: r.ID, Seq: prev, At: gone.First, Event: gone}, true, nil // erased
 			} else if is && !gone.First.IsZero() {

@@ -14,7 +14,7 @@ func (s *Seat) At(id events.RowID) uint64 { return s.newest(id).Seq }
 // ChangeSkill decides how a person changes a skill's state. known means that the skill is in that
 // state. A skill is trusted as far as before.
 func (s *Seat) ChangeSkill(handle, name, by, why string, change func(*events.SkillLearned)) (c Change, known bool, err error) {
-	row, there := s.Row(events.NewRowID(events.KindSkill, name))
+	row, there := s.Row(s.SkillID(name))
 	if !there {
 		return c, false, fmt.Errorf("the seat has forgotten the skill %q", name)
 	}
@@ -26,7 +26,7 @@ func (s *Seat) ChangeSkill(handle, name, by, why string, change func(*events.Ski
 	origin := old.Origin
 	origin.By, origin.Who = events.ByPerson, by
 	e.Why = why
-	e.RowBody = s.body(handle, events.KindSkill, name, origin)
+	e.RowBody = s.body(handle, events.KindSkill, events.Scoped(origin.Scope, e.Name), origin)
 	return Change{Event: e, Fenced: true}, false, nil
 }
 

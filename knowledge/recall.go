@@ -90,7 +90,23 @@ func (s *Seat) find(q Question) (hits []Hit) {
 	for _, h := range found {
 		hits = append(hits, Hit{s.rows[events.RowID(h.ID)], h.Why})
 	}
+	newerNotesFirst(hits)
 	return hits
+}
+
+// newerNotesFirst orders the notes that match the same words by age. They may be versions of one
+// fact, and then the current one must lead, however long it is.
+func newerNotesFirst(hits []Hit) {
+	for i := range hits {
+		if hits[i].Kind() != events.KindNote || slices.Contains(hits[i].Why, recall.Meaning) {
+			continue
+		}
+		for j := i + 1; j < len(hits); j++ {
+			if hits[j].Seq > hits[i].Seq && hits[j].Kind() == events.KindNote && slices.Equal(hits[i].Why, hits[j].Why) {
+				hits[i], hits[j] = hits[j], hits[i]
+			}
+		}
+	}
 }
 
 // words returns the index of all rows that say something, and makes it first if need be.
@@ -153,7 +169,7 @@ func (r Row) Says() (text string, about []string) {
 	case events.NoteKept:
 		return e.Text, e.About
 	case events.EpisodeRecorded:
-		return lines(e.Asked, e.Answered, e.Account, e.Why), append(slices.Clone(e.People), e.Tools...)
+		return lines(e.Asked, e.Answered, Account(e), e.Why), append(slices.Clone(e.People), e.Tools...)
 	case events.PersonLearned:
 		facts := make([]string, len(e.Known))
 		for i, k := range e.Known {

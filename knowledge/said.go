@@ -1,6 +1,8 @@
 package knowledge
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -74,7 +76,7 @@ func (s *Seat) Conversed(key string, limit int) []TurnSaid {
 // Turn is the row of a turn as agents read it.
 func (r Row) Turn() TurnSaid {
 	e := r.Event.(events.EpisodeRecorded)
-	return TurnSaid{ID: r.ID, At: e.Ended, People: e.People, Asked: e.Asked, Answered: e.Answered, Account: e.Account, Outcome: e.Outcome}
+	return TurnSaid{ID: r.ID, At: e.Ended, People: e.People, Asked: e.Asked, Answered: e.Answered, Account: Account(e), Outcome: e.Outcome}
 }
 
 // Person returns what is known of somebody, and the row that says so, "" when only turns do.
@@ -85,24 +87,39 @@ func (s *Seat) Person(person string) (p PersonKnown, id events.RowID, known bool
 func (s *Seat) person(person string, contacts map[string]Contact) (p PersonKnown, id events.RowID, known bool) {
 	met, spoke := contacts[person]
 	p = PersonKnown{Person: person, Turns: met.Turns, LastMet: met.Last}
-	row, there := s.Row(events.NewRowID(events.KindPerson, person))
-	if there {
+	for _, scope := range slices.Compact([]string{"", s.scope}) {
+		row, there := s.Row(events.NewRowID(events.KindPerson, events.Scoped(scope, person)))
+		if !there {
+			continue
+		}
 		e := row.Event.(events.PersonLearned)
-		p.Name, id = e.Name, row.ID
+		p.Name, id = cmp.Or(e.Name, p.Name), row.ID
 		for _, k := range e.Known {
-			p.Known = append(p.Known, k.Text)
+			p.Known = append(slices.DeleteFunc(p.Known, func(older string) bool { return older == k.Text }), k.Text)
 		}
 	}
-	return p, id, spoke || there
+	return p, id, spoke || id != ""
 }
 
 // Offered lists the skills that the seat may use, the newest first.
 func (s *Seat) Offered(now time.Time) []SkillSaid {
 	var offered []SkillSaid
 	for _, r := range s.Rows(now, events.KindSkill) {
-		if e := r.Event.(events.SkillLearned); e.State != events.SkillArchived && len(offered) < openingSkills {
+		e := r.Event.(events.SkillLearned)
+		if used, _ := s.Skill(e.Name); used.ID == r.ID && e.State != events.SkillArchived && len(offered) < openingSkills {
 			offered = append(offered, SkillSaid{e.Name, e.Summary})
 		}
 	}
 	return offered
+}
+
+// Account returns what the agent said it did, or "" if that only repeats its answer, as it does
+// for agents that answer in prose. Either text may have been shortened.
+func Account(e events.EpisodeRecorded) string {
+	account, cut := strings.CutSuffix(e.Account, "…")
+	answer, answerCut := strings.CutSuffix(e.Answered, "…")
+	if account == answer || cut && strings.HasPrefix(answer, account) || answerCut && strings.HasPrefix(account, answer) {
+		return ""
+	}
+	return e.Account
 }

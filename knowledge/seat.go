@@ -2,6 +2,7 @@
 //
 //   - seat.go: the rows, folded from their events.
 //   - decide.go: what a new fact, a refined skill or a wish to forget makes of them.
+//   - scope.go and backlog.go: which rows a turn may read, and reflection scope by scope.
 //   - copies.go: where the text of a forgotten row may remain.
 //   - recall.go and opening.go: what an agent finds, and what a turn begins with.
 //   - vectors.go: what rows mean, where a model says it.
@@ -69,7 +70,9 @@ type Seat struct {
 	trimmed time.Time                     // when that was said last
 	calls   map[events.RowID]bool         // those of rows that are calls
 	upTo    uint64
-	loose   bool // some vectors may be of rows that are gone
+	scoped  bool   // some row has, or had, a scope
+	scope   string // of a view; see In
+	loose   bool   // some vectors may be of rows that are gone
 	// index finds rows by their words. It is made at the first question, so that a seat is not
 	// dark for it.
 	index *recall.Index
@@ -101,6 +104,7 @@ func (s *Seat) put(r Row) {
 			s.hide(id)
 		}
 	}
+	s.scoped = s.scoped || r.Scope() != ""
 	s.merge(r)
 	if into, is := s.into[r.ID]; is {
 		s.merged[r.ID] = r.within(s.newest(into))

@@ -30,12 +30,47 @@ func (p pass) summaries() []knowledge.Change {
 	// In this order a summary comes behind what is older than itself, so it is seldom merged again.
 	slices.SortFunc(old, func(a, b knowledge.Row) int { return cmp.Compare(a.Seq, b.Seq) })
 	groups, others := similar(old, peopleToolsAndOutcome)
-	groups = append(groups, oldest(others, over(len(others)+len(groups), most))...)
+	fewer := over(len(others)+len(groups), most)
+	if most == maxEpisodes { // spare the conversations that are under way
+		others = others[:max(0, len(others)-enoughEpisodes)]
+	}
+	for _, scope := range byScope(others) {
+		for _, group := range oldest(scope, fewer) {
+			groups, fewer = append(groups, group), fewer-len(group)+1
+		}
+	}
+	groups = append(groups, p.overflow(others, groups)...)
 	changes := make([]knowledge.Change, min(len(groups), maxWrites+1))
 	for i := range changes {
 		changes[i] = p.summary(groups[i])
 	}
 	return changes
+}
+
+// overflow groups the oldest episodes across scopes, if the seat has so many scopes that the merges
+// within each leave too many rows.
+func (p pass) overflow(rows []knowledge.Row, merges [][]knowledge.Row) [][]knowledge.Row {
+	merged := map[events.RowID]bool{}
+	for _, r := range slices.Concat(merges...) {
+		merged[r.ID] = true
+	}
+	rows = slices.DeleteFunc(slices.Clone(rows), func(r knowledge.Row) bool { return merged[r.ID] })
+	return oldest(rows, over(p.episodes-len(merged)+len(merges), maxEpisodes))
+}
+
+// byScope partitions rows by scope, and keeps their order.
+func byScope(rows []knowledge.Row) [][]knowledge.Row {
+	var scopes [][]knowledge.Row
+	index := map[string]int{}
+	for _, r := range rows {
+		i, seen := index[r.Scope()]
+		if !seen {
+			i, scopes = len(scopes), append(scopes, nil)
+			index[r.Scope()] = i
+		}
+		scopes[i] = append(scopes[i], r)
+	}
+	return scopes
 }
 
 func episode(r knowledge.Row) events.EpisodeRecorded { return r.Event.(events.EpisodeRecorded) }

@@ -21,13 +21,13 @@ type group struct {
 	rows  []knowledge.Row
 }
 
-// similar groups episodes of the same sort in which mostly the same words were asked. Those that are
+// similar groups episodes of the same scope and sort in which mostly the same words were asked. Those that are
 // like few others are left over. All stay in their order.
 func similar(rows []knowledge.Row, sortOf func(events.EpisodeRecorded) string) (groups [][]knowledge.Row, others []knowledge.Row) {
 	open, in := map[string][]*group{}, make([]*group, len(rows))
 	for i, r := range rows {
 		e := episode(r)
-		sort := sortOf(e)
+		sort := e.Origin.Scope + "\n" + sortOf(e)
 		asked := words(e.Asked)
 		at := slices.IndexFunc(open[sort], func(g *group) bool { return len(g.rows) < maxMembers && alike(g.words, asked) })
 		if at < 0 {

@@ -15,24 +15,27 @@ const (
 	keepsPast = 7 * day
 	maxMerged = 5000 // episodes that are in a summary and not dropped yet
 
-	maxNotes    = 500 // that are kept for long, and as many for a short time
-	shortNote   = 30 * day
-	maxPeople   = 2000
-	unseenFor   = 180 * day // then the seat drops what it knows of a person
-	placeStands = 180 * day // that an agent forgot: no late write of the row is under way
-	callStands  = 90 * day  // of work that was not done: parked mail is kept as long, and may run again
+	maxNotes        = 500    // of one scope that are kept for long, and as many for a short time
+	maxAllNotes     = 10_000 // the same for all scopes together
+	maxScopedSkills = 1000   // of all scopes together
+	shortNote       = 30 * day
+	maxPeople       = 2000
+	unseenFor       = 180 * day // then the seat drops what it knows of a person
+	placeStands     = 180 * day // that an agent forgot: no late write of the row is under way
+	callStands      = 90 * day  // of work that was not done: parked mail is kept as long, and may run again
 )
 
 // spare plans to drop what is no longer needed.
 func (p pass) spare() Upkeep {
 	notes, manyNotes := p.spareNotes()
+	skills := p.spareSkills()
 	due := p.now.Sub(p.Trimmed()).Abs() >= keepsPast // in the future, if a clock was wrong then
-	if !due && !manyNotes && p.MergedCount() <= maxMerged && len(p.people) <= maxPeople {
+	if !due && !manyNotes && len(skills) == 0 && p.MergedCount() <= maxMerged && len(p.people) <= maxPeople {
 		return Upkeep{}
 	}
 	merged, upTo := p.mergedLongAgo()
 	people, forget := p.sparePeople()
-	drop := slices.Concat(merged, notes, people, p.sparePlaces(), p.spareCalls())
+	drop := slices.Concat(merged, notes, skills, people, p.sparePlaces(), p.spareCalls())
 	if len(drop) == 0 {
 		return Upkeep{Write: forget}
 	}
@@ -84,13 +87,36 @@ func (p pass) spareNotes() (ids []events.RowID, many bool) {
 			short = append(short, r)
 		}
 	}
+	expired := len(ids)
 	for _, notes := range [][]knowledge.Row{long, short} {
-		if n := over(len(notes), maxNotes); n > 0 {
-			slices.SortFunc(notes, p.lessUsed)
-			ids, many = appendIDs(ids, notes[:n]), true
+		var left []knowledge.Row
+		for _, scope := range byScope(notes) {
+			evicted, kept := p.evict(scope, maxNotes)
+			ids, left = appendIDs(ids, evicted), append(left, kept...)
 		}
+		evicted, _ := p.evict(left, maxAllNotes)
+		ids = appendIDs(ids, evicted)
 	}
-	return ids, many
+	return ids, len(ids) > expired
+}
+
+// spareSkills lists the least used skills of scopes, if there are too many. The limit on writing
+// skills holds for each scope, and a seat can have any number of scopes.
+func (p pass) spareSkills() []events.RowID {
+	scoped := slices.DeleteFunc(slices.Clone(p.skills), func(r knowledge.Row) bool {
+		return r.Scope() == "" || r.Event.(events.SkillLearned).Pinned
+	})
+	evicted, _ := p.evict(scoped, maxScopedSkills)
+	return appendIDs(nil, evicted)
+}
+
+// evict splits off the least used rows if there are more than limit.
+func (p pass) evict(rows []knowledge.Row, limit int) (evicted, kept []knowledge.Row) {
+	n := over(len(rows), limit)
+	if n > 0 {
+		slices.SortFunc(rows, p.lessUsed)
+	}
+	return rows[:n], rows[n:]
 }
 
 // lessUsed orders notes: those that were not used for long first, the least used of them before

@@ -49,13 +49,18 @@ func (p pass) summary(members []knowledge.Row) knowledge.Change {
 	e.Tools = distinct(e.Tools, maxTools)
 	e.People = distinct(most(sum.Contacts, maxNamed), maxNamed)
 	e.Outcome = events.TurnOutcome(most(sum.Outcomes, 1)[0])
-	e.Asked, e.Answered = shown(members)
+	scope := first.Origin.Scope
+	if len(byScope(members)) == 1 {
+		e.Asked, e.Answered = shown(members)
+	} else { // only the counts are kept, for operators
+		scope, sum.Terms = events.MixedScope, nil
+	}
 	e.Account = account(e)
 	id := events.NewRowID(events.KindEpisode, e.Work())
 	_, key, _ := id.Split()
 	before, _ := p.Row(id)
 	e.RowBody = events.RowBody{Handle: p.handle, Key: key, Prev: before.Seq, Origin: events.Origin{
-		By: events.ByLearning, From: from, Trust: events.Weakest(trusts...),
+		By: events.ByLearning, From: from, Trust: events.Weakest(trusts...), Scope: scope,
 	}}
 	return knowledge.Change{Event: e, Fenced: true}
 }

@@ -25,6 +25,11 @@ type Wish struct {
 // tombstone, and where copies of the row may still be.
 func (m *Memories) Forget(ctx context.Context, w Wish, id events.RowID) (position uint64, copies []string, err error) {
 	if s := m.of(w.Handle); s != nil {
+		if s.unreadable(id) || !knowledge.Tells(id) {
+			if position, err = m.forgetUnreadable(ctx, s, id); position > 0 || err != nil {
+				return position, nil, err
+			}
+		}
 		s.ask(func(k *knowledge.Seat) { copies = k.Copies(id) })
 	}
 	position, err = m.onRow(ctx, w, id, string(id), func(k *knowledge.Seat) (knowledge.Change, bool, error) {
@@ -44,7 +49,11 @@ func (m *Memories) RestoreSkill(ctx context.Context, w Wish, name string) (posit
 }
 
 func (m *Memories) skillBy(ctx context.Context, w Wish, name string, change func(*events.SkillLearned)) (uint64, error) {
-	return m.onRow(ctx, w, events.NewRowID(events.KindSkill, name), fmt.Sprintf("skill %q", name), func(k *knowledge.Seat) (knowledge.Change, bool, error) {
+	var id events.RowID
+	if s := m.of(w.Handle); s != nil {
+		s.ask(func(k *knowledge.Seat) { id = k.SkillID(name) })
+	}
+	return m.onRow(ctx, w, id, fmt.Sprintf("skill %q", name), func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 		return k.ChangeSkill(w.Handle, name, w.By, w.Why, change)
 	})
 }
@@ -60,7 +69,7 @@ func (m *Memories) TeachSkill(ctx context.Context, w Wish, name, summary, body s
 // onRow has a seat's writer change a row that the seat has, or had. called names the row to people.
 func (m *Memories) onRow(ctx context.Context, w Wish, id events.RowID, called string, decide decision) (position uint64, err error) {
 	if s := m.of(w.Handle); s != nil && s.unreadable(id) {
-		return 0, refusal.New(refusal.HolderUnavailable, "this node cannot read %s of seat %q, and has not changed it: a newer build wrote it; update this node, or move the seat to a newer one", called, w.Handle)
+		return 0, refusal.New(refusal.HolderUnavailable, "this node cannot read %s of seat %q, and has not changed it: update this node if a newer build wrote it, or drop it with `tenure memory forget`", called, w.Handle)
 	}
 	return m.act(ctx, w, id, refusal.UnknownRow, func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 		if k.At(id) == 0 {

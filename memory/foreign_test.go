@@ -2,13 +2,11 @@ package memory_test
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/part"
-	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
@@ -41,60 +39,66 @@ func TestMemoryForeign(t *testing.T) {
 	})
 }
 
-// TestMemoryOfANewerBuild: a row that this build cannot read is kept, reported and left out; the rest
-// of the memory is there.
-func TestMemoryOfANewerBuild(t *testing.T) {
-	play(t, func(t *testing.T, f *seattest.Fleet) {
-		a := deskOf(t, f, "a").up()
-		a.says("remember", args(`{"text":%q}`, friday), `"stored"`)
-		a.says("remember", args(`{"text":%q}`, monday), `"stored"`)
-		memories, row := f.Conn.Stream(events.StreamMemories), f.Subjects.MemoryRow("dev", note(monday))
-		newer, err := memories.Last(t.Context(), row)
-		if err != nil {
-			t.Fatal(err)
-		}
-		newer.Header.Set(events.HeaderVersion, "99")
-		at, err := memories.Append(t.Context(), events.Write{Subject: row, Header: newer.Header, Data: newer.Data})
-		if err != nil {
-			t.Fatal(err)
-		}
-		a.down(part.Voluntary)
-		b := deskOf(t, f, "b").up()
-		if opened := b.opening(""); !strings.Contains(opened, friday) || strings.Contains(opened, monday) {
-			t.Errorf("a turn begins with %s", opened)
-		}
-		if b.log.Count("memory_row_unread") != 1 {
-			t.Error("the row is not reported once")
-		}
-		if _, err := memories.Get(t.Context(), at); err != nil {
-			t.Errorf("the row is not kept: %v", err)
-		}
-		wish := memory.Wish{Handle: "dev", Epoch: b.tenure.Epoch, By: "ada", Why: "x"}
-		if _, _, err := b.Forget(t.Context(), wish, note(monday)); err == nil || refusal.Of(err).Code != refusal.HolderUnavailable {
-			t.Errorf("forget what is there and cannot be read: %v", err)
-		}
-	})
+// spoil writes an unreadable event on a subject below dev's memory.
+func spoil(t *testing.T, f *seattest.Fleet, subject, name, version string) {
+	t.Helper()
+	w := events.Write{Subject: seattest.Prefix + ".memories.dev." + subject, Header: events.Header{}, Data: []byte("{")}
+	w.Header.Set(events.HeaderType, name)
+	w.Header.Set(events.HeaderVersion, version)
+	if _, err := f.Conn.Stream(events.StreamMemories).Append(t.Context(), w); err != nil {
+		t.Fatal(err)
+	}
 }
 
-// TestMemoryChangesNoNewerRow: what a newer build knows of a person is not replaced by a build that
-// cannot read it.
-func TestMemoryChangesNoNewerRow(t *testing.T) {
+// TestMemoryOfANewerBuild: a row of a newer build, or a damaged call record, refuses the seat with
+// the command that drops it. The rest of the memory survives the drop.
+func TestMemoryOfANewerBuild(t *testing.T) {
+	key := events.RowKey(monday)
+	for _, c := range []struct{ subject, name, version, id string }{
+		{"note." + key, "note-kept", "99", "note-" + key},
+		{"vector." + key, "vectors-kept", "99", "vector-" + key},
+		{"call." + key, "call-begun", "1", "call-" + key},
+		{"new-kind.1.2", "dream-recorded", "1", "new-kind-1.2"},
+		{"_trimmed", "memory-trimmed", "99", "row-_trimmed"},
+	} {
+		play(t, func(t *testing.T, f *seattest.Fleet) {
+			a := deskOf(t, f, "a").up()
+			a.says("remember", args(`{"text":%q}`, friday), `"stored"`)
+			a.says("remember", args(`{"text":%q}`, monday), `"stored"`)
+			a.down(part.Voluntary)
+			spoil(t, f, c.subject, c.name, c.version)
+			contains(t, fmt.Sprint(a.Up(t.Context(), part.Held{Tenure: a.tenure})), "`tenure memory forget dev "+c.id+"`")
+			for id, want := range map[events.RowID]bool{events.RowID(c.id): true, note(friday): false, "note-*": false, "row-_tenure": false} {
+				if at, err := a.DropUnreadable(t.Context(), "dev", id); err != nil || (at > 0) != want {
+					t.Errorf("dropping %s: position %d, %v", id, at, err)
+				}
+			}
+			want := monday
+			if c.name == "note-kept" { // the older version must not come back
+				want = "!" + monday
+			}
+			contains(t, a.up().opening(""), friday, want)
+		})
+	}
+}
+
+// TestMemoryChangesNoDamagedRow: a damaged row about a person does not stop the seat, and is not
+// overwritten until an operator has dropped it.
+func TestMemoryChangesNoDamagedRow(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
-		a := deskOf(t, f, "a").up()
-		a.says("person", `{"handle":"ops","learned":"answers in the evening"}`, `"stored"`)
-		memories, row := f.Conn.Stream(events.StreamMemories), f.Subjects.MemoryRow("dev", events.NewRowID(events.KindPerson, "ops"))
-		newer, err := memories.Last(t.Context(), row)
-		if err != nil {
-			t.Fatal(err)
-		}
-		newer.Header.Set(events.HeaderVersion, "99")
-		if _, err := memories.Append(t.Context(), events.Write{Subject: row, Header: newer.Header, Data: newer.Data}); err != nil {
-			t.Fatal(err)
-		}
-		a.down(part.Voluntary)
+		deskOf(t, f, "a").up().down(part.Voluntary)
+		spoil(t, f, "person."+events.RowKey("ops"), "person-learned", "1")
 		b := deskOf(t, f, "b").up()
-		b.says("person", `{"handle":"ops","learned":"is in Lisbon"}`, "refused", "update this node")
+		if n := b.log.Count("memory_row_unread"); n != 1 {
+			t.Errorf("the row is reported %d times", n)
+		}
+		b.says("person", `{"handle":"ops","learned":"is in Lisbon"}`, "refused", "cannot read")
 		b.says("person", `{"handle":"ada","learned":"is in Lisbon"}`, `"stored"`)
+		wish := memory.Wish{Handle: "dev", Epoch: b.tenure.Epoch, By: "ada", Why: "x"}
+		if _, _, err := b.Forget(t.Context(), wish, events.NewRowID(events.KindPerson, "ops")); err != nil {
+			t.Fatal(err)
+		}
+		b.says("person", `{"handle":"ops","learned":"is in Lisbon"}`, `"stored"`)
 	})
 }

@@ -1,9 +1,11 @@
 // Package memory keeps what each seat remembers on the node that holds it. Read it in this order:
 //
 //   - part.go and openings.go: the memory comes up with the seat, whole, and ends with its tenure.
+//   - unreadable.go: rows that cannot be decoded.
 //   - swapped.go: the stream of memories was restored or recreated alone.
 //   - seat.go and write.go: one seat's memory, and how it changes.
-//   - turns.go and introduce.go: what a turn begins with, and what is remembered of it.
+//   - turns.go, render.go and introduce.go: what a turn begins with, and what is remembered of it.
+//   - scope.go: which part of the memory a turn uses.
 //   - tools.go: what agents can ask.
 //   - calls.go: calls that reach outside are on record before they are made.
 //   - ask.go, ask_wire.go and acts.go: what people can ask and change, on any node.
@@ -19,7 +21,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -46,7 +47,9 @@ type Deps struct {
 	GiveBack func(handle string)
 	// Reflects reports whether the seat's agent looks back at its turns. If it is nil, none does.
 	Reflects func(handle string) bool
-	Log      *slog.Logger
+	// ScopeMode returns how a seat's memory is divided. If it is nil, none is.
+	ScopeMode func(handle string) (mode events.ScopeMode, known bool)
+	Log       *slog.Logger
 	// Embeddings turns texts into vectors. If it is nil, searches go by words alone.
 	Embeddings *openai.Embeddings
 	// Chat is a language model that looks back for seats and words summaries. If it is nil, seats
@@ -124,12 +127,8 @@ func (m *Memories) Up(ctx context.Context, held part.Held) error {
 		if err != nil {
 			return fmt.Errorf("read what %s remembers: %w", handle, err)
 		}
-		for _, msg := range rows {
-			if strings.HasPrefix(msg.Subject, s.vectorsAt()) {
-				vectors = append(vectors, msg) // decoding them takes long, and turns can begin without
-			} else {
-				s.take(msg)
-			}
+		if vectors, err = s.hydrate(rows); err != nil {
+			return err
 		}
 	}
 	m.mu.Lock()

@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -37,11 +38,10 @@ const (
 
 // lookBack is an agent's look back at some turns.
 type lookBack struct {
+	knowledge.Reflection
 	from  []events.RowID // the turns
 	trust events.Trust   // the weakest of theirs
 	kept  int            // rows that the agent has written
-	upTo  uint64         // how far the seat has looked back afterwards
-	more  bool           // there are later turns to look back at
 }
 
 // keepsMore counts a change, and returns an error if a look back has made too many.
@@ -63,7 +63,7 @@ func (m *Memories) looksBack(ctx context.Context, s *seat) {
 		return
 	}
 	s.mu.Lock()
-	reminded, since := s.reminded, s.lookedUpTo
+	reminded, since := s.reminded, s.reflected.UpTo
 	s.reminded = true
 	s.mu.Unlock()
 	if !reminded && !m.remind(ctx, s.fence.Tenure, reflectionDue{Since: since}) {
@@ -74,7 +74,7 @@ func (m *Memories) looksBack(ctx context.Context, s *seat) {
 // remindNext has the next holder look back at the turns that the seat has not looked back at here.
 func (m *Memories) remindNext(ctx context.Context, s *seat) {
 	var left []knowledge.Row
-	s.ask(func(k *knowledge.Seat) { left, _ = k.Turns(s.lookedUpTo) })
+	s.ask(func(k *knowledge.Seat) { left, _ = k.Turns(s.reflected.UpTo) })
 	if len(left) > 0 {
 		m.looksBack(ctx, s)
 	}
@@ -241,32 +241,27 @@ func (s *seat) givesUp() bool {
 
 // beginLookBack gives the agent the turns that are due, and says whether there are any.
 func (s *seat) beginLookBack(req *turn.Request, due reflectionDue) (has bool) {
+	mode, _ := s.mode(s.handle)
 	s.search(func(k *knowledge.Seat) {
-		var turns []knowledge.Row
 		if due.Since > 0 && due.Since < s.lookedFrom { // an earlier tenure left them, even if this one has looked back since
-			s.lookedFrom, s.lookedUpTo = due.Since, due.Since
+			s.lookedFrom, s.reflected = due.Since, knowledge.Reflected{UpTo: due.Since}
 		}
-		back := &lookBack{trust: events.TrustOwn, upTo: s.lookedUpTo}
+		back := &lookBack{trust: events.TrustOwn}
 		if len(due.Alike) > 0 {
-			turns = k.TurnsOf(due.Alike)
+			back.Scope, back.Turns = k.FirstScope(mode, k.TurnsOf(due.Alike))
+			back.After = s.reflected
 		} else {
-			turns, back.more = k.Turns(s.lookedUpTo)
-			if s.atOnce > 0 && s.atOnce < len(turns) {
-				turns, back.more = turns[len(turns)-s.atOnce:], true // the oldest
-			}
+			back.Reflection = k.NextReflection(mode, s.reflected, cmp.Or(s.atOnce, knowledge.MaxBack))
 		}
-		if has = len(turns) > 0; !has {
+		if has = len(back.Turns) > 0; !has {
 			return
 		}
-		if len(due.Alike) == 0 {
-			back.upTo = turns[0].Seq
-		}
-		for _, r := range turns {
+		for _, r := range back.Turns {
 			back.from = append(back.from, r.ID)
 			back.trust = events.Weakest(back.trust, r.Event.Row().Origin.Trust)
 		}
 		s.back = back
-		opening, _ := k.Review(turns, time.Now())
+		opening, _ := k.In(back.Scope).Review(back.Turns, time.Now())
 		told, _ := json.Marshal(opening) // strings, numbers and times always encode
 		req.Remembers = func() json.RawMessage { return told }
 	})
@@ -278,10 +273,10 @@ func (s *seat) endLookBack(done bool) (more bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if done {
-		if !s.back.more && s.back.upTo != s.lookedUpTo { // at all turns, and not at work that is alike
+		if !s.back.More && s.back.After.UpTo != s.reflected.UpTo { // at all turns, and not at work that is alike
 			s.refusals, s.atOnce = 0, 0
 		}
-		s.lookedUpTo, more = s.back.upTo, s.back.more
+		s.reflected, more = s.back.After, s.back.More
 	}
 	s.back = nil
 	return more

@@ -44,32 +44,32 @@ type seat struct {
 	reminded   bool                  // mail that has the seat look back is on its way
 	back       *lookBack             // under way; nil: none is
 	lookedFrom uint64                // position behind which this tenure looks back
-	lookedUpTo uint64                // position up to which the seat has looked back
+	reflected  knowledge.Reflected   // how far it has got
 	refusals   int                   // look backs in a row that the model refused
 	atOnce     int                   // turns that the next look back is about; 0: as many as it has room for
 }
 
 func newSeat(ctx context.Context, d Deps, fence *commands.MemoryFence) *seat {
-	s := &seat{Deps: d, handle: fence.Tenure.Lease.ID, fence: fence, settled: fence.Opened, lookedFrom: fence.Opened, lookedUpTo: fence.Opened, used: map[events.RowID]events.RowUse{}, aside: map[events.RowID]time.Time{}, calling: map[events.RowID]bool{}, unread: map[string]bool{}}
+	s := &seat{Deps: d, handle: fence.Tenure.Lease.ID, fence: fence, settled: fence.Opened, lookedFrom: fence.Opened, reflected: knowledge.Reflected{UpTo: fence.Opened}, used: map[events.RowID]events.RowUse{}, aside: map[events.RowID]time.Time{}, calling: map[events.RowID]bool{}, unread: map[string]bool{}}
 	s.life, s.end = context.WithCancelCause(context.WithoutCancel(ctx)) // it outlives the acquisition
 	s.Log = d.Log.With("seat", s.handle, "epoch", fence.Tenure.Epoch)
 	return s
 }
 
-// take folds a row from the log. It leaves out one that it cannot decode, or a row of a newer build
-// would keep the seat dark on every node.
-func (s *seat) take(msg events.Message) (r events.Recorded, ok bool) {
+// take folds a row from the log. It logs and leaves out one that it cannot decode.
+func (s *seat) take(msg events.Message) (events.Recorded, error) {
 	r, err := events.Decode(s.Subjects, msg)
 	if err != nil {
 		s.mu.Lock()
 		s.unread[msg.Subject] = true
 		s.mu.Unlock()
-		s.Log.Warn("memory_row_unread", "position", msg.Seq, "subject", msg.Subject, "err", err,
-			"do", "update this node if newer ones have written to the fleet; the row is kept")
-		return r, false
+		id, _ := s.rowAt(s.handle, msg.Subject)
+		s.Log.Warn("memory_row_unread", "row", id, "position", msg.Seq, "subject", msg.Subject, "err", err,
+			"do", "update this node if newer ones have written to the fleet; else drop the row with `tenure memory forget`")
+		return r, err
 	}
 	s.learn(r)
-	return r, true
+	return r, nil
 }
 
 // readable refuses to change what people and skills are in place if their row could not be read: the

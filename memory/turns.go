@@ -4,9 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -22,6 +20,9 @@ const maxCalls = 500
 
 // maxSaid bounds, in characters, each text of an episode.
 const maxSaid = 2_000
+
+// maxQuery bounds, in characters, how much of a turn's mail its opening is chosen by.
+const maxQuery = 32_000
 
 // Open implements turn.Memory.
 func (m *Memories) Open(t *turn.Turn) {
@@ -41,9 +42,9 @@ func (m *Memories) Open(t *turn.Turn) {
 
 // opening chooses what the turn's agent is told, and records in t and s that it was told.
 func (m *Memories) opening(s *seat, t *turn.Turn) (told json.RawMessage) {
-	a := knowledge.Asking{Text: asked(t), People: t.People(), Conversation: t.Conversation(), Now: t.Began}
+	a := knowledge.Asking{Text: asked(t, maxQuery), People: t.People(), Conversation: t.Conversation(), Now: t.Began}
 	a.Vector = m.meanings.of(s.life, a.Text)
-	place := m.place(t.Seat)
+	place, scope := m.place(t.Seat), m.turnScope(t.Caller())
 	s.search(func(k *knowledge.Seat) {
 		if place != nil {
 			if _, known := k.Introduce(t.Seat, *place, events.Origin{}); !known {
@@ -51,7 +52,7 @@ func (m *Memories) opening(s *seat, t *turn.Turn) (told json.RawMessage) {
 			}
 		}
 		var opening knowledge.Opening
-		opening, t.Shown = k.Open(a)
+		opening, t.Shown = k.In(scope).Open(a)
 		s.told = opening.Place
 		s.use(t.Began, opening.Used...) // else the facts that turns begin with would go first
 		t.Knew = k.UpTo()
@@ -64,6 +65,7 @@ func (m *Memories) opening(s *seat, t *turn.Turn) (told json.RawMessage) {
 // remembered once (W3). The tenure may have ended meanwhile.
 func (m *Memories) Record(ctx context.Context, tenure commands.Tenure, t turn.Turn, c events.TurnCompleted) error {
 	e := episode(t, c)
+	e.Origin.Scope = m.turnScope(t.Caller()).Name
 	var calls []knowledge.Called
 	if s := m.of(t.Seat); s != nil {
 		s.ask(func(k *knowledge.Seat) {
@@ -118,13 +120,13 @@ func (s *seat) recordLater(e events.EpisodeRecorded) error {
 // episode is what is remembered of a turn.
 func episode(t turn.Turn, c events.TurnCompleted) events.EpisodeRecorded {
 	e := events.EpisodeRecorded{
-		Asked: asked(&t), Answered: clip(said(c.Reply)), Account: clip(t.Did.Account),
+		Asked: asked(&t, maxSaid), Answered: render(maxSaid, c.Reply), Account: clip(t.Did.Account, maxSaid),
 		People: t.People(), Tools: both(t.Called, t.Did.Tools), Skills: t.Did.Skills,
 		Outcome: c.Outcome, Why: c.Why, Conversation: t.Conversation(),
 		Began: t.Began, Ended: time.Now(), EventIDs: c.EventIDs, Shown: t.Shown, Knew: t.Knew,
 	}
 	e.RowBody = events.RowBody{Handle: t.Seat, Origin: origin(t.Caller())}
-	e.Key = events.RowKey(e.Work())
+	e.Key, e.Account = events.RowKey(e.Work()), knowledge.Account(e)
 	return e
 }
 
@@ -135,60 +137,13 @@ func both(a, b []string) []string {
 	return slices.Compact(all)
 }
 
-// asked is what the turn's mail says.
-func asked(t *turn.Turn) string {
-	texts := make([]string, len(t.Events))
+// asked returns what the turn's mail says, in at most limit characters.
+func asked(t *turn.Turn, limit int) string {
+	data := make([]json.RawMessage, len(t.Events))
 	for i, e := range t.Events {
-		texts[i] = said(e.Data)
+		data[i] = e.Data
 	}
-	return clip(strings.Join(texts, "\n"))
-}
-
-// said returns all strings in a JSON value, a line each.
-func said(data json.RawMessage) string {
-	var value any
-	if json.Unmarshal(data, &value) != nil {
-		return ""
-	}
-	return strings.Join(texts(nil, value), "\n")
-}
-
-func texts(all []string, value any) []string {
-	switch v := value.(type) {
-	case string:
-		if v != "" {
-			all = append(all, v)
-		}
-	case []any:
-		for _, part := range v {
-			all = texts(all, part)
-		}
-	case map[string]any:
-		for _, field := range slices.Sorted(maps.Keys(v)) {
-			all = texts(all, v[field])
-		}
-	}
-	return all
-}
-
-func clip(text string) string {
-	if r := []rune(text); len(r) > maxSaid {
-		return string(r[:maxSaid-1]) + "…"
-	}
-	return text
-}
-
-// origin is the origin of what the seat's agent writes now.
-func (m *Memories) origin(r tool.Run) events.Origin {
-	o := origin(r)
-	if s := m.of(r.Seat); s != nil {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.back != nil {
-			o.By, o.From, o.Trust = events.ByReflection, s.back.from, s.back.trust
-		}
-	}
-	return o
+	return render(limit, data...)
 }
 
 // origin is the origin of what a turn writes. What others have said is not the seat's own experience.

@@ -114,7 +114,7 @@ func (s *seat) takeVectors(rows []events.Message) {
 		if s.life.Err() != nil {
 			return
 		}
-		s.take(msg)
+		_, _ = s.take(msg) // a damaged pack is computed again
 	}
 	s.mu.Lock()
 	s.whole = true

@@ -199,7 +199,7 @@ func (s *seat) attempt(decide decision) (known bool, err error) {
 		if _, is := row.Event.(events.RowForgotten); is {
 			return false, s.insistAll(s.looseVectors)
 		}
-		return false, nil
+		return c.Repeated, nil
 	case errors.Is(err, events.ErrConflict) && c.Fenced, errors.Is(err, events.ErrBusy):
 		return false, s.refused(err)
 	case errors.Is(err, events.ErrConflict):
@@ -224,7 +224,7 @@ func (s *seat) settle() error {
 		return err
 	}
 	for _, msg := range rows {
-		if row, ok := s.take(msg); ok {
+		if row, err := s.take(msg); err == nil {
 			if err := s.replaced(row); err != nil {
 				return err
 			}

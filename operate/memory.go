@@ -22,6 +22,23 @@ func stillKept(err error) error {
 	return err
 }
 
+// forgetMemory asks the holder first, since it may be a newer build that can read the row. If no
+// node serves the seat, an unreadable row is dropped from here.
+func (o *Operator) forgetMemory(ctx context.Context, by graph.Act, op graph.ForgetMemory) (graph.Done, error) {
+	args := busArgs{Handle: op.Handle, Row: op.Row}
+	done, refused := o.onHolder(ctx, op.Handle, cmdForget, by, args)
+	if !refusal.Is(refused, refusal.NotHeld) && !refusal.Is(refused, refusal.HolderUnavailable) {
+		return done, stillKept(refused)
+	}
+	return o.here(ctx, cmdForget, func(ctx context.Context, _ graph.Act, a busArgs) (graph.Done, error) {
+		position, err := o.Memories.DropUnreadable(ctx, a.Handle, a.Row)
+		if position == 0 && err == nil {
+			err = refused
+		}
+		return graph.Done{Position: position}, err
+	}, by, args)
+}
+
 func (o *Operator) forget(ctx context.Context, by graph.Act, a busArgs) (graph.Done, error) {
 	position, copies, err := o.Memories.Forget(ctx, actOn(by, a), a.Row)
 	return graph.Done{Position: position, Copies: copies}, err

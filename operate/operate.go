@@ -246,8 +246,7 @@ func (o *Operator) act(ctx context.Context, by graph.Act, op graph.Operation) (g
 	case graph.ReleaseSeat:
 		return o.onHolder(ctx, op.Handle, cmdRelease, by, busArgs{Handle: op.Handle})
 	case graph.ForgetMemory:
-		done, err := o.onHolder(ctx, op.Handle, cmdForget, by, busArgs{Handle: op.Handle, Row: op.Row})
-		return done, stillKept(err)
+		return o.forgetMemory(ctx, by, op)
 	case graph.PinSkill:
 		return o.onHolder(ctx, op.Handle, cmdPin, by, busArgs{Handle: op.Handle, Skill: op.Name, Pinned: op.Pinned})
 	case graph.DropWaiting:

@@ -41,7 +41,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 	rows := broker.NewMemories(n.Store)
 	rows.Foreign = n.foreign.passed
 	n.memories = memory.New(memory.Deps{
-		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Place: agents{n}.place, Reflects: agents{n}.reflects, Now: n.Now, Log: n.Log,
+		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Place: agents{n}.place, Reflects: agents{n}.reflects, ScopeMode: agents{n}.scopeMode, Now: n.Now, Log: n.Log,
 		Served: answers{n}.served, GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) }, // it may be leaving already
 	})
 	n.able = newAble(n)
@@ -49,7 +49,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 	n.servers.Gone = func(handle string) { n.old.start(serversFolder(n.SeatsDir, handle).Empty()) }
 	worker := &turn.Worker{
 		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.shell,
-		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Memory: n.memories, Observe: n.Metrics.Turns(), Log: n.Log,
+		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Memory: n.memories, Scope: n.memories.ScopeOf, Observe: n.Metrics.Turns(), Log: n.Log,
 		// Given back for its mail, the seat is claimed anew and refused at the takeover,
 		// in every pass: the alarm stays as long as the stream is wrong. Given back for a
 		// program that does not end, it is undead until that is gone (H6).

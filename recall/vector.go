@@ -74,8 +74,11 @@ const (
 	fusion    = 60  // softens the difference between the first ranks: the customary constant
 	standsOut = 0.3 // how far a similarity must be on the way from the usual one to identity
 	few       = 8   // documents that say as little about what is usual as the query itself
-	meaning   = "meaning"
+
 )
+
+// Meaning is in a hit's Why if its vector matched.
+const Meaning = "meaning"
 
 // SearchWith is Search with the query's vector as well: documents are ranked by words and by
 // meaning, and the two ranks are joined. Vectors of another model or width are passed over.
@@ -99,7 +102,7 @@ func (x *Index) SearchWith(query string, vector Vector, limit int, keep func(id 
 		}
 		hit := joined[n.slot]
 		hit.Score += 1 / float64(fusion+rank+1)
-		hit.Why = append(hit.Why, meaning)
+		hit.Why = append(hit.Why, Meaning)
 	}
 	ranked := make([]match, 0, len(joined))
 	for slot, hit := range joined {

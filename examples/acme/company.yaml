@@ -57,6 +57,8 @@ roles:
     title: Customer support
     kind: agent
     runner: {exec: [tenure, demo-agent, support], timeout: 1m}
+    # What one customer says is never shown in the turn of another.
+    memory: {scope: sender}
 
   # A person: known by name, never run, never placed.
   - handle: owner

@@ -16,7 +16,9 @@ func (c *cli) memoryForgetCommand() *cobra.Command {
 		Long: `Erases one row of a seat's memory from the log. You cannot undo this. The agent cannot store
 a forgotten fact again in the same words, but if somebody repeats the fact, the seat
 remembers that turn. The output lists where copies may remain, such as backups and other
-rows of the same turn.`,
+rows of the same turn.
+
+It also drops a row that nodes cannot read, even while that row keeps the seat from starting.`,
 		Example: "  tenure memory forget writer note-0a1b2c3d4e5f60718293a4b5c6d7e8f9 --reason 'asked for by its subject'\n  tenure memory forget writer note-0a1b2c3d4e5f60718293a4b5c6d7e8f9 --dry-run",
 		Args:    handleAndRow,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -1,0 +1,28 @@
+package company
+
+import (
+	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/events"
+)
+
+var scopeModes = map[string]events.ScopeMode{
+	"seat": events.ScopeSeat, "sender": events.ScopeSender, "conversation": events.ScopeConversation,
+}
+
+// readMemory reads how a role's memory is divided.
+func readMemory(n strictyaml.Place) events.ScopeMode {
+	fields, ok := n.Fields("scope")
+	if !ok {
+		return events.ScopeSeat
+	}
+	scope, has := fields.Get("scope")
+	if !has {
+		return events.ScopeSeat
+	}
+	text, ok := scope.Text()
+	mode, known := scopeModes[text]
+	if ok && !known {
+		scope.Refuse(strictyaml.Quote(text)+" is not a memory scope", "write sender or conversation to keep those apart, or seat for one shared memory")
+	}
+	return mode
+}

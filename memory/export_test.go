@@ -1,0 +1,4 @@
+package memory
+
+// Render is how episodes keep JSON.
+var Render = render
