@@ -334,3 +334,18 @@ func TestChainIsOneValue(t *testing.T) {
 		t.Errorf("made anew with another header value: chain %s, before %s\n%s", r.Chain, before, found(r))
 	}
 }
+
+func TestExportsSurviveEditors(t *testing.T) {
+	whole := string(ordinary().export())
+	want := checked(t, []byte(whole))
+	for name, file := range map[string]string{
+		"blank lines":     strings.ReplaceAll(whole, "\n", "\n \n"),
+		"no last newline": strings.TrimSuffix(whole, "\n"),
+		"CRLF":            strings.ReplaceAll(whole, "\n", "\r\n"),
+		"byte order mark": "\ufeff" + whole,
+	} {
+		if got := checked(t, []byte(file)); !got.OK() || got.Chain != want.Chain {
+			t.Errorf("%s: got %s", name, found(got))
+		}
+	}
+}

@@ -85,7 +85,7 @@ func (r *Reader) Next() (Entry, error) {
 
 // MessageOf reads a line of an export by itself. Its chain is not looked at.
 func MessageOf(line []byte) (events.Message, error) {
-	line, _, ok := detach(bytes.TrimSuffix(line, []byte("\n")))
+	line, _, ok := detach(bytes.TrimSpace(line))
 	if !ok {
 		return events.Message{}, errors.New("the line does not end in its chain")
 	}
@@ -96,11 +96,21 @@ func MessageOf(line []byte) (events.Message, error) {
 // chain goes on from what the line says of itself, so that one altered line is
 // one finding.
 func (r *Reader) next() (line []byte, broken bool, err error) {
-	if line, err = r.readLine(); err != nil {
-		return nil, false, err
+	for len(line) == 0 { // blank lines are not part of the chain
+		if line, err = r.readLine(); err != nil {
+			return nil, false, err
+		}
 	}
 	line, stated, ok := detach(line)
-	if !ok {
+	switch {
+	case ok:
+	case r.line == 1 && (bytes.HasPrefix(line, []byte("\xff\xfe")) || bytes.HasPrefix(line, []byte("\xfe\xff"))):
+		return nil, false, &LineError{r.line, errors.New("the file is UTF-16; convert it to UTF-8")}
+	case r.line == 1 && bytes.HasPrefix(line, []byte("\x1f\x8b")):
+		return nil, false, &LineError{r.line, errors.New("the file is compressed; unpack it with gunzip")}
+	case !bytes.HasSuffix(r.buf, []byte("\n")):
+		return nil, false, &LineError{r.line, errors.New("the file ends in the middle of the line")}
+	default:
 		return nil, false, &LineError{r.line, errors.New("it has no hash at its end, as all lines that `tenure event export` writes have")}
 	}
 	broken = stated != r.chain.next(line)
@@ -108,7 +118,7 @@ func (r *Reader) next() (line []byte, broken bool, err error) {
 	return line, broken, nil
 }
 
-// readLine returns the next line without its line break; it is good until the
+// readLine returns the next line without white space around it; it is good until the
 // next call.
 func (r *Reader) readLine() ([]byte, error) {
 	r.buf = r.buf[:0]
@@ -132,10 +142,9 @@ func (r *Reader) readLine() ([]byte, error) {
 		if tooLong {
 			return nil, &LineError{r.line, fmt.Errorf("longer than the %d bytes that a line may have", MaxLine)}
 		}
-		line, ended := bytes.CutSuffix(r.buf, []byte("\n"))
-		if !ended {
-			return nil, &LineError{r.line, errors.New("the file ends in the middle of the line")}
+		if r.line == 1 {
+			r.buf = bytes.TrimPrefix(r.buf, []byte("\ufeff"))
 		}
-		return line, nil
+		return bytes.TrimSpace(r.buf), nil
 	}
 }

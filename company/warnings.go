@@ -23,11 +23,16 @@ var (
 	// expanded matches the paths of values in which people expect substitution.
 	// Arguments are left out, since they are often shell scripts.
 	expanded = regexp.MustCompile(`\.(env|headers)\.|\.(url|dir)$`)
+	// passedOn matches the paths of programs, their arguments and their environment.
+	passedOn = regexp.MustCompile(`\.(exec|command|args)\b|\.env\.`)
 	// placeholder matches the ways of shells, Compose, editors and CI systems to name a variable.
 	placeholder = regexp.MustCompile(`\$?\{\{[^{}]*\}\}|\$\{[^}]*\}?|\$?\{?\bsecrets?:[\w.-]+\}|\$secrets?:[\w.-]+|\$\(\w+\)|\$[A-Z_][A-Z0-9_]+`)
 )
 
 func warnOfPlaceholders(n strictyaml.Place, text string) {
+	if strings.HasPrefix(text, "~/") && passedOn.MatchString(n.Path()) {
+		n.Warn("~ is not replaced, since no shell reads this", "write the full path")
+	}
 	if !expanded.MatchString(n.Path()) {
 		return
 	}

@@ -29,6 +29,7 @@ type api struct {
 	exports     *quota
 	followers   *quota // of /events and /transcript
 	sockets     *quota // clients with subscriptions
+	anonymous   *quota // sockets that have not shown a token yet
 	subscribers *quota
 
 	unread *quota // bytes of large answers that are being sent
@@ -48,7 +49,7 @@ func newAPI(deps Deps) *api {
 		running: newGate(maxRunning), costly: newGate(maxCostly),
 		exports: newQuota("exports", maxExports), followers: newQuota("followers", maxFollowers), sockets: newQuota("clients with subscriptions", maxSockets), subscribers: newQuota("subscriptions", maxSubscribers),
 		unread: newQuota("bytes of unread answers", maxUnread), asked: newQuota("bytes of requests under way", maxAsked),
-		spoolRoom: spoolRoom,
+		spoolRoom: spoolRoom, anonymous: newQuota("sockets without a token", maxAnonymous),
 	}
 	a.exec = executor.New(generated.NewExecutableSchema(generated.Config{
 		Schema: schema(),
@@ -80,7 +81,7 @@ func schema() *ast.Schema {
 func (a *api) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/graphql", a.only(a.authorize(withLevel(a.graphql)), http.MethodPost))
-	mux.HandleFunc("GET /graphql", a.authorize(a.socket))
+	mux.HandleFunc("GET /graphql", a.socket)
 	mux.HandleFunc("POST /session/code", a.authorize(a.mintCode))
 	mux.HandleFunc("POST /session", a.signIn)
 	mux.HandleFunc("DELETE /session", a.signOut)

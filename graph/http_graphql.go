@@ -9,6 +9,7 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"strconv"
 	"time"
 	"unicode/utf8"
 
@@ -41,10 +42,7 @@ func (a *api) graphql(w http.ResponseWriter, r *http.Request) {
 	if params == nil {
 		return
 	}
-	media := mediaJSON
-	if accepts(r, mediaGraphQL) {
-		media = mediaGraphQL
-	}
+	media := mediaFor(r)
 	ctx := graphql.StartOperationTrace(r.Context())
 	queued, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
@@ -55,7 +53,7 @@ func (a *api) graphql(w http.ResponseWriter, r *http.Request) {
 	}
 	if len(errs) > 0 {
 		ctx = graphql.WithOperationContext(ctx, op)
-		a.sendLarge(w, r, http.StatusBadRequest, media, encoded(a.exec.DispatchError(ctx, errs)))
+		a.requestError(w, r, media, a.exec.DispatchError(ctx, errs))
 		return
 	}
 	switch op.Operation.Operation {
@@ -88,7 +86,32 @@ func (a *api) graphql(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, r, err)
 		return
 	}
-	a.sendLarge(w, r, http.StatusOK, media, answer)
+	a.sendLarge(w, r, http.StatusOK, media, framed(media, answer))
+}
+
+// mediaFor chooses the media type of a single result.
+func mediaFor(r *http.Request) string {
+	switch {
+	case accepts(r, mediaGraphQL):
+		return mediaGraphQL
+	case accepts(r, mediaStream) && !accepts(r, mediaJSON) && !accepts(r, "/*"):
+		return mediaStream
+	}
+	return mediaJSON
+}
+
+// requestError answers an operation that could not be run. Existing clients
+// rely on a 400 with "data":null, so the form that GraphQL over HTTP recommends
+// has to be asked for.
+func (a *api) requestError(w http.ResponseWriter, r *http.Request, media string, response *graphql.Response) {
+	status, body := http.StatusBadRequest, any(response)
+	if strict, _ := strconv.ParseBool(r.URL.Query().Get("strict")); strict || media == mediaStream {
+		body = map[string]any{"errors": response.Errors}
+		if media != mediaGraphQL {
+			status = http.StatusOK
+		}
+	}
+	a.sendLarge(w, r, status, media, framed(media, encoded(body)))
 }
 
 // judge parses an operation, and measures it.
@@ -153,7 +176,7 @@ func (a *api) mutate(w http.ResponseWriter, r *http.Request, media string, op *g
 		answer, name := encoded(response), callerOf(ctx).name
 		a.unread.count(name, len(answer)) // never refused: the caller would take the work for not done, and repeat it
 		defer a.unread.count(name, -len(answer))
-		a.send(w, http.StatusOK, media, answer)
+		a.send(w, http.StatusOK, media, framed(media, answer))
 		return
 	}
 	a.fail(w, r, context.Cause(ctx))

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/99designs/gqlgen/graphql"
-	"github.com/99designs/gqlgen/graphql/handler/transport"
 	"github.com/vektah/gqlparser/v2/gqlerror"
 )
 
@@ -89,18 +89,27 @@ func (a *api) finish(out sender, why *gqlerror.Error) {
 	if why != nil && out.next(encoded(&graphql.Response{Errors: gqlerror.List{why}})) != nil {
 		return
 	}
-	_ = out.send("event: complete\ndata:\n\n") // a client that has left does not need it
+	_ = out.send(eventComplete) // a client that has left does not need it
 }
 
 type endedKey struct{}
 
-// endedBy keeps the error that ends a subscription for whichever transport it has.
+// endedBy hands the error that ends a subscription to its transport.
 func endedBy(ctx context.Context, err *gqlerror.Error) {
-	if keep, streamed := ctx.Value(endedKey{}).(func(*gqlerror.Error)); streamed {
-		keep(err)
-		return
+	ctx.Value(endedKey{}).(func(*gqlerror.Error))(err)
+}
+
+const (
+	eventNext     = "event: next\ndata: "
+	eventComplete = "event: complete\ndata:\n\n"
+)
+
+// framed returns the body that carries a single result in a media type.
+func framed(media string, result []byte) []byte {
+	if media != mediaStream {
+		return result
 	}
-	transport.AddSubscriptionError(ctx, err)
+	return slices.Concat([]byte(eventNext), result, []byte("\n"+eventComplete))
 }
 
 // sender sends server-sent events, each at once.
@@ -108,7 +117,7 @@ type sender struct{ patient }
 
 // next sends an answer, which ends its line.
 func (s sender) next(answer []byte) error {
-	return s.send("event: next\ndata: " + string(answer) + "\n")
+	return s.send(eventNext + string(answer) + "\n")
 }
 
 func (s sender) send(text string) error {

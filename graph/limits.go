@@ -32,6 +32,7 @@ const (
 	maxWaiters      = 2000     // callers that wait for a completion at once; one token has at most half
 	maxFollowers    = 64       // followers of /events and /transcript at once; one token has at most half
 	maxSockets      = 1000     // clients with subscriptions at once, also at most half
+	maxAnonymous    = 256      // sockets that have not shown a token yet; like one token, they get half
 	maxSubscribers  = 2000     // subscriptions at once; a client may have several
 	maxReaders      = 4        // subscribers that read older events from the log at once
 	maxOlder        = 1000     // events that one of them reads before it sends them

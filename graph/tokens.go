@@ -36,11 +36,18 @@ type caller struct {
 // with # are ignored. ParseTokens refuses a file without tokens, a token that could be
 // guessed, and a repeated token or name. An error names the line and quotes none of it.
 func ParseTokens(file, text string) (*Tokens, error) {
+	if strings.ContainsRune(text, 0) {
+		return nil, fmt.Errorf("%s has zero bytes, as UTF-16 does; save it as UTF-8", file)
+	}
 	t := &Tokens{}
 	number := 0
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
 		number++
 		words := strings.Fields(line)
+		// Only after the role: before it, a comment could hide one and make the token an admin's.
+		if len(words) > 2 && strings.HasPrefix(words[2], "#") {
+			words = words[:2]
+		}
 		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
 			continue
 		}
@@ -58,7 +65,7 @@ func ParseTokens(file, text string) (*Tokens, error) {
 func (t *Tokens) add(words []string) error {
 	who := caller{role: RoleAdmin}
 	if len(words) > 1 {
-		if who.role = roleNames[words[1]]; who.role == 0 || len(words) > 2 {
+		if who.role = roleNames[strings.ToLower(words[1])]; who.role == 0 || len(words) > 2 {
 			return errors.New("expected NAME:TOKEN ROLE, with the role read, operate or admin; a token has no spaces")
 		}
 	}

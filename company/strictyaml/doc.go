@@ -5,7 +5,7 @@
 // A document becomes a tree of [Place] cursors. The caller asks a place for what
 // it expects (Fields, List, Text, Int, Bool, Duration); a node that is something
 // else reports that and answers false, and the caller reads on. What the reader
-// accepts is less than YAML: one document, text keys, no tags, no merge keys,
+// accepts is less than YAML: one document, text keys, no tags,
 // plain decimal integers.
 //
 // Guaranteed: no input panics, and size, signs, nesting, alias expansion and

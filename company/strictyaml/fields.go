@@ -24,7 +24,7 @@ func (n Place) Fields(keys ...string) (f Map, ok bool) {
 // FieldsOr is Fields with the caller's own fixes for unknown keys. It uses the ordinary one where fix returns "".
 func (n Place) FieldsOr(fix func(key string) string, keys ...string) (f Map, ok bool) {
 	f = Map{node: n, known: map[string]Place{}}
-	if n.v.kind != kindMap {
+	if !n.readsAsMap() {
 		fix := "write {}"
 		switch len(keys) {
 		case 0:
@@ -64,7 +64,7 @@ func (f Map) Require(key, fix string) (Place, bool) {
 // Entries reads a map with at most limit keys of the reader's own, in the
 // document's order.
 func (n Place) Entries(limit int) (keys []string, values []Place, ok bool) {
-	if n.v.kind != kindMap {
+	if !n.readsAsMap() {
 		n.wrongType("a map", "write {key: value}")
 		return nil, nil, false
 	}
@@ -77,6 +77,16 @@ func (n Place) Entries(limit int) (keys []string, values []Place, ok bool) {
 		values = append(values, n.child(e))
 	}
 	return keys, values, true
+}
+
+// readsAsMap reports whether n is a map. A key with nothing below it, as when all
+// its lines are commented out, counts as an empty one.
+func (n Place) readsAsMap() bool {
+	if n.v.missing && !n.v.severed {
+		n.Extension("a key without a value", "write {}, or remove the key")
+		return true
+	}
+	return n.v.kind == kindMap
 }
 
 // unique reports keys that are there twice and returns the first of each.

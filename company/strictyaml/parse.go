@@ -37,6 +37,7 @@ func Parse(source string, doc []byte, maxBytes int) (root Place, report *Problem
 		report.Add(Problem{Line: line, Column: column, Message: "is not UTF-8 text", Fix: "save the file as UTF-8"})
 		return Place{}, report, false
 	}
+	report.lookalikes = findLookalikes(source, string(doc))
 	body := parse(report, strings.ReplaceAll(string(doc), "\r\n", "\n")) // the scanner counts two lines for \r\n after a comment
 	if body == nil {
 		return Place{}, report, false
@@ -52,9 +53,10 @@ func parse(report *ProblemReport, doc string) ast.Node {
 	if !ok {
 		return nil
 	}
+	warnOfPlainText(report, tokens)
 	file, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey()) // Fields reports duplicates, with both lines
 	if err != nil {
-		report.Add(syntaxProblem(err))
+		report.Add(withQuoteFix(syntaxProblem(err), doc))
 		return nil
 	}
 	var body ast.Node
@@ -98,7 +100,7 @@ func scan(report *ProblemReport, doc string) (token.Tokens, bool) {
 			p := Problem{Message: "is not valid YAML", Fix: "correct the YAML"}
 			if len(more) > 0 {
 				last := more[len(more)-1]
-				p = problemAt(last, "is not valid YAML: "+last.Error, p.Fix)
+				p = withQuoteFix(problemAt(last, "is not valid YAML: "+last.Error, p.Fix), doc)
 				if strings.Contains(last.Error, "tab character") || strings.Contains(last.Error, "\t") {
 					p.Message, p.Fix = "is not valid YAML: there is a tab here", "indent with spaces, not tabs"
 				}

@@ -50,9 +50,10 @@ func (p Problems) Error() string {
 
 // ProblemReport collects the problems of one document.
 type ProblemReport struct {
-	source   string
-	problems Problems
-	dropped  int
+	source     string
+	problems   Problems
+	dropped    int
+	lookalikes []lookalike
 
 	warnings, extensions *ProblemReport // nil while there are none
 }
@@ -80,14 +81,14 @@ func (r *ProblemReport) Problems() Problems {
 	if r == nil || len(r.problems) == 0 {
 		return nil
 	}
-	out := slices.Clone(r.problems)
+	out := append(r.likelyCauses(), r.problems...)
 	slices.SortStableFunc(out, func(a, b Problem) int {
 		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
 	})
-	if r.dropped > 0 {
-		out = append(out, Problem{
+	if dropped := r.dropped + len(out) - maxProblems; dropped > 0 {
+		out = append(out[:maxProblems], Problem{
 			Source:  r.source,
-			Message: fmt.Sprintf("%d more problems are not shown", r.dropped),
+			Message: fmt.Sprintf("%d more problems are not shown", dropped),
 			Fix:     "correct these first",
 		})
 	}

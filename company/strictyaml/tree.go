@@ -2,6 +2,7 @@ package strictyaml
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
@@ -53,6 +54,7 @@ type entry struct {
 type builder struct {
 	report  *ProblemReport
 	anchors map[string]*value
+	copied  int // by merge keys
 }
 
 func (b *builder) refuse(n ast.Node, message, fix string) *value {
@@ -106,13 +108,19 @@ func (b *builder) convert(n ast.Node, depth int) *value {
 func (b *builder) mapping(n ast.Node, pairs []*ast.MappingValueNode, depth int) *value {
 	v := b.leaf(n, kindMap, "")
 	v.braces = n.GetToken().Type == token.MappingStartType
+	var merged []*value
 	for _, pair := range pairs {
 		line, column := position(pair.Key)
 		key, ok := pair.Key.(ast.ScalarNode)
-		if _, merge := pair.Key.(*ast.MergeKeyNode); merge || !ok {
+		if !ok {
 			return b.refuse(pair.Key, "only plain keys are read here", "write the keys out")
 		}
 		child := b.build(pair.Value, depth+1)
+		if _, merge := pair.Key.(*ast.MergeKeyNode); merge {
+			merged = append(merged, b.mergeSources(pair.Key, child)...)
+			v.size += child.size
+			continue
+		}
 		if last := len(v.entries) - 1; last >= 0 && v.braces && child.missing {
 			before := v.entries[last].value.kind
 			child.severed = before != kindMap && before != kindList
@@ -125,7 +133,49 @@ func (b *builder) mapping(n ast.Node, pairs []*ast.MappingValueNode, depth int) 
 			v.line, v.column = first.line, first.column // a block map's own token is its first colon
 		}
 	}
+	if len(merged) > 0 && !b.merge(v, merged) {
+		return b.refuse(n, fmt.Sprintf("<< copies more than %d keys", maxExpanded), "use fewer aliases, or none")
+	}
 	return v
+}
+
+// mergeSources returns the maps that the value of a merge key names.
+func (b *builder) mergeSources(key ast.Node, v *value) []*value {
+	b.report.note(&b.report.extensions, problemAt(key.GetToken(), "the merge key <<", "write the keys out"))
+	sources := []*value{v}
+	if v.kind == kindList {
+		sources = v.list
+	}
+	if b.copied += len(sources); b.copied > maxExpanded {
+		return []*value{v} // merge refuses
+	}
+	if slices.ContainsFunc(sources, func(s *value) bool { return s.kind != kindMap && s.kind != kindRefused }) {
+		b.refuse(key, "<< takes a map or a list of maps", "write <<: *name, with &name in front of a map")
+	}
+	return sources
+}
+
+// merge gives v the keys that it lacks, each from the first source that has it.
+// It reports false once the document has copied too much.
+func (b *builder) merge(v *value, sources []*value) bool {
+	has := map[string]bool{}
+	for _, e := range v.entries {
+		has[e.key] = true
+	}
+	for _, source := range sources {
+		if b.copied += len(source.entries); b.copied > maxExpanded {
+			return false
+		}
+		for _, e := range source.entries {
+			if !has[e.key] {
+				v.entries = append(v.entries, e)
+			}
+		}
+		for _, e := range source.entries { // only now, so that a key that it has twice is reported
+			has[e.key] = true
+		}
+	}
+	return true
 }
 
 func keyText(key ast.ScalarNode) string {

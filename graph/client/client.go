@@ -130,6 +130,7 @@ func (cl *Client) whole(ctx context.Context, resp *http.Response) ([]byte, error
 func (cl *Client) Close() { cl.http.CloseIdleConnections() }
 
 func parseAddr(addr string) (*url.URL, error) {
+	addr = strings.TrimSpace(addr)
 	full := addr
 	if !strings.Contains(addr, "://") {
 		full = "http://" + addr
@@ -142,7 +143,7 @@ func parseAddr(addr string) (*url.URL, error) {
 		// The error does not show this part: it may be a password or a token.
 		return nil, fmt.Errorf("the address has more than scheme, host and port; a token goes into a file, see --token-file")
 	}
-	u.Path = strings.TrimSuffix(u.Path, "/")
+	u.Path = strings.TrimSuffix(strings.TrimRight(u.Path, "/"), "/graphql") // as the banner shows it
 	return u, nil
 }
 

@@ -167,7 +167,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/dgraph-io/", []string{"badgerstore", "bench"}, nil, "only badgerstore/ knows Badger: rows and checkpoint share one transaction there"},
 	{"github.com/99designs/gqlgen", []string{"graph"}, nil, "GraphQL ends at graph/"},
 	{"github.com/vektah/gqlparser", []string{"graph"}, nil, "GraphQL ends at graph/"},
-	{"github.com/coder/websocket", nil, []string{"graph"}, "gqlgen speaks WebSocket for the API; its tests are clients"},
+	{"github.com/coder/websocket", []string{"graph"}, nil, "only the API speaks WebSocket"},
 	{"github.com/hashicorp/golang-lru/v2", []string{"graph"}, nil, "events that were shown lately are kept in memory"},
 	{"github.com/spf13/", []string{"cmd", "internal/cli", "process"}, nil, "commands are parsed in cmd/ alone; what a flag says of the node file is decided beside it"},
 	{"github.com/mattn/go-isatty", []string{"plain"}, nil, "whether a person reads along is found out in one way"},

@@ -81,12 +81,14 @@ func readToken(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	token := strings.TrimSpace(string(text))
+	token := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
 	switch {
 	case token == "":
 		return "", fmt.Errorf("%s is empty", path)
 	case len(text) > maxTokenFile:
 		return "", fmt.Errorf("%s is longer than the %d bytes that a token may have", path, maxTokenFile)
+	case strings.ContainsRune(token, 0):
+		return "", fmt.Errorf("%s has zero bytes, as UTF-16 does; save it as UTF-8", path)
 	case strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }):
 		return "", fmt.Errorf("%s has more than one token: leave only one", path)
 	}

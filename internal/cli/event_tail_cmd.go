@@ -100,6 +100,7 @@ func (c *cli) tail(cmd *cobra.Command, t *tail) error {
 			cl.Warn(unknownType(name, "and waits for it"))
 		}
 	}
+	warnOfUnknownSeats(cmd.Context(), cl, t.seats...)
 	t.out = c.output(cmd)
 	err = cl.Follow(cmd.Context(), t.stream, after, t.show)
 	if cmd.Context().Err() != nil {

@@ -108,6 +108,7 @@ func (c *cli) listSagas(cmd *cobra.Command, variables map[string]any) error {
 		return err
 	}
 	defer cl.Close()
+	warnOfUnknownSeats(cmd.Context(), cl, handle)
 	got, err := client.Ask[struct{ Sagas client.Page[apiSaga] }](cmd.Context(), cl, sagasQuery, variables)
 	if err != nil {
 		return err

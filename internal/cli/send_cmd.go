@@ -91,6 +91,7 @@ func (c *cli) send(cmd *cobra.Command, handle string, f sendFlags) error {
 		return err
 	}
 	defer cl.Close()
+	noTurn := whyNoTurn(cmd.Context(), cl, handle, f)
 	mutation := sendMutation
 	if variables["sender"] != nil {
 		mutation = sendFor
@@ -107,10 +108,16 @@ func (c *cli) send(cmd *cobra.Command, handle string, f sendFlags) error {
 	if err != nil {
 		return err
 	}
+	if noTurn != "" {
+		cl.Warn("warning: " + noTurn)
+	}
 	var unseen error
 	if f.wait > 0 {
 		w := turnWait{cli: c, client: cl, handle: handle, sent: &got.SendMessage, stderr: cmd.ErrOrStderr(), limit: f.wait}
 		unseen = w.run(cmd.Context())
+	}
+	if done := got.SendMessage.Completion; done != nil && noTurn != "" {
+		done.Skipped = true // the seat may not have recorded that yet
 	}
 	return c.sent(cmd, got.SendMessage, unseen, handle, f.wait)
 }
@@ -177,6 +184,7 @@ func readData(cmd *cobra.Command, from string) (json.RawMessage, error) {
 	if !utf8.Valid(text) {
 		return nil, exit.Usagef("%s is not UTF-8; write it in that encoding", name)
 	}
+	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	var value json.RawMessage
 	if err := json.Unmarshal(text, &value); err != nil {
 		var syntax *json.SyntaxError

@@ -176,6 +176,7 @@ func Load(path string, env []string, flags map[string]string) (Config, Sources, 
 	}
 	l.readEnv(env)
 	l.readFlags(flags)
+	l.expandPaths(env)
 	l.problems = append(l.problems, validate(l.config, l.sources, l.bad)...)
 	if len(l.problems) == 0 {
 		return l.config, l.sources, nil

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -80,12 +81,19 @@ func (l *loader) readFile(path string) {
 		l.refuse(strictyaml.Problem{Source: path, Message: message, Fix: "name the node file, or none for the defaults"})
 		return
 	}
+	if len(doc) <= maxFile && onlyComments.Match(doc) {
+		return
+	}
 	root, report, ok := strictyaml.Parse(path, doc, maxFile)
 	if ok {
 		l.readSection(path, root, "")
 	}
 	l.problems = append(l.problems, report.Problems()...)
 }
+
+// onlyComments matches a file whose every line is commented out. One with
+// nothing in it stays an error: it may have been truncated.
+var onlyComments = regexp.MustCompile(`^\x{feff}?(---\s)?(\s*#[^\r\n]*)+\s*$`)
 
 // readLimited reads one byte more than is allowed, so that Parse sees that a
 // file is too long without it being held whole.

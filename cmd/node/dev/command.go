@@ -70,6 +70,7 @@ func Command(version string) *cobra.Command {
 			} else if f.dataDir == "" {
 				f.dataDir = usualDir()
 			}
+			f.dataDir, _ = config.ExpandHome(f.dataDir, os.Getenv("HOME")) // loading refuses what is left
 			if err := checkDir(f.dataDir, f.nodes); err != nil {
 				return err
 			}

@@ -2,6 +2,7 @@ import { signal } from '@preact/signals'
 import { render } from 'preact'
 import { Dialog } from './act'
 import { signIn, signOut } from './api'
+import { escapeBidiControls } from './bidi'
 import { CompanyScreen } from './company-screen'
 import { EventsScreen } from './events-screen'
 import { asOf, blind, ended, lost, run, shown, signedIn } from './fleet'
@@ -88,6 +89,7 @@ async function start() {
     place.value = { screen: 'fleet', query: new URLSearchParams() }
     refused.value = await signIn(code).catch(() => 'The node did not answer, so you are not signed in.')
   }
+  escapeBidiControls()
   render(<Page />, document.getElementById('page')!)
   await run()
 }

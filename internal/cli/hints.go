@@ -1,0 +1,55 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/roster"
+)
+
+// The requests in this file only improve messages, so their errors are ignored.
+
+// warnOfUnknownSeats warns of filters that may never match. They are allowed,
+// since the seat may have been removed, or be about to be added.
+func warnOfUnknownSeats(ctx context.Context, cl *client.Client, handles ...string) {
+	if cmp.Or(handles...) == "" {
+		return
+	}
+	got, _ := client.Ask[struct{ Company struct{ Document string } }](ctx, cl, `query { company { document } }`, nil)
+	c, err := company.ParseApplied("", []byte(got.Company.Document))
+	for _, handle := range handles {
+		if _, found := c.Role(handle); !found && err == nil {
+			cl.Warn(fmt.Sprintf("the company has no seat %q%s", handle, plain.DidYouMean(c.Nearest(handle, 3), roster.ListsSeats)))
+		}
+	}
+}
+
+const usedIDQuery = `query($handle: ID!, $id: ID!) {
+  completion(handle: $handle, eventId: $id) { outcome }
+  waitingMail(handle: $handle, first: 50) { edges { node { id } } }
+}`
+
+// whyNoTurn says why mail that is about to be sent will not get a turn; "" if no reason is known.
+func whyNoTurn(ctx context.Context, cl *client.Client, handle string, f sendFlags) string {
+	if !events.Ledgered(f.mailType) {
+		return fmt.Sprintf("mail of type %q runs no turn and is parked; use --type %s, and put your own type into --data", f.mailType, events.ExternalNotification)
+	}
+	if f.id == "" {
+		return ""
+	}
+	type edge struct{ Node struct{ ID string } }
+	got, _, _ := client.AskPart[struct {
+		Completion  *struct{}
+		WaitingMail struct{ Edges []edge }
+	}](ctx, cl, usedIDQuery, map[string]any{"handle": handle, "id": f.id})
+	if got.Completion == nil && !slices.ContainsFunc(got.WaitingMail.Edges, func(e edge) bool { return e.Node.ID == f.id }) {
+		return ""
+	}
+	return fmt.Sprintf("this mail is skipped: %s already got mail with the id %s, and the result is that of the earlier mail; give new work a new --id", handle, plain.Text(f.id))
+}

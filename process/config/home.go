@@ -1,0 +1,54 @@
+package config
+
+import (
+	"os"
+	"regexp"
+	"strings"
+
+	"github.com/seat-tenure/tenure/company/strictyaml"
+)
+
+var (
+	// namesFile matches the keys whose values are paths.
+	namesFile  = regexp.MustCompile(`[._](dir|file|cert|key|ca|credentials|tokens)$`)
+	homePrefix = regexp.MustCompile(`^(~|\$HOME|\$\{HOME\})(/|$)`)
+)
+
+// ExpandHome replaces a leading ~ or $HOME in path. It reports false if path
+// begins with a ~ or $ that it cannot replace. A path that exists as written is
+// left alone, because earlier builds may have put their data there.
+func ExpandHome(path, home string) (string, bool) {
+	if strings.IndexAny(path, "~$") != 0 {
+		return path, true
+	}
+	if _, err := os.Lstat(path); err == nil {
+		return path, true
+	}
+	prefix := homePrefix.FindStringSubmatch(path)
+	if prefix == nil || home == "" {
+		return path, false
+	}
+	return home + path[len(prefix[1]):], true
+}
+
+func (l *loader) expandPaths(env []string) {
+	var home string
+	for _, pair := range env {
+		if value, ok := strings.CutPrefix(pair, "HOME="); ok {
+			home = value
+		}
+	}
+	for _, f := range everyField {
+		path, ok := f.at(&l.config).(*string)
+		if !ok || !namesFile.MatchString(f.path) {
+			continue
+		}
+		if *path, ok = ExpandHome(*path, home); !ok {
+			from := l.sources[f.path]
+			l.refuse(strictyaml.Problem{
+				Source: from.name, Line: from.line, Column: from.column, Path: f.path,
+				Message: strictyaml.Quote(*path) + " cannot be expanded: only ~/ and $HOME/ are, and only if HOME is set", Fix: "write the full path",
+			})
+		}
+	}
+}

@@ -1,0 +1,30 @@
+package config_test
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/process/config"
+)
+
+func TestNodeFilesAsPeopleWriteThem(t *testing.T) {
+	t.Chdir(t.TempDir())
+	os.MkdirAll("~/old", 0o700)
+	for doc, dataDir := range map[string]string{ // "" for an error
+		"data_dir: ~/tenure":           "/home/ada/tenure",
+		"data_dir: ${HOME}/tenure":     "/home/ada/tenure",
+		"data_dir: ~/old":              "~/old",
+		"data_dir: ~bob/tenure":        "",
+		"data_dir: $STATE/tenure":      "",
+		"logging:\n  # level: debug\n": "./data",
+		"# data_dir: /srv\n\n# more\n": "./data",
+		"# a node\ndata_dir: /srv\n":   "/srv",
+	} {
+		os.WriteFile("node.yaml", []byte(doc), 0o600)
+		got, _, err := config.Load("node.yaml", []string{"HOME=/home/ada", "TENURE_MAILBOX__GRACE=2 days"}, nil)
+		if got.DataDir != dataDir || err == nil && got.Mailbox.Grace != 48*time.Hour {
+			t.Errorf("%q: got %q and %v, %v; want %q and 48h", doc, got.DataDir, got.Mailbox.Grace, err, dataDir)
+		}
+	}
+}
