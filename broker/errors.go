@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 // RefusedError is a refusal that no repetition changes: a wrong setting, a
@@ -73,6 +74,9 @@ type MismatchError struct {
 
 func (e *MismatchError) Error() string {
 	fix := "change it with the broker's own tools, or use another stream prefix"
+	if e.Field == "format" && e.Have == "" {
+		fix = "another program created it, or a NATS server that was too old; delete it if it is empty, or use another stream prefix"
+	}
 	if e.Field == fieldReplicas {
 		fix = "write stream.replicas: " + e.Have + ", or " + fix
 	}
@@ -99,6 +103,7 @@ const (
 	codeDeleteFailed          = 10057
 	codeTooLarge              = 10054
 	codeStreamNameInUse       = 10058
+	codeAccountFull           = 10002
 	codeNoCluster             = 10074
 )
 
@@ -109,6 +114,9 @@ const (
 	textSubjectFull    = "maximum messages per subject exceeded"
 	prefixWrongLastSeq = "wrong last sequence: "
 )
+
+var errAccountFull = fmt.Errorf("%w: the log has no room: the NATS account is full; raise its max_file and reload the server, and the nodes go on by themselves (code %d)",
+	events.ErrBusy, codeAccountFull)
 
 // apiError is the error part of every JetStream answer.
 type apiError struct {
@@ -142,6 +150,8 @@ func writeError(e *apiError, check *events.Check) error {
 		return fmt.Errorf("%w: %s (code %d)", events.ErrUnknown, e.Description, e.ErrCode)
 	case codeNotAvailable, codeNotLeader, codeQueueFull:
 		return fmt.Errorf("%w: %s (code %d)", events.ErrBusy, e.Description, e.ErrCode)
+	case codeAccountFull:
+		return errAccountFull
 	case codeInsufficient:
 		return fmt.Errorf("%w: the log has no room: %s (code %d)", events.ErrBusy, storeStoppedDo, e.ErrCode)
 	}
@@ -171,7 +181,10 @@ func sendError(err error) error {
 		errors.Is(err, nats.ErrConnectionDraining),
 		errors.Is(err, nats.ErrInvalidConnection):
 		return fmt.Errorf("%w: %w", events.ErrUnavailable, err)
-	case errors.Is(err, nats.ErrMaxPayload), errors.Is(err, nats.ErrBadSubject), errors.Is(err, nats.ErrHeadersNotSupported):
+	case errors.Is(err, nats.ErrMaxPayload):
+		return fmt.Errorf("%w: %w", &RefusedError{Why: err.Error()},
+			refusal.New(refusal.TooLarge, "the message is larger than the NATS server's max_payload; send less, or raise that to 1MB"))
+	case errors.Is(err, nats.ErrBadSubject), errors.Is(err, nats.ErrHeadersNotSupported):
 		return &RefusedError{Why: err.Error()}
 	}
 	return fmt.Errorf("%w: %w", events.ErrUnknown, err)

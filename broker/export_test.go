@@ -113,3 +113,5 @@ func StoppedBy(line string) bool {
 
 // WhileSilent calls leave whenever too many questions in a row got no answer.
 var WhileSilent = whileSilent
+
+var VersionBelow = versionBelow

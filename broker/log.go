@@ -142,6 +142,8 @@ func (l *Log) repeat(sent *sends, st events.Stream, got answer) (events.Receipt,
 			case doubt == nil && !errors.Is(verdict, errUndecided):
 				return events.Receipt{}, verdict
 			}
+		case errors.Is(err, errAccountFull) && st == events.StreamMail && !unknown:
+			return events.Receipt{}, err // leases need any room that comes free more than new mail does
 		case errors.Is(err, events.ErrBusy), errors.Is(err, events.ErrUnavailable):
 			// This attempt stored nothing.
 		case unknown:

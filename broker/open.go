@@ -70,6 +70,9 @@ func (j *JetStream) open(ctx context.Context, cfg Config) error {
 		return fmt.Errorf("open the broker's streams: %w", err)
 	}
 	all := allSettings(cfg.Prefix)
+	if err := j.preflight(ctx, js, all, cfg.Replicas); err != nil {
+		return err
+	}
 	if err := j.mayFound(ctx, js, all[0].name, cfg); err != nil {
 		return err
 	}

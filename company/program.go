@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/internal/units"
 )
 
@@ -107,7 +108,7 @@ func readSize(n strictyaml.Place, least, most float64, what, such string) int64 
 		return 0
 	}
 	if !original {
-		n.Extension("the size "+strictyaml.Quote(text), "write one such as "+such)
+		n.NeedsLevel(level.Two)
 	}
 	return size
 }

@@ -96,6 +96,9 @@ func (o *Operator) holder(ctx context.Context, handle string) (events.Incarnatio
 	})
 	if err == nil {
 		err = refusal.New(refusal.NotHeld, "no node holds seat %q; `tenure seat explain %s` says why", handle, handle)
+		if unready := o.Host.Ready(); unready != nil {
+			err = refusal.New(refusal.NotHeld, "no node holds seat %q, and this one cannot: %v", handle, unready)
+		}
 	}
 	return "", 0, err
 }

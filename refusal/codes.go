@@ -21,6 +21,7 @@ const (
 	NothingParked  Code = "NOTHING_PARKED"  // the seat has no parked mail that is undecided
 	AlreadyDecided Code = "ALREADY_DECIDED" // the mail was replayed, and now is to be dropped, or the reverse
 	TurnRunning    Code = "TURN_RUNNING"    // the seat is running a turn, and the command would have to wait for its end
+	TooLarge       Code = "TOO_LARGE"       // the NATS server takes no message of that size
 	Clipped        Code = "CLIPPED"         // the mail was too large to be kept whole
 
 	SeatPresent    Code = "SEAT_PRESENT" // the company has the seat, so its mailbox stays

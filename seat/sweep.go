@@ -175,7 +175,8 @@ func (h *Host) judged(handles []string, s Sight) []string {
 // presenceLapse is when the presence that keeps this node out can lapse.
 func (w *sweeper) presenceLapse(ctx context.Context) time.Duration {
 	now, err := w.deps.Leases.Lease(ctx, events.NodeLease(w.cfg.NodeID))
-	if err != nil || now.Status == aggregates.LeaseFree {
+	// If its own lease is in the way, the broker refuses writes, and an early pass would fail again.
+	if err != nil || now.Status == aggregates.LeaseFree || now.Owner == w.deps.Self {
 		return 0
 	}
 	return w.nextLapse(0, now.Last)

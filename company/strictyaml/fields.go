@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/agnivade/levenshtein"
+
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 // Map is one whose keys its reader knows.
@@ -83,7 +85,7 @@ func (n Place) Entries(limit int) (keys []string, values []Place, ok bool) {
 // its lines are commented out, counts as an empty one.
 func (n Place) readsAsMap() bool {
 	if n.v.missing && !n.v.severed {
-		n.Extension("a key without a value", "write {}, or remove the key")
+		n.NeedsLevel(level.Two)
 		return true
 	}
 	return n.v.kind == kindMap

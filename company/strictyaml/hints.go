@@ -78,10 +78,10 @@ func warnOfPlainText(report *ProblemReport, tokens token.Tokens) {
 		first, _ := utf8.DecodeRuneInString(tk.Value)
 		last, _ := utf8.DecodeLastRuneInString(tk.Value)
 		if strings.ContainsRune("“„‘", first) && strings.ContainsRune("”“’", last) {
-			report.note(&report.warnings, problemAt(tk, "these curly quotes are part of the text", `write straight ones: "`))
+			report.warn(problemAt(tk, "these curly quotes are part of the text", `write straight ones: "`))
 		}
 		if c := tk.Next; tk.NextType() == token.CommentType && c.Position.Line == tk.Position.Line && strings.Contains(tk.Value, " ") && c.Value != "" && c.Value[0] != ' ' {
-			report.note(&report.warnings, problemAt(c, Quote("#"+c.Value)+" is a comment, and not part of the text before it", quoteFix))
+			report.warn(problemAt(c, Quote("#"+c.Value)+" is a comment, and not part of the text before it", quoteFix))
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/internal/units"
 )
 
@@ -32,11 +33,7 @@ func (n Place) Path() string { return n.path }
 func (n Place) Refuse(message, fix string) { n.report.Add(n.problem(message, fix)) }
 
 // Warn reports something that is allowed, but probably a mistake.
-func (n Place) Warn(message, fix string) { n.report.note(&n.report.warnings, n.problem(message, fix)) }
-
-// Extension records a spelling that builds at feature level 1 cannot read.
-// what names it, and fix gives a spelling that they can.
-func (n Place) Extension(what, fix string) { n.report.note(&n.report.extensions, n.problem(what, fix)) }
+func (n Place) Warn(message, fix string) { n.report.warn(n.problem(message, fix)) }
 
 func (n Place) problem(message, fix string) Problem {
 	return Problem{Path: n.path, Line: n.v.line, Column: n.v.column, Message: message, Fix: fix}
@@ -144,7 +141,7 @@ func (n Place) Duration() (time.Duration, bool) {
 		return 0, false
 	}
 	if _, err := time.ParseDuration(n.v.text); err != nil {
-		n.Extension("the duration "+Quote(n.v.text), "write "+ShortDuration(d))
+		n.NeedsLevel(level.Two)
 	}
 	return d, true
 }
@@ -152,7 +149,7 @@ func (n Place) Duration() (time.Duration, bool) {
 // Scalar reads text, a number, true or false, exactly as it is written.
 func (n Place) Scalar() (string, bool) {
 	if k := n.v.kind; k == kindInteger || k == kindBool || k == kindOther {
-		n.Extension(Quote(n.v.text)+" without quotes", "write it in quotes")
+		n.NeedsLevel(level.Two)
 		return n.v.text, true
 	}
 	return n.Text()

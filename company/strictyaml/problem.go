@@ -55,7 +55,7 @@ type ProblemReport struct {
 	dropped    int
 	lookalikes []lookalike
 
-	warnings, extensions *ProblemReport // nil while there are none
+	warnings *ProblemReport // nil while there are none
 }
 
 // NewReport returns an empty report on the named source.
@@ -95,19 +95,15 @@ func (r *ProblemReport) Problems() Problems {
 	return out
 }
 
-// note adds p to one of the lists that do not make a document invalid.
-func (r *ProblemReport) note(list **ProblemReport, p Problem) {
-	if *list == nil {
-		*list = NewReport(r.source)
+func (r *ProblemReport) warn(p Problem) {
+	if r.warnings == nil {
+		r.warnings = NewReport(r.source)
 	}
-	(*list).Add(p)
+	r.warnings.Add(p)
 }
 
 // Warnings returns what Place.Warn reported, by line and column.
 func (r *ProblemReport) Warnings() Problems { return r.warnings.Problems() }
-
-// Extensions returns the spellings that builds at feature level 1 cannot read, by line and column.
-func (r *ProblemReport) Extensions() Problems { return r.extensions.Problems() }
 
 // Err returns Problems as an error, and nil when there is none.
 func (r *ProblemReport) Err() error {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
+
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 type kind int
@@ -117,6 +119,7 @@ func (b *builder) mapping(n ast.Node, pairs []*ast.MappingValueNode, depth int) 
 		}
 		child := b.build(pair.Value, depth+1)
 		if _, merge := pair.Key.(*ast.MergeKeyNode); merge {
+			v.level = level.Two
 			merged = append(merged, b.mergeSources(pair.Key, child)...)
 			v.size += child.size
 			continue
@@ -141,7 +144,6 @@ func (b *builder) mapping(n ast.Node, pairs []*ast.MappingValueNode, depth int) 
 
 // mergeSources returns the maps that the value of a merge key names.
 func (b *builder) mergeSources(key ast.Node, v *value) []*value {
-	b.report.note(&b.report.extensions, problemAt(key.GetToken(), "the merge key <<", "write the keys out"))
 	sources := []*value{v}
 	if v.kind == kindList {
 		sources = v.list

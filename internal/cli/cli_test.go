@@ -58,6 +58,10 @@ func (n *recordedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		n.t.Errorf("reading a request: %v", err)
 	}
+	if bytes.Contains(body, []byte("query Hint")) { // optional; TestHints asks a real node
+		http.NotFound(w, r)
+		return
+	}
 	n.mu.Lock()
 	n.asked = append(n.asked, question(n.t, r, body))
 	next := reply{status: http.StatusTeapot, body: "the test has no reply left"}

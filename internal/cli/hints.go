@@ -21,7 +21,7 @@ func warnOfUnknownSeats(ctx context.Context, cl *client.Client, handles ...strin
 	if cmp.Or(handles...) == "" {
 		return
 	}
-	got, _ := client.Ask[struct{ Company struct{ Document string } }](ctx, cl, `query { company { document } }`, nil)
+	got, _ := client.Ask[struct{ Company struct{ Document string } }](ctx, cl, `query Hint { company { document } }`, nil)
 	c, err := company.ParseApplied("", []byte(got.Company.Document))
 	for _, handle := range handles {
 		if _, found := c.Role(handle); !found && err == nil {
@@ -30,7 +30,7 @@ func warnOfUnknownSeats(ctx context.Context, cl *client.Client, handles ...strin
 	}
 }
 
-const usedIDQuery = `query($handle: ID!, $id: ID!) {
+const usedIDQuery = `query Hint($handle: ID!, $id: ID!) {
   completion(handle: $handle, eventId: $id) { outcome }
   waitingMail(handle: $handle, first: 50) { edges { node { id } } }
 }`

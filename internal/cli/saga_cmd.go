@@ -108,7 +108,9 @@ func (c *cli) listSagas(cmd *cobra.Command, variables map[string]any) error {
 		return err
 	}
 	defer cl.Close()
-	warnOfUnknownSeats(cmd.Context(), cl, handle)
+	if flag := cmd.Flag("seat"); flag != nil {
+		warnOfUnknownSeats(cmd.Context(), cl, flag.Value.String())
+	}
 	got, err := client.Ask[struct{ Sagas client.Page[apiSaga] }](cmd.Context(), cl, sagasQuery, variables)
 	if err != nil {
 		return err

@@ -75,6 +75,14 @@ for (const colorScheme of ['light', 'dark']) {
   })
 }
 
+test('bidirectional controls in the text of others are shown as escapes', async () => {
+  const page = await (await fleet.browser.newContext()).newPage()
+  await page.route('**/session', (route) => route.fulfill({ status: 401, json: { errors: [{ message: 'bad name \u202eabc' }] } }))
+  await page.goto(fleet.address())
+  await page.getByText('bad name \\u202eabc').waitFor({ timeout: patience })
+  await page.close()
+})
+
 test('mail that cannot be seen is not taken for none', async () => {
   const page = await fleet.open()
   await page.route('**/graphql', async (route) => {
