@@ -85,6 +85,8 @@ type Program struct {
 	Skims bool                        // lines of stdout that are too long come as Cut, and end nothing
 	// MaxLine is the longest line of stdout that is read, in bytes and without its newline; 0 is MaxLine.
 	MaxLine int
+	// Stdout and Stderr, if set, get the output unchanged, instead of Lines, Log and Wrote. They must not block.
+	Stdout, Stderr io.Writer
 }
 
 // Hide removes secrets from texts. Its parts may be nil.
@@ -299,7 +301,7 @@ func (p Program) Start() (*Child, error) {
 	if c.memory == nil {
 		c.memory = &Started{}
 	}
-	if err := c.launch(); err != nil {
+	if err := c.launch(p.Stdout, p.Stderr); err != nil {
 		_ = os.Remove(t.Group) // "" for none
 		return nil, err
 	}
@@ -331,7 +333,7 @@ func childEnv(environ []string, mark string) []string {
 }
 
 // launch makes the pipes, starts the keeper and the goroutines.
-func (c *Child) launch() (err error) {
+func (c *Child) launch(stdout, stderr io.Writer) (err error) {
 	var theirs, ours []*os.File
 	pipe := func() (r, w *os.File) {
 		if err == nil {
@@ -362,9 +364,13 @@ func (c *Child) launch() (err error) {
 	c.memory.addKeeper(controlW, ownerOf(c.run.mark))
 	c.pipes = pipes{stdin: stdinW, stdout: stdoutR, stderr: stderrR, control: controlW, status: statusR}
 	go c.write()
-	go c.read()
+	go c.read(stdout)
 	go func() {
 		defer close(c.logging)
+		if stderr != nil {
+			_, _ = io.Copy(stderr, c.pipes.stderr)
+			return
+		}
 		c.stderr.readFrom(c.pipes.stderr)
 	}()
 	go c.watch()
@@ -426,11 +432,14 @@ func (c *Child) write() {
 
 // read splits stdout into lines. It goes on when its lines are not wanted any
 // more, so that a program cannot hang in a write while it is being ended.
-func (c *Child) read() {
+func (c *Child) read(raw io.Writer) {
 	defer close(c.reading)
-	c.split()
+	if raw == nil {
+		c.split()
+		raw = io.Discard
+	}
 	close(c.lines)
-	_, _ = io.Copy(io.Discard, c.pipes.stdout)
+	_, _ = io.Copy(raw, c.pipes.stdout)
 }
 
 func (c *Child) split() {

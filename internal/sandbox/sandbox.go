@@ -73,7 +73,7 @@ const (
 	Missing State = "missing" // never started, expired or deleted
 )
 
-// Status describes a launch. Only Stderr and Why are set before it has exited.
+// Status describes a launch. ExitCode, Stdout and Question are set once it has exited.
 type Status struct {
 	State    State           `json:"state,omitempty"`
 	ExitCode int             `json:"exit_code"`
@@ -115,12 +115,6 @@ func (r Ref) Report(e Event, s Status) Report {
 // Mail returns the control mail that carries the report to a seat.
 func (r Report) Mail(seat string) events.Mail {
 	data, _ := json.Marshal(r) // Usage is valid JSON, and the rest always encodes
-	if len(data) > events.MaxMailData {
-		// Escapes take up to six bytes per byte. Only result and question together can overflow, and a launch
-		// that asks has no result.
-		r.Stdout = ""
-		data, _ = json.Marshal(r)
-	}
 	return events.Mail{
 		Handle: seat, Mailbox: events.Control, Type: ReportType, Time: time.Now().UTC(), Data: data,
 		ID: fmt.Sprintf("%s.%d.%s", r.Job, r.Launch, r.Event),

@@ -1,0 +1,68 @@
+package sandbox
+
+import (
+	"context"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+)
+
+// Secrets returns the value of one of the node's secrets.
+type Secrets func(ctx context.Context, name string) (string, error)
+
+// environment holds a spec's variables with the values of their secrets.
+type environment struct {
+	command, provider map[string]string
+	secrets           []string
+}
+
+func (get Secrets) expand(ctx context.Context, spec events.SandboxSpec) (env environment, err error) {
+	lookup := func(name string) (string, error) {
+		value, err := get(ctx, name)
+		env.secrets = append(env.secrets, value)
+		return value, err
+	}
+	expand := func(vars map[string]string) map[string]string {
+		full := map[string]string{}
+		for name, text := range vars {
+			if err == nil {
+				full[name], err = company.ExpandSecrets(text, spec.Secrets, lookup)
+			}
+		}
+		return full
+	}
+	env.command = expand(spec.Env)
+	env.provider = expand(spec.ProviderEnv)
+	return env, err
+}
+
+// describe adds the variables that tell the command about its launch.
+func (e environment) describe(ref Ref, in Input) {
+	e.command["JOB_ID"], e.command["JOB_SEAT"], e.command["JOB_LAUNCH"] = ref.Job, ref.Seat, strconv.Itoa(ref.Launch)
+	if ref.Launch > 1 {
+		e.command["JOB_ANSWER"] = strings.ReplaceAll(in.Answer, "\x00", "") // no variable can hold that byte
+	}
+	if in.Reseeded {
+		e.command["JOB_RESEEDED"] = "1"
+	}
+}
+
+func assignments(vars map[string]string) []string {
+	list := make([]string, 0, len(vars))
+	for name, value := range vars {
+		list = append(list, name+"="+value)
+	}
+	return list
+}
+
+// inheritedEnv returns the node's environment without its settings, which may hold secrets, and without the
+// variables of any job that the node itself runs in.
+func inheritedEnv() []string {
+	return slices.DeleteFunc(os.Environ(), func(v string) bool {
+		return strings.HasPrefix(v, "TENURE_") || strings.HasPrefix(v, "JOB_ANSWER=") || strings.HasPrefix(v, "JOB_RESEEDED=")
+	})
+}

@@ -1,0 +1,15 @@
+package sandbox
+
+// ParsePoll parses a provider's answer to poll.
+func ParsePoll(out []byte, secrets ...string) (Status, error) {
+	return parseResponse("poll", out, newRedactor(secrets))
+}
+
+// Tail returns what is kept of output that is written in chunks.
+func Tail(size int, secret string, chunks []string) string {
+	t := newRedactor([]string{secret}).tail(size)
+	for _, c := range chunks {
+		t.Write([]byte(c))
+	}
+	return t.String()
+}
