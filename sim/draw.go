@@ -52,6 +52,9 @@ func Draw(seed uint64) Script {
 			s.Steps = append(s.Steps, Step{At: at, Do: Drop, Times: 1 + r.IntN(3)})
 		}
 	}
+	if seed%5 == 3 {
+		s.Steps = append(s.Steps, d.rollingUpgrade(s.Nodes)...)
+	}
 	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	return s
 }

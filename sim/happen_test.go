@@ -20,9 +20,16 @@ import (
 func (w *world) happen(s sim.Step) {
 	p := w.nodes[s.Node]
 	switch s.Do {
+	case sim.Build:
+		w.builds.old[s.Node] = s.How == "old"
+	case sim.Upgrade:
+		w.upgrade()
 	case sim.Join:
 		if p == nil || !p.running() {
 			w.boot(s.Node)
+			if s.How == "late" {
+				w.nodes[s.Node].Conn.Faults.LandLate(events.StreamFleet, w.f.Subjects.Tenure(events.NodeLease(s.Node)), 50, 2*time.Second)
+			}
 		}
 	case sim.Move, sim.Release, sim.Fence, sim.Pause:
 		w.operate(s)

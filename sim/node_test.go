@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/level/leveltest"
 	"github.com/seat-tenure/tenure/part"
 	node "github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/nodetest"
@@ -19,7 +20,8 @@ import (
 // process is one run of a node.
 type process struct {
 	*nodetest.Node
-	w *world
+	w   *world
+	old bool // it runs the previous release
 
 	gate *gate // shut while it stands still
 	wire *wire
@@ -47,7 +49,7 @@ const pruneEvery = 20 * time.Second
 // boot starts a process of that node id.
 func (w *world) boot(id string) {
 	p := &process{
-		w: w, gate: &gate{}, trouble: map[sim.Verb][]trouble{},
+		w: w, old: w.builds.old[id], gate: &gate{}, trouble: map[sim.Verb][]trouble{},
 		pauses: pauses{since: map[string]time.Time{}, free: map[string]time.Time{}},
 	}
 	nodetest.Start(w.ctx, w.f, id, func(n *nodetest.Node, g *node.Given) {
@@ -55,6 +57,9 @@ func (w *world) boot(id string) {
 		p.wire = &wire{Store: n.Conn, p: p, turns: writes{attempts: map[tenureOf]map[uint64]int{}, admitted: map[tenureOf][]uint64{}}}
 		p.log = &ears{Handler: g.Log.Handler(), p: p, heard: &heard{reran: map[string]int{}}}
 		g.Log, g.Store, g.Prune = slog.New(p.log), p.wire, pruneEvery
+		if p.old {
+			g.Store = leveltest.Older(g.Store)
+		}
 		g.Parts, g.Runner = []part.Part{tools{p}}, func(company.Role) turn.Runner { return agent{p} }
 	})
 	w.note(string(p.Self) + " starts")

@@ -54,7 +54,7 @@ const (
 	Behind  Verb = "behind"  // FLEET's leader answers node with what it had for ago, times seconds long
 	Foreign Verb = "foreign" // an outsider publishes times messages that are no events in stream, under subjects of seat
 	Wall    Verb = "wall"    // node's wall clock jumps by for; without a node: the broker's
-	Join    Verb = "join"    // a node that was not there starts
+	Join    Verb = "join"    // a node that was not there starts; how=late: the claims of its presence land 2s late
 	Leave   Verb = "leave"   // node drains and ends, and is started anew after for
 	Move    Verb = "move"    // an operator moves seat to a node
 	Release Verb = "release" // an operator lets seat go
@@ -67,12 +67,14 @@ const (
 	Place   Verb = "place"   // the company ties seat to a node for that long
 	Up      Verb = "up"      // the next times seats that come up on node: how=fail, panic or hang, for
 	Down    Verb = "down"    // the next times teardowns on node: the same
+	Build   Verb = "build"   // node runs the previous release (how=old) or this build (how=new) from its next start
+	Upgrade Verb = "upgrade" // an operator asks to raise the feature level
 	Holds   Verb = "holds"   // nothing happens: node has to hold seat now; for stories
 	Turns   Verb = "turns"   // the next times turns of seat: how=fail, panic, break, hang, stubborn or steady, for
 )
 
 var verbs = []Verb{
-	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Move,
+	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
 	Release, Fence, Pause, Drop, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }
 

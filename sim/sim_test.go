@@ -140,7 +140,7 @@ func (s *sum) missing() (all []string) {
 	seen["question"], seen["reflection"] = s.tally.Questions, s.tally.Reflections
 	if s.seeds >= enough {
 		seen["turn that was run again"] = s.tally.Reruns
-		for _, verb := range []sim.Verb{sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Drop, sim.Cordon, sim.Drain} {
+		for _, verb := range []sim.Verb{sim.Upgrade, sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Drop, sim.Cordon, sim.Drain} {
 			seen[string(verb)+" that a node accepted"] = s.granted[verb]
 		}
 	}

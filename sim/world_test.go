@@ -34,6 +34,7 @@ type world struct {
 	script sim.Script
 	f      *seattest.Fleet
 	judge  *sim.Judge
+	builds builds
 	plans  *plans
 	ctx    context.Context
 	parts  sync.WaitGroup // followers and inboxes, until ctx ends
@@ -87,6 +88,7 @@ func play(t *testing.T, s sim.Script) outcome {
 		w.watch(st)
 	}
 	w.watch(events.StreamMail)
+	w.chooseLevel(t)
 	w.apply()
 	start := time.Now()
 	for _, id := range s.Nodes {
@@ -162,6 +164,7 @@ func (w *world) landed(st events.Stream, batch []events.Message) {
 			w.fault("%s has what nobody can read: %v", st, err)
 			continue
 		}
+		w.checkLevel(r)
 		w.judge.Logged(r, time.Now())
 	}
 }
@@ -265,6 +268,7 @@ func (w *world) heal() {
 	for _, p := range w.all {
 		p.heal()
 	}
+	w.retireOldBuilds()
 	clear(w.placed)
 	clear(w.removed)
 	w.apply()

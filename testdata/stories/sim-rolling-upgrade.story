@@ -1,0 +1,24 @@
+# Node a is upgraded, rolled back and upgraded again. Node b sleeps through the rise of the feature
+# level, and c starts just before it. Both stay on the old build, and a must end up with every seat.
+seed 1
+ttl 15s
+nodes a b
+seats s1 s2 s3
+mail 2s
+for 2m
+at 0s build node=a how=old
+at 0s build node=b how=old
+at 0s build node=c how=old
+at 10s build node=a how=new
+at 10s leave node=a for=1s
+at 18s upgrade
+at 20s build node=a how=old
+at 20s leave node=a for=1s
+at 30s build node=a how=new
+at 30s leave node=a for=1s
+at 45s stop node=b for=30s
+at 1m9s join node=c how=late
+at 1m10s upgrade
+at 1m55s holds node=a seat=s1
+at 1m55s holds node=a seat=s2
+at 1m55s holds node=a seat=s3
