@@ -87,6 +87,8 @@ type SettleMail struct {
 	Seen  []uint64  // as in AttemptMail
 	Why   string    // of Nak; what is kept of it is bounded
 	At    time.Time // the same, for people
+	// Interrupted, with Free, says that the seat has to wait because of Why. With Cut, that is counted.
+	Interrupted, Cut bool
 }
 
 // HoldMail keeps messages for later, without an attempt, behind a run of the seat
@@ -97,6 +99,8 @@ type HoldMail struct {
 	Mail  events.StreamIdentity // as in AttemptMail
 	Run   string
 	Seqs  []uint64
+	// Unfinished also holds messages whose last attempt never ended.
+	Unfinished bool
 }
 
 // FreeMail makes unread again what is held behind a run that has ended.
@@ -228,6 +232,7 @@ func decideAttempt(body events.CursorBody, cmd AttemptMail) ([]events.Event, err
 			body.Tried = addTried(body.Tried, events.Tried{Seq: seq, Epoch: body.Open[i].RanAt, End: events.AttemptUnfinished, Count: 1})
 		}
 		body.Open[i].Attempts++
+		body.Open[i].Interrupted = false
 		body.Open[i].Running, body.Open[i].RanAt, body.Open[i].Run = true, body.Epoch, ""
 	}
 	if len(body.Open) > MaxOpenMail {
@@ -266,6 +271,12 @@ func decideSettle(body events.CursorBody, cmd SettleMail, ahead bool) ([]events.
 		body.Open[i].Running = false
 		if cmd.Free {
 			body.Open[i].Attempts--
+			if body.Open[i].Interrupted = cmd.Interrupted; cmd.Interrupted {
+				failed = append(failed, seq)
+			}
+			if cmd.Cut {
+				body.Open[i].Cuts++
+			}
 			continue
 		}
 		body.Tried = addTried(body.Tried, events.Tried{
@@ -292,7 +303,7 @@ func decideHold(body events.CursorBody, cmd HoldMail) ([]events.Event, error) {
 	read, before := body.Read, body.Open
 	body = see(body, cmd.Seqs, nil)
 	for _, seq := range cmd.Seqs {
-		if i, ok := find(body.Open, seq); ok && !body.Open[i].Running {
+		if i, ok := find(body.Open, seq); ok && (cmd.Unfinished || !body.Open[i].Running) {
 			body.Open[i].Run = cmd.Run
 		}
 	}

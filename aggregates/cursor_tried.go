@@ -60,6 +60,9 @@ func failure(open []events.OpenMail, seqs []uint64, cmd SettleMail) events.Faile
 		o, _ := OpenMail(open, seq)
 		f.Attempt = max(f.Attempt, o.Attempts)
 	}
+	if cmd.Free { // it was refunded
+		f.Attempt++
+	}
 	return f
 }
 

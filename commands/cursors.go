@@ -82,6 +82,8 @@ type Settlement struct {
 	Free bool     // the attempts on the messages of Nak do not count
 	Why  string   // of Nak, for people
 	Seen []uint64 // read on the way to those, and still open
+
+	Interrupted, Cut bool // see aggregates.SettleMail
 }
 
 // Settle records how messages ended, and those that the cursor settled ahead of the log.
@@ -94,6 +96,7 @@ func (c *Cursors) Settle(ctx context.Context, m *Mailbox, e Settlement) error {
 	_, _, err = c.write(ctx, m, aggregates.SettleMail{
 		Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner, Mail: mail,
 		Ack: e.Ack, Done: e.Done, Nak: e.Nak, Free: e.Free, Seen: e.Seen, Why: e.Why, At: time.Now().UTC(),
+		Interrupted: e.Interrupted, Cut: e.Cut,
 	})
 	return err
 }
@@ -104,7 +107,7 @@ func (c *Cursors) Hold(ctx context.Context, m *Mailbox, run string, seqs []uint6
 	if err != nil {
 		return err
 	}
-	_, _, err = c.write(ctx, m, aggregates.HoldMail{Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner, Mail: mail, Run: run, Seqs: seqs})
+	_, _, err = c.write(ctx, m, aggregates.HoldMail{Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner, Mail: mail, Run: run, Seqs: seqs, Unfinished: true})
 	return err
 }
 

@@ -18,8 +18,8 @@ const maxTakeOver = 100
 // atomic batch over its cursors (design §4). Errors: *aggregates.FencedError
 // when a later tenure has them, *aggregates.NoCursorError and what
 // MailIdentity.Check answers when the mail cannot be trusted: each refuses the
-// seat. Mail that was held behind a run which ended while no node held the seat is
-// unread again (Schedule17); no run outlives its holder yet.
+// seat. All held mail is freed (Schedule17); the new holder holds it again if
+// the job still runs.
 func (c *Cursors) TakeOver(ctx context.Context, t Tenure) (m Mailboxes, err error) {
 	err = tries(t.Lease, func() error {
 		o, err := c.open(ctx, t, &sameMail{mail: c.mail})

@@ -51,6 +51,9 @@ type OpenMail struct {
 	RanAt   uint64 `json:"ran_at,omitempty"` // epoch of the last attempt
 	// Run is the detached run that the message is held behind; "" for none (D1).
 	Run string `json:"run,omitempty"`
+	// Interrupted: the last attempt was refunded because the seat had to wait. It runs again as it was.
+	Interrupted bool `json:"interrupted,omitempty"`
+	Cuts        int  `json:"cuts,omitempty"` // interruptions that count towards parking the message
 }
 
 // Tried counts attempts on one message that ended in the same way.

@@ -91,7 +91,7 @@ func waitingOf(w Waiting) *model.WaitingMail {
 	switch {
 	case w.Open.Run != "":
 		out.State = model.WaitingMailStateHeld
-	case w.Open.Running:
+	case w.Open.Running && w.Open.Run == "":
 		out.State = model.WaitingMailStateRunning
 	case w.Open.Attempts > 0:
 		out.State = model.WaitingMailStateFailed

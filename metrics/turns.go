@@ -25,13 +25,13 @@ type turns struct {
 
 func newTurns(r prometheus.Registerer) *turns {
 	ends := []turn.Ending{
-		turn.EndCompleted, turn.EndFailed, turn.EndFenced, turn.EndStopped, turn.EndBroke, turn.EndPanicked, turn.EndMadeWay,
+		turn.EndCompleted, turn.EndFailed, turn.EndFenced, turn.EndStopped, turn.EndBroke, turn.EndPanicked, turn.EndMadeWay, turn.EndWaiting,
 	}
 	t := &turns{
 		started: counter(r, "tenure_turns_started_total", "Attempts at turns that began."),
 		running: gauge(r, "tenure_turns_running", "Attempts at turns that are under way."),
 		ended: counters(r, "tenure_turns_ended_total",
-			"Attempts at turns that are over, by how. After failed, fenced and made_way the mail comes again.", "outcome", ends...),
+			"Attempts at turns that are over, by how. After failed, fenced, made_way and waiting the mail comes again.", "outcome", ends...),
 		took: histograms(r, "tenure_turn_seconds",
 			"How long an attempt at a turn took, by how it ended.", "outcome", slow, ends...),
 		attempts: histogram(r, "tenure_turn_attempts",

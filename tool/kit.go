@@ -41,7 +41,7 @@ func (k *Kit) Call(ctx context.Context, name string, args json.RawMessage) (json
 	settled := false
 	defer func() {
 		// Also on a panic: what it left behind is not known (B1).
-		if !settled && t.Outside {
+		if !settled && t.Outside && !t.Suspends(args) {
 			k.mu.Lock()
 			defer k.mu.Unlock()
 			k.reached = true

@@ -43,7 +43,8 @@ type Tool struct {
 	// Resources marks the tool that lists and reads the resources of an MCP server.
 	Resources bool
 
-	call func(ctx context.Context, c Call, raw json.RawMessage) (any, error)
+	suspends func(args json.RawMessage) bool // see Suspending
+	call     func(ctx context.Context, c Call, raw json.RawMessage) (any, error)
 }
 
 // UnheardError is the error of a call that was made, or may have been, and whose result did not arrive. Any other

@@ -12,46 +12,62 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )
 
-// errAsked ends the run of a turn that has asked another seat.
+// errAsked ends the run of a turn that has asked another seat, or for a job.
 var errAsked = errors.New("the turn ended with a question")
 
-// asking does a turn's calls until one asks another seat: that ends the turn.
+// asking does a turn's calls until one asks another seat, or for a job: that ends the turn.
 type asking struct {
 	Calls
+	tools *tool.Kit
+	jobs  JobAttempt // nil: no call asks for a job
 
-	over  atomic.Bool     // it has asked, so no other call begins
-	mu    sync.Mutex      // is held while it asks
-	id    string          // of the question; guarded by mu
-	reply json.RawMessage // of the turn; guarded by mu
+	over atomic.Bool // it has asked, so no other call begins
+
+	mu    sync.Mutex      // is held while it asks, and guards what follows
+	id    string          // of the question
+	next  string          // id of the mail that continues the work
+	reply json.RawMessage // of the turn
 }
 
 // Call implements Calls. A turn asks once: the answer is for a turn of its own.
 func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
-	if name == tool.NameAsk {
+	t, _ := a.tools.Find(name)
+	suspends := a.jobs != nil && t.Suspends(args)
+	if name == tool.NameAsk || suspends {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 	}
-	if a.over.Load() {
+	if a.over.Load() { // id does not change afterwards
+		if a.id == "" {
+			return nil, tool.Refuse(name, "this turn is suspended on a job, and is over: stop now")
+		}
 		return nil, tool.Refuse(name, "this turn has asked another seat, and is over: stop now")
 	}
 	value, err := a.Calls.Call(ctx, id, name, args)
-	if err != nil || name != tool.NameAsk {
-		return value, err
+	switch {
+	case suspends && a.jobs.Suspended() != "":
+		a.next, a.reply = job.FinishedID(a.jobs.Suspended()), job.Reply(a.jobs.Suspended())
+		a.over.Store(true)
+	case err == nil && name == tool.NameAsk:
+		err = a.asked(args, value)
 	}
-	return value, a.asked(args, value)
+	return value, err
 }
 
 // asked notes the question that ends the turn, and what the tool returned. The caller holds mu.
 func (a *asking) asked(args, value json.RawMessage) (err error) {
-	var question struct{ ID string }
+	var question struct{ ID, To string }
 	if err := json.Unmarshal(value, &question); err != nil {
 		return err
 	}
 	a.id = question.ID
+	_ = json.Unmarshal(args, &question) // the record of a very long question lacks them
+	a.next = events.OpenQuestion{ID: a.id}.Answer(question.To, 0, nil, "").ID
 	a.over.Store(true)
 	a.reply, err = json.Marshal(map[string]json.RawMessage{"asked": args})
 	return err
@@ -71,47 +87,50 @@ func (a *asking) askedBefore(calls []tool.Past) bool {
 func (a *asking) Fence() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.id != "" {
+	if a.over.Load() {
 		return errAsked
 	}
 	return a.Calls.Fence()
 }
 
-// end makes the question the end of the turn, and drops what the agent answered after it.
-func (a *asking) end(t *Turn, r *Reply) {
+// end makes the question or the job the turn's reply, and returns the id of the mail that continues the work.
+func (a *asking) end(t *Turn, r *Reply) (next string, suspended bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if a.next == "" {
+		return "", false
+	}
+	t.Asked, r.JSON = a.id, a.reply
 	if a.id != "" {
-		t.Asked, r.JSON = a.id, a.reply
 		t.Questions.Owed = nil // they went along, and are answered after this one
 	}
+	return a.next, a.id == ""
 }
 
 // answer sends what became of the work on questions to the seats that wait for it, before that is recorded:
 // a node that dies between the two leaves the work to a successor, which answers again. If the broker does
 // not answer before ctx ends, answer returns false, and the record keeps that.
-func (w *Worker) answer(ctx context.Context, t commands.Tenure, q events.Questions, c events.TurnCompleted) bool {
-	return w.answerFor(ctx, t, t.Lease.ID, q, c)
+func (w *Worker) answer(ctx context.Context, t commands.Tenure, q events.Questions, b events.Baggage, c events.TurnCompleted) bool {
+	return Answer(t.Lease.ID, q, b, c, func(m events.Mail, owed events.OpenQuestion) error {
+		return w.send(ctx, m, w.Log.With(keySeat, t.Lease.ID, keyEpoch, t.Epoch, "question", owed.ID, "asker", owed.From))
+	}) == nil
 }
 
-// answerFor answers in the name of seat: the tenure's own, or a removed one that waited for its answer.
-func (w *Worker) answerFor(ctx context.Context, t commands.Tenure, seat string, q events.Questions, c events.TurnCompleted) bool {
+// Answer sends the result of a seat's work to the seats that asked. If one of them was removed, those that wait for
+// it hear that instead. It returns only errors after which a retry may succeed.
+func Answer(seat string, q events.Questions, b events.Baggage, c events.TurnCompleted, send func(events.Mail, events.OpenQuestion) error) error {
 	for _, owed := range q.Owed {
 		m := owed.Answer(seat, q.Asked, c.Reply, c.Why)
-		m.Time = time.Now().UTC()
-		err := w.send(ctx, m, w.Log.With(keySeat, t.Lease.ID, keyEpoch, t.Epoch, "question", owed.ID, "asker", owed.From))
+		m.Time, m.Baggage = time.Now().UTC(), b.Answer(owed)
+		err := send(m, owed)
+		if refusal.Is(err, refusal.UnknownSeat) {
+			err = Answer(owed.From, events.Questions{Asked: q.Asked, Owed: owed.Owed}, b, events.TurnCompleted{Why: events.NoAnswerFrom(owed.From)}, send)
+		}
 		if unanswered(err) {
-			return false
-		}
-		if !refusal.Is(err, refusal.UnknownSeat) {
-			continue
-		}
-		none := events.TurnCompleted{Why: events.NoAnswerFrom(owed.From)}
-		if !w.answerFor(ctx, t, owed.From, events.Questions{Asked: q.Asked, Owed: owed.Owed}, none) {
-			return false
+			return err
 		}
 	}
-	return true
+	return nil
 }
 
 // send sends an answer. It tries again until ctx ends if the broker does not respond, and logs that once.

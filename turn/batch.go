@@ -42,63 +42,57 @@ func (b batch) seqs() []uint64 {
 	return seqs
 }
 
-// next returns what to work on: open mail that is due, or unread mail, with what
-// else waits in its conversation. With errNothing comes how long until open mail
-// is due, 0: none is.
-func (b *inbox) next(ctx context.Context) (batch, time.Duration, error) {
-	due, soonest := b.dueNow()
+// nextBatch returns what to work on: open mail that is due, or unread mail, with what else waits in its
+// conversation.
+func (b *mailbox) nextBatch(ctx context.Context, due []events.OpenMail) (batch, error) {
 	// Mail that failed comes behind newer mail (D1).
-	if len(due) == 0 || b.failed(due[0]) && time.Since(b.due[due[0].Seq]) < yieldFor {
+	if len(due) == 0 || failedBefore(due[0]) && time.Since(b.due[due[0].Seq]) < yieldFor {
 		msg, err := b.unread(ctx)
-		switch {
-		case err == nil:
-			found, err := b.gather(ctx, msg, due)
-			return found, 0, err
-		case !errors.Is(err, errNothing):
-			return batch{}, 0, err
-		case len(due) == 0:
-			return batch{}, soonest, errNothing
+		if err == nil {
+			return b.gather(ctx, msg, due)
+		}
+		if !errors.Is(err, errNothing) || len(due) == 0 {
+			return batch{}, err
 		}
 	}
-	msg, pause, err := b.open(ctx, due[0].Seq)
+	msg, err := b.open(ctx, due[0].Seq)
 	if err != nil {
-		return batch{}, pause, err
+		return batch{}, err
 	}
-	found, err := b.gather(ctx, msg, due[1:])
-	return found, 0, err
+	return b.gather(ctx, msg, due[1:])
 }
 
-// failed says whether the message is one that came back.
-func (b *inbox) failed(o events.OpenMail) bool { return o.Attempts > 0 && !o.Running }
+// unfinished reports whether the last attempt on the message was cut off rather than failed.
+func unfinished(o events.OpenMail) bool { return o.Running || o.Interrupted }
 
-// dueNow lists the open mail that is due, the longest due first, and says when the
-// next one is.
-func (b *inbox) dueNow() (due []events.OpenMail, soonest time.Duration) {
+func failedBefore(o events.OpenMail) bool { return o.Attempts > 0 && !unfinished(o) }
+
+// dueNow lists the open mail that is due, the longest due first.
+func (b *mailbox) dueNow() (due []events.OpenMail) {
 	now := time.Now()
 	for _, o := range b.cursor().Open {
-		if o.Run != "" {
-			continue // it waits for its run
-		}
-		wait := b.due[o.Seq].Sub(now)
-		switch {
-		case wait <= 0:
+		if o.Run == "" && b.blocked[o.Seq] == nil && !b.due[o.Seq].After(now) {
 			due = append(due, o)
-		case soonest == 0 || wait < soonest:
-			soonest = wait
 		}
 	}
 	slices.SortStableFunc(due, func(x, y events.OpenMail) int {
 		return cmp.Or(b.due[x.Seq].Compare(b.due[y.Seq]), cmp.Compare(x.Seq, y.Seq))
 	})
-	return due, soonest
+	return due
 }
 
 // unread returns the first message that was not seen yet.
-func (b *inbox) unread(ctx context.Context) (events.Message, error) {
+func (b *mailbox) unread(ctx context.Context) (events.Message, error) {
 	if b.none(b.cursor().Read) || b.atBound() {
 		return events.Message{}, errNothing
 	}
+	if b.head != nil {
+		return *b.head, nil
+	}
 	msg, err := b.after(ctx, b.cursor().Read)
+	if err == nil {
+		b.head = &msg
+	}
 	if errors.Is(err, events.ErrNotFound) {
 		b.caught, b.follows = true, true
 		if b.level.at.IsZero() {
@@ -110,20 +104,20 @@ func (b *inbox) unread(ctx context.Context) (events.Message, error) {
 }
 
 // after returns the first message behind seq.
-func (b *inbox) after(ctx context.Context, seq uint64) (events.Message, error) {
+func (b *mailbox) after(ctx context.Context, seq uint64) (events.Message, error) {
 	if msg, told := b.news.after(seq); told {
 		return msg, nil
 	}
-	return b.mail.Next(ctx, b.m.Tenure.Lease.ID, b.m.Box, seq+1)
+	return b.mail.Next(ctx, b.seat(), b.m.Box, seq+1)
 }
 
 // gather adds to a message what waits with it in its conversation: open mail that
 // is due, then unread mail. Mail without a conversation, unreadable mail and mail
 // that failed often enough runs alone.
-func (b *inbox) gather(ctx context.Context, first events.Message, due []events.OpenMail) (batch, error) {
+func (b *mailbox) gather(ctx context.Context, first events.Message, due []events.OpenMail) (batch, error) {
 	found := batch{msgs: []events.Message{first}}
 	mail, err := b.worker.decode(first)
-	if err != nil || !b.worker.takes(mail.Type) || mail.Conversation == "" || b.attempts(first.Seq) >= singlyAfter {
+	if err != nil || !b.worker.takes(mail.Type) || mail.Conversation == "" || b.attempts(first.Seq) >= singlyAfter || b.singly(mail) {
 		return found, nil
 	}
 	before, _ := aggregates.OpenMail(b.cursor().Open, first.Seq)
@@ -132,7 +126,7 @@ func (b *inbox) gather(ctx context.Context, first events.Message, due []events.O
 	for _, o := range due {
 		// An attempt that never finished is run again as it was: under the same work
 		// key, so that what it sent is not sent under another id (W1).
-		if o.Attempts >= singlyAfter || o.Running != before.Running || o.Running && o.RanAt != before.RanAt {
+		if o.Attempts >= singlyAfter || unfinished(o) != unfinished(before) || unfinished(o) && o.RanAt != before.RanAt {
 			continue
 		}
 		if looked++; looked > maxLook || g.full() {
@@ -146,7 +140,7 @@ func (b *inbox) gather(ctx context.Context, first events.Message, due []events.O
 			g.take(msg)
 		}
 	}
-	if before.Running {
+	if unfinished(before) {
 		return g.ordered(), nil
 	}
 	if err := b.ahead(ctx, &g, max(first.Seq, b.cursor().Read), maxLook-looked); err != nil {
@@ -155,8 +149,17 @@ func (b *inbox) gather(ctx context.Context, first events.Message, due []events.O
 	return g.ordered(), nil
 }
 
+// singly reports whether jobs need the mail to be handled alone. Behind a job every message is examined before it is
+// held, because it may answer another job's question.
+func (b *mailbox) singly(mail events.Mail) bool {
+	w := b.worker
+	return w.Jobs != nil && (b.m.Box == events.Control || w.holder(b) != "" || w.continues(mail))
+}
+
+func (w *Worker) continues(mail events.Mail) bool { return w.Jobs != nil && w.Jobs.Continues(mail) }
+
 // ahead looks at unread mail behind from.
-func (b *inbox) ahead(ctx context.Context, g *gathering, from uint64, most int) error {
+func (b *mailbox) ahead(ctx context.Context, g *gathering, from uint64, most int) error {
 	room := aggregates.MaxOpenMail - len(b.cursor().Open) - 1
 	for range min(most, room) {
 		if b.none(from) || g.full() {
@@ -177,7 +180,7 @@ func (b *inbox) ahead(ctx context.Context, g *gathering, from uint64, most int) 
 	return nil
 }
 
-func (b *inbox) attempts(seq uint64) int {
+func (b *mailbox) attempts(seq uint64) int {
 	o, _ := aggregates.OpenMail(b.cursor().Open, seq)
 	return o.Attempts
 }
@@ -208,7 +211,7 @@ func (g *gathering) take(msg events.Message) bool {
 	if err != nil || mail.Conversation != g.mail.Conversation || !g.worker.takes(mail.Type) || g.ids[mail.ID] {
 		return false
 	}
-	if g.bytes += len(mail.Data); g.bytes > maxBatchBytes || mail.Baggage.Audience() != g.mail.Baggage.Audience() {
+	if g.bytes += len(mail.Data); g.bytes > maxBatchBytes || mail.Baggage.Audience() != g.mail.Baggage.Audience() || g.worker.continues(mail) {
 		g.shut = true
 		return false
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -32,6 +34,16 @@ type fencedCalls struct {
 
 	outside atomic.Int64 // calls that were recorded
 	kept    atomic.Int64 // bytes of their values
+
+	mu   sync.Mutex
+	past []tool.Past // guarded by mu
+}
+
+// made lists the calls that reached outside, or may have.
+func (c *fencedCalls) made() []tool.Past {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.past)
 }
 
 // Fence implements Calls.
@@ -47,7 +59,7 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		return nil, tool.Refuse(name, "nothing was done, because the arguments are not a JSON object: write them again")
 	}
 	t, found := c.tools.Find(name)
-	if !found || !t.Outside || c.memory == nil {
+	if !found || !t.Outside || c.memory == nil || t.Suspends(args) {
 		value, _, err := c.do(ctx, t, name, args)
 		return value, err
 	}
@@ -87,19 +99,23 @@ func object(args json.RawMessage) (_ json.RawMessage, is bool) {
 func (c *fencedCalls) do(ctx context.Context, t tool.Tool, name string, args json.RawMessage) (value json.RawMessage, outcome events.CallOutcome, err error) {
 	began := time.Now()
 	value, err = c.tools.Call(ctx, name, args)
+	outcome = callOutcome(err)
+	c.called(t, outcome, time.Since(began))
+	return value, outcome, err
+}
+
+func callOutcome(err error) events.CallOutcome {
 	var unheard *tool.UnheardError
 	switch {
 	case err == nil:
-		outcome = events.CallMade
+		return events.CallMade
 	case errors.As(err, &unheard):
-		outcome = events.CallUnknown
+		return events.CallUnknown
 	case refusal.Of(err) != nil:
-		outcome = events.CallRefused
+		return events.CallRefused
 	default:
-		outcome = events.CallFailed
+		return events.CallFailed
 	}
-	c.called(t, outcome, time.Since(began))
-	return value, outcome, err
 }
 
 // begin records a call that is about to be made. While the log does not answer it waits, for as long as the
@@ -125,6 +141,11 @@ func (c *fencedCalls) end(ctx context.Context, ended events.CallReturned, why er
 		ended.Why = events.Shorten(why.Error(), maxWhy)
 	}
 	ended.Ended = time.Now().UTC()
+	if ended.Outcome != events.CallRefused {
+		c.mu.Lock()
+		c.past = append(c.past, tool.Past{Tool: ended.Tool, Args: ended.Args, At: ended.Began, Outcome: ended.Outcome, Value: ended.Value, Why: ended.Why})
+		c.mu.Unlock()
+	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordedFor)
 	defer cancel()
 	c.memory.Called(ctx, c.turn, ended)

@@ -35,13 +35,10 @@ type dropped struct {
 // Drop also returns the mail that it had set aside by then.
 func (x *Inboxes) Drop(ctx context.Context, handle string, epoch uint64, seqs []uint64, reason string) ([]events.MailParked, error) {
 	b := x.of(handle)
-	if b == nil || b.m.Tenure.Epoch != epoch {
+	if b == nil || b.main.m.Tenure.Epoch != epoch {
 		return nil, refusal.New(refusal.NotHeld, "the node does not hold seat %q at epoch %d any more; try again", handle, epoch)
 	}
 	w := drop{ctx, slices.Compact(slices.Sorted(slices.Values(seqs))), reason, make(chan dropped, 1)}
-	b.dropping.Add(1)
-	defer b.dropping.Add(-1)
-	poke(b.wake) // a look back looks whether something waits
 	late := time.NewTimer(dropFor)
 	defer late.Stop()
 	select {
@@ -59,23 +56,20 @@ func (x *Inboxes) Drop(ctx context.Context, handle string, epoch uint64, seqs []
 
 // serve answers a drop, in the inbox's loop. It gives up when ctx ends: a release must not wait for the
 // person who drops mail.
-func (b *inbox) serve(ctx context.Context, w drop) {
+func (b *mailbox) serve(ctx context.Context, w drop) {
 	dropping, cancel := context.WithCancel(w.ctx)
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
-	w.ctx = dropping
+	w.ctx = context.WithValue(dropping, beating{}, ctx.Value(beating{}))
 	mail, err := b.drop(w)
 	w.done <- dropped{mail, err}
 }
 
-func (b *inbox) drop(w drop) (mail []events.MailParked, err error) {
+func (b *mailbox) drop(w drop) (mail []events.MailParked, err error) {
 	if !b.gate.enterPaused() {
-		return nil, fmt.Errorf("%w: seat %q is being handed over, or this node has not heard of the log for a while", events.ErrUnavailable, b.m.Tenure.Lease.ID)
+		return nil, fmt.Errorf("%w: seat %q is being handed over, or this node has not heard of the log for a while", events.ErrUnavailable, b.seat())
 	}
-	beat := b.working()
-	w.ctx = context.WithValue(w.ctx, beating{}, beat)
 	defer func() {
-		beat.Done()
 		b.reschedule(batch{}, acked)
 		b.gate.leave()
 	}()
@@ -102,20 +96,20 @@ func (b *inbox) drop(w drop) (mail []events.MailParked, err error) {
 }
 
 // waiting reads a message that is not settled.
-func (b *inbox) waiting(ctx context.Context, seq uint64) (events.Message, error) {
-	msg, err := b.mail.Next(ctx, b.m.Tenure.Lease.ID, b.m.Box, seq)
+func (b *mailbox) waiting(ctx context.Context, seq uint64) (events.Message, error) {
+	msg, err := b.mail.Next(ctx, b.seat(), b.m.Box, seq)
 	_, open := aggregates.OpenMail(b.cursor().Open, seq)
 	if errors.Is(err, events.ErrNotFound) || err == nil && (msg.Seq != seq || seq <= b.cursor().Read && !open) {
-		return msg, refusal.New(refusal.UnknownMail, "no mail of %s waits at %d; `tenure inbox ls %s` lists what does", b.m.Tenure.Lease.ID, seq, b.m.Tenure.Lease.ID)
+		return msg, refusal.New(refusal.UnknownMail, "no mail of %s waits at %d; `tenure inbox ls %s` lists what does", b.seat(), seq, b.seat())
 	}
 	return msg, err
 }
 
 // setAside parks one message and settles it. What was not read yet and lies before it stays open.
-func (b *inbox) setAside(ctx context.Context, msg events.Message, reason string) (p events.MailParked, err error) {
+func (b *mailbox) setAside(ctx context.Context, msg events.Message, reason string) (p events.MailParked, err error) {
 	var seen []uint64
 	for from := b.cursor().Read + 1; from < msg.Seq; {
-		before, err := b.mail.Next(ctx, b.m.Tenure.Lease.ID, b.m.Box, from)
+		before, err := b.mail.Next(ctx, b.seat(), b.m.Box, from)
 		if err != nil {
 			return p, err
 		}
@@ -123,7 +117,7 @@ func (b *inbox) setAside(ctx context.Context, msg events.Message, reason string)
 			break
 		}
 		if seen = append(seen, before.Seq); len(seen)+len(b.cursor().Open) >= aggregates.MaxOpenMail {
-			return p, &aggregates.FullError{Handle: b.m.Tenure.Lease.ID, Open: len(b.cursor().Open)}
+			return p, &aggregates.FullError{Handle: b.seat(), Open: len(b.cursor().Open)}
 		}
 		from = before.Seq + 1
 	}
@@ -138,7 +132,8 @@ func (b *inbox) setAside(ctx context.Context, msg events.Message, reason string)
 	if v != acked {
 		return p, fmt.Errorf("%w: the mail may now be both set aside and in the inbox: the log did not answer, or another node has the seat now", events.ErrUnknown)
 	}
-	b.settled++
+	b.noteSettled(1)
+	b.apologize(trigger{msg.Seq, mail}, p.Reason)
 	if mail.ID != "" {
 		b.worker.report(ctx, b.m, mail.ID, events.SkipParked, p.Reason)
 	}

@@ -125,7 +125,7 @@ func (g *gate) flying() bool {
 // It waits until a turn that was told to end has ended, or ctx ends.
 func (x *Inboxes) found(ctx context.Context, handle string, epoch, position uint64) (PauseFound, error) {
 	b := x.of(handle)
-	if b == nil || b.m.Tenure.Epoch != epoch {
+	if b == nil || b.main.m.Tenure.Epoch != epoch {
 		return PauseFound{}, refusal.New(refusal.NotHeld, "this node does not hold seat %q at epoch %d", handle, epoch)
 	}
 	b.gate.mu.Lock()

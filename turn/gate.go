@@ -3,6 +3,8 @@ package turn
 import (
 	"context"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/seat-tenure/tenure/sagas"
 )
@@ -17,6 +19,8 @@ type gate struct {
 	change chan struct{} // closed and replaced at every change
 	flight *flight       // the turn under way, from its first step; nil for none
 	paused paused        // the newest pause that was told here
+
+	wait atomic.Pointer[WaitError] // the newest; it may be over
 }
 
 func newGate() *gate { return &gate{change: make(chan struct{})} }
@@ -58,11 +62,23 @@ func (g *gate) enter() bool {
 // leave ends it.
 func (g *gate) leave() { g.update(func() { g.busy, g.flight = false, nil }) }
 
-// shut says whether something holds the gate, and what tells of the next change.
-func (g *gate) shut() (bool, <-chan struct{}) {
+// watch returns the holds, and a channel that is closed at the next change.
+func (g *gate) watch() (sagas.Holds, <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return !g.holds.Free(), g.change
+	return g.holds, g.change
+}
+
+// admits reports whether a turn may start now.
+func (g *gate) admits() bool {
+	holds, _ := g.watch()
+	wait := g.wait.Load()
+	return holds.Free() && (wait == nil || !time.Now().Before(wait.Until))
+}
+
+func (g *gate) isPaused() bool {
+	holds, _ := g.watch()
+	return holds.Has(sagas.HoldPause)
 }
 
 // still waits until no turn is in flight. With a hold taken before, none begins

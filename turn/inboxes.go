@@ -83,19 +83,9 @@ func (x *Inboxes) Up(ctx context.Context, s part.Held) error {
 	if err := x.started.EndChildren(ctx, handle); err != nil {
 		return err // Down says the same, so the seat is kept until they are gone
 	}
-	b := &inbox{
-		worker: x.worker, mail: x.mail, m: s.Mailboxes[events.Inbox], established: s.Established,
-		node: x.log, started: x.started, watch: x.Watch, gate: newGate(),
-		wake: make(chan struct{}, 1), look: make(chan struct{}, 1), quiesce: make(chan struct{}, 1), done: make(chan struct{}), drops: make(chan drop),
-	}
-	if x.Reflect != nil {
-		b.reflects = &inbox{
-			worker: x.Reflect, mail: x.mail, m: s.Mailboxes[events.Reflect],
-			node: x.log, watch: x.Watch, gate: b.gate, calm: b.untilCalled,
-		}
-	}
+	b := x.newInbox(s)
 	var err error
-	if b.unsubscribe, err = x.mail.Subscribe(ctx, handle, b.m.Box, func(w events.Wake) { x.heard(b, w) }); err != nil {
+	if b.main.unsubscribe, err = x.mail.Subscribe(ctx, handle, events.Inbox, func(w events.Wake) { x.heard(b, w) }); err != nil {
 		return fmt.Errorf("subscribe to the wake-ups of %s: %w", handle, err)
 	}
 	// The inbox outlives the acquisition; Down ends it.
@@ -104,23 +94,54 @@ func (x *Inboxes) Up(ctx context.Context, s part.Held) error {
 	x.mu.Lock()
 	x.inbox[handle] = b
 	x.mu.Unlock()
-	go b.run(reading)
+	go b.run(reading, s.Established)
 	if x.Holds == nil {
 		return nil
 	}
 	return x.Holds(handle)
 }
 
+func (x *Inboxes) newInbox(s part.Held) *inbox {
+	b := &inbox{
+		started: x.started, watch: x.Watch, gate: newGate(),
+		wake: make(chan struct{}, 1), quiesce: make(chan struct{}, 1), done: make(chan struct{}), drops: make(chan drop),
+	}
+	for _, name := range x.mailboxes() {
+		box := &mailbox{worker: x.worker, mail: x.mail, m: s.Mailboxes[name], gate: b.gate, node: x.log}
+		switch name {
+		case events.Inbox:
+			b.main = box
+		case events.Reflect:
+			box.worker = x.Reflect
+		case events.Control:
+		}
+		b.boxes = append(b.boxes, box)
+	}
+	return b
+}
+
+// mailboxes lists those that this node serves, by priority.
+func (x *Inboxes) mailboxes() (names []events.Mailbox) {
+	if x.worker.Jobs != nil {
+		names = append(names, events.Control)
+	}
+	names = append(names, events.Inbox)
+	if x.Reflect != nil {
+		names = append(names, events.Reflect)
+	}
+	return names
+}
+
 // heard takes in a wake-up for b. Where some may have been lost, one look is for all seats.
 func (x *Inboxes) heard(b *inbox, w events.Wake) {
 	switch {
 	case w.Odd:
-		b.lost.Store(true)
+		b.main.lost.Store(true)
 	case w.Seq == 0:
 		poke(x.looked)
 		return
 	default:
-		b.hear(w)
+		b.main.hear(w)
 	}
 	poke(b.wake)
 }
@@ -142,7 +163,6 @@ func (x *Inboxes) Down(ctx context.Context, handle string, mode part.Mode) error
 	if !b.await(ctx, abandonFor, nil) {
 		return fmt.Errorf("the turn in flight on %s has not ended %v after it was told to", handle, abandonFor)
 	}
-	b.unsubscribe()
 	if err := x.started.EndChildren(ctx, handle); err != nil {
 		return err
 	}
@@ -224,9 +244,8 @@ func (x *Inboxes) Lift(handle string, fn func(sagas.Holds) sagas.Holds) {
 // RunEnded frees the mail that was held behind a run of the seat (D1). It does nothing for a
 // seat that is not attached here: the node that attaches the seat frees the mail that no live
 // run holds (Schedule17).
-func (x *Inboxes) RunEnded(handle, run string) {
+func (x *Inboxes) RunEnded(handle, _ string) {
 	if b := x.of(handle); b != nil {
-		b.over.add(run)
 		poke(b.wake)
 	}
 }
@@ -238,7 +257,7 @@ func (x *Inboxes) Cursor(handle string) (cursor events.CursorSnapshot, found boo
 	if b == nil {
 		return cursor, false
 	}
-	return b.m.Cursor().CursorSnapshot, true
+	return b.main.cursor(), true
 }
 
 func (x *Inboxes) of(handle string) *inbox {
@@ -264,9 +283,11 @@ func (x *Inboxes) Run(ctx context.Context) error {
 		case <-x.looked:
 		}
 		beat.Waits(lookFor)
-		err := x.remind(ctx, events.Inbox, func(b *inbox) { b.lost.Store(true); poke(b.wake) })
-		if x.Reflect != nil && err == nil {
-			err = x.remind(ctx, events.Reflect, func(b *inbox) { poke(b.look) })
+		var err error
+		for _, box := range x.mailboxes() {
+			if err = x.remind(ctx, box); err != nil {
+				break
+			}
 		}
 		if unanswered(err) && pause(ctx, lookAgain) {
 			poke(x.looked)
@@ -275,7 +296,7 @@ func (x *Inboxes) Run(ctx context.Context) error {
 }
 
 // remind tells the inboxes of seats for which such mail is kept.
-func (x *Inboxes) remind(ctx context.Context, box events.Mailbox, tell func(*inbox)) error {
+func (x *Inboxes) remind(ctx context.Context, box events.Mailbox) error {
 	waiting, err := x.mail.Waiting(ctx, box)
 	if err != nil {
 		return err
@@ -284,7 +305,7 @@ func (x *Inboxes) remind(ctx context.Context, box events.Mailbox, tell func(*inb
 	defer x.mu.Unlock()
 	for handle, b := range x.inbox {
 		if waiting[handle] > 0 {
-			tell(b)
+			b.remind(box)
 		}
 	}
 	return nil

@@ -97,9 +97,11 @@ func (t *Turn) Caller() tool.Run {
 	return tool.Run{
 		ID: t.Run, Seat: t.Seat, Epoch: t.Epoch, WorkKey: t.WorkKey, From: t.People(), Names: names,
 		Conversation: t.Conversation(), Questions: t.Questions, Baggage: t.Baggage,
-		Outside: slices.ContainsFunc(t.Events, func(e TriggerEvent) bool { return e.Type == events.ExternalNotification }),
+		Outside: slices.ContainsFunc(t.Events, external) || t.Resume != nil && slices.ContainsFunc(t.Resume.Events, external),
 	}
 }
+
+func external(e TriggerEvent) bool { return e.Type == events.ExternalNotification }
 
 // remember records the turn's episode. If that fails, the turn is still done.
 func (w *Worker) remember(ctx context.Context, tenure commands.Tenure, t *Turn, c events.TurnCompleted) {

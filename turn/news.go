@@ -15,9 +15,11 @@ type news struct {
 	lost  atomic.Bool                 // an announcement may have been lost, or is of another stream
 
 	// Of the loop.
-	follows bool // it has found nothing newer in the log, and heard of all mail since
-	caught  bool // the last read found nothing newer
-	woken   bool // by a wake-up, since caught
+	head    *events.Message // the first unread message, if it was peeked at
+	noted   uint64          // the value of heard that refresh saw last
+	follows bool            // it has found nothing newer in the log, and heard of all mail since
+	caught  bool            // the last read found nothing newer
+	woken   bool            // by a wake-up, since caught
 }
 
 // hear takes in that a message was stored. One that is not behind the one before is of
@@ -55,13 +57,19 @@ func (l level) came(seq uint64) bool { return !l.at.IsZero() && seq > l.read }
 // look makes the inbox read the log even if nothing was announced.
 func (n *news) look() { n.follows, n.caught, n.woken = false, false, true }
 
-// wake is told that something was announced to an inbox that has read up to read.
-func (n *news) wake(read uint64) {
+// refresh takes in what was announced to a mailbox that has read up to read.
+func (n *news) refresh(read uint64) {
+	heard := n.heard.Load()
 	switch {
 	case n.lost.Swap(false):
 		n.look()
-	case n.heard.Load() > read:
+		n.head = nil
+	case heard != n.noted && heard > read:
 		n.caught, n.woken = false, true
+	}
+	n.noted = heard
+	if n.head != nil && n.head.Seq <= read {
+		n.head = nil
 	}
 }
 

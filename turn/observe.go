@@ -28,7 +28,7 @@ type Observer interface {
 // Ending says how an attempt ended.
 type Ending string
 
-// Ends of an attempt. After Failed, Fenced and MadeWay the mail comes again.
+// Ends of an attempt. After Failed, Fenced, MadeWay and Waiting the mail comes again.
 const (
 	EndCompleted Ending = "completed"
 	EndFailed    Ending = "failed"
@@ -37,6 +37,7 @@ const (
 	EndBroke     Ending = "broke"    // after it acted (B1)
 	EndPanicked  Ending = "panicked" // B1
 	EndMadeWay   Ending = "made_way" // a look back, for mail that came
+	EndWaiting   Ending = "waiting"  // see WaitError
 )
 
 func (w *Worker) started(t *Turn) {

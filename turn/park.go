@@ -15,7 +15,8 @@ const maxParkedHeader = 64 << 10
 
 // park sets mail aside in DEAD with its reason, then settles it: one bad
 // message never blocks a seat. Only a seat that may start turns may park.
-func (w *Worker) park(ctx context.Context, m *commands.Mailbox, msg events.Message, mail events.Mail, reason string) then {
+func (w *Worker) park(ctx context.Context, b *mailbox, msg events.Message, mail events.Mail, reason string) disposition {
+	m := b.m
 	p, v := w.setAside(ctx, m, msg, mail, reason)
 	if v != acked {
 		return v
@@ -26,12 +27,25 @@ func (w *Worker) park(ctx context.Context, m *commands.Mailbox, msg events.Messa
 	if mail.ID != "" {
 		w.report(ctx, m, mail.ID, events.SkipParked, p.Reason)
 	}
+	if b.apologize(trigger{msg.Seq, mail}, p.Reason) {
+		return w.record(ctx, m, commands.Settlement{Seen: []uint64{msg.Seq}}, held)
+	}
 	return w.record(ctx, m, commands.Settlement{Ack: []uint64{msg.Seq}}, acked)
+}
+
+// apologize tells the reply address of parked mail that no reply will come, and reports whether it has one.
+func (b *mailbox) apologize(t trigger, why string) bool {
+	c := events.TurnCompleted{Handle: b.seat(), EventIDs: []string{t.mail.ID}, Outcome: events.OutcomeFailed, Why: why}
+	posts := b.worker.posts(t.mail, c)
+	if posts {
+		b.enqueue(t, Delivery{Completion: c})
+	}
+	return posts
 }
 
 // setAside writes the mail's record in DEAD, and tells the seats that wait for an answer; acked means
 // that both are done.
-func (w *Worker) setAside(ctx context.Context, m *commands.Mailbox, msg events.Message, mail events.Mail, reason string) (events.MailParked, then) {
+func (w *Worker) setAside(ctx context.Context, m *commands.Mailbox, msg events.Message, mail events.Mail, reason string) (events.MailParked, disposition) {
 	if epoch, err := w.Admission.MayStart(m.Tenure.Lease.ID); err != nil || epoch != m.Tenure.Epoch {
 		return events.MailParked{}, deferred
 	}
@@ -46,7 +60,7 @@ func (w *Worker) setAside(ctx context.Context, m *commands.Mailbox, msg events.M
 		w.Log.Warn(logParkFailed, keySeat, p.Handle, keyEpoch, p.Epoch, "mail_seq", msg.Seq, "event", mail.ID, keyErr, err)
 		return p, postponed
 	}
-	if !w.answer(ctx, m.Tenure, mail.Answers(), events.TurnCompleted{Why: p.Reason}) {
+	if !w.answer(ctx, m.Tenure, mail.Answers(), mail.Baggage, events.TurnCompleted{Why: p.Reason}) {
 		return p, postponed
 	}
 	return p, acked

@@ -1,16 +1,16 @@
 package turn
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"runtime/debug"
 	"slices"
 	"time"
 
-	"github.com/seat-tenure/tenure/aggregates"
-	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/watchdog"
@@ -33,13 +33,18 @@ const (
 // beating is the key of a step's watchdog.Beat in its context.
 type beating struct{}
 
+// expect tells the watchdog how long the action may take from now.
+func expect(ctx context.Context, d time.Duration) {
+	if beat, watched := ctx.Value(beating{}).(watchdog.Beat); watched {
+		beat.Waits(d)
+	}
+}
+
 // outlast returns a context for one write after a turn. It lasts a little longer than
 // the inbox: the turn has had its effects, and its record should not be lost. Some writes are tried until
 // the log takes them, so each try tells the watchdog that the inbox is not stuck.
 func outlast(ctx context.Context) (context.Context, context.CancelFunc) {
-	if beat, watched := ctx.Value(beating{}).(watchdog.Beat); watched {
-		beat.Waits(stepFor)
-	}
+	expect(ctx, stepFor)
 	writing, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordFor)
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(lastFor, cancel) })
 	return writing, func() { stop(); cancel() }
@@ -58,124 +63,180 @@ func (p *panicked) Error() string { return fmt.Sprintf("the turn panicked: %v", 
 // and settled, and no other turn gets it (F4).
 var ErrStoppedByPerson = errors.New("stopped by a person")
 
-// run does the turn that the attempt record admitted and decides by its own
-// record what becomes of the triggers (B1).
-func (w *Worker) run(ctx context.Context, in *inbox, agent Agent, todo []trigger, attempt int) then {
-	m := in.m
-	log := w.log(m, todo)
-	turn := w.begin(m.Tenure, agent, todo, attempt)
-	w.started(turn)
-	log.Info(logTurnStarted, "attempt", attempt, "type", todo[0].mail.Type)
-	running, flight := in.gate.begin(ctx, turn, agent.Runner)
-	reply, reached, err := w.work(running, agent, turn)
-	flight.over(err)
-	c := events.TurnCompleted{
-		Handle: turn.Seat, EventIDs: idsOf(todo), WorkKey: turn.WorkKey, Epoch: m.Tenure.Epoch,
-		Owner: m.Tenure.Owner, Outcome: events.OutcomeDone, Attempts: attempt, Reply: reply.JSON,
+// attempt is one attempt at a turn, from its admission to its settlement.
+type attempt struct {
+	box   *mailbox
+	batch batch
+	todo  []trigger // those of the batch that need the turn
+	due   DueJob    // that it resumes; nil for none
+	cuts  int       // how often the mail was cut short before
+	agent Agent
+	turn  *Turn
+	jobs  JobAttempt // nil without Worker.Jobs
+	log   *slog.Logger
+
+	// Set by work.
+	reply     Reply // the agent's own
+	err       error
+	wait      *WaitError      // in err
+	ran       bool            // the agent was started
+	reached   bool            // a call reached outside, or may have
+	calls     []tool.Past     // that reached outside
+	final     json.RawMessage // the reply of the completion; nil unless the turn is done
+	next      string          // see events.TurnCompleted
+	suspended bool
+
+	// Set by finish.
+	c        events.TurnCompleted
+	recorded bool
+}
+
+// run does the turn that the attempt record admitted.
+func (w *Worker) run(ctx context.Context, a *attempt) disposition {
+	w.started(a.turn)
+	a.log.Info(logTurnStarted, "attempt", a.turn.Attempt, "type", a.todo[0].mail.Type)
+	if w.Jobs != nil {
+		a.jobs = w.Jobs.Begin(a.turn, a.due)
+		defer func() { a.jobs.Close(a.recorded) }()
 	}
-	in.worked = slices.Max(c.EventIDs) // the one that is recorded last
-	var broke *panicked
-	switch {
-	case reply.JSON != nil:
-		if err := storable(reply.JSON); err != nil {
-			c.Reply, c.Why = nil, err.Error()
-			log.Warn(logReplyDropped, keyErr, err)
-		}
-		c.Unanswered = !w.answer(ctx, m.Tenure, turn.Questions, c)
-		recorded := w.complete(ctx, m, turn, c)
-		w.ended(EndCompleted, turn)
-		log.Info(logTurnCompleted, "attempts", attempt, "took", time.Since(turn.Began))
-		if c.Unanswered {
-			return deferred // the successor answers from the record; without one, it runs the work again
-		}
-		if recorded { // a successor learns it from the ledger, so the next attempt's record can settle it
-			m.SettleAhead(seqsOf(todo)...)
-			return acked
-		}
-		return w.record(ctx, m, commands.Settlement{Ack: seqsOf(todo), Done: true}, acked)
-	case errors.Is(err, ErrStoppedByPerson): // the person does not want it to go on (F4)
-		log.Warn(logTurnStopped, keyErr, err)
-		w.ended(EndStopped, turn)
-		c.Outcome, c.Why = events.OutcomeStopped, ErrStoppedByPerson.Error()
-		return w.close(ctx, m, todo, turn, c)
-	case errors.As(err, &broke):
-		log.Error(logPanicked, "panic", broke.value, "stack", string(broke.stack))
-		log.Error(logGuardBreach, "kind", "unhandled_exception", keyErr, err)
-		w.ended(EndPanicked, turn)
-		return w.giveUp(ctx, m, todo, turn, c, events.SkipPanicked, err)
-	case reached && !agent.Again:
-		log.Error(logTurnBroke, keyErr, err)
-		w.ended(EndBroke, turn)
-		return w.giveUp(ctx, m, todo, turn, c, events.SkipBrokeOutside, err)
-	case errors.Is(context.Cause(ctx), errMadeWay):
-		log.Info(logMadeWay)
-		w.ended(EndMadeWay, turn)
-		return w.record(ctx, m, commands.Settlement{Nak: seqsOf(todo), Free: true}, nakked)
-	case errors.Is(err, ErrFenced), ctx.Err() != nil:
-		log.Warn(logTurnFenced, keyErr, err)
-		w.ended(EndFenced, turn)
-		return deferred // F5: the delivery is healthy, the successor is entitled to it
-	default:
-		log.Warn(logTurnFailed, keyErr, err, "again_in", aggregates.Backoff(attempt))
-		w.ended(EndFailed, turn)
-		return w.record(ctx, m, commands.Settlement{Nak: seqsOf(todo), Why: err.Error()}, nakked)
+	running, flight := a.box.gate.begin(ctx, a.turn, a.agent.Runner)
+	w.work(running, a)
+	flight.over(a.err)
+	return w.finish(ctx, a, outcomeOf(a.result(context.Cause(ctx))))
+}
+
+// result sums up the attempt. cause is why the loop ended it, if it did.
+func (a *attempt) result(cause error) result {
+	_, panics := errors.AsType[*panicked](a.err)
+	acted := a.reached || a.agent.Acts && a.ran
+	if errors.As(a.err, &a.wait) { // calls are on record, so the next attempt does not repeat them
+		acted = a.agent.Acts && a.ran && !a.wait.Harmless
+	}
+	return result{
+		Obsolete: errors.Is(a.err, ErrJobEnded), Replied: a.final != nil, Suspended: a.suspended, Resumed: a.due != nil,
+		Stopped: errors.Is(a.err, ErrStoppedByPerson), Panicked: panics, Unsafe: acted && !a.agent.Again,
+		Preempted: errors.Is(cause, errMadeWay), Fenced: errors.Is(a.err, ErrFenced) || cause != nil,
+		Waits: a.wait != nil, Exhausted: a.wait != nil && a.wait.Limit > 0 && a.cuts+1 >= a.wait.Limit,
 	}
 }
 
-// work runs the agent. reached says whether a call reached outside, or may have.
-func (w *Worker) work(ctx context.Context, agent Agent, turn *Turn) (reply Reply, reached bool, err error) {
-	if w.Tools != nil {
-		turn.Tools = w.Tools(ctx, turn.Seat)
-	}
-	req := turn.Request
-	caller := turn.Caller()
-	tools, err := tool.NewKit(caller, req.Tools)
-	if err != nil {
-		return Reply{}, false, err
-	}
-	fence := func() error {
-		err := w.Admission.Fence(req.Seat, req.Epoch)
-		if stopped := (interface{ StoppedByPerson() })(nil); errors.As(err, &stopped) {
-			return fmt.Errorf("%w: %w: %w", ErrFenced, ErrStoppedByPerson, err)
-		}
-		if err != nil {
-			return fmt.Errorf("%w: %w", ErrFenced, err)
-		}
-		return nil
-	}
-	ran := false
+// work prepares the turn, runs the agent, and notes in a what came of it.
+func (w *Worker) work(ctx context.Context, a *attempt) {
 	defer func() {
-		reached, turn.Called, turn.Did = tools.Reached() || agent.Acts && ran, tools.Called(), reply.Did
 		switch p := recover().(type) {
 		case nil:
+			return
 		case *panicked: // on another goroutine of the runner
-			err = errors.Join(err, p)
+			a.err = p
 		default:
-			err = errors.Join(err, &panicked{p, debug.Stack()})
+			a.err = &panicked{p, debug.Stack()}
 		}
+		a.final, a.next, a.suspended = nil, "", false
 	}()
-	if err := fence(); err != nil { // the top of the round
-		return Reply{}, false, err
+	run := func(ctx context.Context) (Reply, error) { return w.invoke(ctx, a) }
+	for _, around := range slices.Backward(w.Around) {
+		next := run
+		run = func(ctx context.Context) (Reply, error) { return around(ctx, a.turn, next) }
 	}
-	calls := &asking{Calls: &fencedCalls{fence: fence, tools: tools, turn: turn, earlier: tool.NewEarlier(caller, turn.Before, rewords(agent.Runner)), memory: w.Memory, called: w.called}}
-	if calls.askedBefore(turn.Before) {
-		calls.end(turn, &reply)
-		return reply, false, nil
+	if a.err = w.prepare(ctx, a); a.err == nil {
+		expect(ctx, stepFor+longest(a.agent.Runner))
+		var reply Reply
+		reply, a.err = run(ctx)
+		a.final, a.turn.Did = reply.JSON, reply.Did
 	}
-	ran = true // also if it panics
-	reply, err = agent.Runner.Run(ctx, req, calls)
-	ran = !errors.Is(err, errNotStarted)
-	calls.end(turn, &reply)
-	if err != nil {
-		lost := fence()
-		switch {
-		case errors.Is(context.Cause(ctx), ErrStoppedByPerson):
-			err = stopped(lost, err)
-		case lost != nil && !errors.Is(lost, ErrStoppedByPerson): // its program ends with the lease, before the node notices
-			err = fmt.Errorf("%w: %w", lost, err)
+	if a.suspended { // a fence or a stop before the job is stored creates none
+		if err := cmp.Or(w.fence(a.turn), context.Cause(ctx)); err != nil {
+			a.err, a.final, a.next, a.suspended = err, nil, "", false
 		}
 	}
-	return reply, false, err
+	if a.err == nil {
+		return
+	}
+	switch lost := w.fence(a.turn); {
+	case errors.Is(context.Cause(ctx), ErrStoppedByPerson):
+		a.err = stopped(lost, a.err)
+	case lost != nil && !errors.Is(lost, ErrStoppedByPerson) && a.ran: // its program ends with the lease, before the node notices
+		a.err = fmt.Errorf("%w: %w", lost, a.err)
+	}
+}
+
+// prepare gives the turn its tools, and what it resumes from.
+func (w *Worker) prepare(ctx context.Context, a *attempt) error {
+	t, limit := a.turn, max(longest(a.agent.Runner), time.Minute)
+	expect(ctx, stepFor+limit)
+	if w.Tools != nil {
+		t.Tools = w.Tools(ctx, t.Seat)
+	}
+	if err := w.fence(t); err != nil || a.jobs == nil {
+		return err
+	}
+	return a.jobs.Open(ctx, func(name string, args json.RawMessage) (tool.Past, error) {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		return w.callApproved(ctx, *t, name, args)
+	})
+}
+
+// callApproved makes a call that a person approved. It is a run of its own, so that it does not count as an
+// effect of the agent's (B4).
+func (w *Worker) callApproved(ctx context.Context, t Turn, name string, args json.RawMessage) (tool.Past, error) {
+	t.Run, t.Before = t.Run+"-approved", nil
+	calls, err := w.callsOf(&t, nil)
+	if err != nil {
+		return tool.Past{}, err
+	}
+	value, err := calls.Call(ctx, "", name, args)
+	past := tool.Past{Tool: name, Args: args, At: t.Began, Outcome: callOutcome(err), Value: value}
+	if err != nil {
+		past.Why = err.Error()
+	}
+	if errors.Is(err, ErrFenced) {
+		return past, err
+	}
+	return past, nil
+}
+
+func (w *Worker) callsOf(t *Turn, r Runner) (*fencedCalls, error) {
+	caller := t.Caller()
+	tools, err := tool.NewKit(caller, t.Tools)
+	return &fencedCalls{
+		fence: func() error { return w.fence(t) }, tools: tools, turn: t,
+		earlier: tool.NewEarlier(caller, t.Before, rewords(r)), memory: w.Memory, called: w.called,
+	}, err
+}
+
+// invoke runs the agent. If it asks a seat or for a job, the reply says so, whatever the agent does afterwards.
+func (w *Worker) invoke(ctx context.Context, a *attempt) (reply Reply, err error) {
+	t := a.turn
+	fenced, err := w.callsOf(t, a.agent.Runner)
+	if err != nil {
+		return Reply{}, err
+	}
+	defer func() { a.reached, a.calls, t.Called = fenced.tools.Reached(), fenced.made(), fenced.tools.Called() }()
+	calls := &asking{Calls: fenced, tools: fenced.tools, jobs: a.jobs}
+	if !calls.askedBefore(t.Before) {
+		a.ran = true // also if it panics
+		a.reply, err = a.agent.Runner.Run(ctx, t.Request, calls)
+		a.ran = !errors.Is(err, errNotStarted)
+	}
+	reply = a.reply
+	a.next, a.suspended = calls.end(t, &reply)
+	if errors.Is(err, errAsked) {
+		err = nil
+	}
+	return reply, err
+}
+
+// fence returns an ErrFenced if the turn may do nothing more.
+func (w *Worker) fence(t *Turn) error {
+	err := w.Admission.Fence(t.Seat, t.Epoch)
+	if stopped := (interface{ StoppedByPerson() })(nil); errors.As(err, &stopped) {
+		return fmt.Errorf("%w: %w: %w", ErrFenced, ErrStoppedByPerson, err)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrFenced, err)
+	}
+	return nil
 }
 
 // stopped is the error of a run that a person ended. That the seat moved counts more: then the
@@ -188,67 +249,4 @@ func stopped(fence, err error) error {
 		return err
 	}
 	return fmt.Errorf("%w: %w", ErrStoppedByPerson, err)
-}
-
-// silent says whether the ledger did not answer, and may yet.
-func silent(err error) bool {
-	return errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrUnknown)
-}
-
-// complete records the turn, and reports whether the ledger has it. The seat's memory comes first, because
-// nothing adds a missing episode once the ledger says that the work is done. If the ledger does not answer,
-// complete tries again for electionFor, since a caller may wait for the completion. If that fails, the
-// effects of the turn remain, and it logs an error (K3).
-func (w *Worker) complete(ctx context.Context, m *commands.Mailbox, turn *Turn, c events.TurnCompleted) (recorded bool) {
-	ctx, cancel := outlast(ctx)
-	defer cancel()
-	w.remember(ctx, m.Tenure, turn, c)
-	err := w.Ledger.Complete(ctx, m.Tenure, c)
-	for over := time.Now().Add(electionFor); silent(err) && time.Now().Before(over) && pause(ctx, readAgain); {
-		err = w.Ledger.Complete(ctx, m.Tenure, c) // write-once under its own id: to find it there is not an error
-	}
-	if err != nil && !errors.Is(err, errUnledgered) {
-		w.Log.Error(logCompletionUnwritten, keySeat, c.Handle, keyEpoch, c.Epoch, "events", c.EventIDs, keyErr, err,
-			"do", "nothing: what it did remains; it may be run once more if this node dies before it settles the mail")
-	}
-	return err == nil
-}
-
-// storable says why a completion cannot keep a reply, or nil.
-func storable(reply json.RawMessage) error {
-	if len(reply) > maxReply {
-		return fmt.Errorf("its reply of %d bytes is over the %d that are kept", len(reply), maxReply)
-	}
-	if err := events.ValidData(reply); err != nil {
-		return fmt.Errorf("its reply is not kept, because it is %w", err)
-	}
-	return nil
-}
-
-// giveUp records a turn that broke after it acted, and settles its triggers: the
-// writes cannot be undone, and a re-run would repeat them (B1, B3).
-//
-// The cursor is asked first, by ending the attempt on it: once a successor has
-// taken it over, the triggers are the successor's to decide about, and a verdict
-// of this node in the ledger would prevent its own.
-func (w *Worker) giveUp(ctx context.Context, m *commands.Mailbox, todo []trigger, turn *Turn, c events.TurnCompleted, why events.SkipReason, cause error) then {
-	c.Outcome, c.Why, c.Reply = events.OutcomeFailed, events.Shorten(cause.Error(), maxWhy), nil
-	if v := w.record(ctx, m, commands.Settlement{Nak: seqsOf(todo), Why: c.Why}, nakked); v != nakked {
-		return v
-	}
-	v := w.close(ctx, m, todo, turn, c)
-	for _, id := range c.EventIDs {
-		w.report(ctx, m, id, why, c.Why)
-	}
-	return v
-}
-
-// close answers and records a turn that was not done and is not run again, and settles its triggers. If the broker
-// took no answer, they stay open: the successor finds the record, and answers.
-func (w *Worker) close(ctx context.Context, m *commands.Mailbox, todo []trigger, turn *Turn, c events.TurnCompleted) then {
-	c.Unanswered = !w.answer(ctx, m.Tenure, turn.Questions, c)
-	if recorded := w.complete(ctx, m, turn, c); recorded && c.Unanswered {
-		return deferred
-	}
-	return w.record(ctx, m, commands.Settlement{Ack: seqsOf(todo)}, acked)
 }

@@ -94,6 +94,16 @@ type Worker struct {
 	// Scope returns the memory scope in which a seat works on the mail. If it is nil, that is the
 	// scope that the mail carries.
 	Scope func(events.Mail) string
+	// Jobs, if not nil, lets turns suspend, and has the seats' control mail served.
+	Jobs Jobs
+	// Ready, if not nil, is asked before each attempt and launch. After an error the seat starts nothing: until the
+	// time of a *WaitError, else briefly.
+	Ready func(ctx context.Context, handle string) error
+	// Around wraps each run of an agent, the first outermost. A wrapper may change the turn before it calls next.
+	Around []func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error)
+	// Deliver, if not nil, posts to the reply address of work that is over. Until it returns the zero time or fails
+	// for good, the mail stays open, its conversation waits, and Deliver is called again at retry.
+	Deliver func(ctx context.Context, d Delivery) (retry time.Time, failed error)
 }
 
 // decode reads a message and completes its baggage.
@@ -118,18 +128,20 @@ func (w *Worker) takes(mailType string) bool {
 	return events.Ledgered(mailType)
 }
 
-// then says what the inbox does next.
-type then int
+// disposition is what an action did with its mail, and so what the loop does next.
+type disposition int
 
 const (
-	acked     then = iota // settled for good
-	nakked                // to come again after a backoff, behind newer mail
-	held                  // kept behind a run without an attempt; read on
-	deferred              // nothing settled; stop reading until a renewal succeeds
-	agentless             // nothing settled; stop reading until the next renewal, there may be an agent then
-	postponed             // nothing settled, the broker did not answer; try again soon
-	unasked               // nothing settled, the ledger did not answer; try again soon
-	ended                 // a successor has the cursor, or the inbox was told to end
+	proceed   disposition = iota // nothing is decided yet
+	acked                        // settled for good
+	nakked                       // to come again after a backoff, behind newer mail
+	aborted                      // the same, because the turn's job could not be stored
+	held                         // left open without an attempt; read on
+	deferred                     // nothing settled; stop reading until a renewal succeeds
+	agentless                    // nothing settled; stop reading until the next renewal, there may be an agent then
+	postponed                    // nothing settled, the broker did not answer; try again soon
+	unasked                      // nothing settled, the ledger or a job's record did not answer; try again soon
+	ended                        // a successor has the cursor, or the inbox was told to end
 )
 
 // trigger is one message of a batch, read.
@@ -138,56 +150,74 @@ type trigger struct {
 	mail events.Mail
 }
 
-// handle takes a batch through the life of a turn (design §6): decoded, ledger
-// asked for each, admitted, attempt recorded, run, completed, settled.
-func (w *Worker) handle(ctx context.Context, in *inbox, b batch) then {
-	m := in.m
+// handle decides whether a batch needs a turn, and if so starts one.
+func (w *Worker) handle(ctx context.Context, in *mailbox, b batch) disposition {
 	all := make([]trigger, len(b.msgs))
 	for i, msg := range b.msgs {
 		mail, err := w.decode(msg)
+		all[i] = trigger{msg.Seq, mail}
 		switch {
 		case err != nil: // it is alone: only readable mail is gathered
-			return w.park(ctx, m, msg, mail, fmt.Sprintf("it cannot be read: %v", err))
+			return w.park(ctx, in, msg, mail, fmt.Sprintf("it cannot be read: %v", err))
+		case in.m.Box == events.Control:
+			return w.control(ctx, in, b, all[i])
 		case !w.takes(mail.Type): // K4: told, settled, never recorded in the ledger
-			return w.park(ctx, m, msg, mail, fmt.Sprintf("mail of type %q runs no turn", clip(mail.Type, maxTool)))
+			return w.park(ctx, in, msg, mail, fmt.Sprintf("mail of type %q runs no turn", clip(mail.Type, maxTool)))
 		}
-		all[i] = trigger{msg.Seq, mail}
 	}
-	todo, v, going := w.without(ctx, in, all, b.seen)
-	if !going {
+	todo, v := w.skipCompleted(ctx, in, all, b.seen)
+	if v != proceed {
 		return v
 	}
-	if w.Runs != nil {
-		if run := w.Runs.Holding(m.Tenure.Lease.ID); run != "" {
-			return w.hold(ctx, m, run, b)
-		}
+	if in.behindPost(todo) {
+		return w.record(ctx, in.m, commands.Settlement{Seen: slices.Concat(seqsOf(todo), b.seen)}, held)
 	}
-	agent, err := w.Agents.Agent(m.Tenure.Lease.ID)
-	if err != nil { // the seat has just left the company, or the node cannot read its revision: no attempt is spent on that
-		w.log(m, todo).Warn(logNoAgent, keyErr, err)
-		return agentless
+	if holder := w.holder(in); holder != "" {
+		return w.hold(ctx, in, holder, b)
 	}
-	epoch, err := w.Admission.MayStart(m.Tenure.Lease.ID)
-	if err != nil || epoch != m.Tenure.Epoch {
+	return w.start(ctx, &attempt{box: in, batch: b, todo: todo})
+}
+
+// admit returns proceed if the seat may start a turn or a launch.
+func (w *Worker) admit(ctx context.Context, in *mailbox) disposition {
+	if !w.ready(ctx, in) { // first, because it can take long
+		return held
+	}
+	epoch, err := w.Admission.MayStart(in.seat())
+	if err != nil || epoch != in.m.Tenure.Epoch {
 		return deferred
 	}
-	most, again := 0, false
-	for _, t := range todo {
-		before, _ := aggregates.OpenMail(m.Cursor().Open, t.seq)
-		if before.Attempts >= Budget { // alone: what failed so often runs singly
-			return w.park(ctx, m, b.msgs[0], t.mail, fmt.Sprintf("%d turns were started on it and none completed", before.Attempts))
-		}
-		most = max(most, before.Attempts)
-		again = again || before.Running
+	return proceed
+}
+
+// start admits an attempt, records it and runs it.
+func (w *Worker) start(ctx context.Context, a *attempt) disposition {
+	m := a.box.m
+	a.log = w.log(m, a.todo)
+	var err error
+	if a.agent, err = w.Agents.Agent(a.box.seat()); err != nil { // the seat has just left the company, or the node cannot read its revision
+		a.log.Warn(logNoAgent, keyErr, err)
+		return agentless
 	}
-	if err := w.Cursors.Attempt(ctx, m, seqsOf(todo), b.seen...); err != nil {
-		return refused(w.log(m, todo), err)
+	if v := w.admit(ctx, a.box); v != proceed {
+		return v
+	}
+	most, again := 0, false
+	for _, t := range a.todo {
+		before, _ := aggregates.OpenMail(m.Cursor().Open, t.seq)
+		most, again, a.cuts = max(most, before.Attempts), again || before.Running, max(a.cuts, before.Cuts)
+	}
+	if most >= Budget { // it is alone: what failed so often runs singly
+		return w.abandon(ctx, a, fmt.Sprintf("%d turns were started on it and none completed", most))
+	}
+	if err := w.Cursors.Attempt(ctx, m, seqsOf(a.todo), a.batch.seen...); err != nil {
+		return refused(a.log, err)
 	}
 	if again {
-		w.log(m, todo).Warn(logRerun, "attempt", most+1)
+		a.log.Warn(logRerun, "attempt", most+1)
 	}
-	in.beat.Waits(stepFor + longest(agent.Runner))
-	return w.run(ctx, in, agent, todo, most+1)
+	a.turn = w.begin(m.Tenure, a.agent, a.todo, most+1)
+	return w.run(ctx, a)
 }
 
 // longest is how long a turn may take by the runner's own bounds.
@@ -198,29 +228,60 @@ func longest(r Runner) time.Duration {
 	return 24 * time.Hour // without bounds of its own, it is hardly ever taken for stuck
 }
 
-// without settles those of the triggers whose work is done already (K1, K2) and
-// returns the rest; going is false when there is nothing to go on with.
-func (w *Worker) without(ctx context.Context, in *inbox, all []trigger, seen []uint64) (todo []trigger, v then, going bool) {
+// skipCompleted settles the triggers that need no turn: their work is done (K1, K2), or a job has taken them. It
+// returns the rest with proceed, if there are any.
+func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, all []trigger, seen []uint64) (todo []trigger, v disposition) {
 	m := in.m
-	done, todo, known := w.ask(ctx, in, all)
+	done, fresh, known := w.ask(ctx, in, all)
 	if !known {
-		return nil, unasked, false
+		return nil, unasked
 	}
-	if len(done) == 0 {
-		return todo, acked, true
-	}
-	seqs := make([]uint64, len(done))
-	for i, d := range done {
-		if d.by.Unanswered && !w.answer(ctx, m.Tenure, d.mail.Answers(), d.by) { // sent twice, it has one id
-			return nil, unasked, false
+	var ack []uint64
+	var last uint64 // of the triggers that are taken out
+	for _, t := range fresh {
+		switch taken, err := w.takenByJob(ctx, t); {
+		case err != nil:
+			return nil, w.jobFailed(in, err)
+		case taken:
+			ack, last = append(ack, t.seq), t.seq
+		default:
+			todo = append(todo, t)
 		}
-		seqs[i] = d.seq
+	}
+	for _, d := range done {
+		if d.by.Unanswered && !w.answer(ctx, m.Tenure, d.mail.Answers(), d.mail.Baggage, d.by) { // sent twice, it has one id
+			return nil, unasked
+		}
+		if last = max(last, d.seq); !w.posts(d.mail, d.by) {
+			ack = append(ack, d.seq)
+		}
 		w.log(m, []trigger{d.trigger}).Info(logTriggerSkipped, "why", events.SkipCompleted)
 		w.report(ctx, m, d.mail.ID, events.SkipCompleted, fmt.Sprintf("recorded at epoch %d by %s", d.by.Epoch, d.by.Owner))
 	}
+	if last == 0 {
+		return todo, proceed
+	}
 	// What is still to run lies on the way to what is done, and stays open.
-	v = w.record(ctx, m, commands.Settlement{Ack: seqs, Done: true, Seen: upTo(slices.Max(seqs), slices.Concat(seen, seqsOf(todo)))}, acked)
-	return todo, v, v == acked && len(todo) > 0
+	if v = w.record(ctx, m, commands.Settlement{Ack: ack, Done: true, Seen: upTo(last, slices.Concat(seen, seqsOf(all)))}, acked); v != acked {
+		return nil, v
+	}
+	for _, d := range done {
+		if w.posts(d.mail, d.by) {
+			in.enqueue(d.trigger, Delivery{Completion: d.by})
+		}
+	}
+	if len(todo) == 0 {
+		return nil, acked
+	}
+	return todo, proceed
+}
+
+// takenByJob reports whether a job has consumed the trigger, or does so now. The job then owes its completion.
+func (w *Worker) takenByJob(ctx context.Context, t trigger) (bool, error) {
+	if w.Jobs == nil {
+		return false, nil
+	}
+	return w.Jobs.Take(ctx, t.seq, t.mail)
 }
 
 // completed is a trigger whose work is done.
@@ -232,7 +293,7 @@ type completed struct {
 // ask asks the ledger which of the triggers are done. known is false while it does not
 // answer and the inbox is patient: then ask again. After that, the triggers without an answer are run
 // (K3).
-func (w *Worker) ask(ctx context.Context, in *inbox, all []trigger) (done []completed, todo []trigger, known bool) {
+func (w *Worker) ask(ctx context.Context, in *mailbox, all []trigger) (done []completed, todo []trigger, known bool) {
 	var c events.TurnCompleted
 	var ok bool
 	var err error
@@ -280,9 +341,13 @@ func upTo(last uint64, seqs []uint64) []uint64 {
 
 // hold keeps a batch behind the run that holds the seat, without an attempt. What
 // was only seen on the way is kept with it: it would be held next.
-func (w *Worker) hold(ctx context.Context, m *commands.Mailbox, run string, b batch) then {
-	if err := w.Cursors.Hold(ctx, m, run, slices.Concat(b.seqs(), b.seen)); err != nil {
-		return refused(w.Log.With(keySeat, m.Tenure.Lease.ID, keyEpoch, m.Tenure.Epoch), err)
+func (w *Worker) hold(ctx context.Context, in *mailbox, run string, b batch) disposition {
+	if in.heldBy != "" && in.heldBy != run {
+		return in.free(ctx) // the batch is read again
+	}
+	in.heldBy = run
+	if err := w.Cursors.Hold(ctx, in.m, run, slices.Concat(b.seqs(), b.seen)); err != nil {
+		return refused(in.log(), err)
 	}
 	return held
 }
@@ -304,7 +369,7 @@ func idsOf(all []trigger) []string {
 }
 
 // refused says what a cursor's answer means for reading on.
-func refused(log *slog.Logger, err error) then {
+func refused(log *slog.Logger, err error) disposition {
 	var fenced *aggregates.FencedError
 	if errors.As(err, &fenced) {
 		log.Warn(logFenced, keyErr, err)
@@ -317,7 +382,7 @@ func refused(log *slog.Logger, err error) then {
 // record writes how messages ended. The turn is over and its effects
 // remain, so it tries until the log answers: without the record the turn would run
 // again. When the inbox is told to end, one more try is made.
-func (w *Worker) record(ctx context.Context, m *commands.Mailbox, e commands.Settlement, v then) then {
+func (w *Worker) record(ctx context.Context, m *commands.Mailbox, e commands.Settlement, v disposition) disposition {
 	log := w.Log.With(keySeat, m.Tenure.Lease.ID, keyEpoch, m.Tenure.Epoch)
 	for {
 		trying, cancel := outlast(ctx)

@@ -75,7 +75,7 @@ var folders = map[string]folderRule{
 		"the host runs seats; turns come to it through an interface of its own"},
 	"secret": {[]string{"company"}, "whatever needs a secret, it is read in one way, and no error tells it"},
 	"child":  {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
-	"turn": {[]string{"child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
+	"turn": {[]string{"internal/job", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
 		"a turn asks for admission through an interface; it may not reach into the host"},
 	"internal/peer": {[]string{"events", "refusal", "broker"},
 		"a request reaches its handler in one way, on this node or another"},

@@ -1,0 +1,67 @@
+package turn
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+)
+
+// WaitError makes a seat start no turn until a time, without spending attempts. Worker.Ready returns it before an
+// attempt. If a runner returns it, the attempt is refunded, and the same mail runs again knowing its earlier calls.
+type WaitError struct {
+	Until time.Time
+	Why   string
+	// Harmless says that the agent has done nothing, so that even one that acts without calls may run again.
+	Harmless bool
+	// Limit, if positive, is how often such errors may cut the same mail short. Then it is parked with Reason.
+	Limit  int
+	Reason string
+}
+
+func (e *WaitError) Error() string { return e.Why }
+
+// Delivery is a message for the reply address of some work.
+type Delivery struct {
+	Tenure  commands.Tenure
+	ReplyTo string
+	// Completion has the reply, unless the work failed. The last of its EventIDs identifies the message.
+	Completion events.TurnCompleted
+	Turn       *Turn // that replied; nil except on the first try
+	First      bool  // no earlier try, here or elsewhere, can have delivered it
+	Notice     bool  // the work waits for a person, and has no reply yet
+}
+
+// Waiting returns why a seat on this node starts no turn for now, or nil.
+func (x *Inboxes) Waiting(handle string) *WaitError {
+	if b := x.of(handle); b != nil {
+		if wait := b.gate.wait.Load(); wait != nil && time.Now().Before(wait.Until) {
+			return wait
+		}
+	}
+	return nil
+}
+
+// ready asks the Ready hook whether the seat may start something.
+func (w *Worker) ready(ctx context.Context, b *mailbox) bool {
+	if w.Ready == nil {
+		return true
+	}
+	err := w.Ready(ctx, b.seat())
+	if err != nil {
+		wait := &WaitError{Why: err.Error()}
+		errors.As(err, &wait)
+		b.gate.waitFor(*wait)
+	}
+	return err == nil
+}
+
+// waitFor makes the seat wait, at least briefly: a time in the past must not make its loop spin.
+func (g *gate) waitFor(wait WaitError) {
+	if soonest := time.Now().Add(readAgain); wait.Until.Before(soonest) {
+		wait.Until = soonest
+	}
+	g.wait.Store(&wait)
+}

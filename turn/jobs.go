@@ -1,0 +1,125 @@
+package turn
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/tool"
+)
+
+// Jobs keeps work that outlives its turn. A Worker calls it only from the loop of a seat that is up.
+type Jobs interface {
+	// Take reports whether the inbox mail at seq belongs to a job, and so must not start a turn: a record names it
+	// already, or it answers an open question.
+	Take(ctx context.Context, seq uint64, mail events.Mail) (bool, error)
+	// Continues reports whether the mail is another seat's answer to a turn whose context was kept.
+	Continues(mail events.Mail) bool
+	// Receive takes the control mail at seq. It returns nil if nothing is left to do, and a refusal for mail
+	// that it does not understand.
+	Receive(ctx context.Context, seq uint64, mail events.Mail) (DueJob, error)
+	// Begin returns the jobs' side of an attempt. due is the job that it resumes, or nil.
+	Begin(t *Turn, due DueJob) JobAttempt
+}
+
+// DueJob is a job whose control mail asks for a launch or a resume.
+type DueJob interface {
+	ID() string
+	// Trigger returns the mail that the agent resumes with, without its data. ok is false if a launch is due.
+	Trigger() (mail events.Mail, ok bool)
+	// Claim ties the job to this message, so that copies are dropped while it waits.
+	Claim(ctx context.Context) error
+	// Launch records the next launch and starts it.
+	Launch(ctx context.Context) error
+	// Stick gives up on resuming until a person retries.
+	Stick(ctx context.Context, why string) error
+}
+
+// JobAttempt is the jobs' side of one attempt at a turn.
+type JobAttempt interface {
+	// Open adds the tools that suspend to the turn, and what it resumes from. It makes an approved call with call.
+	Open(ctx context.Context, call func(name string, args json.RawMessage) (tool.Past, error)) error
+	// Suspended returns the id of the job that the agent has asked for, or "".
+	Suspended() string
+	// Commit stores what outlives the turn. It is safe to repeat.
+	Commit(ctx context.Context, e TurnEnd) error
+	// Launch starts the sandbox whose launch Commit recorded, if any.
+	Launch(ctx context.Context)
+	// Close ends the attempt. recorded says whether the ledger has its completion.
+	Close(recorded bool)
+}
+
+// TurnEnd is what a turn that is over for good leaves to its jobs.
+type TurnEnd struct {
+	Completion events.TurnCompleted
+	Reply      Reply       // the agent's own
+	Calls      []tool.Past // outside calls of this attempt
+	MayLaunch  func() bool // false while the seat is paused or over its budget
+}
+
+// ErrJobEnded is the error of JobAttempt.Open if the job was cancelled after its control mail was read.
+var ErrJobEnded = errors.New("the job has ended")
+
+// control handles one message of the control mailbox. Results are recorded at once. Resumes and launches wait
+// for whatever other turns wait for.
+func (w *Worker) control(ctx context.Context, b *mailbox, found batch, t trigger) disposition {
+	var due DueJob
+	err := insist(ctx, func(ctx context.Context) (err error) {
+		due, err = w.Jobs.Receive(ctx, t.seq, t.mail)
+		return err
+	})
+	switch {
+	case refusal.Is(err, refusal.BadArguments):
+		return w.park(ctx, b, found.msgs[0], t.mail, err.Error())
+	case err != nil || due == nil:
+		return w.settleControl(ctx, b, t.seq, err)
+	}
+	holder := w.holder(b)
+	if behind := holder != "" && holder != due.ID(); behind || !b.gate.admits() {
+		if err := insist(ctx, due.Claim); err != nil {
+			return w.jobFailed(b, err)
+		}
+		if behind {
+			return w.hold(ctx, b, holder, found)
+		}
+		return w.record(ctx, b.m, commands.Settlement{Seen: found.seqs()}, held)
+	}
+	if mail, resumes := due.Trigger(); resumes {
+		return w.start(ctx, &attempt{box: b, batch: found, todo: []trigger{{t.seq, mail}}, due: due})
+	}
+	if v := w.admit(ctx, b); v != proceed {
+		return v
+	}
+	return w.settleControl(ctx, b, t.seq, due.Launch(ctx))
+}
+
+// settleControl settles a control message, unless the change that it asked for failed.
+func (w *Worker) settleControl(ctx context.Context, b *mailbox, seq uint64, err error) disposition {
+	if err != nil {
+		return w.jobFailed(b, err)
+	}
+	return w.record(ctx, b.m, commands.Settlement{Ack: []uint64{seq}}, acked)
+}
+
+func (w *Worker) jobFailed(b *mailbox, err error) disposition {
+	b.log().Warn(logJobUnrecorded, keyErr, err)
+	return unasked
+}
+
+// holder returns the job that holds the seat, or "".
+func (w *Worker) holder(b *mailbox) string {
+	if w.Runs == nil {
+		return ""
+	}
+	return w.Runs.Holding(b.seat())
+}
+
+// JobsChanged tells a seat's loop that it has control mail, or that the job that holds it may have changed.
+func (x *Inboxes) JobsChanged(handle string) {
+	if b := x.of(handle); b != nil {
+		b.remind(events.Control)
+	}
+}

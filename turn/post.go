@@ -1,0 +1,92 @@
+package turn
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+)
+
+// post is a reply that is yet to be delivered. Its mail stays open meanwhile, so a successor delivers it if
+// this node does not.
+type post struct {
+	Delivery
+	seqs         []uint64
+	conversation string
+	due          time.Time
+}
+
+// outbox holds the posts of a mailbox.
+type outbox struct {
+	posts   []*post
+	blocked map[uint64]*post // the posts' own mail, and later mail of their conversations
+}
+
+// posts reports whether the completion of the mail is to be delivered.
+func (w *Worker) posts(mail events.Mail, c events.TurnCompleted) bool {
+	return w.Deliver != nil && mail.Mailbox == events.Inbox && mail.Baggage.ReplyTo != "" && c.Next == ""
+}
+
+// enqueue adds the reply to a trigger. The triggers of one turn share a post.
+func (b *mailbox) enqueue(t trigger, d Delivery) {
+	i := slices.IndexFunc(b.posts, func(p *post) bool { return slices.Equal(p.Completion.EventIDs, d.Completion.EventIDs) })
+	if i < 0 {
+		d.Tenure, d.ReplyTo = b.m.Tenure, t.mail.Baggage.ReplyTo
+		i, b.posts = len(b.posts), append(b.posts, &post{Delivery: d, conversation: t.mail.Conversation, due: time.Now()})
+	}
+	b.posts[i].seqs = append(b.posts[i].seqs, t.seq)
+	b.block(b.posts[i], t.seq)
+}
+
+func (o *outbox) block(p *post, seqs ...uint64) {
+	if o.blocked == nil {
+		o.blocked = map[uint64]*post{}
+	}
+	for _, seq := range seqs {
+		o.blocked[seq] = p
+	}
+}
+
+// behindPost makes the triggers wait if their conversation has a reply to deliver, and reports whether it has.
+func (o *outbox) behindPost(todo []trigger) bool {
+	i := slices.IndexFunc(o.posts, func(p *post) bool { return p.conversation != "" && p.conversation == todo[0].mail.Conversation })
+	if i >= 0 {
+		o.block(o.posts[i], seqsOf(todo)...)
+	}
+	return i >= 0
+}
+
+// nextPost returns the post that is due first, or nil.
+func (o *outbox) nextPost() *post {
+	if len(o.posts) == 0 {
+		return nil
+	}
+	return slices.MinFunc(o.posts, func(a, b *post) int { return a.due.Compare(b.due) })
+}
+
+// deliver tries the post that is due first, and settles its mail unless it is to be retried.
+func (b *mailbox) deliver(ctx context.Context) disposition {
+	w, p := b.worker, b.nextPost()
+	retry, failed := w.Deliver(ctx, p.Delivery)
+	p.Turn, p.First = nil, false
+	if failed == nil && !retry.IsZero() {
+		p.due = retry
+		return held
+	}
+	v := acked
+	if failed != nil { // the cursor keeps it as the seat's last error
+		v = w.record(ctx, b.m, commands.Settlement{Nak: p.seqs, Why: failed.Error()}, acked)
+	}
+	if v == acked {
+		v = w.record(ctx, b.m, commands.Settlement{Ack: p.seqs, Done: failed == nil && p.Completion.Outcome == events.OutcomeDone}, acked)
+	}
+	if v == acked {
+		b.posts = slices.DeleteFunc(b.posts, func(q *post) bool { return q == p })
+		maps.DeleteFunc(b.blocked, func(_ uint64, q *post) bool { return q == p })
+		b.noteSettled(len(p.seqs))
+	}
+	return v
+}
