@@ -178,7 +178,7 @@ func (c *Child) Clean() bool { return c.clean }
 // Exit is how the program ended. Call it after End.
 func (c *Child) Exit() ExitStatus { return c.exit }
 
-// LastWords are the last lines of stderr, shortened. Call it after End.
+// LastWords are the first and the last lines of stderr, shortened. Call it after End.
 func (c *Child) LastWords() []string { return c.stderr.last }
 
 // pipes are the node's ends.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 )
@@ -12,6 +13,7 @@ import (
 const (
 	stderrLine   = 4 << 10 // bytes of one line that are logged
 	stderrRate   = 50      // lines logged in one second; the rest is counted
+	headLines    = 5       // first lines kept for an error: a stack trace begins with its cause
 	tailLines    = 10      // last lines kept for an error
 	tailLineSize = 300     // bytes of each
 )
@@ -49,8 +51,8 @@ func (s *stderrLog) readFrom(r io.Reader) {
 }
 
 func (s *stderrLog) line(text string) {
-	if len(s.last) == tailLines {
-		s.last = append(s.last[:0], s.last[1:]...)
+	if len(s.last) > headLines+tailLines {
+		s.last = slices.Replace(s.last, headLines, headLines+2, "…")
 	}
 	s.last = append(s.last, clip(text))
 

@@ -32,3 +32,11 @@ func TestStderrHasNoSecret(t *testing.T) {
 		}
 	}
 }
+
+// TestLastWordsKeepTheCause: the line that explains a crash comes before its stack trace.
+func TestLastWordsKeepTheCause(t *testing.T) {
+	_, last := child.ReadStderr(strings.NewReader("Cannot find package zod\n"+strings.Repeat("at\n", 40)+"exit"), nil)
+	if got, want := strings.Join(last, " "), "Cannot find package zod at at at at … "+strings.Repeat("at ", 9)+"exit"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -24,7 +24,11 @@ func TestStartError(t *testing.T) {
 		t.Errorf("got %s", got.Raw)
 	}
 	w.add(t, events.StreamFleet, claimSeat("ada", 3, nodeA))
+	if got := string(w.askInbox(t, mailroom{}, query).Data); !strings.Contains(got, why) {
+		t.Errorf("during the retry: got %s", got)
+	}
+	w.add(t, events.StreamFleet, events.SeatEstablished{Handle: "ada", Epoch: 3, Owner: nodeA})
 	if got := string(w.askInbox(t, mailroom{}, query).Data); got != `{"seats":{"edges":[]}}` {
-		t.Errorf("claimed again: got %s", got)
+		t.Errorf("started: got %s", got)
 	}
 }

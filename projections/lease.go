@@ -96,6 +96,7 @@ func claimSeat(rows Rows, r events.Recorded, e events.LeaseClaimed) error {
 	}
 	after := before
 	after.Unproven = nil
+	after.Retrying, _ = before.StartError()
 	after.begin(r, e)
 	if err := beginTenure(rows, after); err != nil {
 		return err
@@ -115,7 +116,7 @@ func endSeat(rows Rows, handle string, epoch uint64, how Ended) error {
 	if !after.finish(epoch, how) {
 		return nil
 	}
-	after.Unproven = nil
+	after.Unproven, after.Retrying = nil, ""
 	if err := endTenure(rows, before.Holder.Claimed, how); err != nil {
 		return err
 	}
@@ -131,7 +132,7 @@ func establish(rows Rows, r events.Recorded, e events.SeatEstablished) error {
 	at, holder := stamp(r), *before.Holder
 	holder.Established, holder.EstablishedAt = r.Seq, &at
 	after := before
-	after.Holder = &holder
+	after.Holder, after.Retrying = &holder, ""
 	if err := handedOver(rows, after); err != nil {
 		return err
 	}

@@ -78,6 +78,8 @@ type Seat struct {
 	Tenancy
 	Paused   *Paused   `json:"paused,omitempty"`   // nil: it is not; rests on no tenure (H3)
 	Unproven *Unproven `json:"unproven,omitempty"` // of the tenure in force (O3)
+	// Retrying is why the previous start failed, while the holder has not established the seat yet.
+	Retrying string `json:"retrying,omitempty"`
 	// HandoffAt is where the seat's open handoff was requested, 0: none is open.
 	HandoffAt uint64 `json:"handoff,omitempty"`
 	Handoff   *Saga  `json:"-"` // that handoff

@@ -8,10 +8,13 @@ import (
 )
 
 // StartError says why the last node that claimed the seat could not start it. failed is false if
-// the seat has a holder now, or needs none.
+// the seat has been started since, or needs no holder.
 func (s Seat) StartError() (why string, failed bool) {
-	if s.Holder != nil || !s.Listed() {
+	if !s.Listed() {
 		return "", false
+	}
+	if s.Holder != nil {
+		return s.Retrying, s.Retrying != ""
 	}
 	return s.Ended.StartError()
 }
