@@ -127,13 +127,14 @@ var notForHumans = [...]struct{ field, why, fix string }{
 	{"learning", "a human's seat remembers nothing", "remove learning"},
 	{"memory", "a human's seat remembers nothing", "remove memory"},
 	{"servers", "a human calls no tools", "remove servers"},
+	{"tools", "a human calls no tools", "remove tools"},
 	{"when_broken", "a human has no turns", "remove when_broken"},
 }
 
 // readRole reads one role. lines has the line of each handle so far, and servers those of the document.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers map[string]ToolServer) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.Fields("handle", "title", "kind", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "slack")
+	fields, ok := n.Fields("handle", "title", "kind", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "slack")
 	if !ok {
 		return role
 	}
@@ -179,6 +180,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers 
 	if names, has := fields.Get("servers"); has {
 		role.Servers = serversOf(names, role, servers)
 	}
+	chooseTools(fields, role.Servers)
 	if broken, has := fields.Get("when_broken"); has {
 		role.Again = readWhenBroken(broken)
 	}

@@ -23,6 +23,10 @@ type ToolServer struct {
 	Calls   int               // at once, of a seat; 0 for the usual
 	Here    bool              // what its tools change stays on the node
 	Reads   []string          // tools that change nothing, although the server does not declare it
+
+	StartTimeout time.Duration // to start and list the tools; 0 for the usual
+	OAuth        *OAuth        // nil: none
+	Tools        []string      // that the role has chosen, with * for any text; nil for all
 }
 
 // MaxCalls is how many calls of a turn are under way at once.
@@ -51,7 +55,7 @@ func readServers(n strictyaml.Place) map[string]ToolServer {
 
 func readServer(n strictyaml.Place, name string) ToolServer {
 	s := ToolServer{Name: name}
-	fields, ok := n.Fields("command", "env", "url", "headers", "timeout", "result", "calls", "effects", "reads")
+	fields, ok := n.Fields("type", "command", "args", "env", "url", "headers", "oauth", "start_timeout", "timeout", "result", "calls", "effects", "reads")
 	if !ok {
 		return s
 	}
@@ -59,6 +63,9 @@ func readServer(n strictyaml.Place, name string) ToolServer {
 	address, remote := fields.Get("url")
 	env, hasEnv := fields.Get("env")
 	headers, hasHeaders := fields.Get("headers")
+	args, hasArgs := fields.Get("args")
+	oauth, hasOAuth := fields.Get("oauth")
+	transport, hasTransport := fields.Get("type")
 	switch {
 	case local == remote:
 		n.Refuse("a server is a program or has a URL", "write command: [program, argument] or url: https://…")
@@ -66,14 +73,15 @@ func readServer(n strictyaml.Place, name string) ToolServer {
 		env.Refuse("is only for programs", "write headers, or remove env")
 	case hasHeaders && local:
 		headers.Refuse("are only for servers with a URL", "write env, or remove headers")
+	case hasArgs && remote:
+		args.Refuse("are only for programs", "remove args")
+	case hasOAuth && local:
+		oauth.Refuse("is only for servers with a URL", "write the credentials into env, or remove oauth")
+	case hasTransport:
+		checkTransport(transport, local)
 	}
 	if local {
-		s.Command = readProgram(command)
-		for _, arg := range s.Command {
-			if len(secretsIn(arg)) > 0 {
-				command.Refuse("has a secret, and everybody on the machine can read a program's arguments", "write the secret into env")
-			}
-		}
+		s.Command = readServerCommand(command, fields)
 		s.Here = slices.ContainsFunc(s.Command, func(arg string) bool { return strings.Contains(arg, SeatDir) })
 	}
 	if remote {
@@ -84,6 +92,18 @@ func readServer(n strictyaml.Place, name string) ToolServer {
 	}
 	if hasHeaders {
 		s.Headers = readTexts(headers)
+	}
+	if hasOAuth {
+		s.OAuth = readOAuth(oauth, s.Headers)
+	}
+	readServerLimits(&s, fields)
+	return s
+}
+
+// readServerLimits reads how long and how much a server may take, and what its tools may change.
+func readServerLimits(s *ToolServer, fields strictyaml.Map) {
+	if timeout, has := fields.Get("start_timeout"); has {
+		s.StartTimeout = readStartTimeout(timeout)
 	}
 	if timeout, has := fields.Get("timeout"); has {
 		s.Timeout = readTimeout(timeout)
@@ -102,7 +122,6 @@ func readServer(n strictyaml.Place, name string) ToolServer {
 	if reads, has := fields.Get("reads"); has {
 		s.Reads, _ = reads.Texts(MaxArgs)
 	}
-	return s
 }
 
 func readURL(n strictyaml.Place) string {
@@ -183,6 +202,9 @@ func serversOf(n strictyaml.Place, role Role, known map[string]ToolServer) []Too
 				for _, text := range texts {
 					checkSecrets(one, text, role.Secrets)
 				}
+			}
+			if s.OAuth != nil {
+				checkSecrets(one, s.OAuth.ClientID+" "+s.OAuth.ClientSecret, role.Secrets)
 			}
 			servers = append(servers, s)
 		}

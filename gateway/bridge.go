@@ -21,6 +21,7 @@ const maxMessage = 16 << 20
 func Bridge(ctx context.Context, in io.Reader, out io.Writer, url, token string) error {
 	b := &bridge{url: url, token: token, out: out}
 	slots := make(chan struct{}, 2*maxCalls) // more wait in the client
+	var requests inFlight
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	lines := bufio.NewScanner(in)
@@ -30,10 +31,16 @@ func Bridge(ctx context.Context, in io.Reader, out io.Writer, url, token string)
 			continue
 		}
 		message := bytes.Clone(lines.Bytes())
+		var asked request
+		if json.Unmarshal(message, &asked) == nil && asked.Method == methodCancelled {
+			requests.cancel(asked.Params.RequestID) // passed on, it could overtake its request
+			continue
+		}
 		slots <- struct{}{}
+		until, done := requests.add(ctx, &asked)
 		asking.Go(func() {
-			defer func() { <-slots }()
-			if err := b.pass(ctx, message); err != nil {
+			defer func() { done(); <-slots }()
+			if err := b.pass(until, message); err != nil && (until.Err() == nil || ctx.Err() != nil) { // a canceled request has no answer
 				b.fail(message, err)
 			}
 		})

@@ -3,6 +3,7 @@ package gateway
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"io"
@@ -17,9 +18,10 @@ import (
 
 // Why a call ended before it was answered.
 var (
-	errOver    = errors.New("the turn is over: stop")
-	errGivenUp = errors.New("the agent stopped waiting for this call, which may have been done: look, and call again if it was not")
-	errNotMade = errors.New("the call was given up before it began, and nothing was done")
+	errOver     = errors.New("the turn is over: stop")
+	errGivenUp  = errors.New("the agent stopped waiting for this call, which may have been done: look, and call again if it was not")
+	errNotMade  = errors.New("the call was given up before it began, and nothing was done")
+	errRepeated = errors.New("a call with this id came before and is not made again; its answer is no longer kept")
 )
 
 // request is a call of a tool.
@@ -30,6 +32,7 @@ type request struct {
 		Name      string          `json:"name"`
 		Arguments json.RawMessage `json:"arguments"`
 		Meta      map[string]any  `json:"_meta"`
+		RequestID json.RawMessage `json:"requestId"` // of a cancellation
 	} `json:"params"`
 }
 
@@ -73,6 +76,11 @@ func (g *Gateway) calling(next http.Handler) http.Handler {
 		if json.Unmarshal(body, &asked) == nil && asked.Method == "tools/call" && asked.answerable() {
 			of, found = t.tool(asked.Params.Name)
 		}
+		if asked.Method == methodCancelled {
+			t.calls.cancel(asked.Params.RequestID)
+			w.WriteHeader(http.StatusAccepted)
+			return
+		}
 		if !found {
 			r.Body = io.NopCloser(bytes.NewReader(body))
 			next.ServeHTTP(w, r)
@@ -82,7 +90,10 @@ func (g *Gateway) calling(next http.Handler) http.Handler {
 			asked.Params.Arguments = json.RawMessage(`{}`)
 		}
 		answer := answerLate(w, g.early)
-		result := t.once(r.Context(), of, asked)
+		ctx, done := t.calls.add(r.Context(), &asked)
+		defer done()
+		result := t.once(ctx, of, asked)
+		t.noteLinks(of, result)
 		if r.Header.Get("Mcp-Protocol-Version") >= typed {
 			result = append([]byte(`{"resultType":"complete",`), result[1:]...)
 		}
@@ -98,8 +109,11 @@ func (t *Session) tool(name string) (of tool.Tool, found bool) {
 	return t.tools[i], true
 }
 
-// maxAnswers is how many answers are kept for calls that come again.
-const maxAnswers = 16
+// What is kept for calls that come again.
+const (
+	maxAnswers = 16
+	maxMade    = 4096 // names of outside calls; a turn may make far fewer
+)
 
 // answer is that of one call.
 type answer struct {
@@ -121,6 +135,14 @@ func (t *Session) once(ctx context.Context, of tool.Tool, asked request) []byte 
 		t.mu.Lock()
 		i := slices.IndexFunc(t.answers, func(a *answer) bool { return a.name == name })
 		if i < 0 {
+			hash := sha256.Sum256([]byte(name))
+			if t.made[hash] {
+				t.mu.Unlock()
+				return shown(of, nil, errRepeated)
+			}
+			if of.Outside && len(t.made) < maxMade {
+				t.made[hash] = true
+			}
 			a := &answer{name: name, given: make(chan struct{})}
 			t.answers = append(t.answers[max(0, len(t.answers)+1-maxAnswers):], a)
 			t.mu.Unlock()
@@ -147,6 +169,7 @@ func (t *Session) first(ctx context.Context, a *answer, of tool.Tool, asked requ
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.answers = slices.DeleteFunc(t.answers, func(o *answer) bool { return o == a })
+		delete(t.made, sha256.Sum256([]byte(a.name)))
 		return result
 	}
 	a.result = result
@@ -187,6 +210,9 @@ func (t *Session) call(ctx context.Context, of tool.Tool, asked request) (result
 func shown(of tool.Tool, value json.RawMessage, err error) []byte {
 	if err == nil && of.Hints != nil && strings.HasPrefix(string(value), "{") {
 		return value // as the server wrote it
+	}
+	if failed, ok := errors.AsType[*tool.ResultError](err); ok {
+		return failed.Result
 	}
 	said := string(value)
 	if err != nil {

@@ -111,30 +111,41 @@ type Session struct {
 	end     context.CancelFunc
 	slots   chan struct{} // of the calls under way
 	asked   chan struct{} // of the requests, which take memory also while they wait
+	calls   inFlight
 
 	mu      sync.Mutex // guards what follows, and that running grows only while the turn is open
 	over    bool
 	listed  bool
-	answers []*answer      // of the newest calls that have a name
-	running sync.WaitGroup // calls; an agent can hold a request open for as long as it lives
+	made    map[[sha256.Size]byte]bool // hashed names of outside calls, which outlive their answers
+	links   map[string]string          // the server that linked to a resource, by URI
+	answers []*answer                  // of the newest calls that have a name
+	running sync.WaitGroup             // calls; an agent can hold a request open for as long as it lives
 }
 
 // Open lets an agent use these tools, until the turn is closed or ctx ends.
 func (g *Gateway) Open(ctx context.Context, tools []tool.Tool, call CallFunc) *Session {
 	t := &Session{Token: rand.Text(), gateway: g, tools: tools, do: call, slots: make(chan struct{}, maxCalls), asked: make(chan struct{}, maxAsked)}
 	t.ctx, t.end = context.WithCancel(ctx)
-	t.server = mcp.NewServer(&mcp.Implementation{Name: "seat", Version: "1"}, &mcp.ServerOptions{Capabilities: &mcp.ServerCapabilities{Tools: &mcp.ToolCapabilities{}}})
+	t.made, t.links = map[[sha256.Size]byte]bool{}, map[string]string{}
+	capabilities := &mcp.ServerCapabilities{Tools: &mcp.ToolCapabilities{}}
+	if len(t.readers()) > 0 {
+		capabilities.Resources = &mcp.ResourceCapabilities{}
+	}
+	t.server = mcp.NewServer(&mcp.Implementation{Name: "seat", Version: "1"}, &mcp.ServerOptions{Capabilities: capabilities, Instructions: tool.Instructions(tools)})
 	for _, one := range tools {
+		if one.Resources { // MCP has methods for that
+			continue
+		}
 		hints := &mcp.ToolAnnotations{OpenWorldHint: &one.Outside}
 		if one.Hints != nil {
 			hints = &mcp.ToolAnnotations{}
 			_ = json.Unmarshal(one.Hints, hints) // it was encoded from the same type
 		}
-		t.server.AddTool(&mcp.Tool{Name: one.Name, Description: one.Does, InputSchema: one.Args, Annotations: hints}, func(context.Context, *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
+		t.server.AddTool(&mcp.Tool{Name: one.Name, Title: one.Title, Description: one.Does, InputSchema: one.Args, Annotations: hints}, func(context.Context, *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
 			return nil, errors.New("send one call in each request")
 		})
 	}
-	t.server.AddReceivingMiddleware(func(next mcp.MethodHandler) mcp.MethodHandler {
+	t.server.AddReceivingMiddleware(t.resources, func(next mcp.MethodHandler) mcp.MethodHandler {
 		return func(ctx context.Context, method string, r mcp.Request) (mcp.Result, error) {
 			if method == "tools/list" {
 				t.mu.Lock()

@@ -28,6 +28,12 @@ type Part interface {
 	Down(ctx context.Context, handle string, mode Mode) error
 }
 
+// Updater is implemented by a Part that depends on the company document.
+type Updater interface {
+	// Applied is called when the node has a new revision of the company. It must not block.
+	Applied()
+}
+
 // Mode is how a seat is taken down.
 type Mode int
 

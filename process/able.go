@@ -66,8 +66,8 @@ func (a *able) check(ctx context.Context, handle string) error {
 	return nil
 }
 
-// applied has run look at the agents of a new revision.
-func (a *able) applied() {
+// Applied implements part.Updater. It has run look at the agents of a new revision.
+func (a *able) Applied() {
 	select {
 	case a.revised <- struct{}{}:
 	default: // it will

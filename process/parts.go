@@ -13,12 +13,12 @@ import (
 	"github.com/seat-tenure/tenure/internal/streams"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
+	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/seat"
-	"github.com/seat-tenure/tenure/servers"
 	"github.com/seat-tenure/tenure/transcript"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -45,8 +45,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 		Served: answers{n}.served, GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) }, // it may be leaving already
 	})
 	n.able = newAble(n)
-	n.servers = servers.New(ctx, agents{n}.servers, n.mark(), n.Log)
-	n.servers.Gone = func(handle string) { n.old.start(serversFolder(n.SeatsDir, handle).Empty()) }
+	n.wireServers(ctx)
 	worker := &turn.Worker{
 		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.shell,
 		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Memory: n.memories, Scope: n.memories.ScopeOf, Observe: n.Metrics.Turns(), Log: n.Log,
@@ -75,12 +74,17 @@ func (n *Node) wireSeats(ctx context.Context) {
 			},
 			Protocol: seat.Protocol,
 		},
-		Parts: append(slices.Clone(n.Parts), n.able, n.servers, n.memories, n.inboxes), Renewed: n.renewed, Twin: n.twin.found,
+		Parts: n.seatParts(), ExtraStartTime: n.serversStartTime, Renewed: n.renewed, Twin: n.twin.found,
 		Watchdog: n.Watchdog, Observe: n.Metrics.Seats(), Now: n.Now, Log: n.Log,
 	})
 	worker.Admission, n.pauses.Turns = n.host, n.host
 	n.Started.Lasts = n.lasts
 	n.inboxes.Reflect = worker.Reflecting(reflecting{agents{n}}, n.memories.LookBackTools)
+}
+
+// seatParts lists the parts of a seat, in the order in which they come up.
+func (n *Node) seatParts() []part.Part {
+	return append(slices.Clone(n.Parts), n.able, n.servers, n.memories, n.inboxes)
 }
 
 // renewed is told which seats' leases were renewed.
@@ -111,8 +115,11 @@ func (n *Node) newRoster() *roster.Keeper {
 		Watched: n.logClock.Watched, Lapsed: answers{n}.lapsed,
 		Working: func(what string) func() { return n.Watchdog.Working(what, workFor) },
 		Complete: func(ctx context.Context, revision uint64) {
-			n.able.applied()
-			n.servers.Applied()
+			for _, p := range n.seatParts() {
+				if updater, ok := p.(part.Updater); ok {
+					updater.Applied()
+				}
+			}
 			n.host.Applied(ctx, revision)
 		},
 		Now: n.Now, Log: n.Log,

@@ -6,11 +6,30 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/servers"
 )
+
+// wireServers makes the part that runs the MCP servers of seats.
+func (n *Node) wireServers(ctx context.Context) {
+	n.servers = servers.New(ctx, agents{n}.servers, n.mark(), n.Log)
+	n.servers.Gone = func(handle string) { n.old.start(serversFolder(n.SeatsDir, handle).Empty()) }
+	// Another node may reach the server. Where none does the seat fails to start, which operators see, and its mail waits.
+	n.servers.Unreachable = func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) } // it may be leaving already
+}
+
+// serversStartTime returns the longest start_timeout of a seat's servers.
+func (n *Node) serversStartTime(handle string) (longest time.Duration) {
+	c, _ := n.roster.Current()
+	role, _ := c.Role(handle)
+	for _, s := range role.Servers {
+		longest = max(longest, s.StartTimeout)
+	}
+	return longest
+}
 
 // serversFolder is where the MCP servers of a seat have their files.
 func serversFolder(seats, handle string) child.Folder {
@@ -56,6 +75,7 @@ func (a agents) servers(ctx context.Context, handle string) ([]servers.Spec, err
 		spec := servers.Spec{
 			Name: s.Name, Dir: home.Work, Env: home.Env, User: user, URL: s.URL, Here: s.Here, Reads: s.Reads,
 			Timeout: s.Timeout, Result: int(s.Result), Calls: s.Calls, Limits: child.Limits(role.Limits), Confined: confined,
+			StartTimeout: s.StartTimeout, Tools: s.Tools,
 		}
 		for _, arg := range s.Command {
 			spec.Command = append(spec.Command, at.Replace(arg))
@@ -71,6 +91,14 @@ func (a agents) servers(ctx context.Context, handle string) ([]servers.Spec, err
 			spec.Env = append(spec.Env[:len(spec.Env):len(spec.Env)], name+"="+at.Replace(env[name]))
 		}
 		spec.Hide = hide
+		if o := s.OAuth; o != nil {
+			client, hideClient, err := a.n.withSecrets(ctx, role, map[string]string{"id": o.ClientID, "secret": o.ClientSecret})
+			if err != nil {
+				return nil, err
+			}
+			spec.OAuth = &servers.ClientCredentials{TokenURL: o.TokenURL, ClientID: client["id"], ClientSecret: client["secret"], Scopes: o.Scopes}
+			spec.Hide = child.Hide{hide, hideClient}.Replace
+		}
 		specs[i] = spec
 	}
 	return specs, nil

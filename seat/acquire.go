@@ -223,9 +223,13 @@ func (h *Host) tooLate(ctx context.Context) bool {
 
 // attach brings the seat's parts up and opens admission.
 func (h *Host) attach(ctx context.Context, a *acquisition) error {
-	ctx, cancel := context.WithTimeout(ctx, setUpTimeout)
+	limit := setUpTimeout
+	if h.deps.ExtraStartTime != nil {
+		limit += h.deps.ExtraStartTime(a.handle)
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	defer h.deps.Watchdog.Working("start of seat "+a.handle, setUpTimeout)()
+	defer h.deps.Watchdog.Working("start of seat "+a.handle, limit)()
 	h.mu.Lock()
 	over, established := h.held[a.handle].over, h.held[a.handle].established
 	h.mu.Unlock()

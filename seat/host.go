@@ -83,6 +83,8 @@ type Deps struct {
 	Gates    Gates
 	// Parts of each seat, in the order in which they come up.
 	Parts []part.Part
+	// ExtraStartTime, if set, returns how much longer than usual the parts of a seat may take to come up.
+	ExtraStartTime func(handle string) time.Duration
 	// Renewed is told, after every round, which seats were renewed: turns that were deferred may
 	// start now (A2). It must not block.
 	Renewed func(handles []string)

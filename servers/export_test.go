@@ -6,7 +6,23 @@ import "time"
 func RetryAfter(first time.Duration) { retryFirst = first }
 
 // Settled waits until no server is being started or ended beside the seats.
-func (s *Servers) Settled() { s.beside.Wait() }
+func (s *Servers) Settled() {
+	for tick := time.Tick(time.Millisecond); s.reconciling(); {
+		<-tick
+	}
+	s.beside.Wait()
+}
+
+func (s *Servers) reconciling() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, st := range s.seats {
+		if st.phase == working || st.pending.any() {
+			return true
+		}
+	}
+	return false
+}
 
 // WarmWithin has Warm wait no longer than this for a slot.
 func (s *Servers) WarmWithin(limit time.Duration) { s.warmWait = limit }
@@ -18,12 +34,11 @@ func (s *Servers) Busy() {
 	}
 }
 
-// Delays reports whether the seat's next turn would wait for something.
-func (s *Servers) Delays(handle string) bool {
-	seat := s.seats[handle]
-	free := seat.changing.TryLock()
-	if free {
-		seat.changing.Unlock()
-	}
-	return !free
-}
+// ProbeWithin gives a server this long to show that it does not hang.
+func ProbeWithin(limit time.Duration) { probeTimeout = limit }
+
+// Pure parts, for fuzzing.
+var (
+	Normalize    = normalize
+	OfferedNames = offeredNames
+)

@@ -35,6 +35,7 @@ func TestMain(m *testing.M) {
 		return
 	}
 	servers.RetryAfter(10 * time.Millisecond)
+	servers.ProbeWithin(time.Second)
 	os.Setenv("GORACE", "atexit_sleep_ms=0")
 	goleak.VerifyTestMain(m)
 }
@@ -42,6 +43,9 @@ func TestMain(m *testing.M) {
 // serve is a server that behaves in one of several ways.
 func serve(how string) {
 	switch how {
+	case "serial":
+		serveSerially()
+		return
 	case "silent":
 		unix.Pause()
 	case "crash":

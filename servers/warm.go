@@ -2,6 +2,8 @@ package servers
 
 import (
 	"context"
+	"slices"
+	"time"
 )
 
 // ahead has the servers that a handoff prepares for a seat.
@@ -38,7 +40,15 @@ func (s *Servers) Warm(ctx context.Context, handle string) error {
 	s.mu.Unlock()
 	select {
 	case <-one.begun:
-		<-one.ready
+		var slow <-chan time.Time // a handoff does not wait as long as some servers may take; Up waits for the rest
+		if slices.ContainsFunc(specs, func(spec Spec) bool { return spec.StartTimeout > startTimeout }) {
+			slow = time.After(startTimeout)
+		}
+		select {
+		case <-one.ready:
+		case <-slow:
+			return nil
+		}
 	case <-one.ready:
 	case <-waiting.Done():
 		return ctx.Err() // nil if only other seats are slow: an error would count as a refusal, and prepare goes on

@@ -232,3 +232,6 @@ func (n Place) child(e entry) Place {
 	}
 	return Place{v: e.value, path: path, report: n.report}
 }
+
+// IsText reports whether the value is text.
+func (n Place) IsText() bool { return n.v.kind == kindText }

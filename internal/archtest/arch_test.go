@@ -25,6 +25,7 @@ var shell = []string{
 	"openai",
 	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
 	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/robust",
+	"internal/mcpclient", "internal/tracing",
 }
 
 // folderRule is a row of the import table: what a folder, with all below it that
@@ -84,7 +85,9 @@ var folders = map[string]folderRule{
 	"internal/job": {[]string{"events", "refusal"}, "how a job changes, and what it owes, follows from its record alone"},
 	"internal/jobhost": {[]string{"events", "refusal", "company", "commands", "broker", "part", "tool", "turn", "internal/job", "internal/sandbox"},
 		"jobs are a part of the seat; memory and inboxes come as interfaces"},
-	"servers": {[]string{"child", "part", "tool"},
+	"internal/mcpclient": {[]string{"child"}, "what became of a request is decided from that request alone, whoever made it"},
+	"internal/tracing":   {[]string{"events"}, "spans know names and numbers of the work, and never its content"},
+	"servers": {[]string{"internal/mcpclient", "internal/tracing", "child", "part", "tool"},
 		"a seat's MCP servers come up and go down with it, whoever calls their tools"},
 	"internal/cron": {nil, "due times are computed in one way, for validation and for firing"},
 	"internal/schedule": {[]string{"events", "company", "internal/cron"},
@@ -179,6 +182,8 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/standard-webhooks/", []string{"internal/hook"}, nil, "deliveries are verified where they arrive"},
 	{"github.com/blevesearch/", []string{"recall"}, nil, "word breaking and stems are for searching texts, and nothing else reads them"},
 	{"github.com/modelcontextprotocol/", []string{"gateway", "servers", "cmd", "internal/cli"}, []string{"turn"}, "gateway/ speaks MCP with agents, and servers/ with servers; the demo company in cmd/ has one"},
+	{"golang.org/x/oauth2", []string{"internal/mcpclient"}, nil, "only MCP servers take access tokens"},
+	{"go.opentelemetry.io/", []string{"internal/tracing"}, nil, "what a span records is decided in one place"},
 	{"github.com/google/jsonschema-go", []string{"tool"}, nil, "what a tool's arguments may be is read off their type, once"},
 	{"github.com/google/uuid", append([]string{"company"}, shell...), nil, "ids are minted at the edge and travel inside commands; company/ derives an agent's from its name (G1)"},
 	{"github.com/klauspost/compress", []string{"broker", "badgerstore", "cmd", "internal/cli", "bench"}, nil, "compression belongs to what stores or ships"},

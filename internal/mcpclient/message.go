@@ -1,0 +1,80 @@
+package mcpclient
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"strconv"
+	"strings"
+)
+
+const (
+	methodInitialize = "initialize"
+	methodProbe      = "tools/list" // not ping, which hand-written servers often ignore
+
+	// CodeMethodNotFound is the code of the RPCError for a method that the peer does not have.
+	CodeMethodNotFound = -32601
+)
+
+var (
+	// ErrExited means that the server's program has ended.
+	ErrExited = errors.New("it ended")
+
+	errTooLong      = errors.New("it has more than 8 MiB")
+	errDisconnected = errors.New("it ended the connection")
+)
+
+// RPCError is an error that the server sent as its response.
+type RPCError struct {
+	Code    int64  `json:"code"`
+	Message string `json:"message"`
+}
+
+func (e *RPCError) Error() string { return e.Message }
+
+// RefusedError means that a request was not executed: it was never sent, or the server turned it away.
+type RefusedError struct {
+	Err    error
+	Status int  // of the HTTP response; 0 if there was none
+	Retry  bool // the session or the access token has expired, so the request may succeed with a new one
+}
+
+func (e *RefusedError) Error() string { return e.Err.Error() }
+
+func (e *RefusedError) Unwrap() error { return e.Err }
+
+// message is a JSON-RPC request, notification or response.
+type message struct {
+	Version string          `json:"jsonrpc"`
+	ID      json.RawMessage `json:"id,omitempty"`
+	Method  string          `json:"method,omitempty"`
+	Params  any             `json:"params,omitempty"`
+	Result  json.RawMessage `json:"result,omitempty"`
+	Error   *RPCError       `json:"error,omitempty"`
+}
+
+// encode returns the message as one line, with its newline.
+func (m message) encode() ([]byte, error) {
+	m.Version = "2.0"
+	var line bytes.Buffer
+	enc := json.NewEncoder(&line)
+	enc.SetEscapeHTML(false)
+	if err := enc.Encode(m); err != nil {
+		return nil, &RefusedError{Err: err}
+	}
+	return line.Bytes(), nil
+}
+
+func decode(data []byte) (m message, ok bool) {
+	err := json.Unmarshal(data, &m)
+	return m, err == nil && m.Version == "2.0"
+}
+
+// respondsTo returns the id of the request that m answers, or "". Some servers echo 7 as 7.0 or "7".
+func (m message) respondsTo() string {
+	id, err := strconv.ParseFloat(strings.Trim(string(m.ID), `"`), 64)
+	if err != nil || m.Method != "" {
+		return ""
+	}
+	return strconv.FormatFloat(id, 'f', -1, 64)
+}

@@ -1,0 +1,102 @@
+package servers
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/seat-tenure/tenure/internal/mcpclient"
+	"github.com/seat-tenure/tenure/tool"
+)
+
+const (
+	methodCall = "tools/call"
+	maxSends   = 3 // of a request that is refused for an expired session or token
+)
+
+// request has the server execute a request at most once. This is the only place that sends one again, and it does so
+// only after that very request was refused. The errors are those of package mcpclient.
+func (s *server) request(ctx context.Context, method string, params map[string]any) (json.RawMessage, error) {
+	for sends := 1; ; sends++ {
+		l, err := s.connected(ctx)
+		if err != nil {
+			return nil, &mcpclient.RefusedError{Err: err}
+		}
+		result, err := s.send(ctx, l, method, params)
+		refused, ok := errors.AsType[*mcpclient.RefusedError](err)
+		if !ok {
+			return result, err
+		}
+		if !refused.Retry || sends == maxSends {
+			return nil, fmt.Errorf("the server %s did not take the request: %w", s.Name, err)
+		}
+	}
+}
+
+func (s *server) send(ctx context.Context, l *link, method string, params map[string]any) (json.RawMessage, error) {
+	if method == methodList { // the caller's start timeout applies
+		return l.call(ctx, method, params)
+	}
+	ctx, cancel := s.within(ctx, cmp.Or(s.Timeout, callFor), "it did not answer")
+	defer cancel()
+	result, err := l.call(ctx, method, params)
+	if errors.Is(err, mcpclient.ErrExited) && !errors.As(err, new(*mcpclient.RefusedError)) {
+		stderr, _ := l.endProgram(context.WithoutCancel(ctx)) // what is left is ended with the seat
+		err = fmt.Errorf("%w during the call, and may have done it%s", err, stderr)
+	}
+	return result, err
+}
+
+// call calls the tool that the server knows by this name.
+func (s *server) call(ctx context.Context, name string, args json.RawMessage) (json.RawMessage, error) {
+	if len(args) == 0 || string(args) == "null" {
+		args = json.RawMessage(`{}`) // many servers refuse null
+	}
+	return s.serve(ctx, name, func() (json.RawMessage, error) {
+		return s.request(ctx, methodCall, map[string]any{"name": name, "arguments": args})
+	})
+}
+
+// serve runs an agent's call in one of the server's slots, and turns its outcome into that of a tool.
+func (s *server) serve(ctx context.Context, name string, call func() (json.RawMessage, error)) (json.RawMessage, error) {
+	if s.slots != nil {
+		if !s.slots.take(ctx) {
+			return nil, tool.Refuse(name, "%w, while other calls of the server %s were under way", context.Cause(ctx), s.Name)
+		}
+		defer s.slots.free()
+	}
+	raw, err := call()
+	if err == nil {
+		return s.result(raw)
+	}
+	isRefused := errors.As(err, new(*mcpclient.RefusedError))
+	if !isRefused && errors.As(err, new(*mcpclient.RPCError)) {
+		return nil, s.hidden(err)
+	}
+	if ctx.Err() == nil && unreachable(err) && (isRefused || s.URL != "") { // a program is restarted by the next call
+		s.stale.Store(true)
+		s.failed()
+	}
+	switch {
+	case isRefused:
+		return nil, tool.Refuse(name, "%w", s.hidden(err))
+	case ctx.Err() != nil:
+		err = context.Cause(ctx)
+	case errors.Is(err, mcpclient.ErrExited):
+		err = fmt.Errorf("the server %s: %w", s.Name, err)
+	default:
+		err = fmt.Errorf("the server %s may have done the call, and its answer did not arrive: %w", s.Name, s.hidden(err))
+	}
+	return nil, &tool.UnheardError{Err: err}
+}
+
+// unreachable reports whether an error suggests that no request gets through, as opposed to this one alone.
+func unreachable(err error) bool {
+	if refused, ok := errors.AsType[*mcpclient.RefusedError](err); ok {
+		return refused.Status == 0 || refused.Status == http.StatusUnauthorized
+	}
+	return err != nil && !errors.As(err, new(*mcpclient.RPCError))
+}

@@ -1,0 +1,88 @@
+package servers
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/mcpclient"
+)
+
+// probeTimeout is the least time that a server gets to show that it does not hang.
+var probeTimeout = 5 * time.Second
+
+// maxTimeouts is how many calls in a row may time out before a server counts as hung, although it answers probes.
+const maxTimeouts = 3
+
+// link is a connection to a server, and the evidence of whether the server hangs.
+type link struct {
+	session *mcpclient.Session
+	proc    *child.Child // nil for a server at a URL
+
+	mu        sync.Mutex  // guards what follows
+	suspect   bool        // a request went unanswered
+	timeouts  int         // calls in a row
+	deadlines []time.Time // of the requests that have no answer yet, abandoned ones included
+}
+
+// call sends a request that may take until ctx's deadline.
+func (l *link) call(ctx context.Context, method string, params any) (json.RawMessage, error) {
+	deadline, _ := ctx.Deadline()
+	l.mu.Lock()
+	l.deadlines = append(slices.DeleteFunc(l.deadlines, time.Now().After), deadline)
+	l.mu.Unlock()
+	result, err := l.session.Call(ctx, method, params)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err != nil && ctx.Err() != nil {
+		if l.suspect = true; errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			l.timeouts++
+		}
+		return nil, err
+	}
+	if i := slices.IndexFunc(l.deadlines, deadline.Equal); i >= 0 {
+		l.deadlines = slices.Delete(l.deadlines, i, i+1)
+	}
+	if method == methodCall {
+		l.timeouts = 0
+	}
+	return result, err
+}
+
+// hangs reports whether a server that left a request unanswered has stopped working. A server that does one thing at a
+// time may only be busy, so it is not condemned before its calls have had their whole timeout.
+func (s *server) hangs(ctx context.Context, l *link) bool {
+	l.mu.Lock()
+	suspect, timeouts, busy := l.suspect, l.timeouts, time.Duration(0)
+	for _, deadline := range l.deadlines {
+		busy = max(busy, time.Until(deadline))
+	}
+	l.mu.Unlock()
+	if !suspect {
+		return false
+	}
+	if timeouts >= maxTimeouts && busy <= 0 {
+		return true
+	}
+	ctx, cancel := s.within(ctx, max(busy, probeTimeout), "it did not answer")
+	defer cancel()
+	hung := !l.session.Responds(ctx)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.suspect = hung
+	return hung
+}
+
+// endProgram ends the program, and returns what it wrote to stderr as the end of an error message.
+func (l *link) endProgram(ctx context.Context) (stderr string, err error) {
+	err = l.proc.End(ctx, child.Farewell{Polite: true})
+	if last := l.proc.LastWords(); len(last) > 0 {
+		return "; its last words: " + strings.Join(last, " | "), err
+	}
+	return "; it wrote nothing to stderr", err
+}
