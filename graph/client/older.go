@@ -103,7 +103,7 @@ func prune(query string, variables map[string]any, gaps []gap) (pruned string, n
 	if err != nil || len(doc.Operations) != 1 {
 		return "", &gaps[0]
 	}
-	op := doc.Operations[0]
+	op, before := doc.Operations[0], format(doc)
 	p := pruner{gaps: gaps, variables: variables, declared: op.VariableDefinitions}
 	for _, root := range op.SelectionSet {
 		if g := p.selection(root); g != nil {
@@ -114,6 +114,9 @@ func prune(query string, variables map[string]any, gaps []gap) (pruned string, n
 		if g := p.selections(&f.SelectionSet); g != nil {
 			return "", g
 		}
+	}
+	if format(doc) == before {
+		return "", &gaps[0]
 	}
 	// A variable that is declared and not used is an error.
 	op.VariableDefinitions = nil
