@@ -66,11 +66,11 @@ func (c Company) HumanOf(sender string) (handle string, ok bool) {
 
 // humans collects the references between roles, which can be checked only after all roles are read.
 type humans struct {
-	supervisors []strictyaml.Place
-	slackUsers  map[string]string // handle by member id
+	supervisors, approvals []strictyaml.Place
+	slackUsers             map[string]string // handle by member id
 }
 
-// read reads the keys of a role that concern jobs. The role's kind, runner and program must have been read.
+// read reads the keys of a role that concern jobs. The role's kind, runner, program and servers must have been read.
 func (h *humans) read(role *Role, fields strictyaml.Map) {
 	if role.Kind == Human {
 		refuseProgram(fields, "a human has no jobs", "supervisor", "approve", "sandbox")
@@ -89,7 +89,9 @@ func (h *humans) read(role *Role, fields strictyaml.Map) {
 		}
 	}
 	if n, ok := fields.Get("approve"); ok {
-		role.Approve, _ = n.Texts(MaxArgs)
+		if role.Approve = readApprove(n, *role); len(role.Approve) > 0 {
+			h.approvals = append(h.approvals, n)
+		}
 	}
 	if n, ok := fields.Get("sandbox"); ok {
 		role.Sandbox = readSandbox(n, *role)
@@ -110,8 +112,13 @@ func (h *humans) readSlackUser(n strictyaml.Place, handle string) string {
 	return id
 }
 
-// check refuses supervisors that are not human roles.
+// check refuses supervisors that are not human roles, and warns of approvals that an agent could give.
 func (h *humans) check(roles []Role) {
+	if i := slices.IndexFunc(roles, Role.canReadNodeToken); i >= 0 {
+		for _, n := range h.approvals {
+			n.Warn("the agent of "+roles[i].Handle+" can read the node's token, and approve calls with it", "set user or confine on every role that runs a program")
+		}
+	}
 	var handles []string
 	for _, r := range roles {
 		if r.Kind == Human {
@@ -130,6 +137,28 @@ func (h *humans) check(roles []Role) {
 		}
 		n.Refuse("the company has no human role "+strictyaml.Quote(name), fix)
 	}
+}
+
+func readApprove(n strictyaml.Place, role Role) []string {
+	entries, _ := n.Texts(MaxArgs)
+	for _, entry := range entries {
+		if !role.mayHaveTool(entry) {
+			n.Warn(strictyaml.Quote(entry)+" can match no tool, so nodes will refuse the seat", "write send, SERVER__TOOL or SERVER__* with one of the role's servers")
+		}
+	}
+	return entries
+}
+
+func (r Role) canReadNodeToken() bool {
+	runsProgram := len(r.Runner.Exec.Program) > 0 || r.Runner.Agent.Name != "" || r.Sandbox != nil && r.Sandbox.Local()
+	return runsProgram && r.User == "" && !r.Confine
+}
+
+// mayHaveTool reports whether an entry of Approve can match. Only a running server knows its tools.
+func (r Role) mayHaveTool(entry string) bool {
+	return approves(entry, "send") || slices.ContainsFunc(r.Servers, func(s ToolServer) bool {
+		return strings.HasPrefix(entry, s.Name+"__") || approves(entry, s.Name+"__")
+	})
 }
 
 func readSandbox(n strictyaml.Place, role Role) *events.SandboxSpec {

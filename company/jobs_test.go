@@ -14,13 +14,17 @@ import (
 
 // parseDev parses a company whose role dev has the given keys.
 func parseDev(keys string) (company.Company, error) {
-	return company.Parse("company.yaml", []byte(`
+	return company.Parse("company.yaml", devDocument(keys))
+}
+
+func devDocument(keys string) []byte {
+	return []byte(`
 company: {name: Acme}
 servers: {shop: {command: [shop]}}
 roles:
-  - {handle: dev, `+keys+`}
+  - {handle: dev, ` + keys + `}
   - {handle: ada, kind: human, slack_user: U024BE7LH}
-`))
+`)
 }
 
 func TestSandboxDefaults(t *testing.T) {
@@ -85,6 +89,19 @@ func TestApprovalsAndSenders(t *testing.T) {
 	for sender, want := range map[string]string{"ada": "ada", "slack:U024BE7LH": "ada", "dev": "", "slack:": ""} {
 		if got, _ := c.HumanOf(sender); got != want {
 			t.Errorf("HumanOf(%q) = %q, want %q", sender, got, want)
+		}
+	}
+}
+
+func TestApproveWarnings(t *testing.T) {
+	for keys, want := range map[string]string{
+		`approve: [send]`:                          "can read the node's token",
+		`user: dev, approve: [order]`:              "can match no tool",
+		`confine: bwrap, approve: [shop__*, send]`: "",
+	} {
+		got := company.Warnings("company.yaml", devDocument("runner: {exec: [a]}, servers: [shop], "+keys))
+		if len(got) != min(1, len(want)) || !strings.Contains(fmt.Sprint(got), want) {
+			t.Errorf("%s: got %v, want %q", keys, got, want)
 		}
 	}
 }

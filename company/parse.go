@@ -175,12 +175,12 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers 
 		role.MemoryScope = readMemory(memory)
 	}
 	readProgramOf(&role, fields)
-	people.read(&role, fields)
 	readTriggersOf(&role, fields)
 	if names, has := fields.Get("servers"); has {
 		role.Servers = serversOf(names, role, servers)
 	}
 	chooseTools(fields, role.Servers)
+	people.read(&role, fields)
 	if broken, has := fields.Get("when_broken"); has {
 		role.Again = readWhenBroken(broken)
 	}

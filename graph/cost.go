@@ -93,6 +93,7 @@ func costs() generated.ComplexityRoot {
 		return listCost(child+costLogRead, first, 50)
 	}
 	c.Subscription.Events = func(child int, _ *model.EventFilter, _ *string) int { return child + costLogRead }
+	jobCosts(&c)
 	memoryCosts(&c)
 	return c
 }

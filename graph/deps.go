@@ -33,6 +33,7 @@ type Deps struct {
 	Mailboxes   Mailboxes
 	Memories    Memories
 	Transcripts Transcripts
+	Jobs        Jobs // nil in a replay
 
 	// Tokens returns the tokens that are valid now. Every path but /health and /ready asks for
 	// one.

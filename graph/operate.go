@@ -108,6 +108,11 @@ func (m mutationResolver) operate(ctx context.Context, by Act, op Operation) (mo
 	if err := line("reason", by.Reason, maxReason); err != nil {
 		return nil, err
 	}
+	return m.perform(ctx, by, op)
+}
+
+// perform is operate for an operation that needs no reason.
+func (m mutationResolver) perform(ctx context.Context, by Act, op Operation) (model.OperationResult, error) {
 	ctx, end, err := m.begin(ctx)
 	if err != nil {
 		return nil, err

@@ -21,6 +21,7 @@ type Set struct {
 	registry *prometheus.Registry
 	seats    *seats
 	turns    *turns
+	jobs     *jobs
 }
 
 // New returns the metrics of a node of that build, all at zero.
@@ -33,6 +34,7 @@ func New(version string) *Set {
 	s.registry.MustRegister(
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), build,
 	)
+	s.jobs = newJobs(s.registry)
 	s.seats, s.turns = newSeats(s.registry), newTurns(s.registry)
 	return s
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
@@ -47,6 +48,7 @@ type Deps struct {
 	Mail     graph.Mailboxes  // what is kept of it
 	Memories *memory.Memories // of the seats that run here
 	Pauses   *turn.Pauses     // of the same
+	Jobs     jobs
 	Now      clock.Source
 	Log      *slog.Logger
 }
@@ -92,6 +94,7 @@ type busArgs struct {
 	Summary  string        `json:"summary,omitempty"` // of the skill
 	Body     string        `json:"body,omitempty"`
 	Mail     []uint64      `json:"mail,omitempty"` // positions in MAIL
+	Job      *job.Decision `json:"job,omitempty"`
 }
 
 type busDone struct {
@@ -123,7 +126,7 @@ func (o *Operator) works() map[string]work {
 		cmdDrain: unlessDry(o.drain), cmdCordon: unlessDry(o.cordon), cmdUncordon: unlessDry(o.uncordon),
 		cmdMove: o.move, cmdRelease: o.release,
 		cmdForget: o.forget, cmdPin: o.pin, cmdRestore: o.restore, cmdTeach: o.teach,
-		cmdDrop: o.dropMail,
+		cmdDrop: o.dropMail, cmdJob: o.decideJobHere,
 	}
 }
 
@@ -217,6 +220,9 @@ func (o *Operator) on(ctx context.Context, node string, only events.Incarnation,
 // change.
 func (o *Operator) Operate(ctx context.Context, by graph.Act, op graph.Operation) (graph.Done, error) {
 	ctx = whileAsked(ctx, o.Now)
+	if op, ok := op.(graph.DecideJob); ok {
+		return o.decideJob(ctx, by, op)
+	}
 	if !by.DryRun {
 		return o.act(ctx, by, op)
 	}

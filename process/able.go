@@ -60,6 +60,9 @@ func (a *able) check(ctx context.Context, handle string) error {
 	if err != nil {
 		return nil // the seat is leaving the company
 	}
+	if err := a.n.checkSandbox(ctx, handle); err != nil {
+		return err
+	}
 	if runner, needs := agent.Runner.(interface{ Check(context.Context) error }); needs {
 		return runner.Check(ctx)
 	}

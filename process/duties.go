@@ -52,6 +52,7 @@ func (n *Node) wireDuties() error {
 		Watch: n.Watchdog.Watch,
 	},
 		duty.Duty{Name: dutyMaintenance, Every: n.Config.Mailbox.Tick, Tick: n.retire.Tick},
+		n.waiterDuty(),
 		duty.Duty{Name: dutyRetention, Every: cmp.Or(n.Prune, retentionEvery), Tick: renewals.Tick},
 		duty.Duty{Name: dutyLearning, Every: learningEvery, Tick: n.learning().Tick},
 	)

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/gateway"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/sandbox"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/part"
@@ -57,6 +58,8 @@ type Given struct {
 	Chat       *openai.Chat       // holds seats and looks back at turns; nil: there is no language model
 
 	Secrets secret.Vault // of the seats' programs
+
+	Sandboxes sandbox.Provider // replaces all providers in tests
 
 	Parts  []part.Part                    // what each seat has besides its inbox
 	Runner func(company.Role) turn.Runner // runs a seat's turns; nil: the programs that the company names

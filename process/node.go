@@ -26,6 +26,7 @@ import (
 type Node struct {
 	Given
 	self events.Incarnation
+	sandboxParts
 
 	mail     *broker.Mailboxes
 	logClock *broker.LogClock
@@ -84,6 +85,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 	if err := insist(ctx, func(ctx context.Context) error { return n.roster.Start(ctx, g.Company) }); err != nil {
 		return nil, err
 	}
+	n.wireSandboxes()
 	n.wireSeats(ctx)
 	if err := n.wireDuties(); err != nil {
 		return nil, err

@@ -138,12 +138,13 @@ func (n *Node) newOperator() (*operate.Operator, error) {
 	n.asker.Serve()
 	n.written = &transcript.Collector{Here: n.transcripts, Self: n.self, Bus: bus, View: n.view}
 	n.written.Serve()
+	n.sandboxRouter.Serve(bus, n.self)
 	n.bus = bus
 	n.learns()
 	return operate.New(operate.Deps{
 		Self: n.self, Bus: bus, Host: n.host, Store: n.Store, Shell: n.shell, Views: n.Views,
 		Copy: answers{n}.Copy, Company: n.roster.Current, Lapsed: answers{n}.lapsed, Unseen: n.logClock.UnseenFor, Retire: n.retire.Retire,
-		Progress: n.progress, Mail: answers{n}, Memories: n.memories, Pauses: n.pauses, Now: n.Now, Log: n.Log,
+		Progress: n.progress, Mail: answers{n}, Memories: n.memories, Pauses: n.pauses, Jobs: n.jobAccess(), Now: n.Now, Log: n.Log,
 	}), nil
 }
 
@@ -176,6 +177,8 @@ func (n *Node) parts() []func(context.Context) error {
 		n.able.run,
 		n.memories.Run,
 		n.transcripts.Run,
+		n.localSandboxes.Run,
+		n.waiter.Run,
 		n.inboxes.Run,
 		n.roster.Run,
 		n.operator.Run,

@@ -24,7 +24,7 @@ type Accepted struct {
 var argumentTypes = map[string]string{
 	"id": "ID!", "handle": "ID!", "to": "ID!", "deadline": "Duration", "positions": "[Position!]!",
 	"now": "Boolean", "stopTurn": "Boolean", "dryRun": "Boolean", "reason": "String!",
-	"name": "String!", "pinned": "Boolean", "summary": "String", "body": "String!",
+	"name": "String!", "pinned": "Boolean", "summary": "String", "body": "String!", "text": "String!", "launch": "Int",
 }
 
 // DryRun says what a command would do.

@@ -364,6 +364,80 @@ type Forgotten struct {
 
 func (Forgotten) IsMemoryContent() {}
 
+// Work on which a turn has suspended. Fields that do not apply are null.
+type Job struct {
+	// Its id.
+	ID string `json:"id"`
+	// Its seat.
+	Handle string `json:"handle"`
+	// What it waits for.
+	Kind JobKind `json:"kind"`
+	// Its state.
+	State JobState `json:"state"`
+	// The result with which the agent resumes.
+	Outcome *JobOutcome `json:"outcome,omitempty"`
+	// How it ended.
+	End *JobEnd `json:"end,omitempty"`
+	// Why it failed, is stuck, or was denied or cancelled.
+	Why *string `json:"why,omitempty"`
+	// The person who decides; null for any operator.
+	To *string `json:"to,omitempty"`
+	// Who decided.
+	By *string `json:"by,omitempty"`
+	// What the sandbox's command reads on stdin.
+	Brief *string `json:"brief,omitempty"`
+	// Its latest question.
+	Question *string `json:"question,omitempty"`
+	// The answer to that question.
+	Answer *string `json:"answer,omitempty"`
+	// The tool that needs approval.
+	Tool *string `json:"tool,omitempty"`
+	// The arguments with which that tool is called.
+	Arguments JSON `json:"arguments,omitempty"`
+	// The last 64 KiB of the command's stdout, or the approved call's value as JSON text.
+	Result *string `json:"result,omitempty"`
+	// The command's exit code.
+	ExitCode *int `json:"exitCode,omitempty"`
+	// The reply of the resumed turn.
+	Reply JSON `json:"reply,omitempty"`
+	// The job on which the resumed turn suspended.
+	Next *string `json:"next,omitempty"`
+	// Number of the command's latest launch, from 1.
+	Launch *int `json:"launch,omitempty"`
+	// The node that hosts its local sandbox.
+	Node *string `json:"node,omitempty"`
+	// The process that changed it last.
+	Owner string `json:"owner"`
+	// The tenure that changed it last.
+	Epoch Epoch `json:"epoch"`
+	// The conversation in which the agent resumes, and in which mail can answer.
+	Conversation string `json:"conversation"`
+	// The mail whose turn suspended.
+	EventIds []string `json:"eventIds"`
+	// When the turn suspended.
+	Created time.Time `json:"created"`
+	// When it ended.
+	Ended *time.Time `json:"ended,omitempty"`
+}
+
+// A page of jobs.
+type JobConnection struct {
+	// The jobs of this page.
+	Edges []*JobEdge `json:"edges"`
+	// Whether the list goes on, and from where.
+	PageInfo *PageInfo `json:"pageInfo"`
+	// Length of the whole list.
+	TotalCount *int `json:"totalCount,omitempty"`
+}
+
+// A job in a list.
+type JobEdge struct {
+	// Where the list goes on after this job.
+	Cursor string `json:"cursor"`
+	// The job.
+	Node *Job `json:"node"`
+}
+
 // What a seat knows of somebody.
 type KnownPerson struct {
 	// A handle of the company, or platform:id.
@@ -1141,6 +1215,277 @@ func (e *CopyState) UnmarshalJSON(b []byte) error {
 }
 
 func (e CopyState) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// How a job ended.
+type JobEnd string
+
+const (
+	// The resumed turn completed.
+	JobEndCompleted JobEnd = "COMPLETED"
+	// The resumed turn broke after it acted, or panicked.
+	JobEndBroke JobEnd = "BROKE"
+	// A person cancelled it.
+	JobEndCancelled JobEnd = "CANCELLED"
+	// Its seat was retired.
+	JobEndSeatRemoved JobEnd = "SEAT_REMOVED"
+)
+
+var AllJobEnd = []JobEnd{
+	JobEndCompleted,
+	JobEndBroke,
+	JobEndCancelled,
+	JobEndSeatRemoved,
+}
+
+func (e JobEnd) IsValid() bool {
+	switch e {
+	case JobEndCompleted, JobEndBroke, JobEndCancelled, JobEndSeatRemoved:
+		return true
+	}
+	return false
+}
+
+func (e JobEnd) String() string {
+	return string(e)
+}
+
+func (e *JobEnd) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = JobEnd(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid JobEnd", str)
+	}
+	return nil
+}
+
+func (e JobEnd) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *JobEnd) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e JobEnd) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// What a job waits for.
+type JobKind string
+
+const (
+	// A command in a sandbox.
+	JobKindSandbox JobKind = "SANDBOX"
+	// A person's answer.
+	JobKindQuestion JobKind = "QUESTION"
+	// A person's decision about a call.
+	JobKindApproval JobKind = "APPROVAL"
+)
+
+var AllJobKind = []JobKind{
+	JobKindSandbox,
+	JobKindQuestion,
+	JobKindApproval,
+}
+
+func (e JobKind) IsValid() bool {
+	switch e {
+	case JobKindSandbox, JobKindQuestion, JobKindApproval:
+		return true
+	}
+	return false
+}
+
+func (e JobKind) String() string {
+	return string(e)
+}
+
+func (e *JobKind) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = JobKind(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid JobKind", str)
+	}
+	return nil
+}
+
+func (e JobKind) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *JobKind) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e JobKind) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// The result with which the agent resumes.
+type JobOutcome string
+
+const (
+	// The command exited with 0.
+	JobOutcomeDone JobOutcome = "DONE"
+	// The command or the approved call failed.
+	JobOutcomeFailed JobOutcome = "FAILED"
+	// The launch ran past its timeout.
+	JobOutcomeTimeout JobOutcome = "TIMEOUT"
+	// The sandbox is missing or unreachable. It may still be working.
+	JobOutcomeLost JobOutcome = "LOST"
+	// A person answered.
+	JobOutcomeAnswered JobOutcome = "ANSWERED"
+	// The approved call was made.
+	JobOutcomeMade JobOutcome = "MADE"
+	// The approved call may have been made, or may still arrive.
+	JobOutcomeUnknown JobOutcome = "UNKNOWN"
+	// A person denied the call.
+	JobOutcomeDenied JobOutcome = "DENIED"
+)
+
+var AllJobOutcome = []JobOutcome{
+	JobOutcomeDone,
+	JobOutcomeFailed,
+	JobOutcomeTimeout,
+	JobOutcomeLost,
+	JobOutcomeAnswered,
+	JobOutcomeMade,
+	JobOutcomeUnknown,
+	JobOutcomeDenied,
+}
+
+func (e JobOutcome) IsValid() bool {
+	switch e {
+	case JobOutcomeDone, JobOutcomeFailed, JobOutcomeTimeout, JobOutcomeLost, JobOutcomeAnswered, JobOutcomeMade, JobOutcomeUnknown, JobOutcomeDenied:
+		return true
+	}
+	return false
+}
+
+func (e JobOutcome) String() string {
+	return string(e)
+}
+
+func (e *JobOutcome) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = JobOutcome(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid JobOutcome", str)
+	}
+	return nil
+}
+
+func (e JobOutcome) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *JobOutcome) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e JobOutcome) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// The state of a job.
+type JobState string
+
+const (
+	// Its command was launched. The seat's other work waits.
+	JobStateRunning JobState = "RUNNING"
+	// For a person.
+	JobStateWaiting JobState = "WAITING"
+	// A resume or another launch is due.
+	JobStateReady JobState = "READY"
+	// The agent is being resumed.
+	JobStateResuming JobState = "RESUMING"
+	// Its resumes kept failing; see retryJob.
+	JobStateStuck JobState = "STUCK"
+	// Nothing more happens; `end` says why.
+	JobStateEnded JobState = "ENDED"
+)
+
+var AllJobState = []JobState{
+	JobStateRunning,
+	JobStateWaiting,
+	JobStateReady,
+	JobStateResuming,
+	JobStateStuck,
+	JobStateEnded,
+}
+
+func (e JobState) IsValid() bool {
+	switch e {
+	case JobStateRunning, JobStateWaiting, JobStateReady, JobStateResuming, JobStateStuck, JobStateEnded:
+		return true
+	}
+	return false
+}
+
+func (e JobState) String() string {
+	return string(e)
+}
+
+func (e *JobState) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = JobState(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid JobState", str)
+	}
+	return nil
+}
+
+func (e JobState) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *JobState) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e JobState) MarshalJSON() ([]byte, error) {
 	var buf bytes.Buffer
 	e.MarshalGQL(&buf)
 	return buf.Bytes(), nil

@@ -109,7 +109,7 @@ func (c *cli) rootCommand() *cobra.Command {
 	root.AddCommand(
 		withoutArgs(dev.Command(buildVersion())), runCommand(),
 		c.openCommand(), c.sendCommand(), c.fleetCommand(), c.nodeCommand(), c.seatCommand(), c.companyCommand(),
-		c.sagaCommand(), c.inboxCommand(), c.mailboxCommand(), c.memoryCommand(), c.callCommand(),
+		c.sagaCommand(), c.inboxCommand(), c.mailboxCommand(), c.memoryCommand(), c.callCommand(), c.jobCommand(),
 		c.eventCommand(), c.auditCommand(), c.replayCommand(), group(configCommand()), c.mcpCommand(), c.versionCommand(),
 	)
 	root.AddCommand(demo.Commands()...)

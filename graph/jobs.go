@@ -1,0 +1,253 @@
+package graph
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/99designs/gqlgen/graphql"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/generated"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+const (
+	cursorJob = "job:"
+	// maxJobPage is the size of the values after which a page of jobs ends early, in bytes.
+	maxJobPage = 4 << 20
+)
+
+// Jobs reads the fleet's jobs. A handle of "" stands for all seats.
+type Jobs interface {
+	// Get returns a job, or a refusal with the code UnknownJob.
+	Get(ctx context.Context, handle, id string) (events.JobRecorded, error)
+	// Scan visits every job. If it visits one several times, the last visit counts.
+	Scan(ctx context.Context, handle string, visit func(events.JobRecorded)) (position uint64, err error)
+	// Load returns one of a job's values.
+	Load(ctx context.Context, j events.JobRecorded, v events.JobData) ([]byte, error)
+	// Tail returns the end of a running job's log.
+	Tail(ctx context.Context, j events.JobRecorded) (string, error)
+}
+
+// DecideJob answers, approves, denies, cancels or retries a job.
+type DecideJob struct {
+	ID     string
+	Verb   string
+	Text   string // of an answer
+	Launch int    // whose question is answered; 0 for the newest
+	Admin  bool   // the caller may decide in anybody's place
+}
+
+func (DecideJob) operation() {}
+
+var errNoJobs = model.Unavailablef("jobs can be read only from a running fleet")
+
+// Jobs lists jobs, newest first.
+func (q queryResolver) Jobs(ctx context.Context, handle, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) (*model.JobConnection, error) {
+	size, badSize := pageSize(first, 50)
+	before, badCursor := keyOf(cursorJob, after)
+	if err := cmp.Or(badSize, badCursor); err != nil {
+		return nil, err
+	}
+	matches := func(j job.Record) bool {
+		return (to == nil || *to == j.To) && (kind == nil || *kind == upperCase[model.JobKind](j.Kind)) &&
+			(len(states) == 0 || slices.Contains(states, upperCase[model.JobState](j.State)))
+	}
+	index, err := q.jobIndex(ctx, handle, matches)
+	if err != nil {
+		return nil, err
+	}
+	out := &model.JobConnection{Edges: []*model.JobEdge{}, TotalCount: new(len(index))}
+	keys := slices.Sorted(maps.Keys(index))
+	if before != "" {
+		end, _ := slices.BinarySearch(keys, before)
+		keys = keys[:end]
+	}
+	var cursors []string
+	for bytes := 0; len(keys) > 0 && len(cursors) < size && bytes < maxJobPage; keys = keys[:len(keys)-1] {
+		key := keys[len(keys)-1]
+		j, err := q.deps.Jobs.Get(ctx, index[key].handle, index[key].id)
+		if refusal.Is(err, refusal.UnknownJob) || err == nil && !matches(j) { // it has just changed
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		node, loaded, err := q.loadJob(ctx, j, "edges.node.")
+		if err != nil {
+			return nil, err
+		}
+		bytes, cursors = bytes+loaded, append(cursors, cursorOf(cursorJob, key))
+		out.Edges = append(out.Edges, &model.JobEdge{Cursor: cursors[len(cursors)-1], Node: node})
+	}
+	out.PageInfo = pageInfo(cursors, len(keys) > 0, after)
+	return out, nil
+}
+
+type jobName struct{ handle, id string }
+
+// jobIndex names the matching jobs, under keys that sort by age. Their records might not fit in memory together.
+func (q queryResolver) jobIndex(ctx context.Context, handle *string, matches func(job.Record) bool) (map[string]jobName, error) {
+	if q.deps.Jobs == nil {
+		return nil, errNoJobs
+	}
+	if handle == nil {
+		handle = new("")
+	} else if err := token("handle", *handle); err != nil {
+		return nil, err
+	}
+	index := map[string]jobName{}
+	_, err := q.deps.Jobs.Scan(ctx, *handle, func(j job.Record) {
+		if key := fmt.Sprintf("%020d%s", j.Created.UnixNano(), j.Key); matches(j) {
+			index[key] = jobName{j.Handle, j.ID()}
+		} else {
+			delete(index, key)
+		}
+	})
+	return index, err
+}
+
+// Job returns one job.
+func (q queryResolver) Job(ctx context.Context, id string) (*model.Job, error) {
+	j, found, err := q.findJob(ctx, id)
+	if !found {
+		return nil, err
+	}
+	out, _, err := q.loadJob(ctx, j, "")
+	return out, err
+}
+
+// JobLog returns the end of what a job's latest launch wrote to stderr.
+func (q queryResolver) JobLog(ctx context.Context, id string) (*string, error) {
+	j, found, err := q.findJob(ctx, id)
+	if !found || j.Kind != events.JobSandbox {
+		return nil, err
+	}
+	if j.State == events.JobRunning {
+		log, err := q.deps.Jobs.Tail(ctx, j)
+		if err != nil {
+			return nil, model.Unavailablef("the sandbox of %s did not return its log: %v", id, err)
+		}
+		return &log, nil
+	}
+	log, err := q.deps.Jobs.Load(ctx, j, j.Log)
+	return new(string(log)), err
+}
+
+func (q queryResolver) findJob(ctx context.Context, id string) (j job.Record, found bool, err error) {
+	if q.deps.Jobs == nil {
+		return j, false, errNoJobs
+	}
+	if j, err = q.deps.Jobs.Get(ctx, "", id); refusal.Is(err, refusal.UnknownJob) {
+		return j, false, nil
+	}
+	return j, err == nil, err
+}
+
+// loadJob converts a record. Of its long values it reads those that the query selects below path, and returns their size.
+func (q queryResolver) loadJob(ctx context.Context, j job.Record, path string) (_ *model.Job, size int, err error) {
+	load := func(field string, v events.JobData) (data []byte) {
+		if err == nil && (len(v.Parts) == 0 || selects(ctx, path+field)) {
+			data, err = q.deps.Jobs.Load(ctx, j, v)
+		}
+		size += len(data)
+		return data
+	}
+	last := job.LastExchange(j)
+	out := &model.Job{
+		ID: j.ID(), Handle: j.Handle, Kind: upperCase[model.JobKind](j.Kind), State: upperCase[model.JobState](j.State),
+		Why: text(cmp.Or(j.Failure, j.Why)), To: text(j.To), By: text(j.By), Brief: text(string(load("brief", j.Brief))),
+		Question: text(string(load("question", last.Question))), Answer: text(string(load("answer", last.Answer))),
+		Tool: text(j.Tool), Arguments: load("arguments", j.Args), Result: text(string(load("result", j.Result))), ExitCode: j.ExitCode,
+		Reply: load("reply", j.Reply), Next: text(j.Next), Node: text(j.Sandbox.Node), Owner: string(j.Owner), Epoch: model.Epoch(j.Epoch),
+		Conversation: j.Conversation, EventIds: []string{}, Created: j.Created,
+	}
+	if j.ExitCode != nil && out.Result == nil {
+		out.Result = new("") // the command printed nothing
+	}
+	if j.Outcome != "" {
+		out.Outcome = new(upperCase[model.JobOutcome](j.Outcome))
+	}
+	if j.State == events.JobEnded {
+		out.End, out.Ended = new(upperCase[model.JobEnd](j.End)), &j.Since
+	}
+	if j.Sandbox.Launch > 0 {
+		out.Launch = &j.Sandbox.Launch
+	}
+	if len(j.Mail) > 0 {
+		out.EventIds = listed(j.Mail[0].EventIDs)
+	}
+	return out, size, err
+}
+
+// selects reports whether the query has a dotted path below the current field, under any alias.
+func selects(ctx context.Context, path string) bool {
+	fields := []graphql.CollectedField{graphql.GetFieldContext(ctx).Field}
+	for name := range strings.SplitSeq(path, ".") {
+		var below []graphql.CollectedField
+		for _, f := range fields {
+			below = append(below, graphql.CollectFields(graphql.GetOperationContext(ctx), f.Selections, nil)...)
+		}
+		fields = slices.DeleteFunc(below, func(f graphql.CollectedField) bool { return f.Name != name })
+	}
+	return len(fields) > 0
+}
+
+func upperCase[To, From ~string](v From) To { return To(strings.ToUpper(string(v))) }
+
+// AnswerJob answers a job's open question.
+func (m mutationResolver) AnswerJob(ctx context.Context, id, text string, launch *int, reason *string, dryRun *bool) (model.OperationResult, error) {
+	op := DecideJob{ID: id, Verb: string(job.Answer), Text: text}
+	if launch != nil {
+		if op.Launch = *launch; op.Launch < 0 {
+			return nil, model.Badf("launch", "launches count from 1")
+		}
+	}
+	return m.decideJob(ctx, op, reason, dryRun)
+}
+
+// ApproveJob has the seat's holder make the call that a job holds.
+func (m mutationResolver) ApproveJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error) {
+	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Approve)}, reason, dryRun)
+}
+
+// DenyJob resumes the agent without making the call.
+func (m mutationResolver) DenyJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error) {
+	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Deny)}, reason, dryRun)
+}
+
+// CancelJob ends a job without resuming its agent.
+func (m mutationResolver) CancelJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error) {
+	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Cancel)}, reason, dryRun)
+}
+
+// RetryJob resumes a stuck job again.
+func (m mutationResolver) RetryJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error) {
+	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Retry)}, reason, dryRun)
+}
+
+func (m mutationResolver) decideJob(ctx context.Context, op DecideJob, reason *string, dryRun *bool) (model.OperationResult, error) {
+	op.Admin = callerOf(ctx).role >= RoleAdmin
+	if reason == nil || *reason == "" {
+		return m.perform(ctx, asked("", dryRun), op)
+	}
+	return m.operate(ctx, asked(*reason, dryRun), op)
+}
+
+func jobCosts(c *generated.ComplexityRoot) {
+	c.Query.Jobs = func(child int, _, _ *string, _ *model.JobKind, _ []model.JobState, first *int, _ *string) int {
+		return listCost(child+costLogRead, first, 50) + 2*costMail // it reads every record
+	}
+	c.Query.Job = func(child int, _ string) int { return child + costReply }
+	c.Job.Reply = func(int) int { return 5 * costLogRead }
+	c.Query.JobLog = func(int, string) int { return 3 * costReply } // it may run a provider
+	c.Mutation.AnswerJob = func(int, string, string, *int, *string, *bool) int { return costMail }
+	decision := func(int, string, *string, *bool) int { return costMail }
+	c.Mutation.ApproveJob, c.Mutation.DenyJob, c.Mutation.CancelJob, c.Mutation.RetryJob = decision, decision, decision, decision
+}

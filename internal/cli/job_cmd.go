@@ -1,0 +1,205 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+)
+
+func (c *cli) jobCommand() *cobra.Command {
+	return group(&cobra.Command{
+		Use:   "job",
+		Short: "work that outlives its turn: sandboxes, questions and approvals",
+		Long: `A turn can suspend on a job: a command in a sandbox, a question to a person, or a call that
+needs approval. Whichever node holds the seat when the job finishes resumes the agent.`,
+		Example: "  tenure job ls --for ada\n  tenure job show ID\n  tenure job approve ID",
+	}, append([]*cobra.Command{c.jobListCommand(), c.jobShowCommand(), c.jobLogsCommand(), c.jobWaitCommand()}, c.jobDecisionCommands()...)...)
+}
+
+const (
+	jobFields = `id handle kind state outcome end why to by brief question answer tool arguments result exitCode reply next
+  launch node owner epoch conversation eventIds created ended`
+	jobQuery  = `query($id: ID!) { job(id: $id) { ` + jobFields + ` } }`
+	jobsQuery = `query($handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
+  jobs(handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
+    edges { node { ` + jobFields + ` } } pageInfo { hasNextPage endCursor }
+  }
+}`
+)
+
+// apiJob is a job that is written as JSON exactly as the node sent it, with its null fields.
+type apiJob struct {
+	model.Job
+	Arguments json.RawMessage `json:"arguments"`
+	Reply     json.RawMessage `json:"reply"`
+	Epoch     string          `json:"epoch"`
+	raw       json.RawMessage
+}
+
+func (j *apiJob) UnmarshalJSON(data []byte) error {
+	type fields apiJob
+	j.raw = slices.Clone(data)
+	return json.Unmarshal(data, (*fields)(j))
+}
+
+func (j apiJob) MarshalJSON() ([]byte, error) { return j.raw, nil }
+
+// subject says what the job is about.
+func (j apiJob) subject() string {
+	switch {
+	case j.Tool != nil:
+		return *j.Tool + " " + string(j.Arguments)
+	case j.Question != nil && j.State == model.JobStateWaiting:
+		return *j.Question
+	}
+	return *cmp.Or(j.Brief, j.Question, new(none))
+}
+
+func oneJob(cmd *cobra.Command, args []string) error {
+	if len(args) == 1 {
+		return nil
+	}
+	return exit.Usagef("expected one job id, got %d; usage: %s", len(args), usage(cmd))
+}
+
+func getJob(ctx context.Context, cl *client.Client, id string) (apiJob, error) {
+	got, unseen, err := client.AskPart[struct{ Job *apiJob }](ctx, cl, jobQuery, map[string]any{"id": strings.TrimSpace(id)})
+	if err := cmp.Or(err, unseen); err != nil {
+		return apiJob{}, err
+	}
+	if got.Job == nil {
+		return apiJob{}, fmt.Errorf("there is no job %q; `tenure job ls --all` lists those that are kept (UNKNOWN_JOB)", id)
+	}
+	return *got.Job, nil
+}
+
+// connected returns a command's RunE that gives run a client.
+func (c *cli) connected(run func(cmd *cobra.Command, cl *client.Client, args []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		cl, err := c.client(cmd)
+		if err != nil {
+			return err
+		}
+		defer cl.Close()
+		return run(cmd, cl, args)
+	}
+}
+
+func (c *cli) jobListCommand() *cobra.Command {
+	var seat, to string
+	var all bool
+	open := []string{"RUNNING", "WAITING", "READY", "RESUMING", "STUCK"}
+	kind, state := word{words: []string{"SANDBOX", "QUESTION", "APPROVAL"}}, word{words: append(open, "ENDED")}
+	cmd := withoutArgs(&cobra.Command{
+		Use:   "ls",
+		Short: "list open jobs, newest first",
+		Long: `Lists the jobs that have not ended. With --all, it also lists each seat's newest 100 ended
+jobs of the last seven days. FOR is the person who decides; without one, any operator may.`,
+		Example: "  tenure job ls\n  tenure job ls --for ada --state waiting\n  tenure job ls --seat dev --all -o json",
+		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, _ []string) error {
+			if err := cmp.Or(validName(cmp.Or(seat, "any")), validName(cmp.Or(to, "any"))); err != nil {
+				return err
+			}
+			variables := map[string]any{}
+			for name, value := range map[string]string{"handle": seat, "to": to, "kind": kind.value} {
+				if value != "" {
+					variables[name] = value
+				}
+			}
+			if state.value != "" {
+				variables["states"] = []string{state.value}
+			} else if !all {
+				variables["states"] = open
+			}
+			return c.listJobs(cmd, cl, variables)
+		}),
+	})
+	flags := cmd.Flags()
+	flags.StringVar(&seat, "seat", "", "only the jobs of this seat")
+	flags.StringVar(&to, "for", "", "only the jobs that are addressed to this person")
+	flags.Var(&kind, "kind", "only jobs of this kind: "+kind.choices())
+	flags.Var(&state, "state", "only jobs in this state: "+state.choices())
+	flags.BoolVar(&all, "all", false, "include ended jobs")
+	complete(cmd, "kind", kind.words)
+	complete(cmd, "state", state.words)
+	return cmd
+}
+
+func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, variables map[string]any) error {
+	jobs := []apiJob{}
+	for more := true; more; {
+		got, err := client.Ask[struct{ Jobs client.Page[apiJob] }](cmd.Context(), cl, jobsQuery, variables)
+		if err != nil {
+			return err
+		}
+		for _, e := range got.Jobs.Edges {
+			jobs = append(jobs, e.Node)
+		}
+		more, variables["after"] = got.Jobs.PageInfo.HasNextPage, got.Jobs.PageInfo.EndCursor
+	}
+	return listing[apiJob]{
+		whole: map[string]any{"jobs": jobs}, items: jobs,
+		header: []string{"ID", "SEAT", "KIND", "STATE", "OUTCOME", "FOR", "CREATED", "ABOUT"},
+		row: func(j apiJob) []string {
+			outcome := given(j.Outcome)
+			if j.End != nil && *j.End != model.JobEndCompleted {
+				outcome = given(j.End)
+			}
+			return []string{plain.Text(j.ID), plain.Text(j.Handle), string(j.Kind), string(j.State), outcome, given(j.To), ago(&j.Created, c.now()), brief(j.subject())}
+		},
+	}.write(c.output(cmd))
+}
+
+func (c *cli) jobShowCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:     "show ID",
+		Short:   "show one job",
+		Long:    "Shows a job in full. For an approval, the arguments are exactly those with which the call is made.",
+		Example: "  tenure job show ID\n  tenure job show ID -o json | jq -r .result",
+		Args:    oneJob,
+		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
+			j, err := getJob(cmd.Context(), cl, args[0])
+			if err != nil {
+				return err
+			}
+			return c.output(cmd).job(j)
+		}),
+	}
+}
+
+// job prints the fields of a job that apply to it.
+func (o output) job(j apiJob) error {
+	if o.format != formatText {
+		return o.json(j)
+	}
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(j.raw, &fields); err != nil {
+		return err
+	}
+	var rows [][]string
+	for name := range strings.FieldsSeq(jobFields) {
+		var text string // stays empty for null
+		if json.Unmarshal(fields[name], &text) != nil {
+			text = string(fields[name])
+		}
+		for line := range strings.Lines(text) {
+			rows, name = append(rows, []string{name, printableLine(line)}), ""
+		}
+	}
+	return o.table(nil, rows)
+}
+
+// printableLine keeps a line of a job's text from controlling the terminal.
+func printableLine(line string) string {
+	return plain.Text(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "    "))
+}

@@ -1,0 +1,120 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+const (
+	// holderTimeout is how long a decision is retried while its seat changes hands.
+	holderTimeout = time.Minute
+	maxJobAnswer  = 64 << 10 // bytes, as the API has it
+)
+
+func (c *cli) jobDecisionCommands() []*cobra.Command {
+	commands := []*cobra.Command{{
+		Use:   "answer ID TEXT",
+		Short: "answer a job's question",
+		Long: `Answers the question of an agent or of its sandbox. TEXT may have 64 KiB; - reads it from stdin.
+A job that is for a person needs a token of that name, or an admin token.`,
+		Example: "  tenure job answer ID 'Use the staging database.'\n  cat answer.txt | tenure job answer ID -",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 2 {
+				return nil
+			}
+			return exit.Usagef("expected a job id and the answer in quotes, got %s; usage: %s", plain.Count(len(args), "argument"), usage(cmd))
+		},
+	}, {
+		Use:   "approve ID",
+		Short: "let a call be made",
+		Long: `Has the node make the call at most once, and resume the agent with its result. A job that is
+for a person needs a token of that name, or an admin token. The first decision wins.`,
+		Example: "  tenure job approve ID\n  tenure job approve ID --dry-run",
+		Args:    oneJob,
+	}, {
+		Use:     "deny ID",
+		Short:   "refuse a call",
+		Long:    "Resumes the agent without making the call. The agent is told the reason. The first decision wins.",
+		Example: "  tenure job deny ID --reason 'offer a voucher instead'",
+		Args:    oneJob,
+	}, {
+		Use:     "cancel ID",
+		Short:   "end a job without resuming its agent",
+		Long:    "Ends the job and deletes its sandbox. Seats that wait for the agent's answer are told the reason.",
+		Example: "  tenure job cancel ID --reason 'no longer needed'",
+		Args:    oneJob,
+	}, {
+		Use:     "retry ID",
+		Short:   "resume a stuck job again",
+		Long:    "Gives a STUCK job a new set of attempts. Its command or approved call is not repeated.",
+		Example: "  tenure job retry ID",
+		Args:    oneJob,
+	}}
+	for _, cmd := range commands {
+		var a act
+		a.add(cmd)
+		cmd.RunE = c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
+			return c.decideJob(cmd, cl, &a, args)
+		})
+	}
+	return commands
+}
+
+func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args []string) error {
+	if err := a.check(); err != nil && a.reason != "" { // the reason is optional
+		return err
+	}
+	ctx, mutation := cmd.Context(), cmd.Name()+"Job"
+	j, err := getJob(ctx, cl, args[0])
+	if err != nil {
+		return err
+	}
+	what, arguments := cmd.Name()+" "+j.ID, map[string]any{"id": j.ID, "reason": a.reason}
+	if len(args) == 2 {
+		arguments["launch"] = j.Launch // so that a retry cannot answer the next question
+		arguments["text"], err = answerText(cmd, args[1])
+	} else if !a.dryRun {
+		err = c.confirm(cmd, a, what+": "+plain.Line(j.subject()))
+	}
+	if err != nil {
+		return err
+	}
+	if a.dryRun {
+		return c.would(cmd, cl, mutation, arguments)
+	}
+	var accepted client.Accepted
+	warned := false
+	interrupted := repeatUntil(ctx, time.After(holderTimeout), func() bool {
+		accepted, err = cl.Operate(ctx, mutation, arguments)
+		retry := refusal.Is(err, refusal.NoHolder, refusal.HolderUnavailable)
+		if retry && !warned {
+			cl.Warn(fmt.Sprintf("no node answers for seat %s; retrying for up to %s", j.Handle, human(holderTimeout)))
+			warned = true
+		}
+		return !retry
+	})
+	if err := cmp.Or(interrupted, err); err != nil {
+		return err
+	}
+	return c.output(cmd).accepted(what, accepted)
+}
+
+func answerText(cmd *cobra.Command, arg string) (string, error) {
+	if arg != "-" {
+		return arg, nil
+	}
+	_, text, err := readWhole(cmd, "answer", arg, maxJobAnswer)
+	if len(text) > maxJobAnswer {
+		return "", fmt.Errorf("the answer has more than %d bytes; shorten it", maxJobAnswer)
+	}
+	return strings.TrimRight(string(text), "\r\n"), err
+}

@@ -1,0 +1,92 @@
+package operate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+const (
+	cmdJob = "job-decide"
+	// decideTimeout is short, so that a caller who retries soon reaches the successor of a frozen holder.
+	decideTimeout = 8 * time.Second
+)
+
+// jobs finds any job of the fleet, and decides those of the seats that run here.
+type jobs interface {
+	Get(ctx context.Context, handle, id string) (job.Record, error)
+	Decide(ctx context.Context, handle string, epoch uint64, d job.Decision) (position uint64, err error)
+}
+
+// decideJob takes a decision to the holder of the job's seat.
+func (o *Operator) decideJob(ctx context.Context, by graph.Act, op graph.DecideJob) (graph.Done, error) {
+	j, err := o.Jobs.Get(ctx, "", op.ID)
+	if err != nil {
+		return graph.Done{}, err
+	}
+	d := job.Decision{
+		ID: op.ID, Verb: job.Verb(op.Verb), Text: op.Text, Launch: op.Launch, By: by.Actor, Admin: op.Admin, Reason: by.Reason, DryRun: by.DryRun,
+	}
+	// Refusals and repeats need no holder.
+	_, changes, err := job.Decide(j, d, false, time.Now())
+	if err != nil {
+		return graph.Done{}, err
+	}
+	if !changes {
+		info, err := o.Store.Stream(events.StreamMemories).Info(ctx)
+		return graph.Done{Position: info.Last, Would: "change nothing: this decision is already recorded"}, err
+	}
+	if by.DryRun {
+		ctx = commands.DryRun(ctx)
+	}
+	holder, epoch, err := o.holder(ctx, j.Handle)
+	if refusal.Of(err) != nil {
+		err = refusal.New(refusal.NoHolder, "only a seat's holder records decisions, and %v", err)
+	}
+	if err != nil {
+		return graph.Done{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
+	defer cancel()
+	done, err := o.on(ctx, holder.NodeID(), holder, cmdJob, by, busArgs{Handle: j.Handle, Epoch: epoch, Job: &d})
+	switch {
+	case err == nil || errors.Is(err, commands.ErrDryRun):
+		done.Would = describeDecision(j, d.Verb)
+		return done, nil
+	case refusal.Of(err) == nil || refusal.Is(err, refusal.NotHeld, refusal.OtherTenure, refusal.TooLate):
+		err = refusal.New(refusal.HolderUnavailable, "node %q did not confirm the decision, but may have recorded it; repeat it: %v", holder.NodeID(), err)
+	}
+	return graph.Done{}, err
+}
+
+func (o *Operator) decideJobHere(ctx context.Context, _ graph.Act, a busArgs) (graph.Done, error) {
+	if a.Job == nil {
+		return graph.Done{}, refusal.New(refusal.Unreadable, "the command has no decision")
+	}
+	position, err := o.Jobs.Decide(ctx, a.Handle, a.Epoch, *a.Job)
+	return graph.Done{Position: position}, err
+}
+
+func describeDecision(j job.Record, verb job.Verb) string {
+	effect := "resume " + j.Handle
+	switch {
+	case verb == job.Approve:
+		effect = fmt.Sprintf("call %s once, then %s", j.Tool, effect)
+	case verb == job.Deny:
+		effect += " without calling " + j.Tool
+	case verb == job.Cancel && j.Sandbox.ID != "":
+		effect = "delete its sandbox, and not " + effect
+	case verb == job.Cancel:
+		effect = "end it, and not " + effect
+	case verb == job.Answer && j.Kind == events.JobSandbox:
+		effect = "launch its command again"
+	}
+	return fmt.Sprintf("%s %s: %s", verb, j.ID(), effect)
+}
