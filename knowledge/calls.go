@@ -57,13 +57,18 @@ func (s *Seat) Settled(mail []string) []Called {
 	})
 }
 
-// callsOf lists the records of the calls that a turn made, or the turns of a summary. Few turns have any left.
-func (s *Seat) callsOf(episode Row) (calls []events.RowID) {
-	var mail []string
-	for _, id := range slices.Concat(s.beneath(episode), []events.RowID{episode.ID}) {
+// MailOf lists the mail that a turn was about, or the turns of a summary.
+func (s *Seat) MailOf(episode events.RowID) (mail []string) {
+	for _, id := range slices.Concat(s.beneath(s.newest(episode)), []events.RowID{episode}) {
 		e, _ := s.newest(id).Event.(events.EpisodeRecorded)
 		mail = append(mail, e.EventIDs...)
 	}
+	return mail
+}
+
+// callsOf lists the records of the calls that a turn made, or the turns of a summary. Few turns have any left.
+func (s *Seat) callsOf(episode Row) (calls []events.RowID) {
+	mail := s.MailOf(episode.ID)
 	if len(mail) == 0 {
 		return nil
 	}

@@ -30,7 +30,10 @@ func (m *Memories) Forget(ctx context.Context, w Wish, id events.RowID) (positio
 				return position, nil, err
 			}
 		}
-		s.ask(func(k *knowledge.Seat) { copies = k.Copies(id) })
+		if copies, err = m.forgetJobs(ctx, s, w, id); err != nil {
+			return 0, nil, err
+		}
+		s.ask(func(k *knowledge.Seat) { copies = append(copies, k.Copies(id)...) })
 	}
 	position, err = m.onRow(ctx, w, id, string(id), func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 		return k.Forget(w.Handle, id, w.By, w.Why, events.Origin{By: events.ByPerson, Who: w.By, Trust: events.TrustOwn})

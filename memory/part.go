@@ -57,6 +57,8 @@ type Deps struct {
 	Chat *openai.Chat
 	// Now reads clocks that cannot be set, to notice when the wall clock was.
 	Now clock.Source
+	// ForgetJobs, if not nil, erases the ended jobs of the turn on some mail, and describes those that remain.
+	ForgetJobs func(ctx context.Context, handle string, mail []string) (copies []string, err error)
 }
 
 // Memories has the memory of each seat that this node holds. It is a part of the seat. The rows are in
@@ -147,7 +149,7 @@ func (m *Memories) read(ctx context.Context, handle string, opened uint64) ([]ev
 	warm := m.warm[handle]
 	delete(m.warm, handle)
 	m.mu.Unlock()
-	if warm == nil {
+	if warm == nil || m.hasJobs(handle, warm.rows) {
 		return m.Rows.Read(ctx, handle, opened)
 	}
 	since, err := m.Rows.After(ctx, handle, warm.upTo, opened)

@@ -27,6 +27,7 @@ type seat struct {
 
 	mu      sync.Mutex // guards what follows
 	knows   knowledge.Seat
+	jobs    jobRows
 	waiting []*change
 	writing bool
 	closed  bool
@@ -96,6 +97,7 @@ func (s *seat) learn(r events.Recorded) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.knows.Apply(r)
+	s.jobs.apply(r)
 }
 
 // ask reads what the seat knows.

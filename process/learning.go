@@ -19,6 +19,7 @@ const cmdLearn = "memory-learn"
 func (n *Node) learns() {
 	n.bus.Handle(cmdLearn, func(context.Context, broker.Request) (json.RawMessage, error) {
 		n.memories.Learn()
+		n.jobs.Sweep()
 		return json.RawMessage(`{}`), nil
 	})
 }

@@ -54,6 +54,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 		// program that does not end, it is undead until that is gone (H6).
 		GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) },
 	}
+	n.wireJobs(worker)
 	worker.Unrecorded = (&unrecorded{n: n}).proves
 	n.inboxes = turn.NewInboxes(worker, n.mail, n.Started, n.Log)
 	n.inboxes.Watch = n.Watchdog.Watch
@@ -84,7 +85,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 
 // seatParts lists the parts of a seat, in the order in which they come up.
 func (n *Node) seatParts() []part.Part {
-	return append(slices.Clone(n.Parts), n.able, n.servers, n.memories, n.inboxes)
+	return append(slices.Clone(n.Parts), n.able, n.servers, n.memories, n.jobs, n.inboxes)
 }
 
 // renewed is told which seats' leases were renewed.
@@ -179,6 +180,7 @@ func (n *Node) parts() []func(context.Context) error {
 		n.transcripts.Run,
 		n.localSandboxes.Run,
 		n.waiter.Run,
+		n.jobs.Run,
 		n.inboxes.Run,
 		n.roster.Run,
 		n.operator.Run,

@@ -21,11 +21,12 @@ const (
 	sandboxesDir = "_sandboxes"
 )
 
-// sandboxParts are a node's providers and the duty that polls them.
+// sandboxParts are a node's jobs, their providers and the duty that polls them.
 type sandboxParts struct {
 	sandboxes      sandbox.Provider
 	sandboxRouter  *sandbox.Router
 	localSandboxes *sandbox.Local
+	jobs           *jobhost.Host
 	waiter         *jobhost.Waiter
 }
 
@@ -105,5 +106,5 @@ func (a jobAccess) Tail(ctx context.Context, j job.Record) (string, error) {
 
 // Decide records a decision about a job of a seat that runs here.
 func (a jobAccess) Decide(ctx context.Context, handle string, epoch uint64, d job.Decision) (uint64, error) {
-	return 0, events.ErrUnavailable
+	return a.n.jobs.Decide(ctx, handle, epoch, d)
 }

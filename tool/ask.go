@@ -17,7 +17,7 @@ const NameAsk = "ask"
 const maxAsked = 50
 
 type askArgs struct {
-	To       string `json:"to" jsonschema:"handle of the seat"`
+	To       string `json:"to" jsonschema:"handle of the seat or the person"`
 	Question string `json:"question" jsonschema:"with all that the other agent must know to answer it"`
 }
 
@@ -25,7 +25,7 @@ type askArgs struct {
 // of the same conversation. Its sender is that of Send, and so are the ids: a re-run that asks the same
 // asks under the same id.
 func Ask(sender func(context.Context, events.Mail) error) Tool {
-	t := New(NameAsk, "Asks another seat, and ends this turn. The answer comes as mail, in a turn of its own that begins with what you know now.", true,
+	t := New(NameAsk, "Asks another seat or a person of the company, and ends this turn. The answer comes as mail, in a turn of its own that begins with what you know now.", true,
 		func(ctx context.Context, c Call, args askArgs) (any, error) {
 			if err := events.ValidHandle(args.To); err != nil {
 				return nil, Refuse(NameAsk, "to: %w", err)

@@ -66,11 +66,7 @@ var ErrJobEnded = errors.New("the job has ended")
 // control handles one message of the control mailbox. Results are recorded at once. Resumes and launches wait
 // for whatever other turns wait for.
 func (w *Worker) control(ctx context.Context, b *mailbox, found batch, t trigger) disposition {
-	var due DueJob
-	err := insist(ctx, func(ctx context.Context) (err error) {
-		due, err = w.Jobs.Receive(ctx, t.seq, t.mail)
-		return err
-	})
+	due, err := w.Jobs.Receive(ctx, t.seq, t.mail)
 	switch {
 	case refusal.Is(err, refusal.BadArguments):
 		return w.park(ctx, b, found.msgs[0], t.mail, err.Error())
@@ -88,6 +84,9 @@ func (w *Worker) control(ctx context.Context, b *mailbox, found batch, t trigger
 		return w.record(ctx, b.m, commands.Settlement{Seen: found.seqs()}, held)
 	}
 	if mail, resumes := due.Trigger(); resumes {
+		if w.Scope != nil { // the role may have been given a scope since
+			mail.Baggage.Scope = w.Scope(mail)
+		}
 		return w.start(ctx, &attempt{box: b, batch: found, todo: []trigger{{t.seq, mail}}, due: due})
 	}
 	if v := w.admit(ctx, b); v != proceed {

@@ -98,6 +98,8 @@ type Resume struct {
 	State  json.RawMessage `json:"state"`  // the agent's reply; null if it failed or was too long
 	Events []TriggerEvent  `json:"events"` // the mail that began the work
 	Calls  []tool.Past     `json:"calls"`  // earlier outside calls; they are not replayed
+	// Results are the answers and job results that the work has had since, if it paused more than once.
+	Results []TriggerEvent `json:"results,omitempty"`
 	// Messages is the Reply's. Only a Model reads it.
 	Messages json.RawMessage `json:"-"`
 }

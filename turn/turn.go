@@ -170,7 +170,9 @@ func (w *Worker) prepare(ctx context.Context, a *attempt) error {
 	if err := w.fence(t); err != nil || a.jobs == nil {
 		return err
 	}
-	return a.jobs.Open(ctx, func(name string, args json.RawMessage) (tool.Past, error) {
+	opening, cancel := context.WithTimeout(ctx, limit+recordFor) // leaves time to store that a call timed out
+	defer cancel()
+	return a.jobs.Open(opening, func(name string, args json.RawMessage) (tool.Past, error) {
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		return w.callApproved(ctx, *t, name, args)

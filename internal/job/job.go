@@ -124,9 +124,9 @@ func Accepts(j Record, round int, seq uint64) bool {
 
 // Resume claims j for an attempt on the control message at seq. call reports whether this attempt is the one
 // that makes the approved call, once the record is stored.
-func Resume(j Record, seq uint64, attempt int, now time.Time) (_ Record, call bool) {
-	call = j.Approved && !j.Spent
-	j.State, j.Since, j.Claim, j.Attempts, j.Spent = events.JobResuming, now, seq, attempt, j.Approved
+func Resume(j Record, seq uint64, attempt int, canCall bool, now time.Time) (_ Record, call bool) {
+	call = j.Approved && !j.Spent && canCall
+	j.State, j.Since, j.Claim, j.Attempts, j.Spent = events.JobResuming, now, seq, attempt, j.Spent || call
 	return j, call
 }
 
@@ -168,6 +168,20 @@ func End(j Record, end events.JobEnd, why string, now time.Time) Record {
 	return post(ReleaseSandbox(j), FinishedID(j.ID()))
 }
 
+// Resumed ends j with the completion of the turn that resumed it (B4).
+func Resumed(j Record, c events.TurnCompleted, now time.Time) Record {
+	end := events.JobCompleted
+	switch c.Outcome {
+	case events.OutcomeStopped:
+		end = events.JobCancelled
+	case events.OutcomeFailed:
+		end = events.JobBroke
+	case events.OutcomeDone:
+		j.Reply, j.Awaits = events.JobData{Bytes: c.Reply}, c.Next
+	}
+	return End(j, end, c.Why, now)
+}
+
 // Succeed ends j, whose resume suspended on the job next.
 func Succeed(j Record, next string, now time.Time) Record {
 	if j.State == events.JobEnded {
@@ -179,6 +193,23 @@ func Succeed(j Record, next string, now time.Time) Record {
 
 // Reply returns the reply with which mail completes when a job consumes it.
 func Reply(jobID string) []byte { return fmt.Appendf(nil, `{"job":%q}`, jobID) }
+
+// Names reports whether the record names the mail.
+func Names(j *Record, mailID string) bool {
+	return slices.ContainsFunc(j.Mail, func(m events.JobMail) bool { return slices.Contains(m.EventIDs, mailID) })
+}
+
+// OfMail lists the jobs that the turn on some mail created or resumed, and those that continue them.
+func OfMail(jobs []*Record, mail []string) (found []*Record) {
+	for mail = slices.Clone(mail); len(mail) > 0; mail = mail[1:] {
+		for _, j := range jobs {
+			if (Names(j, mail[0]) || FinishedID(j.ID()) == mail[0]) && !slices.Contains(found, j) {
+				found, mail = append(found, j), append(mail, FinishedID(j.ID()))
+			}
+		}
+	}
+	return found
+}
 
 // Expired lists the keys of ended jobs that need not be kept any longer.
 func Expired(jobs []*Record, now time.Time) (keys []string) {

@@ -1,0 +1,216 @@
+package jobhost
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+const (
+	maxStops   = 4 // of one seat at a time; each may run a provider
+	minBackoff = 250 * time.Millisecond
+	maxBackoff = 15 * time.Second
+)
+
+// reconcile starts the effects that a job owes. Each has its own goroutine, so that a provider that hangs
+// delays no resume and no answer.
+func (s *seat) reconcile(key string) {
+	if s.get(key).Kind == "" {
+		return
+	}
+	var fresh []job.Effect
+	changed := false
+	s.track(key, func(t *tracked) {
+		holder := holding(s.jobs())
+		changed, s.holder = holder != s.holder, holder
+		if !t.busy {
+			owed := job.Owed(s.get(key))
+			fresh = slices.DeleteFunc(slices.Clone(owed), func(e job.Effect) bool { return slices.Contains(t.started, e) })
+			t.started = owed
+		}
+	})
+	if changed {
+		s.Changed(s.handle())
+	}
+	for _, e := range fresh {
+		s.spawn(func(ctx context.Context) { s.insist(ctx, key, e) })
+	}
+}
+
+// occupy keeps a job's effects from starting until release is called. So a stop never overtakes a start, and
+// a turn's completion never precedes its episode.
+func (s *seat) occupy(key string) (release func()) {
+	s.track(key, func(t *tracked) { t.busy = true })
+	return func() {
+		s.track(key, func(t *tracked) { t.busy = false })
+		s.reconcile(key)
+	}
+}
+
+// spawn runs fn beside the seat once that is established. Down cancels it and waits for it.
+func (s *seat) spawn(fn func(context.Context)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.life.Err() != nil {
+		return
+	}
+	s.effects.Go(func() {
+		select {
+		case <-s.life.Done():
+		case <-s.established:
+			fn(s.life)
+		}
+	})
+}
+
+// insist repeats an effect until it is recorded as performed, is no longer owed, or the tenure ends.
+func (s *seat) insist(ctx context.Context, key string, e job.Effect) {
+	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
+		j := s.get(key)
+		if !slices.Contains(job.Owed(j), e) {
+			return
+		}
+		err := s.perform(ctx, j, e)
+		if err == nil {
+			_, err = s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
+				j, changed := job.Performed(j, e)
+				return j, changed, nil
+			})
+		}
+		if err == nil || errors.Is(err, turn.ErrFenced) || !sleep(ctx, backoff) {
+			return
+		}
+		if backoff == minBackoff {
+			s.log(j).Warn("job_effect_delayed", "effect", e.Kind, "err", err)
+		}
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// perform is Perform with what only the holder knows.
+func (s *seat) perform(ctx context.Context, j job.Record, e job.Effect) error {
+	switch e.Kind {
+	case job.Post:
+		var d turn.Delivery
+		s.track(j.Key, func(t *tracked) {
+			d.First, d.Turn = t.inherited != e.ID, t.turn
+			t.inherited, t.turn = e.ID, nil
+		})
+		return s.post(ctx, s.tenure, j, e, d)
+	case job.Stop:
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case s.slots <- struct{}{}:
+			defer func() { <-s.slots }()
+		}
+	case job.Complete, job.Wake, job.Close:
+	}
+	return s.Perform(ctx, s.tenure, j, e)
+}
+
+// Perform makes one try at an effect that the stored record j owes. The seat need not be up.
+func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e job.Effect) error {
+	switch e.Kind {
+	case job.Complete:
+		c := completion(t, j.Mail[e.N].EventIDs, j.Mail[e.N].Attempts)
+		c.Reply, c.Next = job.Reply(j.ID()), job.FinishedID(j.ID())
+		return d.Worker.Ledger.Complete(ctx, t, c)
+	case job.Wake:
+		data, _ := json.Marshal(wakeUp{j.ID(), e.N}) // a string and a number always encode
+		_, err := d.Shell.Send(ctx, events.Mail{
+			Handle: j.Handle, Mailbox: events.Control, ID: job.FinishedID(j.ID()), Type: events.JobFinished,
+			Time: utcNow(), Source: string(t.Owner), Data: data,
+		})
+		d.Changed(j.Handle)
+		return err
+	case job.Close:
+		return d.close(ctx, t, j)
+	case job.Post:
+		return d.post(ctx, t, j, e, turn.Delivery{})
+	default:
+		return d.Sandboxes.Stop(ctx, Ref(j, e.Sandbox))
+	}
+}
+
+func completion(t commands.Tenure, ids []string, attempts int) events.TurnCompleted {
+	return events.TurnCompleted{
+		Handle: t.Lease.ID, EventIDs: ids, WorkKey: turn.WorkKey(ids), Epoch: t.Epoch, Owner: t.Owner,
+		Outcome: events.OutcomeDone, Attempts: attempts,
+	}
+}
+
+// result returns what became of the job's work, as the completion of the mail id.
+func (d *Deps) result(ctx context.Context, t commands.Tenure, j job.Record, id string) (c events.TurnCompleted, err error) {
+	c = completion(t, []string{id}, j.Attempts)
+	c.Why, c.Next = j.Failure, j.Awaits
+	if j.Next != "" {
+		c.Next = job.FinishedID(j.Next)
+	}
+	switch {
+	case j.End == events.JobCancelled:
+		c.Outcome = events.OutcomeStopped
+	case j.End != events.JobCompleted && j.State != events.JobWaiting:
+		c.Outcome, c.Why = events.OutcomeFailed, cmp.Or(c.Why, string(j.End))
+	}
+	c.Reply, err = Load(ctx, d.Store, j, j.Reply)
+	return c, err
+}
+
+// close tells the seats that asked, and the ledger, how the job ended, and erases what the agent would resume from.
+func (d *Deps) close(ctx context.Context, t commands.Tenure, j job.Record) error {
+	c, err := d.result(ctx, t, j, job.FinishedID(j.ID()))
+	if err != nil {
+		return err
+	}
+	err = turn.Answer(j.Handle, j.Questions, j.Baggage, c, func(m events.Mail, q events.OpenQuestion) error {
+		err := d.Worker.Send(ctx, m)
+		if err != nil {
+			d.Log.Warn("question_not_answered", "seat", j.Handle, "epoch", t.Epoch, "question", q.ID, "asker", q.From, "err", err)
+		}
+		return err
+	})
+	if err = cmp.Or(err, context.Cause(ctx)); err == nil {
+		err = d.Worker.Ledger.Complete(ctx, t, c)
+	}
+	for _, digest := range j.Context.Parts {
+		if err == nil {
+			err = erase(ctx, d.Store, d.Store.Subjects().JobPart(j.Handle, j.Key, digest))
+		}
+	}
+	return err
+}
+
+// post delivers a message to the job's reply address. The deliverer bounds the retries, and logs a final failure.
+func (d *Deps) post(ctx context.Context, t commands.Tenure, j job.Record, e job.Effect, delivery turn.Delivery) (err error) {
+	if d.Worker.Deliver == nil {
+		return nil
+	}
+	delivery.Tenure, delivery.ReplyTo, delivery.Notice = t, j.Baggage.ReplyTo, e.Notice()
+	if delivery.Completion, err = d.result(ctx, t, j, e.ID); err != nil {
+		return err
+	}
+	for {
+		retry, failed := d.Worker.Deliver(ctx, delivery)
+		if failed != nil || retry.IsZero() || !sleep(ctx, time.Until(retry)) {
+			return context.Cause(ctx)
+		}
+		delivery.First, delivery.Turn = false, nil
+	}
+}

@@ -1,0 +1,155 @@
+package jobhost
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+const (
+	pruneEvery = 10 * time.Second
+	// abandonedAfter is far longer than it takes to store a record after its parts.
+	abandonedAfter = time.Hour
+	// keepContinuation is as long as a parked answer can be replayed.
+	keepContinuation = 90 * 24 * time.Hour
+)
+
+// Run drops the records that have expired, until ctx ends. Then it ends the effects of seats that could not be released.
+func (h *Host) Run(ctx context.Context) error {
+	tick := time.NewTicker(pruneEvery)
+	defer tick.Stop()
+	for {
+		var err error
+		select {
+		case <-ctx.Done():
+			for _, s := range h.all() {
+				s.close()
+			}
+			return context.Cause(ctx)
+		case <-tick.C:
+			err = h.prune(ctx)
+		case <-h.sweeps:
+			err = errors.Join(h.sweepContinuations(ctx), h.sweepParts(ctx))
+		}
+		if err != nil && ctx.Err() == nil {
+			h.Log.Warn("jobs_not_dropped", "err", err)
+		}
+	}
+}
+
+// Sweep has Run remove what crashes have left behind. It does not block.
+func (h *Host) Sweep() {
+	select {
+	case h.sweeps <- struct{}{}:
+	default:
+	}
+}
+
+func (h *Host) all() []*seat {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Collect(maps.Values(h.seats))
+}
+
+func (h *Host) prune(ctx context.Context) (err error) {
+	for _, s := range h.all() {
+		for _, j := range s.jobs() {
+			if len(job.Owed(*j)) > 0 { // it may have been stored after its writer stopped waiting
+				s.reconcile(j.Key)
+			}
+		}
+		for _, key := range job.Expired(s.jobs(), time.Now()) {
+			if err == nil {
+				err = s.drop(ctx, key)
+			}
+		}
+	}
+	return err
+}
+
+func (h *Host) sweepContinuations(ctx context.Context) error {
+	for _, s := range h.all() {
+		for _, j := range s.jobs() {
+			if j.Kind != events.JobContinuation {
+				continue
+			}
+			_, answered, err := h.Shell.Completed(ctx, j.Handle, j.Awaits)
+			if answered || time.Since(j.Created) > keepContinuation {
+				err = s.drop(ctx, j.Key)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// sweepParts erases old parts that belong to no record. It asks the log, because this node may have lost the seat.
+func (h *Host) sweepParts(ctx context.Context) error {
+	stream, subjects := h.Store.Stream(events.StreamMemories), h.Store.Subjects()
+	parts, err := stream.Subjects(ctx, subjects.JobPart("*", "*", "*"))
+	if err != nil {
+		return err
+	}
+	for subject := range parts {
+		tokens := strings.Split(subject, ".")
+		handle, key := tokens[len(tokens)-3], tokens[len(tokens)-2]
+		if s := h.of(handle); s == nil || s.get(key).Kind != "" || strings.ContainsAny(subject, "*>") {
+			continue
+		}
+		if _, err := stream.Last(ctx, subjects.Job(handle, key)); !errors.Is(err, events.ErrNotFound) {
+			continue
+		}
+		if msg, err := stream.Last(ctx, subject); err != nil || time.Since(msg.At) < abandonedAfter {
+			continue
+		}
+		if err := erase(ctx, h.Store, subject); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// drop erases a record and its parts. The newest version goes last, so a crash cannot revive the job.
+func (s *seat) drop(ctx context.Context, key string) error {
+	subjects := s.Store.Subjects()
+	for _, subject := range []string{subjects.Job(s.handle(), key), subjects.JobPart(s.handle(), key, "*")} {
+		if err := erase(ctx, s.Store, subject); err != nil {
+			return err
+		}
+	}
+	s.Records.JobDropped(s.handle(), key)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.tracked, key)
+	return nil
+}
+
+// Forget erases the ended jobs of the turn on some mail, and describes those that must stay.
+func (h *Host) Forget(ctx context.Context, handle string, mail []string) (copies []string, err error) {
+	s := h.of(handle)
+	if s == nil {
+		return nil, changingHands(handle)
+	}
+	for _, j := range job.OfMail(s.jobs(), mail) {
+		switch {
+		case j.Kind == events.JobContinuation:
+			copies = append(copies, "the context of the turn's question to another seat, until the answer has been worked on")
+		case job.Open(*j) || len(job.Owed(*j)) > 0:
+			copies = append(copies, "the open job "+j.ID()+", until 7 days after it ends")
+		case !commands.DryRuns(ctx):
+			if err := s.drop(ctx, j.Key); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return copies, nil
+}

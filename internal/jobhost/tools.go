@@ -1,0 +1,137 @@
+package jobhost
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/tool"
+)
+
+const (
+	nameRunSandbox = "run_sandbox"
+	stopNow        = "Stop now: this turn is over, and a new one brings the result. Your reply is handed to it as resume.state."
+)
+
+type sandboxArgs struct {
+	Brief string `json:"brief" jsonschema:"the task, with all that is needed to do it"`
+}
+
+type questionArgs struct {
+	To       string `json:"to"`
+	Question string `json:"question"`
+}
+
+func always(json.RawMessage) bool { return true }
+
+// tools returns the turn's tools with those that ask for jobs.
+func (a *attempt) tools(c company.Company, role company.Role) []tool.Tool {
+	tools := slices.Clone(a.turn.Tools)
+	for i, t := range tools {
+		switch {
+		case t.Name == tool.NameAsk:
+			tools[i] = a.askPerson(c, t)
+		case role.NeedsApproval(t.Name):
+			tools[i] = a.needsApproval(role, t)
+		}
+	}
+	if role.Sandbox != nil {
+		tools = append(tools, a.runSandbox(role))
+	}
+	return tools
+}
+
+func (a *attempt) runSandbox(role company.Role) tool.Tool {
+	const does = "Hands a long task to the seat's sandbox command, and ends this turn. The result comes in a turn of its own."
+	t := tool.New(nameRunSandbox, does, true, func(ctx context.Context, _ tool.Call, args sandboxArgs) (any, error) {
+		if err := a.CanRun(*role.Sandbox); err != nil {
+			return nil, tool.Refuse(nameRunSandbox, "%w", err)
+		}
+		return a.request(ctx, nameRunSandbox, "brief", args.Brief, job.Record{Kind: events.JobSandbox, To: role.Supervisor, Spec: role.Sandbox})
+	})
+	return tool.Suspending(t, always, t)
+}
+
+func (a *attempt) askPerson(c company.Company, ask tool.Tool) tool.Tool {
+	toHuman := func(raw json.RawMessage) bool {
+		var args questionArgs
+		_ = json.Unmarshal(raw, &args) // either tool refuses what it cannot read
+		role, ok := c.Role(args.To)
+		return ok && role.Kind == company.Human
+	}
+	return tool.Suspending(ask, toHuman, tool.New(ask.Name, "", true, func(ctx context.Context, _ tool.Call, args questionArgs) (any, error) {
+		return a.request(ctx, ask.Name, "question", args.Question, job.Record{Kind: events.JobQuestion, To: args.To})
+	}))
+}
+
+func (a *attempt) needsApproval(role company.Role, t tool.Tool) tool.Tool {
+	return tool.Suspending(t, always, tool.OfServer(t, func(ctx context.Context, raw json.RawMessage) (json.RawMessage, error) {
+		args, err := unambiguous(raw)
+		if err != nil {
+			return nil, tool.Refuse(t.Name, "args: %w", err)
+		}
+		if _, err := a.request(ctx, t.Name, "args", string(args), job.Record{Kind: events.JobApproval, To: role.Supervisor, Tool: t.Name}); err != nil {
+			return nil, err
+		}
+		return nil, refusal.New(refusal.OnRecord, "approval required: %s waits for a person, and makes this call if they approve. %s", a.Suspended(), stopNow)
+	}))
+}
+
+// unambiguous rewrites arguments without duplicate keys or needless escapes, so that the person who approves them
+// reads what the server will read. Numbers stay as they are written.
+func unambiguous(raw json.RawMessage) ([]byte, error) {
+	if err := events.ValidData(raw); err != nil {
+		return nil, err
+	}
+	var args any
+	d := json.NewDecoder(bytes.NewReader(raw))
+	d.UseNumber()
+	if err := d.Decode(&args); err != nil {
+		return nil, err
+	}
+	return encode(args)
+}
+
+// encode is json.Marshal without escapes for HTML, which would make six bytes of one.
+func encode(v any) ([]byte, error) {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	err := e.Encode(v)
+	return bytes.TrimSpace(b.Bytes()), err
+}
+
+// request notes the job that a call asks for, and returns the call's result. Nothing is stored before Commit.
+func (a *attempt) request(ctx context.Context, name, field, text string, j job.Record) (any, error) {
+	open := 0
+	for _, other := range a.jobs() {
+		if job.Open(*other) && (a.due == nil || other.Key != a.due.j.Key) {
+			open++
+		}
+	}
+	switch {
+	case strings.TrimSpace(text) == "":
+		return nil, tool.Refuse(name, "%s: it is empty", field)
+	case len(text) > job.MaxText:
+		return nil, tool.Refuse(name, "%s: %d bytes, and the limit is %d", field, len(text), job.MaxText)
+	case open >= job.MaxOpen:
+		return nil, tool.Refuse(name, "this seat has %d open jobs, which is the limit: finish with what you know", open)
+	}
+	if err := a.Shell.Require(ctx, level.Two, "a job"); refusal.Is(err, refusal.NeedsUpgrade) {
+		return nil, fmt.Errorf("%s refused (%s): %w", name, refusal.NeedsUpgrade, err)
+	} else if err != nil {
+		return nil, err
+	}
+	j.Key = events.RowKey(rand.Text())
+	a.requested, a.text = &j, text
+	return map[string]string{"id": j.ID(), "next": stopNow}, nil
+}

@@ -1,0 +1,17 @@
+package process
+
+import (
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/jobhost"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// wireJobs lets the worker's turns suspend on jobs.
+func (n *Node) wireJobs(worker *turn.Worker) {
+	n.jobs = jobhost.New(jobhost.Deps{
+		Store: n.Store, Shell: n.shell, Records: n.memories, Sandboxes: n.sandboxes, Worker: worker, CanRun: n.canRunSandbox, Log: n.Log,
+		Company: func() company.Company { c, _ := n.roster.Current(); return c },
+		Changed: func(handle string) { n.inboxes.JobsChanged(handle) },
+	})
+	worker.Jobs, worker.Runs, n.memories.ForgetJobs = n.jobs, n.jobs, n.jobs.Forget
+}
