@@ -153,8 +153,7 @@ func (a *Auditor) judge(rec events.Recorded) {
 		a.rests(RuleMemory, claimOf{e.Handle, rec.Meta.Epoch, rec.Meta.Source, rec.Meta})
 		a.changed(rec, e.Handle, "dropped rows")
 	case events.JobRecorded:
-		a.rests(RuleMemory, claimOf{e.Handle, e.Epoch, e.Owner, rec.Meta})
-		a.changed(rec, e.Handle, "changed "+e.ID())
+		a.job(rec, e)
 	case events.JobPartStored:
 		a.rests(RuleMemory, claimOf{e.Handle, rec.Meta.Epoch, rec.Meta.Source, rec.Meta})
 	case events.MemoryEvent:

@@ -20,6 +20,7 @@ type memory struct {
 	opened    []aggregates.MemoryHolder // the takeovers that were seen, in order
 	doubted   bool                      // the newest could not be read
 	unproven  []unproven
+	jobs      map[string]jobFacts // by key
 }
 
 // unproven are the changes of a tenure whose takeover the history lacks.
@@ -37,7 +38,7 @@ const advice = "; only nodes may write to MEMORIES, so find out who did, and see
 func (a *Auditor) memory(handle string) *memory {
 	m := a.memories[handle]
 	if m == nil {
-		m = &memory{}
+		m = &memory{jobs: map[string]jobFacts{}}
 		a.memories[handle] = m
 	}
 	return m

@@ -72,7 +72,7 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 		a.p.gate.wait()
 		name, args := tool.NameSeatStatus, `{"seat":"`+req.Seat+`"}`
 		if first := !strings.Contains(string(req.Events[0].Data), "sent on"); first && draw.IntN(8) == 0 {
-			to := a.p.w.script.Seats[draw.IntN(len(a.p.w.script.Seats))]
+			to := a.p.w.recipient(draw)
 			name, args = tool.NameSend, `{"to":"`+to+`","data":"sent on"}`
 		}
 		if err := a.call(ctx, calls, fmt.Sprint(i), name, args); errors.Is(err, turn.ErrFenced) {

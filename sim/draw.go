@@ -46,6 +46,8 @@ func Draw(seed uint64) Script {
 			at += d.ms(1, int(3*mean/time.Millisecond))
 		}
 	}
+	// A seat reflects after a minute without turns, which is about when its mail sets in again.
+	s.Steps = append(s.Steps, Step{At: d.ms(10_000, 25_000), Do: Lull, For: d.ms(60_000, 75_000)})
 	// Mail waits mostly in the wake of a fault, so that is when operators drop it.
 	for _, step := range slices.Clone(s.Steps) {
 		if at := step.At + d.ms(1, 10_000); r.IntN(6) == 0 && at < s.For {

@@ -33,6 +33,7 @@ func (w *world) happen(s sim.Step) {
 		}
 	case sim.Move, sim.Release, sim.Fence, sim.Pause:
 		w.operate(s)
+	case sim.Lull: // see recipient
 	case sim.Drop:
 		w.drop(s)
 	case sim.Remove:

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -15,17 +17,32 @@ import (
 	"github.com/seat-tenure/tenure/turn"
 )
 
+// busySeats is how many seats still get mail during a lull.
+const busySeats = 5
+
+func (w *world) inLull(at time.Duration) bool {
+	return slices.ContainsFunc(w.script.Steps, func(s sim.Step) bool { return s.Do == sim.Lull && s.At <= at && at < s.At+s.For })
+}
+
+// recipient draws a seat to send mail to.
+func (w *world) recipient(draw *rand.Rand) string {
+	seats := w.script.Seats
+	if at := time.Since(w.began); w.inLull(at) {
+		seats = seats[:min(len(seats), busySeats)]
+	}
+	return seats[draw.IntN(len(seats))]
+}
+
 // maybeAsk ends some turns with a question to another seat. Turns on questions and answers ask too, so that
 // questions nest.
 func (a agent) maybeAsk(ctx context.Context, req turn.Request, calls turn.Calls) error {
-	script := a.p.w.script
-	draw := drawFor(script.Seed, "ask", req.Seat, req.Events[0].ID, req.Attempt)
+	draw := drawFor(a.p.w.script.Seed, "ask", req.Seat, req.Events[0].ID, req.Attempt)
 	if draw.IntN(8) != 0 {
 		return nil
 	}
 	text := fmt.Sprintf("%s at %s", req.Events[0].ID, time.Now().Format(time.StampNano))
 	a.p.gate.wait()
-	err := a.call(ctx, calls, "q", tool.NameAsk, fmt.Sprintf(`{"to":%q,"question":%q}`, script.Seats[draw.IntN(len(script.Seats))], text))
+	err := a.call(ctx, calls, "q", tool.NameAsk, fmt.Sprintf(`{"to":%q,"question":%q}`, a.p.w.recipient(draw), text))
 	if errors.Is(err, turn.ErrFenced) {
 		return err
 	}
@@ -44,7 +61,7 @@ func (a agent) reflect(ctx context.Context, req turn.Request, calls turn.Calls) 
 	defer a.p.idle(req.Seat)
 	draw := drawFor(a.p.w.script.Seed, "reflect", req.Seat, began.At.UnixNano())
 	for i := range 2 {
-		if err := pass(ctx, shortest+time.Duration(draw.IntN(3000))*time.Millisecond); err != nil {
+		if err := pass(ctx, shortest+time.Duration(draw.IntN(10_000))*time.Millisecond); err != nil {
 			return turn.Reply{}, err
 		}
 		a.p.gate.wait()

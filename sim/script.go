@@ -69,13 +69,14 @@ const (
 	Down    Verb = "down"    // the next times teardowns on node: the same
 	Build   Verb = "build"   // node runs the previous release (how=old) or this build (how=new) from its next start
 	Upgrade Verb = "upgrade" // an operator asks to raise the feature level
+	Lull    Verb = "lull"    // only the first five seats get mail for that long
 	Holds   Verb = "holds"   // nothing happens: node has to hold seat now; for stories
 	Turns   Verb = "turns"   // the next times turns of seat: how=fail, panic, break, hang, stubborn or steady, for
 )
 
 var verbs = []Verb{
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
-	Release, Fence, Pause, Drop, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
+	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }
 
 // String is the step as a script has it.

@@ -137,8 +137,9 @@ const enough = 60
 // missing lists what did not happen in any seed, though it should have.
 func (s *sum) missing() (all []string) {
 	seen := map[string]int{"turn": s.tally.Turns, "call or effect of a turn": s.tally.Deeds - s.tally.Turns, "mail": s.tally.Mails}
-	seen["question"], seen["reflection"] = s.tally.Questions, s.tally.Reflections
+	seen["question"] = s.tally.Questions
 	if s.seeds >= enough {
+		seen["reflection"] = s.tally.Reflections
 		seen["turn that was run again"] = s.tally.Reruns
 		for _, verb := range []sim.Verb{sim.Upgrade, sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Drop, sim.Cordon, sim.Drain} {
 			seen[string(verb)+" that a node accepted"] = s.granted[verb]

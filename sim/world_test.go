@@ -32,6 +32,7 @@ const (
 // processes belongs to the driver's goroutine.
 type world struct {
 	script sim.Script
+	began  time.Time
 	f      *seattest.Fleet
 	judge  *sim.Judge
 	builds builds
@@ -74,7 +75,7 @@ type outcome struct {
 func play(t *testing.T, s sim.Script) outcome {
 	ctx, end := context.WithCancel(context.WithoutCancel(t.Context()))
 	w := &world{
-		script: s, f: seattest.New(t, s.TTL), judge: sim.NewJudge(s.TTL), plans: &plans{next: map[string][]trouble{}, over: make(chan struct{})}, ctx: ctx,
+		script: s, began: time.Now(), f: seattest.New(t, s.TTL), judge: sim.NewJudge(s.TTL), plans: &plans{next: map[string][]trouble{}, over: make(chan struct{})}, ctx: ctx,
 		nodes: map[string]*process{}, removed: map[string]int{}, placed: map[string]string{},
 		history: map[events.Stream][]events.Message{}, granted: map[sim.Verb]int{},
 	}
@@ -226,7 +227,7 @@ func (w *world) send() {
 	if draw.IntN(40) == 0 {
 		kind = "news" // which runs no turn, and is parked
 	}
-	seat := w.script.Seats[draw.IntN(len(w.script.Seats))]
+	seat := w.recipient(draw)
 	seq, err := w.f.Op.Send(w.ctx, events.Mail{
 		Handle: seat, Mailbox: events.Inbox, ID: id, Type: kind, Time: time.Now(), Data: []byte(`"work"`),
 		Conversation: []string{"", "c1", "c2"}[draw.IntN(3)],
@@ -252,10 +253,10 @@ func (w *world) apply() {
 	}
 }
 
-// roleKeys describes a seat's role. Every other seat reflects.
+// roleKeys describes a seat's role. Most seats reflect.
 func (w *world) roleKeys(seat string) string {
 	keys := "runner: {exec: [simulated]}"
-	if slices.Index(w.script.Seats, seat)%2 == 0 {
+	if i := slices.Index(w.script.Seats, seat); i%2 == 0 || i >= busySeats {
 		keys += ", learning: {by: runner}"
 	}
 	return keys
