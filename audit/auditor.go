@@ -145,6 +145,7 @@ func (a *Auditor) judge(rec events.Recorded) {
 		a.cursor(rec, e)
 	case events.TurnCompleted:
 		a.completed(rec, e)
+	case events.ScheduleFired, events.ReplyAttempted, events.ReplyPosted: // ordered by their own subjects, on no tenure
 	case events.MailParked:
 		a.parked(rec, e)
 	case events.MemoryOpened:

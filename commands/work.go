@@ -46,9 +46,13 @@ const maxBatchBytes = 4 << 20
 func (s *Shell) Complete(ctx context.Context, t Tenure, c events.TurnCompleted) error {
 	ws, bytes := make([]events.Write, 0, len(c.EventIDs)), 0
 	// An id named twice is one record; a batch may not have two members for it.
-	for _, id := range slices.Compact(slices.Sorted(slices.Values(c.EventIDs))) {
-		c.EventID = id
-		w, err := s.write(s.outside(t), c, nil)
+	// Second keys come first, so that a view with the last id has them too.
+	for i, id := range slices.Concat(c.AlsoAnswered, slices.Compact(slices.Sorted(slices.Values(c.EventIDs)))) {
+		record := c
+		if record.EventID = id; i < len(c.AlsoAnswered) {
+			record.Reply = nil
+		}
+		w, err := s.write(s.outside(t), record, nil)
 		if err != nil {
 			return err
 		}

@@ -38,6 +38,17 @@ type Timing struct {
 	Every    time.Duration
 }
 
+// Schedule returns a seat's schedule with that name.
+func (c Company) Schedule(handle, name string) (Schedule, bool) {
+	role, _ := c.Role(handle)
+	for _, s := range role.Schedules {
+		if s.Name == name {
+			return s, true
+		}
+	}
+	return Schedule{}, false
+}
+
 // Location returns the company's time zone.
 func (c Company) Location() *time.Location {
 	zone, err := cron.Zone(c.Timezone)

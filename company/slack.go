@@ -84,3 +84,11 @@ func readPostTo(n strictyaml.Place, role Role) string {
 	}
 	return channel
 }
+
+// ReplyAddress returns the reply address of mail for the value of post_to; "" if that is not set.
+func ReplyAddress(postTo string) string {
+	if postTo == "" {
+		return ""
+	}
+	return "slack:" + postTo
+}

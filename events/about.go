@@ -11,7 +11,7 @@ func SeatIn(subject string) string {
 		}
 	case "saga":
 		return t[2]
-	case "host", "mailbox", "parked":
+	case "host", "mailbox", "parked", "schedule":
 		return t[1]
 	}
 	return ""

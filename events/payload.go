@@ -44,7 +44,7 @@ func (r *entry) decode(s Subjects, subject string, data []byte) (Event, error) {
 	}
 	into.Interface().(interface{ keep(Fields) }).keep(unknown)
 	e := into.Elem().Interface().(Event)
-	if d, ok := e.(digested); ok && !strings.HasSuffix(subject, "."+d.digest()) {
+	if d, ok := e.(digested); ok && !strings.Contains(subject+".", "."+d.digest()+".") {
 		return nil, fmt.Errorf("this %s does not belong under the subject of another", r.name)
 	}
 	if c, ok := e.(CompanyApplied); ok {

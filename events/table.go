@@ -48,6 +48,7 @@ var table = []row{
 	{"seat-unproven", 1, StreamFleet, atHost, SeatUnproven{}},
 	{"seat-proven", 1, StreamFleet, atHost, SeatProven{}},
 	{"turn-trigger-skipped", 1, StreamFleet, atHost, TriggerSkipped{}},
+	{"schedule-fired", 1, StreamFleet, atSchedule, ScheduleFired{}},
 
 	{"handoff-requested", 1, StreamFleet, atHandoff, HandoffRequested{}},
 	{"handoff-warmed", 1, StreamFleet, atHandoff, HandoffWarmed{}},
@@ -85,6 +86,8 @@ var table = []row{
 	{"cursor-freed", 1, StreamCursor, atCursor, CursorFreed{}},
 	{"cursor-retired", 1, StreamCursor, atCursor, CursorRetired{}},
 	{"turn-completed", 1, StreamWork, atWork, TurnCompleted{}},
+	{"reply-attempted", 1, StreamWork, atReply, ReplyAttempted{}},
+	{"reply-posted", 1, StreamWork, atReply, ReplyPosted{}},
 	{"mail-parked", 1, StreamDead, atDead, MailParked{}},
 
 	{"memory-opened", 1, StreamMemories, atMemoryTenure, MemoryOpened{}},
@@ -111,7 +114,7 @@ type entry struct {
 	fields []field
 }
 
-// digested is an event whose subject ends in a digest of its payload.
+// digested is an event whose subject has a digest of its payload.
 type digested interface{ digest() string }
 
 // field is a field of an event that its subject has and its payload leaves out.

@@ -31,6 +31,8 @@ type TurnCompleted struct {
 	Attempts int             `json:"attempts"` // turns started, this one included
 	Reply    json.RawMessage `json:"reply,omitempty"`
 	Why      string          `json:"why,omitempty"` // of a failed turn
+	// AlsoAnswered are the second keys of chat messages that the reply answers too (K2). Each gets a record of its own.
+	AlsoAnswered []string `json:"-"`
 	// Unanswered: the node let go of the seat before MAIL took the answers to the questions behind the turn. The
 	// successor sends them from this record. Older builds ignore this, and send none.
 	Unanswered bool `json:"unanswered,omitempty"`

@@ -25,6 +25,7 @@ type Deps struct {
 	Mail        Sender
 	Inboxes     Inboxes
 	Completions Completions
+	Schedules   ScheduleLog // may be nil
 	Host        Host
 	Readiness   Readiness
 	Events      EventSource

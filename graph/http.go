@@ -18,9 +18,10 @@ import (
 
 // api is the handler's state.
 type api struct {
-	deps *Deps
-	code coder
-	exec *executor.Executor
+	deps     *Deps
+	code     coder
+	exec     *executor.Executor
+	resolver *resolver
 
 	running *gate // operations
 	costly  *gate // those that take long to work out
@@ -51,13 +52,14 @@ func newAPI(deps Deps) *api {
 		unread: newQuota("bytes of unread answers", maxUnread), asked: newQuota("bytes of requests under way", maxAsked),
 		spoolRoom: spoolRoom, anonymous: newQuota("sockets without a token", maxAnonymous),
 	}
+	a.resolver = &resolver{
+		deps: a.deps, code: code, documents: &documents{busy: newGate(1)}, shown: newShownEvents(),
+		waiters: newQuota("callers that wait for a completion", maxWaiters), operators: newQuota("operations under way", maxOperations),
+		subscribers: a.subscribers, costly: a.costly, unread: a.unread, readers: newGate(maxReaders),
+	}
 	a.exec = executor.New(generated.NewExecutableSchema(generated.Config{
-		Schema: schema(),
-		Resolvers: &resolver{
-			deps: a.deps, code: code, documents: &documents{busy: newGate(1)}, shown: newShownEvents(),
-			waiters: newQuota("callers that wait for a completion", maxWaiters), operators: newQuota("operations under way", maxOperations),
-			subscribers: a.subscribers, costly: a.costly, unread: a.unread, readers: newGate(maxReaders),
-		},
+		Schema:     schema(),
+		Resolvers:  a.resolver,
 		Complexity: costs(),
 	}))
 	a.exec.SetErrorPresenter(code.present)
@@ -85,6 +87,8 @@ func (a *api) routes() http.Handler {
 	mux.HandleFunc("POST /session/code", a.authorize(a.mintCode))
 	mux.HandleFunc("POST /session", a.signIn)
 	mux.HandleFunc("DELETE /session", a.signOut)
+	mux.HandleFunc("/seats/{handle}/mail", a.only(a.authorize(a.postMail), http.MethodPost))
+	mux.HandleFunc("/seats/{handle}/completions/{id...}", a.only(a.authorize(a.getCompletion), http.MethodGet))
 	mux.HandleFunc("/query/fleet", a.only(a.authorize(a.queryFleet), http.MethodGet))
 	mux.HandleFunc("/events", a.only(a.authorize(a.events), http.MethodGet))
 	mux.HandleFunc("/transcript", a.only(a.authorize(a.transcript), http.MethodGet))
@@ -94,7 +98,7 @@ func (a *api) routes() http.Handler {
 	mux.HandleFunc("/ready", a.only(a.ready, http.MethodGet, http.MethodHead))
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		a.refuse(w, http.StatusNotFound, &model.Error{
-			Code: model.NotFound, Message: "no such path; there are /graphql, /query/fleet, /events, /transcript, /metrics, /health and /ready",
+			Code: model.NotFound, Message: "no such path; there are /graphql, /seats/HANDLE/mail, /seats/HANDLE/completions/ID, /query/fleet, /events, /transcript, /metrics, /health and /ready",
 		})
 	})
 	return a.guard(a.recovering(mux))

@@ -34,6 +34,7 @@ func (r TokenRole) String() string {
 // needs is the role that each mutation asks for.
 var needs = map[string]TokenRole{
 	"sendMessage":   RoleOperate,
+	"runSchedule":   RoleOperate,
 	"drainNode":     RoleOperate,
 	"cordonNode":    RoleOperate,
 	"uncordonNode":  RoleOperate,
@@ -79,12 +80,17 @@ func (c caller) beyond(op *graphql.OperationContext) *model.Error {
 			most, need = field.Name, role
 		}
 	}
+	return c.lacks(most, need)
+}
+
+// lacks refuses an action unless the caller has the role that it needs.
+func (c caller) lacks(action string, need TokenRole) *model.Error {
 	if c.role >= need {
 		return nil
 	}
 	return &model.Error{
 		Code:    model.Forbidden,
-		Message: fmt.Sprintf("%s needs a token with the role %s; the role of %s is %s", most, need, c.name, c.role),
+		Message: fmt.Sprintf("%s needs a token with the role %s; the role of %s is %s", action, need, c.name, c.role),
 		More:    map[string]any{"needed": need.String(), "role": c.role.String()},
 	}
 }

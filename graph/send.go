@@ -48,30 +48,37 @@ func (m mutationResolver) SendMessage(ctx context.Context, handle, mailType stri
 	if err := judgeMail(mail, conversation != nil, wait); err != nil {
 		return nil, err
 	}
-	if err := m.addressed(ctx, handle); err != nil {
+	out := &model.SendResult{ID: mail.ID}
+	seq, err := m.submit(ctx, mail, wait != nil, func() { out.Completion = m.await(ctx, handle, mail.ID, *wait) })
+	if err != nil {
 		return nil, err
 	}
-	if wait != nil {
+	out.MailSequence = model.Position(seq)
+	return out, nil
+}
+
+// submit stores valid mail. If the caller waits, it then calls wait with a place among the waiters.
+func (m mutationResolver) submit(ctx context.Context, mail events.Mail, waits bool, wait func()) (uint64, error) {
+	if err := m.addressed(ctx, mail.Handle); err != nil {
+		return 0, err
+	}
+	if waits {
 		// Before the mail goes out, so that no caller is told "no room" for mail
 		// that was sent. The agent's reply may be large.
 		if err := m.unread.room(callerOf(ctx).name, small); err != nil {
-			return nil, err
+			return 0, err
 		}
 		leave, err := m.waiters.enter(ctx)
 		if err != nil {
-			return nil, err
+			return 0, err
 		}
 		defer leave()
 	}
 	seq, err := m.send(ctx, mail)
-	if err != nil {
-		return nil, err
+	if err == nil && waits {
+		wait()
 	}
-	out := &model.SendResult{ID: mail.ID, MailSequence: model.Position(seq)}
-	if wait != nil {
-		out.Completion = m.await(ctx, handle, mail.ID, *wait)
-	}
-	return out, nil
+	return seq, err
 }
 
 // speakFor puts into the mail whose words it has.

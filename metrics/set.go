@@ -22,6 +22,7 @@ type Set struct {
 	seats    *seats
 	turns    *turns
 	jobs     *jobs
+	hooks    *prometheus.CounterVec
 }
 
 // New returns the metrics of a node of that build, all at zero.
@@ -36,6 +37,7 @@ func New(version string) *Set {
 	)
 	s.jobs = newJobs(s.registry)
 	s.seats, s.turns = newSeats(s.registry), newTurns(s.registry)
+	s.hooks = newHookRequests(s.registry)
 	return s
 }
 

@@ -63,6 +63,9 @@ func (a *able) check(ctx context.Context, handle string) error {
 	if err := a.n.checkSandbox(ctx, handle); err != nil {
 		return err
 	}
+	if err := a.n.checkSlackToken(ctx, handle); err != nil {
+		return err
+	}
 	if runner, needs := agent.Runner.(interface{ Check(context.Context) error }); needs {
 		return runner.Check(ctx)
 	}

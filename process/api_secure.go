@@ -38,6 +38,9 @@ func CheckFiles(cfg config.Config) error {
 	if _, err := endpointKey("chat", cfg.Chat, nil); err != nil {
 		return err
 	}
+	if _, err := hooksCertificate(cfg.Hooks.TLS, func(error) {}); err != nil {
+		return err
+	}
 	if !slices.Contains(cfg.Node.Roles, "api") {
 		return nil
 	}

@@ -53,7 +53,8 @@ func (n *Node) wireDuties() error {
 	},
 		duty.Duty{Name: dutyMaintenance, Every: n.Config.Mailbox.Tick, Tick: n.retire.Tick},
 		n.waiterDuty(),
-		duty.Duty{Name: dutyRetention, Every: cmp.Or(n.Prune, retentionEvery), Tick: renewals.Tick},
+		duty.Duty{Name: dutyRetention, Every: cmp.Or(n.Prune, retentionEvery), Tick: n.alsoPruneSchedules(renewals.Tick)},
+		n.schedulerDuty(),
 		duty.Duty{Name: dutyLearning, Every: learningEvery, Tick: n.learning().Tick},
 	)
 	return nil

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"log/slog"
 	"net"
+	"net/http"
 	"strings"
 	"time"
 
@@ -50,6 +51,9 @@ type Given struct {
 	Started *child.Started // nil: turns start no programs
 	API     *API           // nil when the node has no role "api"
 	Metrics *metrics.Set   // nil: nothing is measured
+
+	Hooks          net.Listener      // for webhooks and Slack's events; nil: none
+	SlackTransport http.RoundTripper // nil: the network
 
 	Gateway  *gateway.Gateway // gives agents such as Claude Code their tools; nil: they cannot run
 	SeatsDir string           // where each of these agents has a folder

@@ -12,6 +12,8 @@ import (
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/hook"
+	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/internal/upgrade"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
@@ -51,6 +53,9 @@ type Node struct {
 	duties   *duty.Runner
 	retire   *duty.Mailboxes
 	stay     func() // see Start.Stay
+
+	slack         *slack.Connector
+	cachedSecrets *hook.SecretCache // of hooks and Slack apps
 
 	// transcripts has what agents wrote here, and written what they wrote anywhere.
 	transcripts *transcript.Transcripts

@@ -56,6 +56,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 	}
 	n.wireJobs(worker)
 	worker.Unrecorded = (&unrecorded{n: n}).proves
+	n.wireSlack(worker)
 	n.inboxes = turn.NewInboxes(worker, n.mail, n.Started, n.Log)
 	n.inboxes.Watch = n.Watchdog.Watch
 	n.pauses = &turn.Pauses{Inboxes: n.inboxes, View: n.Views.View}
@@ -181,6 +182,7 @@ func (n *Node) parts() []func(context.Context) error {
 		n.localSandboxes.Run,
 		n.waiter.Run,
 		n.jobs.Run,
+		n.slack.Outbox.Run,
 		n.inboxes.Run,
 		n.roster.Run,
 		n.operator.Run,
@@ -190,6 +192,9 @@ func (n *Node) parts() []func(context.Context) error {
 	}
 	if n.Config.Clustered() {
 		parts = append(parts, n.twin.await, func(ctx context.Context) error { return watchCopies(ctx, n.Store, n.nodeIDs, n.Log) })
+	}
+	if n.Hooks != nil {
+		parts = append(parts, n.serveHooks)
 	}
 	if n.Gateway != nil {
 		parts = append(parts, n.Gateway.Serve)

@@ -85,6 +85,8 @@ func applyFleetEvent(rows Rows, r events.Recorded) error {
 		return beginHandoff(rows, r, e)
 	case events.HandoffEvent:
 		return stepHandoff(rows, r, e)
+	case events.ScheduleFired:
+		return nil // read from the log
 	case events.TriggerSkipped:
 		return skip(rows, r, e)
 	case events.ParkedEvent:
@@ -113,6 +115,8 @@ func applyWork(rows Rows, r events.Recorded) error {
 	switch e := r.Event.(type) {
 	case events.TurnCompleted:
 		return complete(rows, r, e)
+	case events.ReplyAttempted, events.ReplyPosted:
+		return nil // read from the log
 	case events.StreamMarked:
 		return nil // the checkpoint's business
 	default:

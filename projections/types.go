@@ -246,6 +246,7 @@ type Completion struct {
 	// Reply is nil when it is over MaxReply: read it from WORK at Position.
 	Reply      json.RawMessage `json:"reply,omitempty"`
 	ReplyBytes int             `json:"reply_bytes,omitempty"`
+	Next       string          `json:"next,omitempty"` // the mail that continues the work
 	Why        string          `json:"why,omitempty"`
 	Position   uint64          `json:"position"` // in WORK
 	At         time.Time       `json:"at"`

@@ -35,7 +35,7 @@ func complete(rows Rows, r events.Recorded, e events.TurnCompleted) error {
 	c := Completion{
 		Handle: e.Handle, EventID: e.EventID, EventIDs: e.EventIDs, WorkKey: e.WorkKey,
 		Epoch: e.Epoch, Owner: e.Owner, Outcome: e.Outcome, Attempts: e.Attempts,
-		Reply: e.Reply, ReplyBytes: len(e.Reply), Why: clip(e.Why), Position: r.Seq, At: stamp(r),
+		Reply: e.Reply, ReplyBytes: len(e.Reply), Why: clip(e.Why), Next: e.Next, Position: r.Seq, At: stamp(r),
 	}
 	if len(c.Reply) > MaxReply {
 		c.Reply = nil

@@ -76,6 +76,8 @@ func (a *attempt) completion(o outcome) events.TurnCompleted {
 		if err := storable(c.Reply); err != nil {
 			c.Reply, c.Why = nil, err.Error()
 			a.log.Warn(logReplyDropped, keyErr, err)
+		} else if c.Next == "" {
+			c.AlsoAnswered = a.turn.AlsoAnswered
 		}
 	case events.OutcomeStopped:
 		c.Why = ErrStoppedByPerson.Error()

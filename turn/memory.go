@@ -44,6 +44,8 @@ type Turn struct {
 
 	Questions events.Questions // that it answers
 	Asked     string           // the id of the question that it ended with; "" for none
+	// AlsoAnswered has the second keys of the chat messages that its reply answers too (K2).
+	AlsoAnswered []string
 }
 
 // begin makes a turn of its triggers.

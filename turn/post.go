@@ -27,7 +27,7 @@ type outbox struct {
 
 // posts reports whether the completion of the mail is to be delivered.
 func (w *Worker) posts(mail events.Mail, c events.TurnCompleted) bool {
-	return w.Deliver != nil && mail.Mailbox == events.Inbox && mail.Baggage.ReplyTo != "" && c.Next == ""
+	return w.Deliver != nil && mail.Mailbox == events.Inbox && mail.Baggage.ReplyTo != "" && c.Next == "" && !w.underSecondKey(mail, c)
 }
 
 // enqueue adds the reply to a trigger. The triggers of one turn share a post.

@@ -113,9 +113,10 @@ func encodeTurn(req Request) ([]byte, error) {
 		WorkKey string          `json:"work_key"`
 		Attempt int             `json:"attempt"`
 		Events  []TriggerEvent  `json:"events"`
+		Thread  json.RawMessage `json:"thread,omitempty"`
 		Memory  json.RawMessage `json:"memory,omitempty"`
 		Before  []tool.Past     `json:"before,omitempty"`
-	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, events, req.Memory(), tool.Shown(req.Before)})
+	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, events, req.Thread, req.Memory(), tool.Shown(req.Before)})
 	if err != nil {
 		return nil, fmt.Errorf("the turn of seat %s cannot be written as JSON: %w", req.Seat, err)
 	}

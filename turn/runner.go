@@ -67,10 +67,11 @@ type Request struct {
 	WorkKey string // see WorkKey; "" when no constituent is ledgered
 	Attempt int    // from 1
 	Events  []TriggerEvent
-	Before  []tool.Past    // calls that reached outside, of earlier attempts
-	Tools   []tool.Tool    // that the agent is offered; Calls does them
-	Baggage events.Baggage // of the events together
-	Resume  *Resume        // nil unless the turn continues one that asked or suspended
+	Before  []tool.Past     // calls that reached outside, of earlier attempts
+	Tools   []tool.Tool     // that the agent is offered; Calls does them
+	Baggage events.Baggage  // of the events together
+	Resume  *Resume         // nil unless the turn continues one that asked or suspended
+	Thread  json.RawMessage // the chat thread that woke it; nil for none
 
 	// Remembers chooses what the seat knows that matters for the turn. That takes time, so a runner calls it
 	// only if its agent reads the result. Nil means that the seat knows nothing.

@@ -82,6 +82,8 @@ type Worker struct {
 	// certainly not recorded there. It needs a copy of the ledger from after since that also has the record of
 	// the event last, unless last is "".
 	Unrecorded func(ctx context.Context, handle, eventID, last string, since time.Time) bool
+	// SecondKey, if not nil, returns another key under which the ledger may have a mail's work, or "" (K2).
+	SecondKey func(eventID string) string
 	// Takes says whether mail of a type runs a turn; nil: what the ledger records does.
 	Takes func(mailType string) bool
 	Log   *slog.Logger
@@ -255,14 +257,14 @@ func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, all []trigger, 
 		if last = max(last, d.seq); !w.posts(d.mail, d.by) {
 			ack = append(ack, d.seq)
 		}
-		w.log(m, []trigger{d.trigger}).Info(logTriggerSkipped, "why", events.SkipCompleted)
-		w.report(ctx, m, d.mail.ID, events.SkipCompleted, fmt.Sprintf("recorded at epoch %d by %s", d.by.Epoch, d.by.Owner))
+		w.log(m, []trigger{d.trigger}).Info(logTriggerSkipped, "why", w.skipReason(d))
+		w.report(ctx, m, d.mail.ID, w.skipReason(d), fmt.Sprintf("recorded at epoch %d by %s", d.by.Epoch, d.by.Owner))
 	}
 	if last == 0 {
 		return todo, proceed
 	}
 	// What is still to run lies on the way to what is done, and stays open.
-	if v = w.record(ctx, m, commands.Settlement{Ack: ack, Done: true, Seen: upTo(last, slices.Concat(seen, seqsOf(all)))}, acked); v != acked {
+	if v = w.record(ctx, m, commands.Settlement{Ack: ack, Done: len(ack) > 0, Seen: upTo(last, slices.Concat(seen, seqsOf(all)))}, acked); v != acked {
 		return nil, v
 	}
 	for _, d := range done {
@@ -298,12 +300,12 @@ func (w *Worker) ask(ctx context.Context, in *mailbox, all []trigger) (done []co
 	var ok bool
 	var err error
 	for _, t := range all {
-		if !silent(err) && in.level.came(t.seq) && w.Unrecorded != nil && w.Unrecorded(ctx, t.mail.Handle, t.mail.ID, in.worked, in.level.at) {
+		if !silent(err) && in.level.came(t.seq) && w.unrecorded(ctx, in, t.mail) {
 			todo = append(todo, t)
 			continue
 		}
 		if !silent(err) { // else the next question would wait as long
-			c, ok, err = w.Ledger.Completed(ctx, t.mail.Handle, t.mail.ID)
+			c, ok, err = w.completion(ctx, t.mail)
 		}
 		switch {
 		case in.patience.with(err):

@@ -47,6 +47,12 @@ api:
   # tokens: ./tokens                  # NAME:TOKEN ROLE, one a line; without it the node mints one
   # tls: {cert: ./cert.pem, key: ./key.pem}
 
+# hooks:                              # webhooks and Slack's events; off without listen
+#   listen: 0.0.0.0:8430
+#   tls: {cert: ./cert.pem, key: ./key.pem}
+# slack:
+#   url: https://slack.com/api/       # base address of the Web API
+
 # embeddings:                         # search memories by meaning, too; without it, by words
 #   url: https://models.example.com/v1/embeddings
 #   model: text-embedding             # the same on every node

@@ -406,6 +406,7 @@ type ComplexityRoot struct {
 		ResumeSeat    func(childComplexity int, handle string, dryRun *bool, reason string) int
 		RetireMailbox func(childComplexity int, handle string, now *bool, dryRun *bool, reason string) int
 		RetryJob      func(childComplexity int, id string, reason *string, dryRun *bool) int
+		RunSchedule   func(childComplexity int, handle string, name string, id *string) int
 		SendMessage   func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) int
 		TeachSkill    func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
 		UncordonNode  func(childComplexity int, id string, dryRun *bool, reason string) int
@@ -535,6 +536,7 @@ type ComplexityRoot struct {
 		Job              func(childComplexity int, id string) int
 		JobLog           func(childComplexity int, id string) int
 		Jobs             func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
+		LastCompletion   func(childComplexity int, handle string, eventID string) int
 		Mailbox          func(childComplexity int, handle string) int
 		Mailboxes        func(childComplexity int, filter *model.MailboxFilter, first *int, after *string) int
 		Memory           func(childComplexity int, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) int
@@ -547,6 +549,7 @@ type ComplexityRoot struct {
 		Recall           func(childComplexity int, handle string, query string, kinds []model.MemoryKind, since *time.Time, outcome *string, first *int) int
 		RecurringWork    func(childComplexity int, handle string) int
 		Sagas            func(childComplexity int, kind *model.SagaKind, open *bool, handle *string, first *int, after *string) int
+		Schedules        func(childComplexity int, first *int, after *string) int
 		Seat             func(childComplexity int, handle string) int
 		Seats            func(childComplexity int, filter *model.SeatFilter, first *int, after *string) int
 		SharedSkills     func(childComplexity int, first *int) int
@@ -640,6 +643,24 @@ type ComplexityRoot struct {
 	}
 
 	SeatEdge struct {
+		Cursor func(childComplexity int) int
+		Node   func(childComplexity int) int
+	}
+
+	SeatSchedule struct {
+		Handle      func(childComplexity int) int
+		LastDue     func(childComplexity int) int
+		LastOutcome func(childComplexity int) int
+		Name        func(childComplexity int) int
+		Next        func(childComplexity int) int
+	}
+
+	SeatScheduleConnection struct {
+		Edges    func(childComplexity int) int
+		PageInfo func(childComplexity int) int
+	}
+
+	SeatScheduleEdge struct {
 		Cursor func(childComplexity int) int
 		Node   func(childComplexity int) int
 	}
@@ -763,6 +784,7 @@ type FleetResolver interface {
 }
 type MutationResolver interface {
 	SendMessage(ctx context.Context, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) (*model.SendResult, error)
+	RunSchedule(ctx context.Context, handle string, name string, id *string) (*model.SendResult, error)
 	DrainNode(ctx context.Context, id string, deadline *time.Duration, dryRun *bool, reason string) (model.OperationResult, error)
 	CordonNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
 	UncordonNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
@@ -804,6 +826,8 @@ type QueryResolver interface {
 	Tenures(ctx context.Context, handle *string, node *string, first *int, after *string) (*model.TenureConnection, error)
 	Events(ctx context.Context, filter *model.EventFilter, first *int, after *string, last *int, before *string) (*model.EventConnection, error)
 	Completion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
+	LastCompletion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
+	Schedules(ctx context.Context, first *int, after *string) (*model.SeatScheduleConnection, error)
 	Mailboxes(ctx context.Context, filter *model.MailboxFilter, first *int, after *string) (*model.MailboxConnection, error)
 	Mailbox(ctx context.Context, handle string) (*model.Mailbox, error)
 	Sagas(ctx context.Context, kind *model.SagaKind, open *bool, handle *string, first *int, after *string) (*model.SagaConnection, error)
@@ -2482,6 +2506,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.RetryJob(childComplexity, args["id"].(string), args["reason"].(*string), args["dryRun"].(*bool)), true
+	case "Mutation.runSchedule":
+		if e.ComplexityRoot.Mutation.RunSchedule == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_runSchedule_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.RunSchedule(childComplexity, args["handle"].(string), args["name"].(string), args["id"].(*string)), true
 	case "Mutation.sendMessage":
 		if e.ComplexityRoot.Mutation.SendMessage == nil {
 			break
@@ -3121,6 +3156,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Jobs(childComplexity, args["handle"].(*string), args["to"].(*string), args["kind"].(*model.JobKind), args["states"].([]model.JobState), args["first"].(*int), args["after"].(*string)), true
+	case "Query.lastCompletion":
+		if e.ComplexityRoot.Query.LastCompletion == nil {
+			break
+		}
+
+		args, err := ec.field_Query_lastCompletion_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.LastCompletion(childComplexity, args["handle"].(string), args["eventId"].(string)), true
 	case "Query.mailbox":
 		if e.ComplexityRoot.Query.Mailbox == nil {
 			break
@@ -3253,6 +3299,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Sagas(childComplexity, args["kind"].(*model.SagaKind), args["open"].(*bool), args["handle"].(*string), args["first"].(*int), args["after"].(*string)), true
+	case "Query.schedules":
+		if e.ComplexityRoot.Query.Schedules == nil {
+			break
+		}
+
+		args, err := ec.field_Query_schedules_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.Schedules(childComplexity, args["first"].(*int), args["after"].(*string)), true
 	case "Query.seat":
 		if e.ComplexityRoot.Query.Seat == nil {
 			break
@@ -3683,6 +3740,63 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.SeatEdge.Node(childComplexity), true
+
+	case "SeatSchedule.handle":
+		if e.ComplexityRoot.SeatSchedule.Handle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SeatSchedule.Handle(childComplexity), true
+	case "SeatSchedule.lastDue":
+		if e.ComplexityRoot.SeatSchedule.LastDue == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SeatSchedule.LastDue(childComplexity), true
+	case "SeatSchedule.lastOutcome":
+		if e.ComplexityRoot.SeatSchedule.LastOutcome == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SeatSchedule.LastOutcome(childComplexity), true
+	case "SeatSchedule.name":
+		if e.ComplexityRoot.SeatSchedule.Name == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SeatSchedule.Name(childComplexity), true
+	case "SeatSchedule.next":
+		if e.ComplexityRoot.SeatSchedule.Next == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SeatSchedule.Next(childComplexity), true
+
+	case "SeatScheduleConnection.edges":
+		if e.ComplexityRoot.SeatScheduleConnection.Edges == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SeatScheduleConnection.Edges(childComplexity), true
+	case "SeatScheduleConnection.pageInfo":
+		if e.ComplexityRoot.SeatScheduleConnection.PageInfo == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SeatScheduleConnection.PageInfo(childComplexity), true
+
+	case "SeatScheduleEdge.cursor":
+		if e.ComplexityRoot.SeatScheduleEdge.Cursor == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SeatScheduleEdge.Cursor(childComplexity), true
+	case "SeatScheduleEdge.node":
+		if e.ComplexityRoot.SeatScheduleEdge.Node == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SeatScheduleEdge.Node(childComplexity), true
 
 	case "SendResult.completion":
 		if e.ComplexityRoot.SendResult.Completion == nil {
@@ -4274,6 +4388,20 @@ type Query {
     "Id of the event that caused it."
     eventId: ID!
   ): Completion
+  "The completion that ends the work on a mail, after any jobs and questions to other seats; null while the work goes on."
+  lastCompletion(
+    "Handle of the seat."
+    handle: ID!
+    "Event id of the mail."
+    eventId: ID!
+  ): Completion
+  "The schedules of all seats, by handle and name."
+  schedules(
+    "How many: 1 to 500."
+    first: Int = 50
+    "Cursor after which the list goes on."
+    after: String
+  ): SeatScheduleConnection!
   "Mailboxes by handle, those of removed seats too."
   mailboxes(
     "Which mailboxes; all when left out."
@@ -4558,6 +4686,15 @@ type Mutation {
     sender: MessageSender
     "How long to wait for the completion: above zero, at most PT10M. Only for types that run a turn."
     wait: Duration
+  ): SendResult!
+  "Sends a schedule's mail once more, now. REFUSED when the seat or the schedule is unknown."
+  runSchedule(
+    "Handle of the seat."
+    handle: ID!
+    "Name of the schedule."
+    name: ID!
+    "Event id, as for sendMessage."
+    id: ID
   ): SendResult!
   "Makes a node claim nothing and hand over what it holds, each seat after its running turn. Accepted means that it has begun; the node stays up, and cordoned, until it is uncordoned. Asked again it goes on, with the new deadline."
   drainNode(
@@ -5334,6 +5471,36 @@ type Completion {
   replyBytes: Int
   "Why the turn failed."
   why: String
+}
+
+"A schedule that sends a seat mail."
+type SeatSchedule {
+  "Handle of the seat."
+  handle: ID!
+  "Its name, unique within the seat."
+  name: ID!
+  "When it is due next."
+  next: Time!
+  "The newest due time that was handled; null before the first."
+  lastDue: Time
+  "What became of that: sent, skipped_catchup, skipped_paused or skipped_busy."
+  lastOutcome: String
+}
+
+"A schedule in a list."
+type SeatScheduleEdge {
+  "Where the list goes on after it."
+  cursor: String!
+  "The schedule."
+  node: SeatSchedule!
+}
+
+"A page of schedules."
+type SeatScheduleConnection {
+  "Its schedules."
+  edges: [SeatScheduleEdge!]!
+  "Whether the list goes on."
+  pageInfo: PageInfo!
 }
 
 "The turn that a seat ran when it was paused."
@@ -7176,6 +7343,42 @@ func (ec *executionContext) childFields_SeatEdge(ctx context.Context, field grap
 	return nil, fmt.Errorf("no field named %q was found under type SeatEdge", field.Name)
 }
 
+func (ec *executionContext) childFields_SeatSchedule(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "handle":
+		return ec.fieldContext_SeatSchedule_handle(ctx, field)
+	case "name":
+		return ec.fieldContext_SeatSchedule_name(ctx, field)
+	case "next":
+		return ec.fieldContext_SeatSchedule_next(ctx, field)
+	case "lastDue":
+		return ec.fieldContext_SeatSchedule_lastDue(ctx, field)
+	case "lastOutcome":
+		return ec.fieldContext_SeatSchedule_lastOutcome(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type SeatSchedule", field.Name)
+}
+
+func (ec *executionContext) childFields_SeatScheduleConnection(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "edges":
+		return ec.fieldContext_SeatScheduleConnection_edges(ctx, field)
+	case "pageInfo":
+		return ec.fieldContext_SeatScheduleConnection_pageInfo(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type SeatScheduleConnection", field.Name)
+}
+
+func (ec *executionContext) childFields_SeatScheduleEdge(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "cursor":
+		return ec.fieldContext_SeatScheduleEdge_cursor(ctx, field)
+	case "node":
+		return ec.fieldContext_SeatScheduleEdge_node(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type SeatScheduleEdge", field.Name)
+}
+
 func (ec *executionContext) childFields_SendResult(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "id":
@@ -8206,6 +8409,36 @@ func (ec *executionContext) field_Mutation_retryJob_args(ctx context.Context, ra
 	return args, nil
 }
 
+func (ec *executionContext) field_Mutation_runSchedule_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "name",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["name"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg2
+	return args, nil
+}
+
 func (ec *executionContext) field_Mutation_sendMessage_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -8722,6 +8955,28 @@ func (ec *executionContext) field_Query_jobs_args(ctx context.Context, rawArgs m
 	return args, nil
 }
 
+func (ec *executionContext) field_Query_lastCompletion_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "eventId",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["eventId"] = arg1
+	return args, nil
+}
+
 func (ec *executionContext) field_Query_mailbox_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -9079,6 +9334,28 @@ func (ec *executionContext) field_Query_sagas_args(ctx context.Context, rawArgs 
 		return nil, err
 	}
 	args["after"] = arg4
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_schedules_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg1
 	return args, nil
 }
 
@@ -14887,6 +15164,50 @@ func (ec *executionContext) fieldContext_Mutation_sendMessage(ctx context.Contex
 	return fc, nil
 }
 
+func (ec *executionContext) _Mutation_runSchedule(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_runSchedule(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().RunSchedule(ctx, fc.Args["handle"].(string), fc.Args["name"].(string), fc.Args["id"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.SendResult) graphql.Marshaler {
+			return ec.marshalNSendResult2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSendResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_runSchedule(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_SendResult(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_runSchedule_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Mutation_drainNode(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -18108,6 +18429,94 @@ func (ec *executionContext) fieldContext_Query_completion(ctx context.Context, f
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_lastCompletion(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_lastCompletion(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().LastCompletion(ctx, fc.Args["handle"].(string), fc.Args["eventId"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Completion) graphql.Marshaler {
+			return ec.marshalOCompletion2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCompletion(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Query_lastCompletion(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Completion(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_lastCompletion_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_schedules(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_schedules(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().Schedules(ctx, fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.SeatScheduleConnection) graphql.Marshaler {
+			return ec.marshalNSeatScheduleConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatScheduleConnection(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_schedules(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_SeatScheduleConnection(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_schedules_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_mailboxes(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -20666,6 +21075,240 @@ func (ec *executionContext) fieldContext_SeatEdge_node(_ context.Context, field 
 		IsResolver: false,
 		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 			return ec.childFields_Seat(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _SeatSchedule_handle(ctx context.Context, field graphql.CollectedField, obj *model.SeatSchedule) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SeatSchedule_handle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Handle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_SeatSchedule_handle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SeatSchedule", field, false, false, "ID")
+}
+
+func (ec *executionContext) _SeatSchedule_name(ctx context.Context, field graphql.CollectedField, obj *model.SeatSchedule) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SeatSchedule_name(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Name, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_SeatSchedule_name(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SeatSchedule", field, false, false, "ID")
+}
+
+func (ec *executionContext) _SeatSchedule_next(ctx context.Context, field graphql.CollectedField, obj *model.SeatSchedule) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SeatSchedule_next(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Next, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_SeatSchedule_next(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SeatSchedule", field, false, false, "Time")
+}
+
+func (ec *executionContext) _SeatSchedule_lastDue(ctx context.Context, field graphql.CollectedField, obj *model.SeatSchedule) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SeatSchedule_lastDue(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.LastDue, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_SeatSchedule_lastDue(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SeatSchedule", field, false, false, "Time")
+}
+
+func (ec *executionContext) _SeatSchedule_lastOutcome(ctx context.Context, field graphql.CollectedField, obj *model.SeatSchedule) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SeatSchedule_lastOutcome(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.LastOutcome, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_SeatSchedule_lastOutcome(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SeatSchedule", field, false, false, "String")
+}
+
+func (ec *executionContext) _SeatScheduleConnection_edges(ctx context.Context, field graphql.CollectedField, obj *model.SeatScheduleConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SeatScheduleConnection_edges(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Edges, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.SeatScheduleEdge) graphql.Marshaler {
+			return ec.marshalNSeatScheduleEdge2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatScheduleEdgeᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_SeatScheduleConnection_edges(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "SeatScheduleConnection",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_SeatScheduleEdge(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _SeatScheduleConnection_pageInfo(ctx context.Context, field graphql.CollectedField, obj *model.SeatScheduleConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SeatScheduleConnection_pageInfo(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.PageInfo, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.PageInfo) graphql.Marshaler {
+			return ec.marshalNPageInfo2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPageInfo(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_SeatScheduleConnection_pageInfo(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "SeatScheduleConnection",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_PageInfo(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _SeatScheduleEdge_cursor(ctx context.Context, field graphql.CollectedField, obj *model.SeatScheduleEdge) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SeatScheduleEdge_cursor(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Cursor, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_SeatScheduleEdge_cursor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SeatScheduleEdge", field, false, false, "String")
+}
+
+func (ec *executionContext) _SeatScheduleEdge_node(ctx context.Context, field graphql.CollectedField, obj *model.SeatScheduleEdge) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SeatScheduleEdge_node(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Node, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.SeatSchedule) graphql.Marshaler {
+			return ec.marshalNSeatSchedule2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatSchedule(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_SeatScheduleEdge_node(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "SeatScheduleEdge",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_SeatSchedule(ctx, field)
 		},
 	}
 	return fc, nil
@@ -25915,6 +26558,13 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "runSchedule":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_runSchedule(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		case "drainNode":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_drainNode(ctx, field)
@@ -26877,6 +27527,18 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_completion(ctx, field)
 				})
+		case "lastCompletion":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_lastCompletion(ctx, field)
+				})
+		case "schedules":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_schedules(ctx, field)
+				})
 		case "mailboxes":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
 				true, true,
@@ -27601,6 +28263,135 @@ func (ec *executionContext) _SeatEdge(ctx context.Context, sel ast.SelectionSet,
 			}
 		case "node":
 			out.Values[i] = ec._SeatEdge_node(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var seatScheduleImplementors = []string{"SeatSchedule"}
+
+func (ec *executionContext) _SeatSchedule(ctx context.Context, sel ast.SelectionSet, obj *model.SeatSchedule) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, seatScheduleImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("SeatSchedule")
+		case "handle":
+			out.Values[i] = ec._SeatSchedule_handle(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "name":
+			out.Values[i] = ec._SeatSchedule_name(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "next":
+			out.Values[i] = ec._SeatSchedule_next(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "lastDue":
+			out.Values[i] = ec._SeatSchedule_lastDue(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "lastOutcome":
+			out.Values[i] = ec._SeatSchedule_lastOutcome(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var seatScheduleConnectionImplementors = []string{"SeatScheduleConnection"}
+
+func (ec *executionContext) _SeatScheduleConnection(ctx context.Context, sel ast.SelectionSet, obj *model.SeatScheduleConnection) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, seatScheduleConnectionImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("SeatScheduleConnection")
+		case "edges":
+			out.Values[i] = ec._SeatScheduleConnection_edges(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "pageInfo":
+			out.Values[i] = ec._SeatScheduleConnection_pageInfo(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var seatScheduleEdgeImplementors = []string{"SeatScheduleEdge"}
+
+func (ec *executionContext) _SeatScheduleEdge(ctx context.Context, sel ast.SelectionSet, obj *model.SeatScheduleEdge) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, seatScheduleEdgeImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("SeatScheduleEdge")
+		case "cursor":
+			out.Values[i] = ec._SeatScheduleEdge_cursor(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "node":
+			out.Values[i] = ec._SeatScheduleEdge_node(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -29609,6 +30400,46 @@ func (ec *executionContext) marshalNSeatEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 		return graphql.Null
 	}
 	return ec._SeatEdge(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNSeatSchedule2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatSchedule(ctx context.Context, sel ast.SelectionSet, v *model.SeatSchedule) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "SeatSchedule!")
+		return graphql.Null
+	}
+	return ec._SeatSchedule(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNSeatScheduleConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatScheduleConnection(ctx context.Context, sel ast.SelectionSet, v *model.SeatScheduleConnection) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "SeatScheduleConnection!")
+		return graphql.Null
+	}
+	return ec._SeatScheduleConnection(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNSeatScheduleEdge2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatScheduleEdgeᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.SeatScheduleEdge) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNSeatScheduleEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatScheduleEdge(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNSeatScheduleEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatScheduleEdge(ctx context.Context, sel ast.SelectionSet, v *model.SeatScheduleEdge) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "SeatScheduleEdge!")
+		return graphql.Null
+	}
+	return ec._SeatScheduleEdge(ctx, sel, v)
 }
 
 func (ec *executionContext) unmarshalNSeatState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatState(ctx context.Context, v any) (model.SeatState, error) {

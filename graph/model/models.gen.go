@@ -910,6 +910,36 @@ type SeatFilter struct {
 	Failing *bool `json:"failing,omitempty"`
 }
 
+// A schedule that sends a seat mail.
+type SeatSchedule struct {
+	// Handle of the seat.
+	Handle string `json:"handle"`
+	// Its name, unique within the seat.
+	Name string `json:"name"`
+	// When it is due next.
+	Next time.Time `json:"next"`
+	// The newest due time that was handled; null before the first.
+	LastDue *time.Time `json:"lastDue,omitempty"`
+	// What became of that: sent, skipped_catchup, skipped_paused or skipped_busy.
+	LastOutcome *string `json:"lastOutcome,omitempty"`
+}
+
+// A page of schedules.
+type SeatScheduleConnection struct {
+	// Its schedules.
+	Edges []*SeatScheduleEdge `json:"edges"`
+	// Whether the list goes on.
+	PageInfo *PageInfo `json:"pageInfo"`
+}
+
+// A schedule in a list.
+type SeatScheduleEdge struct {
+	// Where the list goes on after it.
+	Cursor string `json:"cursor"`
+	// The schedule.
+	Node *SeatSchedule `json:"node"`
+}
+
 // Mail that the log has.
 type SendResult struct {
 	// Event id of the mail.

@@ -180,7 +180,8 @@ type sendResult struct {
 	// Failures are the attempts that failed while the command waited.
 	Failures []client.LastError `json:"failures,omitempty"`
 
-	gone bool // the mail waits no more
+	gone      bool // the mail waits no more
+	suspended bool // its turn has completed, and the work goes on
 }
 
 type completion struct {

@@ -39,6 +39,7 @@ type sendFlags struct {
 	from         string
 	fromName     string
 	wait         time.Duration
+	follow       bool
 }
 
 func (c *cli) sendCommand() *cobra.Command {
@@ -71,14 +72,20 @@ runs a turn.`,
 	flags := cmd.Flags()
 	flags.StringVar(&f.mailType, "type", events.TaskAssigned, "type of the mail")
 	flags.StringVar(&f.data, "data", "{}", "content of the mail: JSON, @FILE, or - for stdin")
-	flags.StringVar(&f.id, "id", "", "event id; the seat works only once on mail with the same id (default a new UUID)")
 	flags.StringVar(&f.conversation, "conversation", "", "conversation that the mail belongs to")
 	flags.StringVar(&f.from, "from", "", "who wrote the mail: a handle of the company, or PLATFORM:ID")
 	flags.StringVar(&f.fromName, "from-name", "", "name of the writer")
-	flags.DurationVar(&f.wait, "wait", 0, "wait for the completion: --wait for "+human(defaultWait)+", --wait=5m for another time")
-	flags.Lookup("wait").NoOptDefVal = defaultWait.String()
+	f.addIDAndWait(cmd)
 	complete(cmd, "type", []string{events.TaskAssigned, events.ExternalNotification, events.A2ARequest, events.A2AMessage})
 	return cmd
+}
+
+func (f *sendFlags) addIDAndWait(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&f.id, "id", "", "event id; the seat works only once on mail with the same id (default a new UUID)")
+	flags.DurationVar(&f.wait, "wait", 0, "wait for the completion: --wait for "+human(defaultWait)+", --wait=5m for another time")
+	flags.Lookup("wait").NoOptDefVal = defaultWait.String()
+	flags.BoolVar(&f.follow, "follow", false, "with --wait: wait through jobs and questions to other seats, for the last reply")
 }
 
 func (c *cli) send(cmd *cobra.Command, handle string, f sendFlags) error {
@@ -86,16 +93,21 @@ func (c *cli) send(cmd *cobra.Command, handle string, f sendFlags) error {
 	if err != nil {
 		return err
 	}
+	mutation := sendMutation
+	if variables["sender"] != nil {
+		mutation = sendFor
+	}
+	return c.submit(cmd, handle, f, mutation, variables)
+}
+
+// submit runs a mutation that sends mail, and waits as the flags say.
+func (c *cli) submit(cmd *cobra.Command, handle string, f sendFlags, mutation string, variables map[string]any) error {
 	cl, err := c.client(cmd)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
 	noTurn := whyNoTurn(cmd.Context(), cl, handle, f)
-	mutation := sendMutation
-	if variables["sender"] != nil {
-		mutation = sendFor
-	}
 	got, err := client.Ask[struct{ SendMessage sendResult }](cmd.Context(), cl, mutation, variables)
 	var lost *client.LostError
 	if errors.As(err, &lost) {
@@ -113,7 +125,7 @@ func (c *cli) send(cmd *cobra.Command, handle string, f sendFlags) error {
 	}
 	var unseen error
 	if f.wait > 0 {
-		w := turnWait{cli: c, client: cl, handle: handle, sent: &got.SendMessage, stderr: cmd.ErrOrStderr(), limit: f.wait}
+		w := turnWait{cli: c, client: cl, handle: handle, sent: &got.SendMessage, stderr: cmd.ErrOrStderr(), limit: f.wait, follow: f.follow}
 		unseen = w.run(cmd.Context())
 	}
 	if done := got.SendMessage.Completion; done != nil && noTurn != "" {
@@ -133,6 +145,8 @@ func (c *cli) mail(cmd *cobra.Command, handle string, f sendFlags) (map[string]a
 		return nil, exit.Usagef("--wait: %s is not above zero and at most %s", f.wait, human(maxWait))
 	case waits && !events.Ledgered(f.mailType):
 		return nil, exit.Usagef("--wait: mail of type %q runs no turn, so there is nothing to wait for", f.mailType)
+	case f.follow && !waits:
+		return nil, exit.Usagef("--follow: add --wait")
 	case cmd.Flags().Changed("id") && f.id == "":
 		return nil, exit.Usagef("--id: an event id is not empty; leave the flag out for a new one")
 	case f.from == "" && f.fromName != "":
@@ -208,6 +222,8 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail is sent and kept, but its result cannot be read: %w; the same command with --id %s goes on waiting", unseen, plain.Text(r.ID))}
 	case wait == 0:
 		return nil
+	case r.Completion == nil && r.suspended:
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("after %s the work still waits for a job or another seat; `tenure job ls --seat %s` lists its jobs, and the same command with --id %s goes on waiting", human(wait), handle, plain.Text(r.ID))}
 	case r.Completion == nil && r.gone:
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail no longer waits, and this node knows of no turn that completed on it: the mail was dropped or set aside (`tenure inbox parked %s` lists that), or this node has not read yet that its turn ended", handle)}
 	case r.Completion == nil:

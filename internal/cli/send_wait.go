@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/client"
@@ -26,9 +27,13 @@ const progressQuery = `query($handle: ID!, $id: ID!, $after: String) {
   waitingMail(handle: $handle, first: 1, after: $after) { edges { node { position ` + client.LastErrorFields + ` } } }
 }`
 
+// followQuery asks for the completion that ends the work, and whether the first turn has one.
+var followQuery = strings.Replace(progressQuery, "completion(", "first: completion(handle: $handle, eventId: $id) { outcome } completion: lastCompletion(", 1)
+
 // turnProgress says how far a seat is with one mail.
 type turnProgress struct {
 	Completion *completion
+	First      *struct{}
 	Seat       *struct {
 		State   string
 		Pause   *pause
@@ -48,6 +53,7 @@ type turnWait struct {
 	sent   *sendResult // gets the completion, and the attempts that failed before it
 	stderr io.Writer
 	limit  time.Duration
+	follow bool // through jobs and questions
 
 	began    time.Time
 	hindered string // what was last said to keep the seat from starting a turn
@@ -63,11 +69,16 @@ func (w *turnWait) run(ctx context.Context) error {
 	over := time.NewTimer(w.limit)
 	defer over.Stop()
 	variables := map[string]any{"handle": w.handle, "id": w.sent.ID, "after": before(w.sent.MailSequence)}
+	query := progressQuery
+	if w.follow {
+		query = followQuery
+	}
 	for pause, last := askSoon, false; ; pause = min(pause*5/4, askLate) {
-		now, _, err := client.AskPart[turnProgress](ctx, w.client, progressQuery, variables)
+		now, _, err := client.AskPart[turnProgress](ctx, w.client, query, variables)
 		if w.sent.Completion = now.Completion; now.Completion != nil {
 			return nil
 		}
+		w.sent.suspended = now.First != nil
 		w.sent.gone = now.WaitingMail != nil && !w.waits(now)
 		if last || err != nil && !client.Passing(err) {
 			return err

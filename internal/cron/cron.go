@@ -28,7 +28,7 @@ type Timetable struct {
 }
 
 // Every returns the timetable of the multiples of d since the Unix epoch. d must be positive.
-func Every(d time.Duration) Timetable { return Timetable{every: d} }
+func Every(d time.Duration) Timetable { return Timetable{every: d, zone: time.UTC} }
 
 // Parse returns the timetable of a five-field crontab expression in a zone.
 //
@@ -100,6 +100,9 @@ func (tt Timetable) offset(t time.Time) time.Duration {
 	_, seconds := t.In(tt.zone).Zone()
 	return time.Duration(seconds) * time.Second
 }
+
+// In returns t in the timetable's zone.
+func (tt Timetable) In(t time.Time) time.Time { return t.In(tt.zone) }
 
 // Between returns the newest due time in (after, until], and how many there are.
 func (tt Timetable) Between(after, until time.Time) (newest time.Time, count int) {

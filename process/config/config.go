@@ -25,6 +25,8 @@ type Config struct {
 	Seat         SeatSection
 	Mailbox      MailboxSection
 	API          APISection
+	Hooks        HooksSection
+	Slack        SlackSection
 	Embeddings   EmbeddingsSection
 	Chat         EndpointSection // of a language model, for seats and their learning
 	Secrets      SecretsSection

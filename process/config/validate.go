@@ -49,6 +49,7 @@ func validate(c Config, sources Sources, bad map[string]bool) strictyaml.Problem
 	k.seat()
 	k.mailbox()
 	k.api()
+	k.triggers()
 	k.embeddings()
 	k.endpoint("chat", k.c.Chat, "https://models.example.com/v1/chat/completions")
 	if k.c.Secrets.Dir != "" && len(k.c.Secrets.Command) > 0 {

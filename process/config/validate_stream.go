@@ -114,6 +114,7 @@ func (k *check) ports() {
 	if k.c.Stream.Type == StreamEmbedded {
 		listeners = append(listeners, listener{"stream.listen", k.c.Stream.Listen}, listener{"stream.cluster.listen", k.c.Stream.Cluster.Listen})
 	}
+	listeners = append(listeners, listener{"hooks.listen", k.c.Hooks.Listen})
 	for i, a := range listeners {
 		for _, b := range listeners[:i] {
 			if samePort(a.value, b.value) {

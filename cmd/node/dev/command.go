@@ -34,6 +34,7 @@ type options struct {
 	dataDir, listen, natsListen, companyFile string
 	ephemeral                                bool
 	ttlSeconds                               int // 0 for the default
+	triggers                                 triggerOptions
 }
 
 // Command is `tenure dev`: everything on this machine, with the company Acme.
@@ -115,6 +116,7 @@ func (f *options) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.ephemeral, "ephemeral", false, "keep nothing: use a temporary directory and remove it at the end")
 	flags.StringVar(&f.listen, "listen", config.Default().API.Listen, "address of the API, of node 1's in a fleet; port 0 takes a free one")
 	flags.StringVar(&f.natsListen, "nats-listen", "", "also let NATS clients on this machine send mail, at host:port; one node only")
+	f.triggers.add(cmd)
 	flags.StringVar(&f.companyFile, "company", "", "company file instead of Acme, taken up as run does")
 	flags.IntVar(&f.ttlSeconds, "lease-ttl-seconds", 0, fmt.Sprintf("lease TTL of a fleet that starts here (default %d, with --nodes %d)",
 		config.Default().Coordination.LeaseTTLSeconds, fleetTTLSeconds))
@@ -147,7 +149,7 @@ func (f *options) runFleet(ctx context.Context, doc *roster.Document, stdout, st
 		return err
 	}
 	ttl := cmp.Or(f.ttlSeconds, fleetTTLSeconds)
-	return runFleet(ctx, fleetStart{f.nodes, dir, f.ephemeral, f.listen, ttl, doc}, stdout, stderr)
+	return runFleet(ctx, fleetStart{f.nodes, dir, f.ephemeral, f.listen, ttl, doc, f.triggers}, stdout, stderr)
 }
 
 // usualDir is where data is kept without --data-dir.
@@ -165,6 +167,13 @@ func (f *options) config() (config.Config, error) {
 	flags := map[string]string{
 		config.FlagName("data_dir"): f.dataDir, config.FlagName("api.listen"): f.listen, config.FlagName("stream.listen"): f.natsListen,
 		config.FlagName("coordination.lease_ttl_seconds"): fmt.Sprint(ttl), config.FlagName("node.id"): "dev",
+	}
+	triggers, err := f.triggers.settings(1)
+	if err != nil {
+		return config.Config{}, err
+	}
+	for path, value := range triggers {
+		flags[config.FlagName(path)] = value
 	}
 	cfg, _, err := config.Load("", nil, flags)
 	if err != nil {

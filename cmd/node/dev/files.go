@@ -31,13 +31,18 @@ type member struct {
 }
 
 // members is what a plan's nodes are, each with its node file's text.
-func members(plan *fleetPlan, dir, listen string, ttlSeconds int) ([]*member, error) {
+func members(plan *fleetPlan, f fleetStart) ([]*member, error) {
 	nodes := make([]*member, plan.Nodes)
 	for i := range nodes {
-		set, err := plan.settings(i+1, dir, listen, ttlSeconds)
+		set, err := plan.settings(i+1, f.dir, f.listen, f.ttlSeconds)
 		if err != nil {
 			return nil, err
 		}
+		triggers, err := f.triggers.settings(i + 1)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(set, triggers)
 		n := &member{
 			id: set["node.id"], dir: set["data_dir"], file: filepath.Join(set["data_dir"], "node.yaml"),
 			carriesLog: plan.carriesLog(i + 1), url: make(chan string, 1),

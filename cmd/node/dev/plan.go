@@ -171,7 +171,7 @@ func (p *fleetPlan) carriesLog(i int) bool { return i <= len(p.Routes) }
 
 // settings is what node i's file sets, by path, as a flag would.
 func (p *fleetPlan) settings(i int, dir, listen string, ttlSeconds int) (map[string]string, error) {
-	api, err := nthListen(listen, i)
+	api, err := nthListen("--listen", listen, i)
 	if err != nil {
 		return nil, err
 	}
@@ -206,15 +206,15 @@ func (p *fleetPlan) urls(scheme string, addrs []string) string {
 
 // nthListen is node i's address when node 1 has this one: the ports follow each
 // other. Port 0 takes a free one for each.
-func nthListen(listen string, i int) (string, error) {
+func nthListen(flag, listen string, i int) (string, error) {
 	host, port, err := config.SplitListen(listen)
 	switch {
 	case err != nil:
-		return "", exit.Usagef("--listen %q is not host:port; write one such as 127.0.0.1:8420", listen)
+		return "", exit.Usagef("%s %q is not host:port; write one such as 127.0.0.1:8420", flag, listen)
 	case port == 0:
 		return listen, nil
 	case port+i-1 > 65535:
-		return "", exit.Usagef("--listen %s: node %d would be on port %d, and 65535 is the last", listen, i, port+i-1)
+		return "", exit.Usagef("%s %s: node %d would be on port %d, and 65535 is the last", flag, listen, i, port+i-1)
 	}
 	return net.JoinHostPort(host, strconv.Itoa(port+i-1)), nil
 }

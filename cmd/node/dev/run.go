@@ -55,6 +55,7 @@ type fleetStart struct {
 	listen     string
 	ttlSeconds int
 	doc        *roster.Document
+	triggers   triggerOptions
 }
 
 // runFleet runs a fleet of processes until ctx ends.
@@ -78,7 +79,7 @@ func runFleet(ctx context.Context, f fleetStart, stdout, stderr io.Writer) error
 	if err != nil {
 		return err
 	}
-	nodes, err := members(plan, f.dir, f.listen, f.ttlSeconds)
+	nodes, err := members(plan, f)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,37 @@
+package dev
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/process/config"
+)
+
+// triggerOptions are what webhooks and Slack need.
+type triggerOptions struct{ listen, secretsDir, slackURL string }
+
+func (o *triggerOptions) add(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&o.listen, "hooks-listen", "", "also take webhooks and Slack's events at host:port; further nodes take the ports after it")
+	flags.StringVar(&o.secretsDir, "secrets-dir", "", "folder of secrets, one file each (default $"+config.EnvName("secrets.dir")+")")
+	flags.StringVar(&o.slackURL, "slack-url", "", "base address of Slack's Web API, for an emulator (default $"+config.EnvName("slack.url")+")")
+}
+
+// settings returns the values of node i's file, by path.
+func (o triggerOptions) settings(i int) (set map[string]string, err error) {
+	set = map[string]string{}
+	if url := cmp.Or(o.slackURL, os.Getenv(config.EnvName("slack.url"))); url != "" {
+		set["slack.url"] = url
+	}
+	if dir := cmp.Or(o.secretsDir, os.Getenv(config.EnvName("secrets.dir"))); dir != "" {
+		dir, _ = config.ExpandHome(dir, os.Getenv("HOME"))
+		set["secrets.dir"], err = filepath.Abs(dir)
+	}
+	if err == nil && o.listen != "" {
+		set["hooks.listen"], err = nthListen("--hooks-listen", o.listen, i)
+	}
+	return set, err
+}

@@ -1,0 +1,137 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+)
+
+const (
+	// Interval is the time between two ticks.
+	Interval = time.Second
+
+	maxFiring   = 32 // schedules that fire at once
+	fireTimeout = 15 * time.Second
+)
+
+// Writer sends mail and keeps the schedules' records; *commands.Shell does.
+type Writer interface {
+	Self() events.Incarnation
+	Send(ctx context.Context, m events.Mail) (uint64, error)
+	Completed(ctx context.Context, handle, eventID string) (events.TurnCompleted, bool, error)
+	LastFired(ctx context.Context, handle, name string) (events.ScheduleFired, uint64, error)
+	RecordFired(ctx context.Context, e events.ScheduleFired, last uint64) error
+}
+
+// Fleet is what the scheduler reads.
+type Fleet interface {
+	// InForce returns the company and its revision.
+	InForce() (company.Company, uint64)
+	// Revision returns a revision, and when the broker stored it.
+	Revision(ctx context.Context, revision uint64) (company.Company, time.Time, error)
+	// AllFired returns the newest record of each schedule. It may lag.
+	AllFired(ctx context.Context) ([]events.ScheduleFired, error)
+	// BrokerTime returns the broker's newest timestamp.
+	BrokerTime(ctx context.Context) (time.Time, error)
+	// SeatState reports whether the seat is paused, and whether its mail at mailSeq still waits or runs.
+	SeatState(ctx context.Context, handle string, mailSeq uint64) (paused, busy bool, err error)
+}
+
+// Scheduler is the duty that fires schedules. One goroutine ticks it.
+type Scheduler struct {
+	Fleet  Fleet
+	Writer Writer
+	TTL    time.Duration
+	Now    func() time.Time
+	Log    *slog.Logger
+
+	revision uint64
+	entries  map[key]*entry
+	next     time.Time // the earliest of the entries; zero if there are none
+}
+
+// Tick fires what is due, or will be before the next tick. It asks the broker nothing while nothing is.
+func (s *Scheduler) Tick(ctx context.Context) error {
+	if c, revision := s.Fleet.InForce(); revision != s.revision {
+		if err := s.load(ctx, c, revision); err != nil {
+			return err
+		}
+	}
+	wait := s.next.Sub(s.Now())
+	if s.next.IsZero() || wait >= Interval {
+		return nil
+	}
+	select {
+	case <-ctx.Done():
+		return nil
+	case <-time.After(wait):
+	}
+	if _, revision := s.Fleet.InForce(); revision != s.revision {
+		return nil // it may have removed the schedule
+	}
+	stamp, err := s.Fleet.BrokerTime(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.findNext()
+	now := trustedNow(s.Now(), stamp, s.TTL)
+	var firing errgroup.Group
+	firing.SetLimit(maxFiring)
+	for _, e := range s.entries {
+		if e.next.After(now) || ctx.Err() != nil {
+			continue
+		}
+		firing.Go(func() error {
+			// After a conflict, the next tick reads what the other scheduler recorded.
+			if err := s.fire(ctx, e, now); err != nil && !errors.Is(err, events.ErrConflict) {
+				return fmt.Errorf("schedule %s of %s: %w", e.Name, e.handle, err)
+			}
+			return nil
+		})
+	}
+	return firing.Wait()
+}
+
+// fire handles the newest due time after the last recorded one.
+func (s *Scheduler) fire(ctx context.Context, e *entry, now time.Time) error {
+	ctx, cancel := context.WithTimeout(ctx, fireTimeout)
+	defer cancel()
+	last, seq, err := s.Writer.LastFired(ctx, e.handle, e.Name)
+	if err != nil {
+		return err
+	}
+	after := later(e.since, last.Due)
+	due, count := e.times.Between(after, now)
+	if count == 0 {
+		e.next = e.times.Next(after)
+		return nil
+	}
+	next := e.times.Next(due)
+	state := situation{late: now.Sub(due), catchup: e.Catchup, period: next.Sub(due)}
+	if state.paused, state.busy, err = s.Fleet.SeatState(ctx, e.handle, last.MailSeq); err != nil {
+		return err
+	}
+	fired := events.ScheduleFired{Handle: e.handle, Name: e.Name, Due: due, Outcome: state.outcome(), Missed: count - 1, MailSeq: last.MailSeq}
+	mail := Mail(e.handle, e.Schedule, mailID(e.Name, due))
+	mail.Time, mail.Source = now, string(s.Writer.Self())
+	if fired.Outcome == events.FireSent {
+		if fired.MailSeq, err = s.Writer.Send(ctx, mail); err != nil {
+			return err
+		}
+	} else if _, ran, _ := s.Writer.Completed(ctx, e.handle, mail.ID); ran {
+		fired.Outcome = events.FireSent // by a scheduler that crashed before its record
+	}
+	if err := s.Writer.RecordFired(ctx, fired, seq); err != nil {
+		return err
+	}
+	e.next = next
+	s.Log.Info("schedule_fired", "seat", e.handle, "schedule", e.Name, "due", due, "outcome", string(fired.Outcome), "missed", fired.Missed)
+	return nil
+}

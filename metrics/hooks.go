@@ -1,0 +1,24 @@
+package metrics
+
+import (
+	"strconv"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+func newHookRequests(r prometheus.Registerer) *prometheus.CounterVec {
+	requests := prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "tenure_hook_requests_total",
+		Help: "Requests to the hooks listener, by hook and HTTP status. A seat's Slack app is slack:HANDLE, and any other path is (unknown).",
+	}, []string{"hook", "status"})
+	r.MustRegister(requests)
+	requests.WithLabelValues("(unknown)", "404")
+	return requests
+}
+
+// HookRequest counts a request to the hooks listener. A nil Set counts nothing.
+func (s *Set) HookRequest(hook string, status int) {
+	if s != nil {
+		s.hooks.WithLabelValues(hook, strconv.Itoa(status)).Inc()
+	}
+}

@@ -1,0 +1,92 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/duty"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/schedule"
+	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/roster"
+)
+
+// schedulerDuty is claimed only while the company has schedules, so other fleets pay nothing for it.
+func (n *Node) schedulerDuty() duty.Duty {
+	s := &schedule.Scheduler{Fleet: scheduledFleet{n}, Writer: n.shell, TTL: n.Store.LeaseTTL(), Now: time.Now, Log: n.Log}
+	return duty.Duty{Name: "scheduler", Every: schedule.Interval, Tick: s.Tick, Ready: func() bool {
+		c, _ := n.roster.Current()
+		return n.roster.Converged() && slices.ContainsFunc(c.Roles, func(r company.Role) bool { return len(r.Schedules) > 0 })
+	}}
+}
+
+// alsoPruneSchedules adds the records of schedules to a tick of the retention duty.
+func (n *Node) alsoPruneSchedules(tick func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		return errors.Join(tick(ctx), schedule.Prune(ctx, n.Store.Stream(events.StreamFleet), n.Store.Subjects()))
+	}
+}
+
+// scheduledFleet implements schedule.Fleet.
+type scheduledFleet struct{ n *Node }
+
+func (f scheduledFleet) InForce() (company.Company, uint64) { return f.n.roster.InForce() }
+
+// Revision returns an empty company for an older revision that is gone, or that this build cannot read.
+func (f scheduledFleet) Revision(ctx context.Context, revision uint64) (company.Company, time.Time, error) {
+	var row projections.Company
+	err := f.n.view(func(r projections.Reader) (err error) {
+		row, _, err = r.CompanyRevision(revision)
+		return err
+	})
+	switch current, inForce := f.InForce(); {
+	case err != nil:
+		return company.Company{}, row.At, err
+	case row.Position == 0:
+		return company.Company{}, row.At, errors.New("this node's view does not have it yet")
+	case revision == inForce:
+		return current, row.At, nil
+	}
+	r, err := broker.RecordAt(ctx, f.n.Store, events.StreamFleet, row.Position)
+	if errors.Is(err, events.ErrNotFound) {
+		err = nil
+	}
+	applied, _ := r.Event.(events.CompanyApplied)
+	c, _ := roster.Read(applied)
+	return c, row.At, err
+}
+
+func (f scheduledFleet) AllFired(ctx context.Context) (all []events.ScheduleFired, _ error) {
+	subjects := f.n.Store.Subjects()
+	msgs, err := broker.FactsOf(f.n.Store, events.StreamFleet).LastPerSubject(ctx, subjects.Schedule("*", "*"))
+	for _, msg := range msgs {
+		r, _ := events.Decode(subjects, msg) // an unreadable record fails its own schedule, when that is due
+		if e, ok := r.Event.(events.ScheduleFired); ok {
+			all = append(all, e)
+		}
+	}
+	return all, err
+}
+
+// BrokerTime reads the newest event of any node's presence, which each node renews three times a TTL.
+func (f scheduledFleet) BrokerTime(ctx context.Context) (time.Time, error) {
+	msg, err := f.n.Store.Stream(events.StreamFleet).Last(ctx, f.n.Store.Subjects().Families(events.KindNode))
+	return msg.At, err
+}
+
+func (f scheduledFleet) SeatState(ctx context.Context, handle string, mailSeq uint64) (paused, busy bool, err error) {
+	err = f.n.view(func(r projections.Reader) error {
+		s, _, err := r.Seat(handle)
+		paused = s.Paused != nil
+		return err
+	})
+	if err != nil || mailSeq == 0 {
+		return paused, false, err
+	}
+	waiting, _, _, _, err := answers(f).Waiting(ctx, handle, mailSeq-1, 1)
+	return paused, len(waiting) > 0 && waiting[0].Message.Seq == mailSeq, err
+}
