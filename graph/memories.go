@@ -167,7 +167,7 @@ func (q queryResolver) Recall(ctx context.Context, handle, query string, kinds [
 	}
 	out := &model.Recalled{AsOf: memoryAsOf(answer), Hits: []*model.RecalledRow{}, Searched: answer.Total, Cut: answer.More}
 	for _, f := range answer.Rows {
-		out.Hits = append(out.Hits, &model.RecalledRow{Row: memoryRowOf(f), Matched: listed(f.Why)})
+		out.Hits = append(out.Hits, &model.RecalledRow{Row: memoryRowOf(f), Matched: listed(f.Why), Weak: f.Weak})
 	}
 	return out, nil
 }

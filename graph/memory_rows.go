@@ -27,7 +27,7 @@ func memoryRowOf(f knowledge.Found) *model.MemoryRow {
 		ID: string(f.ID), Kind: model.MemoryKind(strings.ToUpper(string(f.Kind()))), Position: model.Position(f.Seq),
 		Replaces: position(row.Prev), At: stamped(f.At), Text: f.Text(), Content: contentOf(f),
 		Source: model.MemorySource(strings.ToUpper(string(row.Origin.By))), Trust: model.MemoryTrust(strings.ToUpper(string(row.Origin.Trust))),
-		Who: text(row.Origin.Who), WorkKey: text(row.Origin.WorkKey), From: listed(row.Origin.From),
+		Who: text(row.Origin.Who), WorkKey: text(row.Origin.WorkKey), From: listed(row.Origin.From), Scope: text(row.Origin.Scope),
 	}
 	if f.Epoch > 0 {
 		epoch := model.Epoch(f.Epoch)

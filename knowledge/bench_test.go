@@ -19,8 +19,14 @@ func BenchmarkOpen(b *testing.B) {
 	}
 	h.Index()
 	a := knowledge.Asking{Text: "Where is order 17 for the harbour?", People: []string{"p7"}, Conversation: "c7", Now: h.now()}
-	b.ReportAllocs()
-	for b.Loop() {
-		h.Open(a)
+	mail := "Good morning! Our bookkeeper is away, and I am covering for her until Thursday. " + a.Text + " The customer rang twice already. Kind regards, Rui"
+	for _, c := range [][2]string{{"question", a.Text}, {"mail", mail}} {
+		a.Text = c[1]
+		b.Run(c[0], func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				h.Open(a)
+			}
+		})
 	}
 }

@@ -44,8 +44,9 @@ type Inquiry struct {
 // Found is a row as an answer to people.
 type Found struct {
 	Row
-	Why []string // the words that matched
-	Met Contact  // of a person: how often and when last
+	Why  []string // the words that matched
+	Weak bool     // see recall.Hit
+	Met  Contact  // of a person: how often and when last
 }
 
 // Answer is what a seat's memory answers to an Inquiry.
@@ -95,7 +96,7 @@ func (s *Seat) Find(q Inquiry, now time.Time) Answer {
 	hits, searched := s.Recall(Question{Text: q.Words, Vector: q.Vector, Kinds: q.Kinds, Since: q.Since, Outcome: q.Outcome, Limit: q.Limit, Now: now})
 	a := Answer{UpTo: s.upTo, Total: searched}
 	for _, h := range hits {
-		a.Rows = append(a.Rows, Found{Row: h.Row, Why: h.Why})
+		a.Rows = append(a.Rows, Found{Row: h.Row, Why: h.Why, Weak: h.Weak})
 	}
 	return s.meet(a)
 }

@@ -3,6 +3,7 @@ package knowledge
 import (
 	"encoding/json"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -21,6 +22,10 @@ const (
 	openingEpisodes = 8
 	openingNotes    = 40
 	openingSkills   = 50
+
+	// A weak hit must rank this high. Nearly every row shares some word with a long mail.
+	weakEpisodes = 3
+	weakNotes    = 20
 )
 
 // Asking is what a turn is about.
@@ -106,7 +111,7 @@ type Opening struct {
 	Skills       []SkillSaid   `json:"skills,omitempty"`
 	LeftOut      int           `json:"left_out,omitempty"` // rows that matter and had no room
 
-	Used []events.RowID `json:"-"` // the notes that are there because they match
+	Used []events.RowID `json:"-"` // the notes that are there because they match well
 }
 
 // About tells agents how to read the answers of a memory.
@@ -175,16 +180,19 @@ func (s *Seat) Open(a Asking) (o Opening, shown []events.RowID) {
 			add(f, &f.People, id, p)
 		}
 	}
-	notes, matching := s.notesFor(a)
-	for i, r := range notes {
-		if add(f, &f.Notes, r.ID, r.said()) && i < matching {
-			f.Used = append(f.Used, r.ID)
+	for _, h := range s.notesFor(a) {
+		note := h.said()
+		note.Weak = h.Weak
+		if add(f, &f.Notes, h.ID, note) && len(h.Why) > 0 && !h.Weak {
+			f.Used = append(f.Used, h.ID)
 		}
 	}
 	similar := s.find(Question{Text: a.Text, Vector: a.Vector, Kinds: []events.MemoryKind{events.KindEpisode}, Limit: openingEpisodes, Now: a.Now})
-	for _, h := range similar {
-		if !said[h.ID] {
-			add(f, &f.Episodes, h.ID, h.Turn())
+	for rank, h := range similar {
+		if !said[h.ID] && (!h.Weak || rank < weakEpisodes) {
+			turn := h.Turn()
+			turn.Weak = h.Weak
+			add(f, &f.Episodes, h.ID, turn)
 		}
 	}
 	for _, k := range skills {
@@ -201,17 +209,30 @@ func size(v any) int {
 
 // notesFor lists the notes that match, then the newest others: a question in other words than the
 // fact still finds it while a seat has few.
-func (s *Seat) notesFor(a Asking) (rows []Row, matching int) {
-	notes := []events.MemoryKind{events.KindNote}
-	hits := s.find(Question{Text: a.Text, Vector: a.Vector, Kinds: notes, Limit: openingNotes, Now: a.Now})
+func (s *Seat) notesFor(a Asking) (notes []Hit) {
 	have := map[events.RowID]bool{}
-	for _, h := range hits {
-		rows, have[h.ID] = append(rows, h.Row), true
-	}
-	for _, r := range s.Rows(a.Now, notes...) {
-		if len(rows) < openingNotes && !have[r.ID] {
-			rows = append(rows, r)
+	for rank, h := range s.find(Question{Text: a.Text, Vector: a.Vector, Kinds: []events.MemoryKind{events.KindNote}, Limit: openingNotes, Now: a.Now}) {
+		if !h.Weak || rank < weakNotes {
+			notes, have[h.ID] = append(notes, h), true
 		}
 	}
-	return rows, len(hits)
+	for _, r := range s.newestNotes(a.Now) {
+		if len(notes) < openingNotes && !have[r.ID] {
+			notes = append(notes, Hit{Row: r})
+		}
+	}
+	return notes
+}
+
+// newestNotes returns as many notes as an opening can hold, without sorting all of them.
+func (s *Seat) newestNotes(now time.Time) []Row {
+	rows := make([]Row, 0, openingNotes+1)
+	for _, r := range s.rows {
+		if _, is := r.Event.(events.NoteKept); !is || len(rows) == openingNotes && r.Seq < rows[openingNotes-1].Seq || r.Expired(now) {
+			continue
+		}
+		rows = slices.Insert(rows, sort.Search(len(rows), func(i int) bool { return rows[i].Seq < r.Seq }), r)
+		rows = rows[:min(len(rows), openingNotes)]
+	}
+	return rows
 }

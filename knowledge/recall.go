@@ -25,7 +25,8 @@ type Question struct {
 // Hit is a row that a question found.
 type Hit struct {
 	Row
-	Why []string // the words that matched
+	Why  []string // the words that matched
+	Weak bool     // see recall.Hit
 }
 
 // telling are the kinds of rows that say something.
@@ -86,9 +87,14 @@ func (s *Seat) Recall(q Question) (hits []Hit, searched int) {
 
 // find is Recall without the count.
 func (s *Seat) find(q Question) (hits []Hit) {
-	found := s.words().SearchWith(q.Text, q.Vector, q.Limit, func(id string) bool { return q.asks(s.rows[events.RowID(id)]) })
+	found := s.words().SearchWith(q.Text, q.Vector, q.Limit, func(id string) bool {
+		if len(q.Kinds) == 1 && !strings.HasPrefix(id, string(q.Kinds[0])) { // saves the lookup
+			return false
+		}
+		return q.asks(s.rows[events.RowID(id)])
+	})
 	for _, h := range found {
-		hits = append(hits, Hit{s.rows[events.RowID(h.ID)], h.Why})
+		hits = append(hits, Hit{s.rows[events.RowID(h.ID)], h.Why, h.Weak})
 	}
 	newerNotesFirst(hits)
 	return hits

@@ -19,6 +19,7 @@ type Said struct {
 	Who     string            `json:"who,omitempty"` // who told it
 	Trust   events.Trust      `json:"trust"`
 	Matched []string          `json:"matched,omitempty"` // why it was found
+	Weak    bool              `json:"weak,omitempty"`    // it matches little, and may be unrelated
 }
 
 func (r Row) said() Said {
@@ -29,7 +30,7 @@ func (r Row) said() Said {
 // Said is the hit as agents read it.
 func (h Hit) Said() Said {
 	s := h.said()
-	s.Matched = h.Why
+	s.Matched, s.Weak = h.Why, h.Weak
 	return s
 }
 
@@ -42,6 +43,7 @@ type TurnSaid struct {
 	Answered string             `json:"answered,omitempty"`
 	Account  string             `json:"account,omitempty"`
 	Outcome  events.TurnOutcome `json:"outcome"`
+	Weak     bool               `json:"weak,omitempty"` // as in Said
 }
 
 // PersonKnown is a person as agents read it.

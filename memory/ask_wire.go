@@ -45,6 +45,7 @@ type toldRow struct {
 	At    time.Time          `json:"at"`
 	Epoch uint64             `json:"epoch"`
 	Why   []string           `json:"why,omitempty"`
+	Weak  bool               `json:"weak,omitempty"`
 	Met   *knowledge.Contact `json:"met,omitempty"`
 
 	Note      *events.NoteKept        `json:"note,omitempty"`
@@ -55,7 +56,7 @@ type toldRow struct {
 }
 
 func tell(f knowledge.Found) toldRow {
-	r := toldRow{ID: f.ID, Seq: f.Seq, At: f.At, Epoch: f.Epoch, Why: f.Why}
+	r := toldRow{ID: f.ID, Seq: f.Seq, At: f.At, Epoch: f.Epoch, Why: f.Why, Weak: f.Weak}
 	if f.Met.Person != "" {
 		r.Met = &f.Met
 	}
@@ -76,7 +77,7 @@ func tell(f knowledge.Found) toldRow {
 
 // finding is false for a row of a kind that this build does not know.
 func (r toldRow) finding() (f knowledge.Found, known bool) {
-	f = knowledge.Found{Row: knowledge.Row{ID: r.ID, Seq: r.Seq, At: r.At, Epoch: r.Epoch}, Why: r.Why}
+	f = knowledge.Found{Row: knowledge.Row{ID: r.ID, Seq: r.Seq, At: r.At, Epoch: r.Epoch}, Why: r.Why, Weak: r.Weak}
 	if r.Met != nil {
 		f.Met = *r.Met
 	}

@@ -57,3 +57,17 @@ func TestFactThatReturnsIsNewest(t *testing.T) {
 		}
 	})
 }
+
+// The question comes behind more text than an episode keeps, and its answer is the oldest note.
+func TestOpeningOfALongMail(t *testing.T) {
+	play(t, func(t *testing.T, f *seattest.Fleet) {
+		a := deskOf(t, f, "a").up()
+		a.says("remember", `{"text":"The crane lifts nine tons."}`, `"stored"`)
+		for i := range 60 {
+			a.says("remember", args(`{"text":"Berth %d is free on the weekend."}`, i), `"stored"`)
+		}
+		contains(t, a.opening(strings.Repeat("We spent a lovely weekend hiking with my sister. ", 60)+"What can the crane lift? Regards, Rui"), "nine tons")
+		a.says("recall", `{"query":"cranes, storks and herons"}`, "nine tons", `"weak":true`)
+		a.says("recall", `{"query":"crane"}`, "nine tons", `!"weak"`)
+	})
+}

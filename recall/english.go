@@ -74,7 +74,7 @@ func groups(list string) [][]string {
 	return all
 }
 
-// lightWords say little about what a question is about, so that a hit may lack them.
+// lightWords say little about what a question is about, so they count less.
 var lightWords = sync.OnceValue(func() map[string]bool {
 	return stems(`
 want like need know think believe feel happen thing way make take give come go say tell ask use work find keep put try mean seem look see show turn

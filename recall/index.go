@@ -1,6 +1,6 @@
 // Package recall searches the rows of a seat's memory without any model: by words and their
-// forms, related words, names and dates. Where a model has made vectors, they join in. An
-// unrelated question has no answer.
+// forms, related words, names and dates. Where a model has made vectors, they join in. Hits that
+// match little of the query are returned too, and marked as weak.
 package recall
 
 import (
@@ -20,22 +20,30 @@ type Document struct {
 // Index finds documents by their words. The zero value is empty and ready to use.
 // It is not safe for concurrent use.
 type Index struct {
-	slots  map[string]uint32 // by document ID
-	rows   []row             // by slot
-	free   []uint32          // slots without a document
-	terms  map[string][]posting
-	stems  map[string]string // terms of words that were seen lately
-	length float64           // of all documents
+	slots     map[string]uint32 // by document ID
+	rows      []row             // by slot
+	free      []uint32          // slots without a document
+	terms     map[string]*term
+	spellings spellings
+	stems     map[string]string // terms of words that were seen lately
 }
 
 type row struct {
 	id     string
 	at     time.Time
 	length float64 // in words
-	terms  []string
+	terms  []*term // nil in a free slot
 	vector Vector
 
 	vectorLength float64
+}
+
+// term is an entry of the vocabulary.
+type term struct {
+	name     string
+	postings []posting // ordered by slot
+	grams    int       // see spellings
+	shared   int       // scratch space of spellings.similar
 }
 
 // posting says how often a term occurs in a document.
@@ -51,19 +59,24 @@ func (x *Index) Len() int { return len(x.slots) }
 func (x *Index) Put(d Document) {
 	x.Remove(d.ID)
 	if x.slots == nil {
-		x.slots, x.terms, x.stems = map[string]uint32{}, map[string][]posting{}, map[string]string{}
+		x.slots, x.terms, x.stems = map[string]uint32{}, map[string]*term{}, map[string]string{}
+		x.spellings = spellings{}
 	}
 	slot := x.take()
 	counts, length := x.termsOf(d)
-	r := row{id: d.ID, at: d.At, length: length, terms: make([]string, 0, len(counts))}
-	for term, count := range counts {
-		r.terms = append(r.terms, term)
-		postings := x.terms[term]
-		at, _ := find(postings, slot)
-		x.terms[term] = slices.Insert(postings, at, posting{slot, count})
+	r := row{id: d.ID, at: d.At, length: length, terms: make([]*term, 0, len(counts))}
+	for name, count := range counts {
+		t := x.terms[name]
+		if t == nil {
+			t = &term{name: name}
+			x.terms[name] = t
+			x.spellings.add(t)
+		}
+		r.terms = append(r.terms, t)
+		at, _ := find(t.postings, slot)
+		t.postings = slices.Insert(t.postings, at, posting{slot, count})
 	}
 	x.slots[d.ID], x.rows[slot] = slot, r
-	x.length += length
 }
 
 // Remove drops a document and its vector. An unknown ID changes nothing.
@@ -72,15 +85,13 @@ func (x *Index) Remove(id string) {
 	if !known {
 		return
 	}
-	for _, term := range x.rows[slot].terms {
-		at, _ := find(x.terms[term], slot)
-		if rest := slices.Delete(x.terms[term], at, at+1); len(rest) > 0 {
-			x.terms[term] = rest
-		} else {
-			delete(x.terms, term)
+	for _, t := range x.rows[slot].terms {
+		at, _ := find(t.postings, slot)
+		if t.postings = slices.Delete(t.postings, at, at+1); len(t.postings) == 0 {
+			delete(x.terms, t.name)
+			x.spellings.remove(t)
 		}
 	}
-	x.length -= x.rows[slot].length
 	x.rows[slot] = row{}
 	x.free = append(x.free, slot)
 	delete(x.slots, id)

@@ -54,7 +54,7 @@ func TestSearch(t *testing.T) {
 		"出発":                              "海",
 		"who was it then?":                "", // function words alone
 		"":                                "",
-		"volcanoes of Iceland and boats?": "", // one word of many
+		"volcanoes of Iceland and boats?": "boat", // one word of many
 	} {
 		if got := ids(x.Search(query, 1, nil)); got != want {
 			t.Errorf("%q finds %q, want %q", query, got, want)

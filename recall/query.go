@@ -1,72 +1,100 @@
 package recall
 
-import "math"
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
 
-// maxWords is how many words of a query count. A question has fewer.
-const maxWords = 64
+// Limits on the work of one query.
+const (
+	maxWords   = 2048 // distinct ones
+	maxRepeats = 8    // sentences in which one word counts
+)
 
-// wanted is a word of a query.
-type wanted struct {
-	word  string  // as it was written
-	terms []term  // each of them satisfies it
-	light float64 // what it counts for in the coverage
-	most  float64 // the most that it can add to the coverage
+// query is a question or a whole mail.
+type query struct {
+	words     []*word // distinct
+	sentences []sentence
 }
 
-// term is what a word may be found by.
-type term struct {
-	name   string
-	weight float64 // before the length of a document and repetitions count
+type sentence struct {
+	words []*word
+	asks  bool
 }
 
-// wanted returns the words of a query that tell documents apart.
-func (x *Index) wanted(query string) []wanted {
-	var all []wanted
-	seen := map[string]bool{}
-	for i, word := range split(query) {
-		plain := plain(word)
-		month := word == "May" && i > 0
-		name := stem(plain)
-		if functionWords[plain] && !month || seen[name] || len(all) == maxWords {
-			continue
-		}
-		seen[name] = true
-		w := wanted{word: word, light: 1}
-		if lightWords()[name] {
-			w.light = ofLight
-		}
-		w.terms, w.most = x.termsFor(plain, name)
-		w.most *= w.light
-		all = append(all, w)
+// word is a word of a query.
+type word struct {
+	text    string // as it was written
+	stem    string
+	repeats int
+	prior   float64
+	weight  float64 // prior times rarity
+	gains   []gain  // of the documents that match it
+}
+
+// parse leaves out function words, unless the query is one such word, like the name Will.
+func (x *Index) parse(text string) query {
+	text = normalize(text)
+	if q := x.parseWithout(text, functionWords); len(q.words) > 0 || len(split(text)) > 1 {
+		return q
 	}
-	return all
+	return x.parseWithout(text, nil)
 }
 
-// termsFor returns the terms of the index that satisfy a word, and the highest weight.
-func (x *Index) termsFor(plain, name string) (terms []term, most float64) {
-	exact := append(dateTerms(plain), name)
-	frequency := 0
-	for _, t := range exact {
-		frequency = max(frequency, len(x.terms[t]))
-	}
-	rarity := x.rarity(frequency)
-	add := func(names []string, factor float64) {
-		for _, t := range names {
-			if n := len(x.terms[t]); n > 0 {
-				weight := factor * min(rarity, x.rarity(n))
-				terms, most = append(terms, term{t, weight}), max(most, weight)
+func (x *Index) parseWithout(text string, skip map[string]bool) (q query) {
+	seen := map[string]*word{}
+	for text != "" {
+		end, asks := sentenceEnd(text)
+		s := sentence{asks: asks}
+		for i, written := range split(text[:end]) {
+			first, size := utf8.DecodeRuneInString(written)
+			name := i > 0 && unicode.IsUpper(first) && len(written) > size && !strings.ContainsAny(written, "'’")
+			function := skip[plain(written)]
+			if function && !name { // May, Will and IT count
+				continue
+			}
+			stem := x.stem(written)
+			w := seen[stem]
+			if w == nil && len(q.words) < maxWords {
+				w = &word{text: written, stem: stem, prior: prior(written, stem, name && !function)}
+				seen[stem], q.words = w, append(q.words, w)
+			}
+			if w != nil && w.repeats < maxRepeats && !slices.Contains(s.words, w) {
+				w.repeats++
+				s.words = append(s.words, w)
 			}
 		}
+		if text = text[end:]; len(s.words) > 0 {
+			q.sentences = append(q.sentences, s)
+		}
 	}
-	add(exact, 1)
-	add(relations()[name], ofRelated)
-	if len(terms) == 0 {
-		most = ofAbsent * rarity
-	}
-	return terms, most
+	return q
 }
 
-// rarity is BM25's weight of a term that so many documents have.
-func (x *Index) rarity(documents int) float64 {
-	return math.Log(1 + (float64(len(x.slots)-documents)+0.5)/(float64(documents)+0.5))
+// prior estimates how much a word says. A small memory is too little text for rarity alone to tell.
+func prior(written, stem string, name bool) float64 {
+	p := 1.0
+	if lightWords()[stem] {
+		p = ofLight
+	}
+	switch first, _ := utf8.DecodeRuneInString(written); {
+	case name:
+		p *= ofName
+	case utf8.RuneCountInString(written) <= 3 && unicode.IsLetter(first) && !unicode.IsUpper(first) && !unspaced(first):
+		p *= ofShort
+	}
+	return p
+}
+
+// sentenceEnd returns where the first sentence or line ends, and whether it is a question.
+func sentenceEnd(text string) (end int, asks bool) {
+	for i, r := range text {
+		end = i + utf8.RuneLen(r)
+		if r == '\n' || unicode.Is(unicode.Sentence_Terminal, r) && (r != '.' || strings.HasPrefix(text[end:], " ")) {
+			return end, r == '?' || r == '؟'
+		}
+	}
+	return len(text), false
 }

@@ -1,7 +1,6 @@
 package recall
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -83,47 +82,43 @@ const Meaning = "meaning"
 // SearchWith is Search with the query's vector as well: documents are ranked by words and by
 // meaning, and the two ranks are joined. Vectors of another model or width are passed over.
 func (x *Index) SearchWith(query string, vector Vector, limit int, keep func(id string) bool) []Hit {
-	if len(vector.Values) == 0 {
-		return x.Search(query, limit, keep)
+	s := x.newSearch(query, keep)
+	matches := s.byWords()
+	if len(vector.Values) > 0 {
+		matches = x.fuse(matches, x.near(vector, s.kept))
 	}
-	byWords := x.Search(query, len(x.slots), keep)
-	near := x.near(vector, keep)
+	return s.hits(matches, limit)
+}
+
+// fuse joins two rankings by reciprocal rank. Weak matches count half, so that a stray word does
+// not outrank a close meaning.
+func (x *Index) fuse(byWords, near []match) []match {
 	if len(near) == 0 {
-		return byWords[:max(0, min(limit, len(byWords)))]
+		return byWords
 	}
-	joined := map[uint32]*Hit{}
-	for rank, hit := range byWords {
-		hit.Score = 1 / float64(fusion+rank+1)
-		joined[x.slots[hit.ID]] = &hit
+	slices.SortFunc(byWords, x.order)
+	joined := make([]match, len(x.rows))
+	for rank, m := range byWords {
+		if m.score = 1 / float64(fusion+rank+1); !m.strong {
+			m.score /= 2
+		}
+		joined[m.slot] = m
 	}
 	for rank, n := range near {
-		if joined[n.slot] == nil {
-			joined[n.slot] = &Hit{ID: x.rows[n.slot].id}
-		}
-		hit := joined[n.slot]
-		hit.Score += 1 / float64(fusion+rank+1)
-		hit.Why = append(hit.Why, Meaning)
+		m := &joined[n.slot]
+		m.slot, m.near, m.score = n.slot, true, m.score+1/float64(fusion+rank+1)
 	}
-	ranked := make([]match, 0, len(joined))
-	for slot, hit := range joined {
-		ranked = append(ranked, match{slot: slot, score: hit.Score})
-	}
-	slices.SortFunc(ranked, x.order)
-	var hits []Hit
-	for _, m := range ranked[:max(0, min(limit, len(ranked)))] {
-		hits = append(hits, *joined[m.slot])
-	}
-	return hits
+	return slices.DeleteFunc(joined, func(m match) bool { return m.score == 0 })
 }
 
 // near returns the documents whose meaning stands out as close to a vector, the closest first.
-// How similar unrelated texts are differs from model to model, so the mean over all documents
+// How similar unrelated texts are differs from model to model, so the mean over the kept documents
 // says what is usual. A few documents say little about it, so there the query's own Usual counts.
-func (x *Index) near(vector Vector, keep func(id string) bool) []match {
+func (x *Index) near(vector Vector, kept []bool) []match {
 	var all []match
 	sum, size := few*vector.Usual, length(vector.Values)
 	for slot, r := range x.rows {
-		if !r.vector.comparable(vector) {
+		if !kept[slot] || !r.vector.comparable(vector) {
 			continue
 		}
 		if s := similarity(r.vector.Values, vector.Values, r.vectorLength, size); s > 0 {
@@ -133,9 +128,9 @@ func (x *Index) near(vector Vector, keep func(id string) bool) []match {
 	}
 	usual := sum / float64(len(all)+few)
 	all = slices.DeleteFunc(all, func(m match) bool {
-		return m.score < usual+standsOut*(1-usual) || keep != nil && !keep(x.rows[m.slot].id)
+		return m.score < usual+standsOut*(1-usual)
 	})
-	slices.SortFunc(all, func(a, b match) int { return cmp.Or(cmp.Compare(b.score, a.score), x.order(a, b)) })
+	slices.SortFunc(all, x.order)
 	return all
 }
 

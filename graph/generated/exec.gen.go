@@ -371,6 +371,7 @@ type ComplexityRoot struct {
 		Kind     func(childComplexity int) int
 		Position func(childComplexity int) int
 		Replaces func(childComplexity int) int
+		Scope    func(childComplexity int) int
 		Source   func(childComplexity int) int
 		Text     func(childComplexity int) int
 		Trust    func(childComplexity int) int
@@ -567,6 +568,7 @@ type ComplexityRoot struct {
 	RecalledRow struct {
 		Matched func(childComplexity int) int
 		Row     func(childComplexity int) int
+		Weak    func(childComplexity int) int
 	}
 
 	RecurringWork struct {
@@ -2225,6 +2227,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.MemoryRow.Replaces(childComplexity), true
+	case "MemoryRow.scope":
+		if e.ComplexityRoot.MemoryRow.Scope == nil {
+			break
+		}
+
+		return e.ComplexityRoot.MemoryRow.Scope(childComplexity), true
 	case "MemoryRow.source":
 		if e.ComplexityRoot.MemoryRow.Source == nil {
 			break
@@ -3403,6 +3411,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.RecalledRow.Row(childComplexity), true
+	case "RecalledRow.weak":
+		if e.ComplexityRoot.RecalledRow.Weak == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecalledRow.Weak(childComplexity), true
 
 	case "RecurringWork.asOf":
 		if e.ComplexityRoot.RecurringWork.AsOf == nil {
@@ -4836,7 +4850,7 @@ type Mutation {
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
-  "Has a seat forget something for good. What the row said is erased from the stream, and the agent cannot keep the same fact again in the same words; copies lists where else it may be."
+  "Has a seat forget something for good. What the row said is erased from the stream, and the agent cannot keep the same fact again in the same words; copies lists where else it may be. A row that nodes cannot read is dropped even if the seat has no holder."
   forgetMemory(
     "Handle of the seat."
     handle: ID!
@@ -5861,7 +5875,7 @@ enum MemoryTrust {
 
 "One version of a row of memory."
 type MemoryRow {
-  "Its id: the same words always have the same."
+  "Its id: the same words in one scope always have the same."
   id: ID!
   "What it is about."
   kind: MemoryKind!
@@ -5879,6 +5893,8 @@ type MemoryRow {
   who: String
   "How far to believe it."
   trust: MemoryTrust!
+  "Whose turns may read it, such as sender:chat:ada; null when it was stored without a scope."
+  scope: String
   "What the turn that wrote it was about; null when no turn did, or its trigger is not in the ledger."
   workKey: String
   "Rows that it was made from."
@@ -6044,6 +6060,8 @@ type RecalledRow {
   row: MemoryRow!
   "Its words that matched."
   matched: [String!]!
+  "Whether it matches little of the query, and may be unrelated."
+  weak: Boolean!
 }
 
 "What a seat remembers of one conversation."
@@ -6945,6 +6963,8 @@ func (ec *executionContext) childFields_MemoryRow(ctx context.Context, field gra
 		return ec.fieldContext_MemoryRow_who(ctx, field)
 	case "trust":
 		return ec.fieldContext_MemoryRow_trust(ctx, field)
+	case "scope":
+		return ec.fieldContext_MemoryRow_scope(ctx, field)
 	case "workKey":
 		return ec.fieldContext_MemoryRow_workKey(ctx, field)
 	case "from":
@@ -7193,6 +7213,8 @@ func (ec *executionContext) childFields_RecalledRow(ctx context.Context, field g
 		return ec.fieldContext_RecalledRow_row(ctx, field)
 	case "matched":
 		return ec.fieldContext_RecalledRow_matched(ctx, field)
+	case "weak":
+		return ec.fieldContext_RecalledRow_weak(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type RecalledRow", field.Name)
 }
@@ -14950,6 +14972,29 @@ func (ec *executionContext) fieldContext_MemoryRow_trust(_ context.Context, fiel
 	return graphql.NewScalarFieldContext("MemoryRow", field, false, false, "MemoryTrust")
 }
 
+func (ec *executionContext) _MemoryRow_scope(ctx context.Context, field graphql.CollectedField, obj *model.MemoryRow) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_MemoryRow_scope(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Scope, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_MemoryRow_scope(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("MemoryRow", field, false, false, "String")
+}
+
 func (ec *executionContext) _MemoryRow_workKey(ctx context.Context, field graphql.CollectedField, obj *model.MemoryRow) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -19680,6 +19725,29 @@ func (ec *executionContext) _RecalledRow_matched(ctx context.Context, field grap
 }
 func (ec *executionContext) fieldContext_RecalledRow_matched(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("RecalledRow", field, false, false, "String")
+}
+
+func (ec *executionContext) _RecalledRow_weak(ctx context.Context, field graphql.CollectedField, obj *model.RecalledRow) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecalledRow_weak(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Weak, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecalledRow_weak(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecalledRow", field, false, false, "Boolean")
 }
 
 func (ec *executionContext) _RecurringWork_asOf(ctx context.Context, field graphql.CollectedField, obj *model.RecurringWork) (ret graphql.Marshaler) {
@@ -26452,6 +26520,11 @@ func (ec *executionContext) _MemoryRow(ctx context.Context, sel ast.SelectionSet
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "scope":
+			out.Values[i] = ec._MemoryRow_scope(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		case "workKey":
 			out.Values[i] = ec._MemoryRow_workKey(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
@@ -27762,6 +27835,11 @@ func (ec *executionContext) _RecalledRow(ctx context.Context, sel ast.SelectionS
 			}
 		case "matched":
 			out.Values[i] = ec._RecalledRow_matched(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "weak":
+			out.Values[i] = ec._RecalledRow_weak(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}

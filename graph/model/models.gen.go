@@ -572,7 +572,7 @@ type MemoryOverviewEdge struct {
 
 // One version of a row of memory.
 type MemoryRow struct {
-	// Its id: the same words always have the same.
+	// Its id: the same words in one scope always have the same.
 	ID string `json:"id"`
 	// What it is about.
 	Kind MemoryKind `json:"kind"`
@@ -590,6 +590,8 @@ type MemoryRow struct {
 	Who *string `json:"who,omitempty"`
 	// How far to believe it.
 	Trust MemoryTrust `json:"trust"`
+	// Whose turns may read it, such as sender:chat:ada; null when it was stored without a scope.
+	Scope *string `json:"scope,omitempty"`
 	// What the turn that wrote it was about; null when no turn did, or its trigger is not in the ledger.
 	WorkKey *string `json:"workKey,omitempty"`
 	// Rows that it was made from.
@@ -810,6 +812,8 @@ type RecalledRow struct {
 	Row *MemoryRow `json:"row"`
 	// Its words that matched.
 	Matched []string `json:"matched"`
+	// Whether it matches little of the query, and may be unrelated.
+	Weak bool `json:"weak"`
 }
 
 // Work that a skill may help a seat with.

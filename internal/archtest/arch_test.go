@@ -180,6 +180,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/netresearch/go-cron", []string{"internal/cron"}, nil, "its defaults differ from crontab, and are corrected in one place"},
 	{"github.com/slack-go/slack", []string{"internal/slack"}, nil, "only internal/slack speaks Slack's Web API"},
 	{"github.com/standard-webhooks/", []string{"internal/hook"}, nil, "deliveries are verified where they arrive"},
+	{"golang.org/x/text", []string{"recall"}, nil, "a search treats equivalent Unicode spellings as equal"},
 	{"github.com/blevesearch/", []string{"recall"}, nil, "word breaking and stems are for searching texts, and nothing else reads them"},
 	{"github.com/modelcontextprotocol/", []string{"gateway", "servers", "cmd", "internal/cli"}, []string{"turn"}, "gateway/ speaks MCP with agents, and servers/ with servers; the demo company in cmd/ has one"},
 	{"golang.org/x/oauth2", []string{"internal/mcpclient"}, nil, "only MCP servers take access tokens"},

@@ -33,7 +33,7 @@ command fails; it never shows an incomplete memory.`,
 
 const memoryAsOfFields = `asOf { holder epoch position }`
 
-const memoryRowFields = `id kind position replaces at epoch source who trust workKey from text`
+const memoryRowFields = `id kind position replaces at epoch source who trust scope workKey from text`
 
 const memoryQuery = `query($handle: ID!, $kinds: [MemoryKind!], $conversation: String, $at: PointInTime, $first: Int, $after: String) {
   memory(handle: $handle, kinds: $kinds, conversation: $conversation, at: $at, first: $first, after: $after) {
@@ -65,6 +65,7 @@ type memoryRow struct {
 	Source   string          `json:"source"`
 	Who      *string         `json:"who"`
 	Trust    string          `json:"trust"`
+	Scope    *string         `json:"scope,omitempty"`
 	WorkKey  *string         `json:"workKey"`
 	From     []string        `json:"from"`
 	Text     string          `json:"text"`

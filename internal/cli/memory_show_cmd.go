@@ -27,7 +27,7 @@ const memoryRowQuery = `query($handle: ID!, $id: ID!, $at: PointInTime) {
 
 const recallQuery = `query($handle: ID!, $query: String!, $kinds: [MemoryKind!], $first: Int) {
   recall(handle: $handle, query: $query, kinds: $kinds, first: $first) {
-    ` + memoryAsOfFields + ` hits { matched row { ` + memoryRowFields + ` } } searched cut
+    ` + memoryAsOfFields + ` hits { matched weak row { ` + memoryRowFields + ` } } searched cut
   }
 }`
 
@@ -114,6 +114,9 @@ func (o output) memoryRow(r memoryRow) error {
 			rows = append(rows, []string{part[1], plain.Text(fmt.Sprint(v))})
 		}
 	}
+	if r.Scope != nil {
+		rows = append(rows, []string{"scope", plain.Text(*r.Scope)})
+	}
 	rows = append(rows, []string{"from", r.origin()}, []string{"written", wallTime(r.At)}, []string{"epoch", given(r.Epoch)},
 		[]string{"position", plain.Text(r.Position)}, []string{"replaces", given(r.Replaces)}, []string{"made from", list(r.From)})
 	return o.table(nil, rows)
@@ -121,6 +124,7 @@ func (o output) memoryRow(r memoryRow) error {
 
 type recalledRow struct {
 	Matched []string  `json:"matched"`
+	Weak    *bool     `json:"weak,omitempty"` // nil from older nodes
 	Row     memoryRow `json:"row"`
 }
 
@@ -131,7 +135,8 @@ func (c *cli) memoryRecallCommand() *cobra.Command {
 		Use:   "recall HANDLE WORD...",
 		Short: "search a seat's memory as its agent does",
 		Long: `Searches what a seat remembers as its agent does in a turn, the best match first. When
-nothing matches, it lists nothing, and says how many rows were searched.`,
+nothing matches, it lists nothing, and says how many rows were searched. A match marked
+weak has little of the query, and may be unrelated. The search covers all scopes.`,
 		Example: "  tenure memory recall writer release notes\n  tenure memory recall writer 'where is the printer' --kind note",
 		Args:    handleAndWords,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -182,7 +187,11 @@ func (c *cli) recall(cmd *cobra.Command, variables map[string]any) error {
 		whole: r, items: r.Hits,
 		header: []string{"ID", "WHEN", "FROM", "MATCHED", "SAYS"},
 		row: func(h recalledRow) []string {
-			return []string{plain.Text(h.Row.ID), ago(h.Row.At, c.now()), h.Row.origin(), list(h.Matched), h.Row.brief()}
+			matched := list(h.Matched)
+			if h.Weak != nil && *h.Weak {
+				matched += " (weak)"
+			}
+			return []string{plain.Text(h.Row.ID), ago(h.Row.At, c.now()), h.Row.origin(), matched, h.Row.brief()}
 		},
 	})
 }

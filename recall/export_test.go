@@ -1,0 +1,4 @@
+package recall
+
+// FunctionWords lets the baseline skip the same words as the search.
+var FunctionWords = functionWords
