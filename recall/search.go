@@ -180,8 +180,7 @@ func (s *search) drain(each func(gain)) {
 
 // hits returns the best matches, and says why each was found.
 func (s *search) hits(matches []match, limit int) (hits []Hit) {
-	slices.SortFunc(matches, s.order)
-	matches = matches[:max(0, min(limit, len(matches)))]
+	matches = s.best(matches, limit)
 	rank := make([]int32, len(s.rows)) // by slot, from 1
 	for _, m := range matches {
 		hits = append(hits, Hit{ID: s.rows[m.slot].id, Score: m.score, Weak: !m.strong && !m.near})
@@ -200,6 +199,22 @@ func (s *search) hits(matches []match, limit int) (hits []Hit) {
 		}
 	}
 	return hits
+}
+
+// best returns the first matches in order. Most documents match some word, so it avoids sorting all.
+func (x *Index) best(matches []match, limit int) []match {
+	if limit <= 0 {
+		return nil
+	}
+	var top []match
+	for _, m := range matches {
+		if len(top) == limit && x.order(m, top[limit-1]) > 0 {
+			continue
+		}
+		at, _ := slices.BinarySearchFunc(top, m, x.order)
+		top = slices.Insert(top[:min(len(top), limit-1)], at, m)
+	}
+	return top
 }
 
 // order puts the best match first, and the newest among equals.
