@@ -161,6 +161,7 @@ func (a *Auditor) judge(rec events.Recorded) {
 		a.remembered(rec, e)
 	case events.SeatPaused, events.SeatResumed, events.ParkedEvent: // an operator's, at any time and on no tenure (H3)
 	case events.MailboxRetiring, events.MailboxRetired, events.StreamMarked: // no rule is about them
+	case events.UsageCharged, events.ChainExtended: // they count whoever held the seat
 	default:
 		a.violation(nobody, RuleDecode, "this build cannot judge a %s", events.Name(e))
 	}

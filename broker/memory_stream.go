@@ -191,7 +191,7 @@ func (s *memoryStream) Newest(ctx context.Context, subjects ...string) (msgs []e
 func (s *memoryStream) Info(ctx context.Context) (info StreamInfo, err error) {
 	err = s.led(ctx, func(l *memoryLog, end uint64) error {
 		info = l.info()
-		info.Last = end
+		info.Last, info.Now = end, l.wall().UTC()
 		if s.name == events.StreamFleet {
 			info.Metadata[metaTTL] = fmt.Sprint(s.conn.hub.ttl.Milliseconds())
 		}

@@ -82,6 +82,7 @@ func (s *jsStream) Next(ctx context.Context, filter string, from uint64) (events
 
 type streamInfo struct {
 	Created time.Time `json:"created"`
+	Now     time.Time `json:"ts"`
 	Config  struct {
 		Metadata map[string]string `json:"metadata"`
 	} `json:"config"`
@@ -166,7 +167,7 @@ func (s *jsStream) Info(ctx context.Context) (StreamInfo, error) {
 	s.heads.note(i.State.Last)
 	info := StreamInfo{
 		Stream: s.stream, CreatedAt: i.Created.UTC(), First: i.State.First, Last: i.State.Last,
-		Messages: i.State.Messages, Bytes: i.State.Bytes, Metadata: i.Config.Metadata, Missing: i.missing(),
+		Messages: i.State.Messages, Bytes: i.State.Bytes, Metadata: i.Config.Metadata, Missing: i.missing(), Now: i.Now,
 	}
 	if info.Messages == 0 {
 		info.First = info.Last + 1 // the broker says 0, 1 or this, depending on the stream's past

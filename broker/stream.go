@@ -96,7 +96,8 @@ type StreamInfo struct {
 	Messages  uint64
 	Bytes     uint64
 	Metadata  map[string]string
-	Missing   []string // ServerIDs of those that have a copy, and do not run or cannot be reached
+	Missing   []string  // ServerIDs of those that have a copy, and do not run or cannot be reached
+	Now       time.Time // by the leader's wall clock
 }
 
 // Store is one connection to the streams of a fleet.

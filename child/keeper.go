@@ -41,6 +41,7 @@ const (
 	orderTerminate = 'T'
 	orderStop      = 'S' // the same in less time, for a person
 	orderLease     = 'L' // how long the program may run
+	orderInterrupt = 'I'
 
 	statusUp     = "up"     // <pid> <start>: the program runs
 	statusFailed = "failed" // <why>: the program could not be started
@@ -173,6 +174,8 @@ func (k *keeper) run(changed <-chan os.Signal, orders <-chan order) int {
 				orders, k.killing = nil, true
 			case order.what() == orderLease:
 				k.lease.set(order.until())
+			case k.program != 0 && order.what() == orderInterrupt:
+				_ = unix.Kill(k.program, unix.SIGINT)
 			case k.program != 0 && graceOver == nil:
 				_ = unix.Kill(-k.program, unix.SIGTERM)
 				graceOver = time.After(map[byte]time.Duration{orderTerminate: termGrace, orderStop: stopGrace}[order.what()])

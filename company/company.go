@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
 )
 
 // Kind says who fills a role.
@@ -28,6 +29,9 @@ type Company struct {
 
 	Timezone string          // an IANA name; "" for UTC
 	Hooks    map[string]Hook // by name
+
+	Budget    []budget.Cap // on all seats together
+	LoopLimit *int         // nil if the document sets none
 
 	places map[string]int // by handle: the index of its role
 }
@@ -61,6 +65,9 @@ type Role struct {
 	Slack     *SlackApp
 	// Again: a turn that breaks after it acted is run again, and is told what was done.
 	Again bool
+
+	Budget []budget.Cap
+	Price  *budget.Price // nil: tokens without a reported cost are unpriced
 }
 
 // Limits are what a program and all that it starts may use together; 0: as much as there is.

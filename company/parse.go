@@ -51,6 +51,7 @@ func readCompany(root strictyaml.Place) Company {
 	}
 	if n, ok := fields.Require("roles", "write roles: and one '- handle: …' a role, or roles: []"); ok {
 		c.Roles = readRoles(n, servers)
+		c.checkBudgets(n)
 	}
 	c.places = make(map[string]int, len(c.Roles))
 	for i, r := range c.Roles {
@@ -65,11 +66,12 @@ func readCompany(root strictyaml.Place) Company {
 
 // readSettings reads the map under the key company.
 func (c *Company) readSettings(n strictyaml.Place) {
-	fields, ok := n.Fields("name", "timezone")
+	fields, ok := n.Fields("name", "timezone", "budget", "loop_limit")
 	if !ok {
 		return
 	}
 	c.Name = readName(fields)
+	c.readSpending(fields)
 	if n, ok := fields.Get("timezone"); ok {
 		c.Timezone = readTimezone(n)
 	}
@@ -129,12 +131,14 @@ var notForHumans = [...]struct{ field, why, fix string }{
 	{"servers", "a human calls no tools", "remove servers"},
 	{"tools", "a human calls no tools", "remove tools"},
 	{"when_broken", "a human has no turns", "remove when_broken"},
+	{"budget", "a human has no turns", "remove budget"},
+	{"price", "a human has no turns", "remove price"},
 }
 
 // readRole reads one role. lines has the line of each handle so far, and servers those of the document.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers map[string]ToolServer) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.Fields("handle", "title", "kind", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "slack")
+	fields, ok := n.Fields("handle", "title", "kind", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "slack")
 	if !ok {
 		return role
 	}
@@ -175,6 +179,8 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers 
 		role.MemoryScope = readMemory(memory)
 	}
 	readProgramOf(&role, fields)
+	role.readSpending(fields)
+	people.read(&role, fields)
 	readTriggersOf(&role, fields)
 	if names, has := fields.Get("servers"); has {
 		role.Servers = serversOf(names, role, servers)

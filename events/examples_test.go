@@ -151,6 +151,9 @@ func makeExamples() map[string]example {
 	for _, e := range append(memoryExamples(), jobExamples()...) {
 		add(all, e)
 	}
+	for _, e := range usageExamples() {
+		add(all, e)
+	}
 	return all
 }
 

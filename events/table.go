@@ -102,6 +102,9 @@ var table = []row{
 	{"call-begun", 1, StreamMemories, atCall, CallBegun{}},
 	{"call-returned", 1, StreamMemories, atCall, CallReturned{}},
 	{"row-forgotten", 1, StreamMemories, atRow, RowForgotten{}},
+
+	{"usage-charged", 1, StreamUsage, atCharge, UsageCharged{}},
+	{"chain-extended", 1, StreamUsage, atChain, ChainExtended{}},
 	{"job-recorded", 1, StreamMemories, atJob, JobRecorded{}},
 	{"job-part-stored", 1, StreamMemories, atJobPart, JobPartStored{}},
 

@@ -45,6 +45,7 @@ func costs() generated.ComplexityRoot {
 	}
 	c.Fleet.Nodes = func(child int) int { return times(child, costNodes) }
 	c.Fleet.Unplaceable = func(int) int { return costMail }
+	usageCosts(&c)
 	c.Seat.ExpiresAt = func(int) int { return costLogRead }
 	c.Node.PresenceExpiresAt = func(int) int { return costLogRead }
 	c.Completion.Reply = func(int) int { return costReply }

@@ -34,7 +34,8 @@ type Deps struct {
 	Mailboxes   Mailboxes
 	Memories    Memories
 	Transcripts Transcripts
-	Jobs        Jobs // nil in a replay
+	Jobs        Jobs        // nil in a replay
+	Usage       usageReader // nil: usage is not known here
 
 	// Tokens returns the tokens that are valid now. Every path but /health and /ready asks for
 	// one.

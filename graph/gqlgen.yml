@@ -28,6 +28,8 @@ models:
     model: github.com/99designs/gqlgen/graphql.String
   Int:
     model: github.com/99designs/gqlgen/graphql.Int
+  Count:
+    model: github.com/99designs/gqlgen/graphql.Int64
   Time:
     model: github.com/seat-tenure/tenure/graph/model.Time
   Duration:
@@ -47,6 +49,7 @@ models:
     fields:
       nodes: {resolver: true}
       unplaceable: {resolver: true}
+      limitsReached: {resolver: true}
   Node:
     fields:
       presenceExpiresAt: {resolver: true}
@@ -59,4 +62,5 @@ models:
       unprovenSeconds: {resolver: true}
       lastError: {resolver: true}
       unknownCalls: {resolver: true}
+      budgetWait: {resolver: true}
       silence: {resolver: true}

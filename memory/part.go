@@ -28,6 +28,7 @@ import (
 	"github.com/seat-tenure/tenure/clock"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/meter"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/part"
@@ -55,6 +56,8 @@ type Deps struct {
 	// Chat is a language model that looks back for seats and words summaries. If it is nil, seats
 	// look back only if their own agents do.
 	Chat *openai.Chat
+	// Meter counts what learning passes spend; nil: nothing does.
+	Meter *meter.Meter
 	// Now reads clocks that cannot be set, to notice when the wall clock was.
 	Now clock.Source
 	// ForgetJobs, if not nil, erases the ended jobs of the turn on some mail, and describes those that remain.

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/meter"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/turn"
@@ -221,7 +222,7 @@ func costs(agent turn.Runner) bool {
 // aboutTurns reports whether a language model answered, and did not take the turns that it was to look back at.
 func aboutTurns(agent turn.Runner, err error) bool {
 	model, is := agent.(turn.Model)
-	return is && model.Chat != nil && !errors.As(err, new(*openai.LaterError))
+	return is && model.Chat != nil && !errors.As(err, new(*openai.LaterError)) && !errors.As(err, new(*meter.NoRoomError))
 }
 
 // givesUp counts a look back that the model refused, and reports whether the seat is to pass over its turns. One

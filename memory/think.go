@@ -111,6 +111,8 @@ func (s *seat) word(ctx context.Context, knows *knowledge.Seat, changes []knowle
 	}
 	ctx, cancel := context.WithTimeout(ctx, wordsFor)
 	defer cancel()
+	spent := s.Meter.Learning(s.handle)
+	defer spent.End(ctx)
 	var failed error
 	for i, c := range changes {
 		e, is := c.Event.(events.EpisodeRecorded)
@@ -124,7 +126,12 @@ func (s *seat) word(ctx context.Context, knows *knowledge.Seat, changes []knowle
 			}
 		}
 		data, _ := json.Marshal(turns) // strings, numbers and times always encode
+		if err := spent.Step(ctx); err != nil {
+			failed = err
+			break
+		}
 		answer, err := s.Chat.Answer(ctx, []openai.ChatMessage{{Role: openai.System, Content: wordTask}, {Role: openai.User, Content: string(data)}}, nil)
+		spent.Answered(answer.Usage)
 		if err != nil {
 			failed = err
 			continue

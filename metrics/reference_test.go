@@ -13,6 +13,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/placement"
 	"github.com/seat-tenure/tenure/projections"
@@ -40,6 +41,12 @@ func whole() *metrics.Set {
 	}
 	st.StoreStopped = func() bool { return false }
 	m.Read(st)
+	m.ReadBudgets(func() (o budget.Overview, known bool) {
+		for i, unit := range budget.Units {
+			o.Gauges = append(o.Gauges, budget.Gauge{Seat: "dev", Cap: budget.Cap{Unit: unit, Window: budget.Windows[i], Limit: 10}})
+		}
+		return o, true
+	})
 	m.Seats().Swept(seat.Swept{End: seat.SweepDone, Counted: true, Groups: []placement.Group{{Name: "anywhere", Held: 1, Room: 1}}})
 	m.Turns().Started("dev", 1, time.Second)
 	return m
@@ -67,7 +74,7 @@ func TestNames(t *testing.T) {
 		}
 		for _, label := range labels(family) {
 			if slices.Contains([]string{"handle", "node", "epoch", "owner", "event"}, label) ||
-				label == "seat" && !strings.HasPrefix(name, "tenure_seat_") { // TestSeatsAreBounded
+				label == "seat" && name != "tenure_budget_used_ratio" && !strings.HasPrefix(name, "tenure_seat_") { // TestSeatsAreBounded
 				t.Errorf("%s is labelled by %s: there may be any number of them", name, label)
 			}
 		}

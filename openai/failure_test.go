@@ -71,7 +71,7 @@ func TestContextLength(t *testing.T) {
 func TestUsage(t *testing.T) {
 	t.Parallel()
 	const hello = `{"choices":[{"message":{"content":"Hello."}}],"usage":`
-	for body, want := range map[string]*openai.Usage{
+	for body, want := range map[string]*openai.TokenUsage{
 		hello + `{"prompt_tokens":9,"completion_tokens":2,"prompt_tokens_details":{"cached_tokens":4}}}`: {Reported: true, Input: 9, Cached: 4, Output: 2},
 		`{"choices":[{"finish_reason":"length"}],"usage":{"prompt_tokens":9,"completion_tokens":2}}`:     {Reported: true, Input: 9, Output: 2},
 

@@ -16,7 +16,7 @@ type ChatMessage struct {
 	Calls   []FunctionCall `json:"tool_calls,omitempty"`   // by the assistant
 	CallID  string         `json:"tool_call_id,omitempty"` // the call that a tool answers
 	// Usage is set by Chat.Answer, also beside an error. It is nil if the request certainly used no tokens.
-	Usage *Usage `json:"-"`
+	Usage *TokenUsage `json:"-"`
 
 	written json.RawMessage // by the endpoint; nil for a message of ours
 }

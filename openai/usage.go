@@ -2,8 +2,8 @@ package openai
 
 import "encoding/json"
 
-// Usage is what an endpoint says that a request used. The figures are not validated.
-type Usage struct {
+// TokenUsage is what an endpoint says that a request used. The figures are not validated.
+type TokenUsage struct {
 	Reported bool  // false: the request may have used tokens, but their number is unknown
 	Input    int64 // includes Cached
 	Cached   int64
@@ -11,7 +11,7 @@ type Usage struct {
 }
 
 // usageIn reads the usage of a response. It is decoded separately so that bad figures do not spoil a good answer.
-func usageIn(body []byte) *Usage {
+func usageIn(body []byte) *TokenUsage {
 	var response struct {
 		Usage struct {
 			Input   *int64 `json:"prompt_tokens"`
@@ -24,7 +24,7 @@ func usageIn(body []byte) *Usage {
 	err := json.Unmarshal(body, &response)
 	u := response.Usage
 	if err != nil || u.Input == nil || u.Output == nil || *u.Input == 0 && *u.Output == 0 { // proxies fill in zeros
-		return &Usage{}
+		return &TokenUsage{}
 	}
-	return &Usage{Reported: true, Input: *u.Input, Cached: u.Details.Cached, Output: *u.Output}
+	return &TokenUsage{Reported: true, Input: *u.Input, Cached: u.Details.Cached, Output: *u.Output}
 }

@@ -21,6 +21,7 @@ func (n *Node) handler() http.Handler {
 		Host: n.host, Copies: answers{n}, Streams: followed, Foreign: n.foreign.Count, LogClock: n.logClock,
 		Connected: n.answered, StoreStopped: n.StoreStopped, NotReady: n.NotReady,
 	})
+	n.Metrics.ReadBudgets(n.meter.Overview)
 	deps := n.apiDeps()
 	mux := http.NewServeMux()
 	mux.Handle("/metrics", graph.Beside(deps, n.Metrics.Handler()))
@@ -34,7 +35,7 @@ func (n *Node) apiDeps() graph.Deps {
 	a := answers{n}
 	return graph.Deps{
 		Node: n.Config.Node.ID, Self: n.self, LeaseTTL: n.Store.LeaseTTL(), Subjects: n.Store.Subjects(), Level: n.fleetLevel,
-		Views: a, Leases: a, Company: a, Inboxes: a, Mailboxes: a, Completions: a, Events: a, Feed: n.feed, Jobs: n.jobAccess(),
+		Views: a, Leases: a, Company: a, Inboxes: a, Mailboxes: a, Completions: a, Events: a, Feed: n.feed, Jobs: n.jobAccess(), Usage: n.meter,
 		Mail: n.shell, Schedules: n.shell, Host: n.host, Operator: n.operator, Memories: n.asker, Transcripts: n.written, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/hook"
+	"github.com/seat-tenure/tenure/internal/meter"
 	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/internal/upgrade"
 	"github.com/seat-tenure/tenure/memory"
@@ -39,6 +40,7 @@ type Node struct {
 	roster   *roster.Keeper
 	inboxes  *turn.Inboxes
 	memories *memory.Memories
+	meter    *meter.Meter
 	able     *able
 	servers  *servers.Servers
 	old      removal // of what those servers left
@@ -91,6 +93,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		return nil, err
 	}
 	n.wireSandboxes()
+	n.meter = meter.New(n.Store, n.shell, n.roster.Current, n.Log)
 	n.wireSeats(ctx)
 	if err := n.wireDuties(); err != nil {
 		return nil, err

@@ -41,7 +41,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 	rows := broker.NewMemories(n.Store)
 	rows.Foreign = n.foreign.passed
 	n.memories = memory.New(memory.Deps{
-		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Place: agents{n}.place, Reflects: agents{n}.reflects, ScopeMode: agents{n}.scopeMode, Now: n.Now, Log: n.Log,
+		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Meter: n.meter, Place: agents{n}.place, Reflects: agents{n}.reflects, ScopeMode: agents{n}.scopeMode, Now: n.Now, Log: n.Log,
 		Served: answers{n}.served, GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) }, // it may be leaving already
 	})
 	n.able = newAble(n)
@@ -57,6 +57,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 	n.wireJobs(worker)
 	worker.Unrecorded = (&unrecorded{n: n}).proves
 	n.wireSlack(worker)
+	n.wireBudget(worker)
 	n.inboxes = turn.NewInboxes(worker, n.mail, n.Started, n.Log)
 	n.inboxes.Watch = n.Watchdog.Watch
 	n.pauses = &turn.Pauses{Inboxes: n.inboxes, View: n.Views.View}
@@ -178,6 +179,7 @@ func (n *Node) parts() []func(context.Context) error {
 		},
 		n.able.run,
 		n.memories.Run,
+		n.meter.Run,
 		n.transcripts.Run,
 		n.localSandboxes.Run,
 		n.waiter.Run,

@@ -17,6 +17,8 @@ import (
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/gateway"
+	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -24,7 +26,7 @@ import (
 // of Exec reads, and calls the seat's tools through the gateway. It answers with the tool `submit`, or
 // else with its last message.
 //
-// Its exit code proves nothing: such agents exit with 0 even when they could do nothing. What they did
+// Its exit code proves nothing: such agents may exit with 0 when they could do nothing. What they did
 // at the gateway decides how the turn ended. Their token ends before they are told to stop, because some
 // of them repeat calls while they stop.
 type CLI struct {
@@ -45,6 +47,10 @@ type CLIKind struct {
 	Says func(line []byte) (text, failed string)
 	// Plain: the lines together are what it says, and not the last alone.
 	Plain bool
+
+	event         func(line []byte) agentEvent // nil: it reports no usage
+	interruptible bool                         // on SIGINT it stops and reports its totals
+	dollarFlag    string                       // limits what one run spends
 }
 
 // maxPlain is how much of a plain output is kept, in bytes: its end, where the answer is.
@@ -56,6 +62,7 @@ const notWhole = "A part of this answer is missing because the answer is too lon
 // cliRun is one run of such an agent.
 type cliRun struct {
 	calls Calls
+	usage *agentUsage
 	wrote func(line string, cut bool) // into the transcript
 	end   context.CancelCauseFunc     // of the run
 	hide  func(text string) string    // see Env
@@ -107,6 +114,9 @@ func (r *cliRun) call(ctx context.Context, id, name string, args json.RawMessage
 	}
 	if name == nameSubmit {
 		return r.submitted(args)
+	}
+	if err := r.usage.stopped(); err != nil {
+		return nil, refusal.New(refusal.OverBudget, "%s refused: %v", name, err)
 	}
 	r.wrote(clip("calls "+name+" "+string(args), maxShownCall), false)
 	value, err = r.calls.Call(ctx, id, name, args)
@@ -162,7 +172,12 @@ func (c CLI) Run(ctx context.Context, req Request, calls Calls) (reply Reply, er
 	if c.Exec, err = c.settled(ctx); err != nil {
 		return Reply{}, err
 	}
-	r := &cliRun{calls: guardRepeats(calls, req.Tools), hide: c.env.Hide, wrote: c.wrote(req), end: end, answered: make(chan struct{})}
+	usage := &agentUsage{kind: c.Kind, attempt: meter.From(ctx), seen: map[string]bool{}}
+	if err := usage.attempt.Step(ctx); err != nil {
+		return Reply{}, err
+	}
+	c.Kind = c.Kind.With(usage.dollarArgs())
+	r := &cliRun{usage: usage, calls: guardRepeats(calls, req.Tools), hide: c.env.Hide, wrote: c.wrote(req), end: end, answered: make(chan struct{})}
 	open := c.Gateway.Open(ctx, append(req.Tools[:len(req.Tools):len(req.Tools)], submit), r.call)
 	defer open.Close()
 	program, err := c.prepare(open.Token)
@@ -188,6 +203,7 @@ func (c CLI) Run(ctx context.Context, req Request, calls Calls) (reply Reply, er
 		panic(r.broke)
 	}
 	reply, err = c.outcome(ctx, r, open.Listed(), strings.TrimRight(said, "\n"), failed, Trace{Program: c.String(), Stderr: proc.LastWords()}, proc.Exit())
+	reply, err = usage.explain(reply, err, r.wrote)
 	return reply, errors.Join(err, alive)
 }
 
@@ -228,6 +244,7 @@ func (c CLI) listen(ctx context.Context, proc *child.Child, work []byte, r *cliR
 	}
 	proc.Hush()
 	gone, answered, late := proc.Gone, r.answered, (<-chan time.Time)(nil)
+	interrupt := sync.OnceFunc(proc.Interrupt)
 	for {
 		select {
 		case <-gone:
@@ -237,6 +254,9 @@ func (c CLI) listen(ctx context.Context, proc *child.Child, work []byte, r *cliR
 			gone = nil // all is over but for what was written before
 		case <-answered:
 			answered, late = nil, time.After(stopsFor)
+			if r.usage.stopped() != nil {
+				interrupt()
+			}
 		case <-late:
 			return said, failed
 		case line, more := <-proc.Lines:
@@ -246,6 +266,10 @@ func (c CLI) listen(ctx context.Context, proc *child.Child, work []byte, r *cliR
 			if string(line) == child.Cut {
 				r.cut = c.Kind.Plain // other kinds write more than their answer
 				continue
+			}
+			if r.usage.read(ctx, line) {
+				interrupt()
+				late = cmp.Or(late, time.After(stopsFor))
 			}
 			text, why := c.Kind.Says(line)
 			more = c.Kind.Plain && said != "" // an empty line belongs to it
@@ -293,6 +317,8 @@ func (c CLI) outcome(ctx context.Context, r *cliRun, listed bool, said, failed s
 		return Reply{}, fmt.Errorf("%s was stopped: %w", t.Program, cause)
 	case exit.Memory > 0 && !exit.Perhaps:
 		return Reply{}, &ExitError{ExitStatus: exit, Trace: t}
+	case r.usage.interrupted: // what it says after its tools were refused is no finished answer
+		return Reply{}, &FailedError{Why: "it was interrupted", Trace: t}
 	case failed != "":
 		return Reply{}, &FailedError{Why: clip(failed, maxWhy), Trace: t}
 	case !listed:

@@ -3,6 +3,7 @@ package turn
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -16,7 +17,7 @@ var CLIKinds = map[string]CLIKind{
 			"--output-format", "stream-json", "--verbose",
 		},
 		Env:    []string{"ENABLE_TOOL_SEARCH=false", "CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC=1"}, // the model is shown all tools
-		Config: claudeConfig, Says: claudeSays,
+		Config: claudeConfig, Says: claudeSays, event: claudeEvent, interruptible: true, dollarFlag: "--max-budget-usd",
 	},
 	"codex": {
 		Program: []string{
@@ -26,7 +27,7 @@ var CLIKinds = map[string]CLIKind{
 			"-c", `shell_environment_policy.exclude=["SEAT_*"]`, "-c", "analytics.enabled=false", "--disable", "plugins",
 		},
 		Env:  []string{"SEAT_MCP_TOKEN={token}", "RUST_BACKTRACE=0"}, // its errors come first, and matter
-		Says: codexSays,
+		Says: codexSays, event: codexEvent,
 	},
 }
 
@@ -70,12 +71,17 @@ func claudeSays(line []byte) (text, failed string) {
 		Result  string `json:"result"`
 		IsError bool   `json:"is_error"`
 		Subtype string `json:"subtype"`
+		Errors  []any  `json:"errors"`
 	}
 	if json.Unmarshal(line, &said) != nil || said.Type != "result" {
 		return "", ""
 	}
 	if said.IsError || said.Subtype != "success" {
-		return "", cmp.Or(said.Result, said.Subtype, "it reports an error and does not say which")
+		failed = cmp.Or(said.Result, said.Subtype, "it reports an error and does not say which")
+		for _, e := range said.Errors {
+			failed += fmt.Sprint(": ", e)
+		}
+		return "", failed
 	}
 	return said.Result, ""
 }

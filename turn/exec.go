@@ -170,14 +170,15 @@ func (e Exec) Run(ctx context.Context, req Request, calls Calls) (reply Reply, e
 	// Also when calls panics: the children must not outlive this call (H7).
 	defer func() { _ = endProgram(ctx, c, farewellTerminate) }()
 
-	t := talk{child: c, calls: calls, limit: limit}
+	charges := &charging{Calls: calls}
+	t := talk{child: c, calls: charges, limit: limit}
 	v := t.run(ctx, first)
 	alive := endProgram(ctx, c, v.farewell)
 	if v.byExit != nil {
 		v = v.byExit(c.Exit())
 	}
 	if v.err != nil {
-		err = v.err(Trace{Program: e.String(), Stderr: c.LastWords()})
+		err = charges.blame(v.err(Trace{Program: e.String(), Stderr: c.LastWords()}))
 	}
 	return Reply{JSON: v.reply, Did: v.did}, errors.Join(err, alive)
 }

@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"fmt"
 	"os"
 	"time"
 
@@ -16,4 +17,11 @@ func init() {
 	if child.NotPermitted() { // a keeper
 		child.KillLimit = 100 * time.Millisecond
 	}
+}
+
+// ReadLine describes what the runner reads from a line of an agent's output.
+func ReadLine(agent, line string) string {
+	e := CLIKinds[agent].event([]byte(line))
+	_, failed := CLIKinds[agent].Says([]byte(line))
+	return fmt.Sprintln(e.provisional, e.totals, "limited", e.limited, e.resets.Format(time.DateTime), e.denied, failed)
 }

@@ -41,6 +41,7 @@ type Turn struct {
 	Knew   uint64         // the position up to which the seat's memory was known
 	Called []string       // our tools, by name
 	Did    Did
+	Usage  events.Usage // what it spent; set when the attempt is over
 
 	Questions events.Questions // that it answers
 	Asked     string           // the id of the question that it ended with; "" for none

@@ -54,14 +54,13 @@ func (m Model) Run(ctx context.Context, req Request, calls Calls) (Reply, error)
 	if m.Chat == nil {
 		return Reply{}, errNoModel
 	}
-	first, err := encodeTurn(req)
+	begin, err := m.opening(req)
 	if err != nil {
 		return Reply{}, err
 	}
 	limit := cmp.Or(m.Timeout, DefaultTimeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, errTimeout)
 	defer cancel()
-	begin := []openai.ChatMessage{{Role: openai.System, Content: m.Task + tool.Instructions(req.Tools)}, {Role: openai.User, Content: string(first)}}
 	run := &modelRun{Model: m, req: req, calls: guardRepeats(calls, req.Tools)}
 	reply, err := run.converse(ctx, begin)
 	if err != nil && errors.Is(context.Cause(ctx), errTimeout) {
@@ -85,7 +84,11 @@ func (r *modelRun) converse(ctx context.Context, said []openai.ChatMessage) (Rep
 			if strings.TrimSpace(answer.Content) == "" && len(said) == begins {
 				return Reply{}, fmt.Errorf("%s answered with neither text nor a call; its context may be too short for the turn", r.Model)
 			}
-			objection, err := r.objection(ctx, said[begins-1].Content, answer.Content, reviews)
+			asked := said[1].Content
+			if begins > 2 { // resumed
+				asked += said[begins-1].Content
+			}
+			objection, err := r.objection(ctx, asked, answer.Content, reviews)
 			if err != nil {
 				return Reply{}, err
 			}
@@ -97,7 +100,7 @@ func (r *modelRun) converse(ctx context.Context, said []openai.ChatMessage) (Rep
 			continue
 		}
 		results := make([]openai.ChatMessage, len(answer.Calls))
-		for _, i := range questionsLast(answer.Calls) {
+		for _, i := range questionsLast(answer.Calls, r.req.Tools) {
 			c := &answer.Calls[i]
 			result, err := r.call(ctx, *c)
 			if err != nil {
@@ -108,16 +111,22 @@ func (r *modelRun) converse(ctx context.Context, said []openai.ChatMessage) (Rep
 			results[i] = openai.ChatMessage{Role: openai.Tool, CallID: c.ID, Content: result}
 		}
 		said = append(append(said, answer), results...)
+		if err := r.calls.Fence(); errors.Is(err, errAsked) {
+			return Reply{Messages: storedMessages(said)}, err
+		}
 	}
 	return Reply{}, fmt.Errorf("%s called tools in %d rounds and was not done", r.Model, maxRounds)
 }
 
-// questionsLast returns the order in which to make the calls that a model wants at once. A question ends the turn, and
-// would keep the others from being made.
-func questionsLast(calls []openai.FunctionCall) []int {
+// questionsLast returns the order in which to make the calls that a model wants at once. A question or a job ends the
+// turn, and would keep the others from being made.
+func questionsLast(calls []openai.FunctionCall, tools []tool.Tool) []int {
 	var order, questions []int
 	for i, c := range calls {
-		if c.Function.Name == tool.NameAsk {
+		suspends := func(t tool.Tool) bool {
+			return t.Name == c.Function.Name && t.Suspends(json.RawMessage(c.Function.Arguments))
+		}
+		if c.Function.Name == tool.NameAsk || slices.ContainsFunc(tools, suspends) {
 			questions = append(questions, i)
 		} else {
 			order = append(order, i)

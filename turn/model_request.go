@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/meter"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -68,7 +69,11 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 		case errors.As(err, &later):
 			retry, wait = r.begun || r.req.Attempt > promptAttempts && !later.Refused, max(backoff, later.After)
 			if deadline, _ := ctx.Deadline(); later.Limited && (!retry || wait > time.Until(deadline)/2) {
-				return answer, &rateLimitError{err: err, until: time.Now().Add(later.After), backoff: backoff}
+				limit := &rateLimitError{err: err, backoff: backoff}
+				if later.After > 0 {
+					limit.until = time.Now().Add(wait)
+				}
+				return answer, limit
 			}
 		}
 		if !retry || !pause(ctx, wait) {
@@ -78,12 +83,20 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 	}
 }
 
-// request makes one request.
+// request makes one request, if the seat is still held and its budget has room.
 func (r *modelRun) request(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
 	if err := r.calls.Fence(); err != nil {
 		return openai.ChatMessage{}, err
 	}
+	attempt := meter.From(ctx)
+	if err := attempt.Step(ctx); err != nil {
+		return openai.ChatMessage{}, err
+	}
+	if err := r.calls.Fence(); err != nil { // the check may have waited
+		return openai.ChatMessage{}, err
+	}
 	answer, err := r.Chat.Answer(ctx, said, functions)
+	attempt.Answered(answer.Usage)
 	r.begun = r.begun || err == nil
 	return answer, err
 }
@@ -98,7 +111,7 @@ func (r *modelRun) checkTools() {
 
 // checkPrompt warns if the endpoint silently drops what does not fit, as Ollama does. The signs are not certain enough
 // to fail a turn.
-func (r *modelRun) checkPrompt(said []openai.ChatMessage, used *openai.Usage) {
+func (r *modelRun) checkPrompt(said []openai.ChatMessage, used *openai.TokenUsage) {
 	if used == nil || !used.Reported || r.warned || r.Log == nil {
 		return
 	}

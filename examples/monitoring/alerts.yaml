@@ -76,6 +76,24 @@ groups:
         annotations:
           summary: 'A program other than a node wrote into the stream {{ $labels.stream }} in the last hour.'
 
+      - alert: TenureBudgetLow
+        expr: max by (job, seat, unit, window) (tenure_budget_used_ratio) >= 0.8 < 1
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ or $labels.seat "The company" }} has used 80% of its {{ $labels.unit }} for the {{ $labels.window }}.'
+
+      - alert: TenureBudgetExhausted
+        expr: max by (job, seat, unit, window) (tenure_budget_used_ratio) >= 1
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ or $labels.seat "The company" }} has used all its {{ $labels.unit }} for the {{ $labels.window }}, and mail waits.'
+
+      - alert: TenureMailLoop
+        expr: max by (job) (tenure_mail_loops) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'Seats kept writing to each other and were stopped in the last 24 hours.'
+
       - alert: TenureMailParked
         expr: sum by (job) (increase(tenure_mail_parked_total[1h])) > 0
         labels: {severity: warning}

@@ -221,13 +221,14 @@ type ComplexityRoot struct {
 	}
 
 	Fleet struct {
-		AsOf        func(childComplexity int) int
-		HeldCount   func(childComplexity int) int
-		LeaseTTL    func(childComplexity int) int
-		Level       func(childComplexity int) int
-		Nodes       func(childComplexity int) int
-		SeatCount   func(childComplexity int) int
-		Unplaceable func(childComplexity int) int
+		AsOf          func(childComplexity int) int
+		HeldCount     func(childComplexity int) int
+		LeaseTTL      func(childComplexity int) int
+		Level         func(childComplexity int) int
+		LimitsReached func(childComplexity int) int
+		Nodes         func(childComplexity int) int
+		SeatCount     func(childComplexity int) int
+		Unplaceable   func(childComplexity int) int
 	}
 
 	Forgotten struct {
@@ -295,6 +296,11 @@ type ComplexityRoot struct {
 		NextAttempt  func(childComplexity int) int
 		State        func(childComplexity int) int
 		Why          func(childComplexity int) int
+	}
+
+	LimitReached struct {
+		Seats func(childComplexity int) int
+		Why   func(childComplexity int) int
 	}
 
 	Mailbox struct {
@@ -555,6 +561,7 @@ type ComplexityRoot struct {
 		Seats            func(childComplexity int, filter *model.SeatFilter, first *int, after *string) int
 		SharedSkills     func(childComplexity int, first *int) int
 		Tenures          func(childComplexity int, handle *string, node *string, first *int, after *string) int
+		Usage            func(childComplexity int, handle *string, window *model.UsageWindow, at *time.Time) int
 		WaitingMail      func(childComplexity int, handle string, first *int, after *string) int
 	}
 
@@ -615,6 +622,7 @@ type ComplexityRoot struct {
 
 	Seat struct {
 		AgentID         func(childComplexity int) int
+		BudgetWait      func(childComplexity int) int
 		Epoch           func(childComplexity int) int
 		ExpiresAt       func(childComplexity int) int
 		Handle          func(childComplexity int) int
@@ -737,6 +745,29 @@ type ComplexityRoot struct {
 		Node   func(childComplexity int) int
 	}
 
+	Usage struct {
+		CachedTokens   func(childComplexity int) int
+		Caps           func(childComplexity int) int
+		Exhausted      func(childComplexity int) int
+		From           func(childComplexity int) int
+		Handle         func(childComplexity int) int
+		InputTokens    func(childComplexity int) int
+		OutputTokens   func(childComplexity int) int
+		Timezone       func(childComplexity int) int
+		Tokens         func(childComplexity int) int
+		Turns          func(childComplexity int) int
+		UnpricedTokens func(childComplexity int) int
+		Unreported     func(childComplexity int) int
+		Until          func(childComplexity int) int
+		Usd            func(childComplexity int) int
+	}
+
+	UsageCaps struct {
+		Tokens func(childComplexity int) int
+		Turns  func(childComplexity int) int
+		Usd    func(childComplexity int) int
+	}
+
 	WaitingMail struct {
 		At           func(childComplexity int) int
 		Attempts     func(childComplexity int) int
@@ -783,6 +814,7 @@ type FleetResolver interface {
 	Nodes(ctx context.Context, obj *model.Fleet) ([]*model.Node, error)
 
 	Unplaceable(ctx context.Context, obj *model.Fleet) ([]string, error)
+	LimitsReached(ctx context.Context, obj *model.Fleet) ([]*model.LimitReached, error)
 }
 type MutationResolver interface {
 	SendMessage(ctx context.Context, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) (*model.SendResult, error)
@@ -845,6 +877,7 @@ type QueryResolver interface {
 	Recall(ctx context.Context, handle string, query string, kinds []model.MemoryKind, since *time.Time, outcome *string, first *int) (*model.Recalled, error)
 	Conversations(ctx context.Context, handle string, first *int, after *string) (*model.ConversationConnection, error)
 	RecurringWork(ctx context.Context, handle string) (*model.RecurringWork, error)
+	Usage(ctx context.Context, handle *string, window *model.UsageWindow, at *time.Time) ([]*model.Usage, error)
 	Calls(ctx context.Context, handle string, outcomes []model.CallOutcome, first *int, after *string) (*model.CallConnection, error)
 	Jobs(ctx context.Context, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) (*model.JobConnection, error)
 	Job(ctx context.Context, id string) (*model.Job, error)
@@ -863,6 +896,7 @@ type SeatResolver interface {
 	LastError(ctx context.Context, obj *model.Seat) (*model.LastError, error)
 
 	UnknownCalls(ctx context.Context, obj *model.Seat) (*int, error)
+	BudgetWait(ctx context.Context, obj *model.Seat) (*string, error)
 
 	Tenures(ctx context.Context, obj *model.Seat, first *int, after *string) (*model.TenureConnection, error)
 }
@@ -1640,6 +1674,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Fleet.Level(childComplexity), true
+	case "Fleet.limitsReached":
+		if e.ComplexityRoot.Fleet.LimitsReached == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Fleet.LimitsReached(childComplexity), true
 	case "Fleet.nodes":
 		if e.ComplexityRoot.Fleet.Nodes == nil {
 			break
@@ -1941,6 +1981,19 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.LastError.Why(childComplexity), true
+
+	case "LimitReached.seats":
+		if e.ComplexityRoot.LimitReached.Seats == nil {
+			break
+		}
+
+		return e.ComplexityRoot.LimitReached.Seats(childComplexity), true
+	case "LimitReached.why":
+		if e.ComplexityRoot.LimitReached.Why == nil {
+			break
+		}
+
+		return e.ComplexityRoot.LimitReached.Why(childComplexity), true
 
 	case "Mailbox.absentSince":
 		if e.ComplexityRoot.Mailbox.AbsentSince == nil {
@@ -3362,6 +3415,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Tenures(childComplexity, args["handle"].(*string), args["node"].(*string), args["first"].(*int), args["after"].(*string)), true
+	case "Query.usage":
+		if e.ComplexityRoot.Query.Usage == nil {
+			break
+		}
+
+		args, err := ec.field_Query_usage_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.Usage(childComplexity, args["handle"].(*string), args["window"].(*model.UsageWindow), args["at"].(*time.Time)), true
 	case "Query.waitingMail":
 		if e.ComplexityRoot.Query.WaitingMail == nil {
 			break
@@ -3591,6 +3655,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Seat.AgentID(childComplexity), true
+	case "Seat.budgetWait":
+		if e.ComplexityRoot.Seat.BudgetWait == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Seat.BudgetWait(childComplexity), true
 	case "Seat.epoch":
 		if e.ComplexityRoot.Seat.Epoch == nil {
 			break
@@ -4067,6 +4137,110 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.TenureEdge.Node(childComplexity), true
 
+	case "Usage.cachedTokens":
+		if e.ComplexityRoot.Usage.CachedTokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.CachedTokens(childComplexity), true
+	case "Usage.caps":
+		if e.ComplexityRoot.Usage.Caps == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.Caps(childComplexity), true
+	case "Usage.exhausted":
+		if e.ComplexityRoot.Usage.Exhausted == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.Exhausted(childComplexity), true
+	case "Usage.from":
+		if e.ComplexityRoot.Usage.From == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.From(childComplexity), true
+	case "Usage.handle":
+		if e.ComplexityRoot.Usage.Handle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.Handle(childComplexity), true
+	case "Usage.inputTokens":
+		if e.ComplexityRoot.Usage.InputTokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.InputTokens(childComplexity), true
+	case "Usage.outputTokens":
+		if e.ComplexityRoot.Usage.OutputTokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.OutputTokens(childComplexity), true
+	case "Usage.timezone":
+		if e.ComplexityRoot.Usage.Timezone == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.Timezone(childComplexity), true
+	case "Usage.tokens":
+		if e.ComplexityRoot.Usage.Tokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.Tokens(childComplexity), true
+	case "Usage.turns":
+		if e.ComplexityRoot.Usage.Turns == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.Turns(childComplexity), true
+	case "Usage.unpricedTokens":
+		if e.ComplexityRoot.Usage.UnpricedTokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.UnpricedTokens(childComplexity), true
+	case "Usage.unreported":
+		if e.ComplexityRoot.Usage.Unreported == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.Unreported(childComplexity), true
+	case "Usage.until":
+		if e.ComplexityRoot.Usage.Until == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.Until(childComplexity), true
+	case "Usage.usd":
+		if e.ComplexityRoot.Usage.Usd == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.Usd(childComplexity), true
+
+	case "UsageCaps.tokens":
+		if e.ComplexityRoot.UsageCaps.Tokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.UsageCaps.Tokens(childComplexity), true
+	case "UsageCaps.turns":
+		if e.ComplexityRoot.UsageCaps.Turns == nil {
+			break
+		}
+
+		return e.ComplexityRoot.UsageCaps.Turns(childComplexity), true
+	case "UsageCaps.usd":
+		if e.ComplexityRoot.UsageCaps.Usd == nil {
+			break
+		}
+
+		return e.ComplexityRoot.UsageCaps.Usd(childComplexity), true
+
 	case "WaitingMail.at":
 		if e.ComplexityRoot.WaitingMail.At == nil {
 			break
@@ -4333,6 +4507,8 @@ scalar Position
 scalar Epoch
 "Any JSON value, as it was written."
 scalar JSON
+"A whole number that may be too large for Int, as a JSON number."
+scalar Count
 
 "What can be asked. All fields of one request are answered from one snapshot."
 type Query {
@@ -4549,6 +4725,15 @@ type Query {
     "Handle of the seat."
     handle: ID!
   ): RecurringWork!
+  "What the company and each seat used in one window, the company first. Removed seats are listed if they used something. BEFORE_HISTORY if the window began more than 100 days ago."
+  usage(
+    "Only this seat."
+    handle: ID
+    "The length of the window."
+    window: UsageWindow = DAY
+    "A time in the window; now when left out."
+    at: Time
+  ): [Usage!]!
   "What a seat's agents did outside, the newest call first: all calls for mail that is still open, and those for finished work that the seat remembers. Errors are as of memory."
   calls(
     "Handle of the seat."
@@ -5173,10 +5358,72 @@ type Fleet {
   heldCount: Int!
   "Handles of the seats that no live node may run. UNAVAILABLE while that depends on a node that may or may not be alive."
   unplaceable: [ID!]!
+  "Up to 10 caps that are exhausted, and up to 10 mail loops that were stopped in the last 24 hours. Always as of now; null while that is not known."
+  limitsReached: [LimitReached!]
   "How long a lease lasts without a renewal."
   leaseTtl: Duration!
   "The fleet's feature level. Features above it are refused with NEEDS_UPGRADE; upgradeFleet raises it."
   level: Int!
+}
+
+"A cap that is exhausted, or a mail loop that was stopped."
+type LimitReached {
+  "The seats that it concerns; none for a cap of the company."
+  seats: [ID!]!
+  "What happened, for people."
+  why: String!
+}
+
+"A period of the company's calendar."
+enum UsageWindow {
+  "From midnight."
+  DAY
+  "From Monday."
+  WEEK
+  "From the first."
+  MONTH
+}
+
+"What a seat or the company used in one window."
+type Usage {
+  "Handle of the seat; null for the company."
+  handle: ID
+  "When the window starts."
+  from: Time!
+  "When the next one starts."
+  until: Time!
+  "The company's time zone."
+  timezone: String!
+  "Input plus output."
+  tokens: Count!
+  "All input, cached included."
+  inputTokens: Count!
+  "Input that was read from a cache."
+  cachedTokens: Count!
+  "Output, reasoning included."
+  outputTokens: Count!
+  "Estimated cost: as reported, else by the role's price."
+  usd: Float!
+  "Attempts started, and launches of sandboxes."
+  turns: Count!
+  "Tokens whose cost is not in usd."
+  unpricedTokens: Count!
+  "Attempts of models and agents without final figures, those that are running included."
+  unreported: Count!
+  "Its own caps for windows of this length, as they are now."
+  caps: UsageCaps!
+  "Whether one of these caps is reached."
+  exhausted: Boolean!
+}
+
+"Caps for one window. Null is unlimited."
+type UsageCaps {
+  "On input plus output."
+  tokens: Count
+  "On the estimated cost."
+  usd: Float
+  "On attempts and launches."
+  turns: Count
 }
 
 "A node that is present in the fleet."
@@ -5288,6 +5535,8 @@ type Seat {
   unprovenWhy: String
   "How many of its agents' calls have the outcome UNKNOWN. Null when no node holds the seat, or its holder does not answer."
   unknownCalls: Int
+  "Which cap keeps the seat's mail waiting and when it resets, for people; null if all caps have room."
+  budgetWait: String
   "The handoff that is moving it; null when none is."
   handoff: Saga
   "Tenures of the seat, newest claim first."
@@ -6697,6 +6946,8 @@ func (ec *executionContext) childFields_Fleet(ctx context.Context, field graphql
 		return ec.fieldContext_Fleet_heldCount(ctx, field)
 	case "unplaceable":
 		return ec.fieldContext_Fleet_unplaceable(ctx, field)
+	case "limitsReached":
+		return ec.fieldContext_Fleet_limitsReached(ctx, field)
 	case "leaseTtl":
 		return ec.fieldContext_Fleet_leaseTtl(ctx, field)
 	case "level":
@@ -6811,6 +7062,16 @@ func (ec *executionContext) childFields_LastError(ctx context.Context, field gra
 		return ec.fieldContext_LastError_mailSequence(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type LastError", field.Name)
+}
+
+func (ec *executionContext) childFields_LimitReached(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "seats":
+		return ec.fieldContext_LimitReached_seats(ctx, field)
+	case "why":
+		return ec.fieldContext_LimitReached_why(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type LimitReached", field.Name)
 }
 
 func (ec *executionContext) childFields_Mailbox(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -7333,6 +7594,8 @@ func (ec *executionContext) childFields_Seat(ctx context.Context, field graphql.
 		return ec.fieldContext_Seat_unprovenWhy(ctx, field)
 	case "unknownCalls":
 		return ec.fieldContext_Seat_unknownCalls(ctx, field)
+	case "budgetWait":
+		return ec.fieldContext_Seat_budgetWait(ctx, field)
 	case "handoff":
 		return ec.fieldContext_Seat_handoff(ctx, field)
 	case "tenures":
@@ -7511,6 +7774,52 @@ func (ec *executionContext) childFields_TenureEdge(ctx context.Context, field gr
 		return ec.fieldContext_TenureEdge_node(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type TenureEdge", field.Name)
+}
+
+func (ec *executionContext) childFields_Usage(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "handle":
+		return ec.fieldContext_Usage_handle(ctx, field)
+	case "from":
+		return ec.fieldContext_Usage_from(ctx, field)
+	case "until":
+		return ec.fieldContext_Usage_until(ctx, field)
+	case "timezone":
+		return ec.fieldContext_Usage_timezone(ctx, field)
+	case "tokens":
+		return ec.fieldContext_Usage_tokens(ctx, field)
+	case "inputTokens":
+		return ec.fieldContext_Usage_inputTokens(ctx, field)
+	case "cachedTokens":
+		return ec.fieldContext_Usage_cachedTokens(ctx, field)
+	case "outputTokens":
+		return ec.fieldContext_Usage_outputTokens(ctx, field)
+	case "usd":
+		return ec.fieldContext_Usage_usd(ctx, field)
+	case "turns":
+		return ec.fieldContext_Usage_turns(ctx, field)
+	case "unpricedTokens":
+		return ec.fieldContext_Usage_unpricedTokens(ctx, field)
+	case "unreported":
+		return ec.fieldContext_Usage_unreported(ctx, field)
+	case "caps":
+		return ec.fieldContext_Usage_caps(ctx, field)
+	case "exhausted":
+		return ec.fieldContext_Usage_exhausted(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Usage", field.Name)
+}
+
+func (ec *executionContext) childFields_UsageCaps(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "tokens":
+		return ec.fieldContext_UsageCaps_tokens(ctx, field)
+	case "usd":
+		return ec.fieldContext_UsageCaps_usd(ctx, field)
+	case "turns":
+		return ec.fieldContext_UsageCaps_turns(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type UsageCaps", field.Name)
 }
 
 func (ec *executionContext) childFields_WaitingMail(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -9474,6 +9783,36 @@ func (ec *executionContext) field_Query_tenures_args(ctx context.Context, rawArg
 		return nil, err
 	}
 	args["after"] = arg3
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_usage_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "window",
+		func(ctx context.Context, v any) (*model.UsageWindow, error) {
+			return ec.unmarshalOUsageWindow2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageWindow(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["window"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "at",
+		func(ctx context.Context, v any) (*time.Time, error) {
+			return ec.unmarshalOTime2ᚖtimeᚐTime(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["at"] = arg2
 	return args, nil
 }
 
@@ -12643,6 +12982,38 @@ func (ec *executionContext) fieldContext_Fleet_unplaceable(_ context.Context, fi
 	return graphql.NewScalarFieldContext("Fleet", field, true, true, "ID")
 }
 
+func (ec *executionContext) _Fleet_limitsReached(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Fleet_limitsReached(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Fleet().LimitsReached(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.LimitReached) graphql.Marshaler {
+			return ec.marshalOLimitReached2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLimitReachedᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Fleet_limitsReached(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Fleet",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_LimitReached(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Fleet_leaseTtl(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -13772,6 +14143,52 @@ func (ec *executionContext) _LastError_mailSequence(ctx context.Context, field g
 }
 func (ec *executionContext) fieldContext_LastError_mailSequence(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("LastError", field, false, false, "Position")
+}
+
+func (ec *executionContext) _LimitReached_seats(ctx context.Context, field graphql.CollectedField, obj *model.LimitReached) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_LimitReached_seats(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Seats, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNID2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_LimitReached_seats(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("LimitReached", field, false, false, "ID")
+}
+
+func (ec *executionContext) _LimitReached_why(ctx context.Context, field graphql.CollectedField, obj *model.LimitReached) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_LimitReached_why(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Why, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_LimitReached_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("LimitReached", field, false, false, "String")
 }
 
 func (ec *executionContext) _Mailbox_handle(ctx context.Context, field graphql.CollectedField, obj *model.Mailbox) (ret graphql.Marshaler) {
@@ -19222,6 +19639,50 @@ func (ec *executionContext) fieldContext_Query_recurringWork(ctx context.Context
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_usage(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_usage(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().Usage(ctx, fc.Args["handle"].(*string), fc.Args["window"].(*model.UsageWindow), fc.Args["at"].(*time.Time))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Usage) graphql.Marshaler {
+			return ec.marshalNUsage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_usage(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Usage(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_usage_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_calls(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -20898,6 +21359,29 @@ func (ec *executionContext) fieldContext_Seat_unknownCalls(_ context.Context, fi
 	return graphql.NewScalarFieldContext("Seat", field, true, true, "Int")
 }
 
+func (ec *executionContext) _Seat_budgetWait(ctx context.Context, field graphql.CollectedField, obj *model.Seat) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Seat_budgetWait(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Seat().BudgetWait(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Seat_budgetWait(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Seat", field, true, true, "String")
+}
+
 func (ec *executionContext) _Seat_handoff(ctx context.Context, field graphql.CollectedField, obj *model.Seat) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -22393,6 +22877,406 @@ func (ec *executionContext) fieldContext_TenureEdge_node(_ context.Context, fiel
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _Usage_handle(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_handle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Handle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_handle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Usage_from(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_from(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.From, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_from(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Usage_until(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_until(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Until, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_until(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Usage_timezone(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_timezone(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Timezone, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_timezone(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "String")
+}
+
+func (ec *executionContext) _Usage_tokens(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_tokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_tokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _Usage_inputTokens(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_inputTokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.InputTokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_inputTokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _Usage_cachedTokens(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_cachedTokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.CachedTokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_cachedTokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _Usage_outputTokens(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_outputTokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.OutputTokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_outputTokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _Usage_usd(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_usd(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Usd, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v float64) graphql.Marshaler {
+			return ec.marshalNFloat2float64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_usd(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "Float")
+}
+
+func (ec *executionContext) _Usage_turns(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_turns(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Turns, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_turns(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _Usage_unpricedTokens(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_unpricedTokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.UnpricedTokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_unpricedTokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _Usage_unreported(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_unreported(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Unreported, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_unreported(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _Usage_caps(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_caps(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Caps, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.UsageCaps) graphql.Marshaler {
+			return ec.marshalNUsageCaps2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageCaps(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_caps(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Usage",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_UsageCaps(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Usage_exhausted(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_exhausted(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Exhausted, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_exhausted(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Usage", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _UsageCaps_tokens(ctx context.Context, field graphql.CollectedField, obj *model.UsageCaps) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_UsageCaps_tokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int64) graphql.Marshaler {
+			return ec.marshalOCount2ᚖint64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_UsageCaps_tokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("UsageCaps", field, false, false, "Count")
+}
+
+func (ec *executionContext) _UsageCaps_usd(ctx context.Context, field graphql.CollectedField, obj *model.UsageCaps) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_UsageCaps_usd(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Usd, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *float64) graphql.Marshaler {
+			return ec.marshalOFloat2ᚖfloat64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_UsageCaps_usd(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("UsageCaps", field, false, false, "Float")
+}
+
+func (ec *executionContext) _UsageCaps_turns(ctx context.Context, field graphql.CollectedField, obj *model.UsageCaps) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_UsageCaps_turns(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Turns, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int64) graphql.Marshaler {
+			return ec.marshalOCount2ᚖint64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_UsageCaps_turns(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("UsageCaps", field, false, false, "Count")
 }
 
 func (ec *executionContext) _WaitingMail_position(ctx context.Context, field graphql.CollectedField, obj *model.WaitingMail) (ret graphql.Marshaler) {
@@ -25569,6 +26453,12 @@ func (ec *executionContext) _Fleet(ctx context.Context, sel ast.SelectionSet, ob
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Fleet_unplaceable(ctx, field, obj)
 				})
+		case "limitsReached":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Fleet_limitsReached(ctx, field, obj)
+				})
 		case "leaseTtl":
 			out.Values[i] = ec._Fleet_leaseTtl(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
@@ -26003,6 +26893,44 @@ func (ec *executionContext) _LastError(ctx context.Context, sel ast.SelectionSet
 		case "mailSequence":
 			out.Values[i] = ec._LastError_mailSequence(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var limitReachedImplementors = []string{"LimitReached"}
+
+func (ec *executionContext) _LimitReached(ctx context.Context, sel ast.SelectionSet, obj *model.LimitReached) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, limitReachedImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("LimitReached")
+		case "seats":
+			out.Values[i] = ec._LimitReached_seats(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "why":
+			out.Values[i] = ec._LimitReached_why(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
 		default:
@@ -27702,6 +28630,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_recurringWork(ctx, field)
 				})
+		case "usage":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_usage(ctx, field)
+				})
 		case "calls":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
 				true, true,
@@ -28246,6 +29180,12 @@ func (ec *executionContext) _Seat(ctx context.Context, sel ast.SelectionSet, obj
 				true, false,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Seat_unknownCalls(ctx, field, obj)
+				})
+		case "budgetWait":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Seat_budgetWait(ctx, field, obj)
 				})
 		case "handoff":
 			out.Values[i] = ec._Seat_handoff(ctx, field, obj)
@@ -28938,6 +29878,147 @@ func (ec *executionContext) _TenureEdge(ctx context.Context, sel ast.SelectionSe
 		case "node":
 			out.Values[i] = ec._TenureEdge_node(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var usageImplementors = []string{"Usage"}
+
+func (ec *executionContext) _Usage(ctx context.Context, sel ast.SelectionSet, obj *model.Usage) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, usageImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Usage")
+		case "handle":
+			out.Values[i] = ec._Usage_handle(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "from":
+			out.Values[i] = ec._Usage_from(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "until":
+			out.Values[i] = ec._Usage_until(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "timezone":
+			out.Values[i] = ec._Usage_timezone(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "tokens":
+			out.Values[i] = ec._Usage_tokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "inputTokens":
+			out.Values[i] = ec._Usage_inputTokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "cachedTokens":
+			out.Values[i] = ec._Usage_cachedTokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "outputTokens":
+			out.Values[i] = ec._Usage_outputTokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "usd":
+			out.Values[i] = ec._Usage_usd(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "turns":
+			out.Values[i] = ec._Usage_turns(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "unpricedTokens":
+			out.Values[i] = ec._Usage_unpricedTokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "unreported":
+			out.Values[i] = ec._Usage_unreported(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "caps":
+			out.Values[i] = ec._Usage_caps(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "exhausted":
+			out.Values[i] = ec._Usage_exhausted(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var usageCapsImplementors = []string{"UsageCaps"}
+
+func (ec *executionContext) _UsageCaps(ctx context.Context, sel ast.SelectionSet, obj *model.UsageCaps) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, usageCapsImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("UsageCaps")
+		case "tokens":
+			out.Values[i] = ec._UsageCaps_tokens(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "usd":
+			out.Values[i] = ec._UsageCaps_usd(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "turns":
+			out.Values[i] = ec._UsageCaps_turns(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:
@@ -29743,6 +30824,20 @@ func (ec *executionContext) marshalNCopyState2githubᚗcomᚋseatᚑtenureᚋten
 	return v
 }
 
+func (ec *executionContext) unmarshalNCount2int64(ctx context.Context, v any) (int64, error) {
+	res, err := graphql.UnmarshalInt64(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNCount2int64(ctx context.Context, sel ast.SelectionSet, v int64) graphql.Marshaler {
+	_ = sel
+	res := graphql.MarshalInt64(v)
+	if res == graphql.Null {
+		graphql.AddInvalidNullFromMarshaler(ctx, "Count!")
+	}
+	return res
+}
+
 func (ec *executionContext) unmarshalNDuration2timeᚐDuration(ctx context.Context, v any) (time.Duration, error) {
 	res, err := model.UnmarshalDuration(v)
 	return res, graphql.ErrorOnPath(ctx, err)
@@ -29813,6 +30908,20 @@ func (ec *executionContext) marshalNFleet2ᚖgithubᚗcomᚋseatᚑtenureᚋtenu
 		return graphql.Null
 	}
 	return ec._Fleet(ctx, sel, v)
+}
+
+func (ec *executionContext) unmarshalNFloat2float64(ctx context.Context, v any) (float64, error) {
+	res, err := graphql.UnmarshalFloatContext(ctx, v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNFloat2float64(ctx context.Context, sel ast.SelectionSet, v float64) graphql.Marshaler {
+	_ = sel
+	res := graphql.MarshalFloatContext(v)
+	if res == graphql.Null {
+		graphql.AddInvalidNullFromMarshaler(ctx, "Float!")
+	}
+	return graphql.WrapContextMarshaler(ctx, res)
 }
 
 func (ec *executionContext) unmarshalNID2string(ctx context.Context, v any) (string, error) {
@@ -29986,6 +31095,14 @@ func (ec *executionContext) unmarshalNLastErrorState2githubᚗcomᚋseatᚑtenur
 
 func (ec *executionContext) marshalNLastErrorState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLastErrorState(ctx context.Context, sel ast.SelectionSet, v model.LastErrorState) graphql.Marshaler {
 	return v
+}
+
+func (ec *executionContext) marshalNLimitReached2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLimitReached(ctx context.Context, sel ast.SelectionSet, v *model.LimitReached) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "LimitReached!")
+		return graphql.Null
+	}
+	return ec._LimitReached(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNMailbox2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMailbox(ctx context.Context, sel ast.SelectionSet, v *model.Mailbox) graphql.Marshaler {
@@ -30701,6 +31818,38 @@ func (ec *executionContext) marshalNTime2timeᚐTime(ctx context.Context, sel as
 	return res
 }
 
+func (ec *executionContext) marshalNUsage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Usage) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsage(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsage(ctx context.Context, sel ast.SelectionSet, v *model.Usage) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Usage!")
+		return graphql.Null
+	}
+	return ec._Usage(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNUsageCaps2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageCaps(ctx context.Context, sel ast.SelectionSet, v *model.UsageCaps) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "UsageCaps!")
+		return graphql.Null
+	}
+	return ec._UsageCaps(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNWaitingMail2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐWaitingMail(ctx context.Context, sel ast.SelectionSet, v *model.WaitingMail) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "WaitingMail!")
@@ -30989,6 +32138,24 @@ func (ec *executionContext) marshalOCompletion2ᚖgithubᚗcomᚋseatᚑtenure�
 	return ec._Completion(ctx, sel, v)
 }
 
+func (ec *executionContext) unmarshalOCount2ᚖint64(ctx context.Context, v any) (*int64, error) {
+	if v == nil {
+		return nil, nil
+	}
+	res, err := graphql.UnmarshalInt64(v)
+	return &res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalOCount2ᚖint64(ctx context.Context, sel ast.SelectionSet, v *int64) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	_ = sel
+	_ = ctx
+	res := graphql.MarshalInt64(*v)
+	return res
+}
+
 func (ec *executionContext) marshalODryRun2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDryRun(ctx context.Context, sel ast.SelectionSet, v *model.DryRun) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
@@ -31036,6 +32203,23 @@ func (ec *executionContext) unmarshalOEventFilter2ᚖgithubᚗcomᚋseatᚑtenur
 	}
 	res, err := ec.unmarshalInputEventFilter(ctx, v)
 	return &res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) unmarshalOFloat2ᚖfloat64(ctx context.Context, v any) (*float64, error) {
+	if v == nil {
+		return nil, nil
+	}
+	res, err := graphql.UnmarshalFloatContext(ctx, v)
+	return &res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalOFloat2ᚖfloat64(ctx context.Context, sel ast.SelectionSet, v *float64) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	_ = sel
+	res := graphql.MarshalFloatContext(*v)
+	return graphql.WrapContextMarshaler(ctx, res)
 }
 
 func (ec *executionContext) unmarshalOID2ᚕstringᚄ(ctx context.Context, v any) ([]string, error) {
@@ -31205,6 +32389,25 @@ func (ec *executionContext) marshalOJobState2ᚕgithubᚗcomᚋseatᚑtenureᚋt
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
 		return ec.marshalNJobState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobState(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalOLimitReached2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLimitReachedᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.LimitReached) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNLimitReached2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLimitReached(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {
@@ -31552,6 +32755,22 @@ func (ec *executionContext) marshalOTime2ᚖtimeᚐTime(ctx context.Context, sel
 	_ = ctx
 	res := model.MarshalTime(*v)
 	return res
+}
+
+func (ec *executionContext) unmarshalOUsageWindow2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageWindow(ctx context.Context, v any) (*model.UsageWindow, error) {
+	if v == nil {
+		return nil, nil
+	}
+	var res = new(model.UsageWindow)
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalOUsageWindow2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageWindow(ctx context.Context, sel ast.SelectionSet, v *model.UsageWindow) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return v
 }
 
 func (ec *executionContext) marshalOWaitingMailConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐWaitingMailConnection(ctx context.Context, sel ast.SelectionSet, v *model.WaitingMailConnection) graphql.Marshaler {

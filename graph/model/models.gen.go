@@ -478,6 +478,14 @@ type LastError struct {
 	MailSequence *Position `json:"mailSequence,omitempty"`
 }
 
+// A cap that is exhausted, or a mail loop that was stopped.
+type LimitReached struct {
+	// The seats that it concerns; none for a cap of the company.
+	Seats []string `json:"seats"`
+	// What happened, for people.
+	Why string `json:"why"`
+}
+
 // One page of mailboxes.
 type MailboxConnection struct {
 	// What the answer is as of.
@@ -1058,6 +1066,48 @@ type TenureEdge struct {
 	Cursor string `json:"cursor"`
 	// The tenure.
 	Node *Tenure `json:"node"`
+}
+
+// What a seat or the company used in one window.
+type Usage struct {
+	// Handle of the seat; null for the company.
+	Handle *string `json:"handle,omitempty"`
+	// When the window starts.
+	From time.Time `json:"from"`
+	// When the next one starts.
+	Until time.Time `json:"until"`
+	// The company's time zone.
+	Timezone string `json:"timezone"`
+	// Input plus output.
+	Tokens int64 `json:"tokens"`
+	// All input, cached included.
+	InputTokens int64 `json:"inputTokens"`
+	// Input that was read from a cache.
+	CachedTokens int64 `json:"cachedTokens"`
+	// Output, reasoning included.
+	OutputTokens int64 `json:"outputTokens"`
+	// Estimated cost: as reported, else by the role's price.
+	Usd float64 `json:"usd"`
+	// Attempts started, and launches of sandboxes.
+	Turns int64 `json:"turns"`
+	// Tokens whose cost is not in usd.
+	UnpricedTokens int64 `json:"unpricedTokens"`
+	// Attempts of models and agents without final figures, those that are running included.
+	Unreported int64 `json:"unreported"`
+	// Its own caps for windows of this length, as they are now.
+	Caps *UsageCaps `json:"caps"`
+	// Whether one of these caps is reached.
+	Exhausted bool `json:"exhausted"`
+}
+
+// Caps for one window. Null is unlimited.
+type UsageCaps struct {
+	// On input plus output.
+	Tokens *int64 `json:"tokens,omitempty"`
+	// On the estimated cost.
+	Usd *float64 `json:"usd,omitempty"`
+	// On attempts and launches.
+	Turns *int64 `json:"turns,omitempty"`
 }
 
 // Mail that waits in an inbox.
@@ -2300,6 +2350,67 @@ func (e *TenureEnd) UnmarshalJSON(b []byte) error {
 }
 
 func (e TenureEnd) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// A period of the company's calendar.
+type UsageWindow string
+
+const (
+	// From midnight.
+	UsageWindowDay UsageWindow = "DAY"
+	// From Monday.
+	UsageWindowWeek UsageWindow = "WEEK"
+	// From the first.
+	UsageWindowMonth UsageWindow = "MONTH"
+)
+
+var AllUsageWindow = []UsageWindow{
+	UsageWindowDay,
+	UsageWindowWeek,
+	UsageWindowMonth,
+}
+
+func (e UsageWindow) IsValid() bool {
+	switch e {
+	case UsageWindowDay, UsageWindowWeek, UsageWindowMonth:
+		return true
+	}
+	return false
+}
+
+func (e UsageWindow) String() string {
+	return string(e)
+}
+
+func (e *UsageWindow) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = UsageWindow(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid UsageWindow", str)
+	}
+	return nil
+}
+
+func (e UsageWindow) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *UsageWindow) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e UsageWindow) MarshalJSON() ([]byte, error) {
 	var buf bytes.Buffer
 	e.MarshalGQL(&buf)
 	return buf.Bytes(), nil

@@ -15,14 +15,14 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/job", "internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/budget", "internal/job", "internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
 	"internal/upgrade",
 	"internal/sandbox", "internal/jobhost",
 	"internal/hook", "internal/schedule", "internal/slack",
-	"openai",
+	"openai", "internal/meter",
 	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
 	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/robust",
 	"internal/mcpclient", "internal/tracing",
@@ -50,7 +50,7 @@ var folders = map[string]folderRule{
 	"sagas":       {[]string{"events", "refusal", "aggregates"}, "a saga decides from facts and commands; who runs it is not its business"},
 	"projections": {[]string{"events", "placement"}, "views fold events; a view that sees decisions could disagree with the log"},
 	"audit":       {[]string{"events", "aggregates", "sagas", "projections", "plain"}, "an audit recomputes history and must work without a running node"},
-	"company":     {[]string{"internal/cron", "events"}, "the company document is read by every layer and may know none of them"},
+	"company":     {[]string{"internal/budget", "internal/cron", "events"}, "the company document is read by every layer and may know none of them"},
 	"clock":       {nil, "the clock seam sits under everything that waits"},
 	"lines":       {nil, "a log and a last word wait for no reader, whatever they say"},
 	"watchdog":    {[]string{"clock", "lines"}, "it watches the loops of all packages above it"},
@@ -76,7 +76,7 @@ var folders = map[string]folderRule{
 		"the host runs seats; turns come to it through an interface of its own"},
 	"secret": {[]string{"company"}, "whatever needs a secret, it is read in one way, and no error tells it"},
 	"child":  {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
-	"turn": {[]string{"internal/job", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
+	"turn": {[]string{"internal/job", "internal/budget", "internal/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
 		"a turn asks for admission through an interface; it may not reach into the host"},
 	"internal/peer": {[]string{"events", "refusal", "broker"},
 		"a request reaches its handler in one way, on this node or another"},
@@ -96,6 +96,9 @@ var folders = map[string]folderRule{
 		"strangers reach this listener, so it can store mail and nothing else"},
 	"internal/slack": {[]string{"turn", "events", "company", "internal/hook"},
 		"Slack's events become mail and replies become posts; turns reach it through their hooks"},
+	"internal/budget": {[]string{"events"}, "every node computes the same counters from the same records"},
+	"internal/meter": {[]string{"events", "refusal", "internal/budget", "company", "commands", "broker", "openai"},
+		"turns, jobs and learning all report to it, so it may know none of them"},
 	"recall": {nil, "searching texts needs no idea of where they come from"},
 	"gateway": {[]string{"tool"},
 		"an agent may call the tools of its turn, whatever they are and whoever runs the turn"},
@@ -103,15 +106,15 @@ var folders = map[string]folderRule{
 		"it asks models, and what the answers are for is not its business"},
 	"knowledge": {[]string{"events", "recall"}, "what a seat knows is a fold of its rows, and the same wherever it is read"},
 	"learning":  {[]string{"events", "knowledge", "recall"}, "what to keep, merge and drop is decided from what a seat knows"},
-	"memory": {[]string{"internal/peer", "events", "refusal", "aggregates", "company", "clock", "commands", "part", "child", "tool", "turn", "knowledge", "learning", "recall", "openai", "broker"},
+	"memory": {[]string{"internal/meter", "internal/peer", "events", "refusal", "aggregates", "company", "clock", "commands", "part", "child", "tool", "turn", "knowledge", "learning", "recall", "openai", "broker"},
 		"a seat's memory is told about tenures; it may not reach into the host"},
 	"transcript": {[]string{"internal/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
 		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
-	"graph": {[]string{"internal/job", "internal/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
+	"graph": {[]string{"internal/job", "internal/budget", "internal/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
 		"the API reads views and sends commands; broker, store and host come as interfaces"},
 	"replay": {[]string{"events", "placement", "projections", "audit", "company", "badgerstore", "knowledge", "graph", "roster", "web"},
 		"an exported history is read with what nodes read theirs with, and without anything that runs a seat"},
-	"metrics": {[]string{"events", "placement", "projections", "seat", "turn"},
+	"metrics": {[]string{"internal/budget", "events", "placement", "projections", "seat", "turn"},
 		"metrics are told by whoever acts, through the actor's own interface; nobody who acts knows them"},
 	"web": {[]string{"events", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "graph"},
 		"the console talks to the API and to nothing behind it"},
@@ -134,7 +137,7 @@ var folders = map[string]folderRule{
 		"every node registers its company's mailboxes, whatever runs there"},
 	"operate": {[]string{"internal/job", "internal/upgrade", "internal/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
 		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
-	"process": {[]string{"internal/job", "internal/jobhost", "internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
+	"process": {[]string{"internal/job", "internal/jobhost", "internal/meter", "internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
 		"lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir"},
 		"a node runs without a command line, and asks no other through its API"},
 	"bench":           {[]string{everything}, "measures whatever there is"},

@@ -132,6 +132,7 @@ type apiSeatInFull struct {
 	UnprovenSeconds *int       `json:"unprovenSeconds"`
 	UnprovenWhy     *string    `json:"unprovenWhy"`
 	UnknownCalls    *int       `json:"unknownCalls"`
+	BudgetWait      *string    `json:"budgetWait,omitempty"`
 	Handoff         *struct {
 		ID   string  `json:"id"`
 		Step string  `json:"step"`

@@ -26,9 +26,11 @@ type apiFleet struct {
 	Unplaceable []string `json:"unplaceable"`
 	// Failing are the first seats whose newest turn failed; nil while nobody can tell.
 	Failing []apiSeat `json:"failing"`
+	// LimitsReached are exhausted caps and stopped loops.
+	LimitsReached []limitReached `json:"limitsReached,omitempty"`
 }
 
-const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` } seatCount heldCount leaseTtl level } }`
+const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` } limitsReached { seats why } seatCount heldCount leaseTtl level } }`
 
 // Asked alone: while one node may be alive or not, this part cannot be seen, and
 // must not take the rest of the fleet with it.
@@ -161,7 +163,7 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 		{"failing", failing},
 		{"unplaceable", unplaceable},
 		{"lease", ttl},
-	}, f.levelRows()...))
+	}, append(f.levelRows(), limitRows(f.LimitsReached)...)...))
 	if err != nil || len(f.Nodes) == 0 {
 		return err
 	}

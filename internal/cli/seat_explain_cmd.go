@@ -22,14 +22,15 @@ type explanation struct {
 }
 
 const explainQuery = `query($handle: ID!, $without: [ID!]) { ` + asOfFields + ` explanation: explainPlacement(handle: $handle, without: $without) { ` + explanationFields + ` }
-  seat(handle: $handle) { pause { ` + pauseFields + ` } ` + client.LastErrorFields + ` } }`
+  seat(handle: $handle) { budgetWait pause { ` + pauseFields + ` } ` + client.LastErrorFields + ` } }`
 
 type explained struct {
 	AsOf        asOf         `json:"asOf"`
 	Explanation *explanation `json:"explanation"`
 	Seat        *struct {
-		Pause *pause           `json:"pause"`
-		Error client.LastError `json:"lastError"`
+		Pause      *pause           `json:"pause"`
+		Error      client.LastError `json:"lastError"`
+		BudgetWait *string          `json:"budgetWait,omitempty"`
 	} `json:"seat"`
 }
 
@@ -102,6 +103,7 @@ func (c *cli) writeExplanation(cmd *cobra.Command, e explained) error {
 		if s.Pause != nil {
 			rows = append(rows, s.Pause.row(c.now()))
 		}
+		rows = append(rows, budgetRows(s.BudgetWait)...)
 		rows = append(rows, errorRows(s.Error, s.Pause != nil, c.now())...)
 	}
 	if err := out.table(nil, rows); err != nil {

@@ -23,7 +23,7 @@ const (
 
 const progressQuery = `query($handle: ID!, $id: ID!, $after: String) {
   completion(handle: $handle, eventId: $id) { ` + completionFields + ` }
-  seat(handle: $handle) { state pause { ` + pauseFields + ` } ` + client.SilenceFields + ` }
+  seat(handle: $handle) { state working budgetWait pause { ` + pauseFields + ` } ` + client.SilenceFields + ` }
   waitingMail(handle: $handle, first: 1, after: $after) { edges { node { position ` + client.LastErrorFields + ` } } }
 }`
 
@@ -35,9 +35,11 @@ type turnProgress struct {
 	Completion *completion
 	First      *struct{}
 	Seat       *struct {
-		State   string
-		Pause   *pause
-		Silence *client.SilentNode
+		State      string
+		Working    bool
+		BudgetWait *string
+		Pause      *pause
+		Silence    *client.SilentNode
 	}
 	WaitingMail *client.Page[struct {
 		Position  string
@@ -135,6 +137,8 @@ func (w *turnWait) hindrance(now turnProgress) string {
 		return ""
 	case s.Pause != nil: // without since when: that would be news each time
 		return fmt.Sprintf("%s is paused (%s) and starts no turn until `tenure seat resume %[1]s`", w.handle, s.Pause.whose())
+	case s.BudgetWait != nil && !s.Working: // the turn that reaches a cap may still finish
+		return plain.Line(*s.BudgetWait)
 	case s.Silence != nil: // the same
 		return fmt.Sprintf("the node of %s is silent; `tenure seat show %[1]s` says when the seat moves", w.handle)
 	case s.State == "UNPLACEABLE":

@@ -27,6 +27,7 @@ var table = []Traits{
 	{Name: events.StreamDead, Level: level.Base, Exported: true, Projected: true},
 	{Name: events.StreamMail, Level: level.Base},
 	{Name: events.StreamMemories, Level: level.Base, Exported: true, Compacted: true},
+	{Name: events.StreamUsage, Level: level.Two, Exported: true},
 }
 
 // Of returns the row of a stream, or the zero Traits if there is no such stream.

@@ -4,7 +4,7 @@ import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { buildSchema, isEnumType, isInputObjectType, isListType, isNonNullType, isObjectType, isUnionType, parse, validate } from 'graphql'
 
 const schema = buildSchema(readFileSync('../../schema.graphql', 'utf8'))
-const scalars = { Int: 'number', Boolean: 'boolean', JSON: 'unknown' }
+const scalars = { Int: 'number', Count: 'number', Float: 'number', Boolean: 'boolean', JSON: 'unknown' }
 
 function typeOf(type) {
   if (isNonNullType(type)) return bare(type.ofType)

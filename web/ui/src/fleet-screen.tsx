@@ -4,7 +4,7 @@ import { Column, mostCells, stateOf } from './column'
 import { Drain, NodeActs } from './drain'
 import { asOf, blind, complete, nodeOf, nodes, revision, type Seat, seats } from './fleet'
 import { FleetThen } from './fleet-then'
-import { failing, mailSearch, parked, questions, turnSearch, unasked } from './needs'
+import { failing, limits, mailSearch, parked, questions, turnSearch, unasked } from './needs'
 import { link, place } from './place'
 import { When } from './when'
 import { clock, count, span } from './words'
@@ -64,7 +64,7 @@ function useMoves() {
 
 /** Needs lists what a person has to look at, or says that there is nothing. */
 function Needs({ now }: { now: number }) {
-  const needs = [...ofSight(), ...ofNodes(now), ...ofSeats(), ...ofMail(now)]
+  const needs = [...ofSight(), ...ofNodes(now), ...ofSeats(), ...ofLimits(), ...ofMail(now)]
   if (needs.length > 0) {
     return (
       <section class="needs" aria-label="Needs a person">
@@ -107,6 +107,10 @@ function ofSeats(): Need[] {
     if (s.unprovenSeconds !== null) return [[s.handle, `cannot be torn down, for ${span(1000 * s.unprovenSeconds)} now${s.unprovenWhy ? ': ' + s.unprovenWhy : '.'}`, where]]
     return []
   })
+}
+
+function ofLimits(): Need[] {
+  return limits.value.map(({ seats: [handle], why }): Need => [handle ?? 'The company', `reached a limit: ${why}.`, handle ? link('seat', { handle }) : link('company', {})])
 }
 
 function ofMail(now: number): Need[] {

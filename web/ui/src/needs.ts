@@ -3,7 +3,7 @@ import { signal } from '@preact/signals'
 import { ask, gql } from './api'
 import { ended } from './fleet'
 import { pages, type Page } from './pages'
-import type { Mailbox, Seat, WaitingMail } from './schema'
+import type { Fleet, LimitReached, Mailbox, Seat, WaitingMail } from './schema'
 import { seconds } from './words'
 
 export type Failing = Pick<Seat, 'handle' | 'lastError'>
@@ -14,6 +14,8 @@ type Box = Pick<Mailbox, 'handle' | 'parked' | 'pending' | 'oldestAge'>
 export const failing = signal<Failing[]>([])
 /** Mail that was set aside, by seat, as far as mailboxes were read. */
 export const parked = signal<ReadonlyMap<string, number>>(new Map())
+/** Caps that are exhausted, and mail loops that were stopped. */
+export const limits = signal<LimitReached[]>([])
 export const questions = signal<Question[]>([])
 /** How many seats have old mail that was not looked through for questions. */
 export const unasked = signal(0)
@@ -30,6 +32,7 @@ const failures = gql`query($first: Int, $after: String) {
 const boxes = gql`query($first: Int, $after: String) {
   mailboxes(first: $first, after: $after) { edges { node { handle parked pending oldestAge } } pageInfo { hasNextPage endCursor } }
 }`
+const reached = gql`query { fleet { limitsReached { seats why } } }`
 const counting = gql`query($handle: ID!) { mailbox(handle: $handle) { parked } }`
 const waiting = gql`query($handle: ID!) { waitingMail(handle: $handle, first: 50) { edges { node { type source at state } } } }`
 
@@ -56,6 +59,8 @@ async function lookForFailures(stop: AbortSignal) {
   for await (const page of pages<Failing>(failures, stop)) found.push(...page)
   const having = (...states: string[]) => found.filter((s) => states.includes(s.lastError.state))
   failing.value = having('WAITING', 'RUNNING')
+  const { fleet } = await ask<{ fleet: Pick<Fleet, 'limitsReached'> }>(reached, {}, stop)
+  limits.value = fleet.limitsReached ?? limits.value
   if (having('UNKNOWN').length) throw new Error('the log does not say now which turns fail')
 }
 

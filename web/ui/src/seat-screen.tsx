@@ -14,7 +14,7 @@ import { clock, count, seconds, span, took } from './words'
 
 const looking = gql`query($handle: ID!) {
   seat(handle: $handle) {
-    handle title state owner epoch since paused pause { by reason since } working unprovenSeconds unprovenWhy startError
+    handle title state owner epoch since paused pause { by reason since } working unprovenSeconds unprovenWhy startError budgetWait
     lastError { state why at attempt nextAttempt } handoff { id step from to } silence { seatsMoveAt }
   }
   explainPlacement(handle: $handle) { verdict why eligible }
@@ -56,6 +56,7 @@ export function SeatScreen({ now }: { now: number }) {
       <State seat={seat} placed={placed} />
       {got.sagas?.edges.map(({ node: m }) => seat.since && m.endedAt && Date.parse(m.endedAt) >= Date.parse(seat.since) && !seat.handoff && <LastMove move={m} at={clock(m.endedAt)} />)}
       {seat.working && <Working handle={handle} now={now} />}
+      {seat.budgetWait && <p class="warn">It starts no turn: {seat.budgetWait}.</p>}
       <LastError e={seat.lastError} now={now} />
       <nav class="parts" aria-label="About this seat">
         {Object.entries(parts).map(([id, [title]]) => <a href={link('seat', { handle, part: id })} aria-current={id === chosen ? 'true' : undefined}>{title}</a>)}

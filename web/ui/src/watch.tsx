@@ -4,16 +4,18 @@ import { gql } from './api'
 import { nodeOf, seats } from './fleet'
 import { said, Unseen } from './list'
 import { link } from './place'
-import type { Completion, ParkedMail, WaitingMail } from './schema'
+import type { Completion, ParkedMail, Seat, WaitingMail } from './schema'
 import { clock, span } from './words'
 
 const watching = gql`query($handle: ID!, $id: ID!) {
   completion(handle: $handle, eventId: $id) { outcome at node epoch attempts reply replyBytes why }
   waitingMail(handle: $handle, first: 100) { edges { node { position id at state attempts lastError { why nextAttempt } } } pageInfo { hasNextPage } }
+  seat(handle: $handle) { budgetWait }
   parkedMail(handle: $handle, first: 100) { edges { node { id position reason at } } }
 }`
 
 type Seen = {
+  seat?: Pick<Seat, 'budgetWait'> | null
   completion: Completion | null
   waitingMail: { edges: { node: WaitingMail }[]; pageInfo: { hasNextPage: boolean } } | null
   parkedMail: { edges: { node: ParkedMail }[] }
@@ -41,6 +43,7 @@ export function Watch({ handle, id, now }: { handle: string; id: string; now: nu
       <Unseen why={why} old={!!got} />
       <ol aria-live="polite">{steps.map(([name, reached, more]) => <li class={reached ? 'reached' : ''}><b>{name}</b><span class="unseen">{reached ? '' : ' not yet'}</span> {more}</li>)}</ol>
       {waits?.lastError.why && <p class="warn">A turn failed: {waits.lastError.why}{waits.lastError.nextAttempt && `. The next attempt is at ${clock(waits.lastError.nextAttempt)}.`}</p>}
+      {waits && waits.state !== 'RUNNING' && got?.seat?.budgetWait && <p class="warn">It waits: {got.seat.budgetWait}.</p>}
       {aside && !done && <p class="warn">It was set aside: {aside.reason}. <a class="link" href={link('mail', { handle })}>Decide what becomes of it</a></p>}
       {done && <pre aria-label="Answer">{done.why ?? (said(done.reply) || (done.replyBytes ? 'The answer is too long to be shown here.' : 'It gave no answer.'))}</pre>}
       {got && !waits && !done && !aside && <p class="soft">{got.waitingMail?.pageInfo.hasNextPage ? 'More than 100 others wait before it.' : 'What has become of it is not known yet.'}</p>}

@@ -1,0 +1,131 @@
+package company
+
+import (
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/budget"
+)
+
+// Budgets returns the caps of each seat, and those of the company under "".
+func (c Company) Budgets() map[string][]budget.Cap {
+	caps := map[string][]budget.Cap{"": c.Budget}
+	for _, r := range c.AgentSeats() {
+		caps[r.Handle] = r.Budget
+	}
+	return caps
+}
+
+// readSpending reads the limits under the key company.
+func (c *Company) readSpending(fields strictyaml.Map) {
+	if n, ok := fields.Get("budget"); ok {
+		c.Budget = readBudget(n)
+	}
+	if n, ok := fields.Get("loop_limit"); ok {
+		limit := int(readAmount(n, false))
+		c.LoopLimit = &limit
+	}
+}
+
+// readSpending reads a seat's budget and price.
+func (r *Role) readSpending(fields strictyaml.Map) {
+	if n, ok := fields.Get("budget"); ok {
+		r.Budget = readBudget(n)
+	}
+	if n, ok := fields.Get("price"); ok {
+		r.Price = readPrice(n)
+	}
+}
+
+// checkBudgets reports caps that could never bind. roles is where c.Roles were read.
+func (c *Company) checkBudgets(roles strictyaml.Place) {
+	if len(c.Roles) == 0 {
+		return
+	}
+	places, _ := roles.List(maxRoles)
+	for i, r := range c.Roles {
+		covers := func(u budget.Unit) bool {
+			return slices.ContainsFunc(slices.Concat(c.Budget, r.Budget), func(c budget.Cap) bool { return c.Unit == u })
+		}
+		switch agent := r.Runner.Agent.Name; {
+		case covers(budget.USD) && r.Price == nil && (r.Runner.Model.Prompt != "" || agent == "codex"):
+			places[i].Refuse("a usd cap covers "+r.Handle+", which reports no cost and has no price", "write price: {input: 2, cached: 0.2, output: 10}, in dollars per million tokens")
+		case agent == OtherAgent && (covers(budget.USD) || covers(budget.Tokens)) && !covers(budget.Turns):
+			places[i].Warn("a cli agent reports no usage, so what "+r.Handle+" spends counts against no cap", "write budget: {turns: {day: 100}}")
+		}
+	}
+}
+
+func readBudget(n strictyaml.Place) (caps []budget.Cap) {
+	units, _ := n.Fields("tokens", "usd", "turns")
+	for _, unit := range budget.Units {
+		of, ok := units.Get(unit.String())
+		if !ok {
+			continue
+		}
+		windows, _ := of.Fields("day", "week", "month")
+		for _, window := range budget.Windows {
+			if n, ok := windows.Get(window.String()); ok {
+				limit := readAmount(n, unit == budget.USD)
+				if unit == budget.USD && limit > 0 {
+					limit = max(1, math.Round(limit*1e6))
+				}
+				caps = append(caps, budget.Cap{Unit: unit, Window: window, Limit: int64(limit)})
+			}
+		}
+	}
+	return caps
+}
+
+func readPrice(n strictyaml.Place) *budget.Price {
+	var p budget.Price
+	fields, ok := n.Fields("input", "cached", "output")
+	if !ok {
+		return &p
+	}
+	if n, ok := fields.Require("input", "write the dollars per million input tokens"); ok {
+		p.Input = readAmount(n, true)
+	}
+	if n, ok := fields.Require("output", "write the dollars per million output tokens"); ok {
+		p.Output = readAmount(n, true)
+	}
+	p.Cached = p.Input
+	if n, ok := fields.Get("cached"); ok {
+		p.Cached = readAmount(n, true)
+	}
+	return &p
+}
+
+// amount matches 2000000, 2_000_000, 2,000,000, 2e6 and 2M, in lower case. A decimal comma does not match.
+var amount = regexp.MustCompile(`^([1-9]\d{0,2}(?:[, ]\d{3})+|[\d_]*)(\.\d*)?(e[+-]?\d+)? ?([kmb]?)$`)
+
+// readAmount reads dollars, or else a count.
+func readAmount(n strictyaml.Place, dollars bool) float64 {
+	written, ok := n.Scalar()
+	if !ok {
+		return 0
+	}
+	text, most, fix := strings.ToLower(strings.TrimSpace(written)), 1e15, "write a whole number such as 500, 2000000 or 2M"
+	if dollars {
+		text, most, fix = strings.Trim(strings.TrimSuffix(text, "usd"), "$ "), 1e9, "write dollars such as 500 or 0.25"
+	}
+	var number string
+	if m := amount.FindStringSubmatch(text); m != nil {
+		number = strings.NewReplacer(",", "", " ", "", "_", "").Replace(m[1]) + m[2] + m[3] + map[string]string{"k": "e3", "m": "e6", "b": "e9"}[m[4]]
+	}
+	switch value, err := strconv.ParseFloat(number, 64); {
+	case strings.HasPrefix(text, "-"):
+		n.Refuse(strictyaml.Quote(written)+" is negative", fix+", or remove the key")
+	case err != nil || !dollars && value != math.Trunc(value):
+		n.Refuse(strictyaml.Quote(written)+" is not a valid amount", fix+", or remove the key")
+	case value > most:
+		n.Refuse(strictyaml.Quote(written)+" is too large", fix+", or remove the key")
+	default:
+		return value
+	}
+	return 0
+}

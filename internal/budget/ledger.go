@@ -1,0 +1,130 @@
+package budget
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// What a ledger remembers.
+const (
+	counterDays = date(events.UsageRetention/(24*time.Hour)) + 1
+	attemptDays = 2  // after its last record; longer than any timeout
+	chainDays   = 35 // after its last mail; longer than a monthly cap can stall it
+	maxSessions = 16 // of a seat
+)
+
+// Ledger has the counters of every seat and of the company, by day. Reading it costs the same however many records it
+// has seen.
+type Ledger struct {
+	zone     *time.Location
+	today    date
+	days     map[date]map[string]events.Usage // by seat; "" is the company
+	attempts map[attemptKey]attempt
+	sessions map[string][]session // by seat, the newest first
+	chains   map[string]*chain
+}
+
+type attemptKey struct{ seat, id string }
+
+type attempt struct {
+	number int
+	shares []share // its total, by the days on which it was reported
+}
+
+type share struct {
+	day  date
+	used events.Usage
+}
+
+type session struct {
+	id    string
+	total events.Usage
+}
+
+// NewLedger returns an empty ledger for the calendar of that zone.
+func NewLedger(zone *time.Location) *Ledger {
+	return &Ledger{
+		zone: zone, days: map[date]map[string]events.Usage{}, attempts: map[attemptKey]attempt{},
+		sessions: map[string][]session{}, chains: map[string]*chain{},
+	}
+}
+
+// Apply folds in a record that the broker stored at that time.
+func (l *Ledger) Apply(e events.Event, at time.Time) {
+	if day := dateOf(at, l.zone); day != l.today {
+		l.today = day
+		maps.DeleteFunc(l.days, func(d date, _ map[string]events.Usage) bool { return d < day-counterDays })
+		maps.DeleteFunc(l.attempts, func(_ attemptKey, a attempt) bool { return a.shares[len(a.shares)-1].day < day-attemptDays })
+		maps.DeleteFunc(l.chains, func(_ string, c *chain) bool { return c.day < day-chainDays })
+	}
+	switch e := e.(type) {
+	case events.UsageCharged:
+		l.charge(e)
+	case events.ChainExtended:
+		l.extend(e, at)
+	default: // a marker
+	}
+}
+
+// charge books an increase today. A decrease, as when final figures replace an estimate, is taken from the days that
+// were charged, the latest first, so that it never frees room in a window that did not pay.
+func (l *Ledger) charge(e events.UsageCharged) {
+	key := attemptKey{e.Handle, e.Attempt}
+	a := l.attempts[key]
+	if e.Number <= a.number {
+		return
+	}
+	if n := len(a.shares); n == 0 || a.shares[n-1].day != l.today {
+		a.shares = append(a.shares, share{day: l.today})
+	}
+	rest := e.Total
+	for i, s := range a.shares {
+		used := rest
+		if i < len(a.shares)-1 {
+			used = combine(rest, s.used, func(x, y int64) int64 { return min(x, y) })
+		}
+		if l.days[s.day] == nil {
+			l.days[s.day] = map[string]events.Usage{}
+		}
+		for _, seat := range [...]string{e.Handle, ""} {
+			l.days[s.day][seat] = add(excess(l.days[s.day][seat], s.used), used)
+		}
+		a.shares[i].used, rest = used, excess(rest, used)
+	}
+	l.attempts[key] = attempt{e.Number, a.shares}
+	if e.Session != "" {
+		others := slices.DeleteFunc(l.sessions[e.Handle], func(s session) bool { return s.id == e.Session })
+		l.sessions[e.Handle] = slices.Insert(others[:min(len(others), maxSessions-1)], 0, session{e.Session, e.SessionTotal})
+	}
+}
+
+// Session returns the totals that an agent last reported for one of its sessions.
+func (l *Ledger) Session(seat, id string) events.Usage {
+	for _, s := range l.sessions[seat] {
+		if s.id == id {
+			return s.total
+		}
+	}
+	return events.Usage{}
+}
+
+// Used returns what a seat, or the company for "", used in the window that contains at.
+func (l *Ledger) Used(seat string, w Window, at time.Time) (used events.Usage) {
+	for day, next := w.dates(dateOf(at, l.zone)); day < next; day++ {
+		used = add(used, l.days[day][seat])
+	}
+	return used
+}
+
+// Gauges compares the caps of a seat, or of the company for "", with what was used.
+func (l *Ledger) Gauges(seat string, caps []Cap, at time.Time) []Gauge {
+	gauges := make([]Gauge, len(caps))
+	for i, c := range caps {
+		_, until := c.Window.Bounds(at, l.zone)
+		gauges[i] = Gauge{Cap: c, Seat: seat, Used: c.Unit.Of(l.Used(seat, c.Window, at)), Until: until}
+	}
+	return gauges
+}

@@ -1,0 +1,193 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/units"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+)
+
+const usageQuery = `query($handle: ID, $window: UsageWindow, $at: Time) {
+  usage(handle: $handle, window: $window, at: $at) {
+    handle from until timezone tokens inputTokens cachedTokens outputTokens usd turns unpricedTokens unreported caps { tokens usd turns } exhausted
+  }
+  fleet { limitsReached { seats why } }
+}`
+
+// apiUsage is model.Usage with its nulls, which the generated type omits.
+type apiUsage struct {
+	Handle     *string   `json:"handle"`
+	From       time.Time `json:"from"`
+	Until      time.Time `json:"until"`
+	Tokens     int64     `json:"tokens"`
+	Input      int64     `json:"inputTokens"`
+	Cached     int64     `json:"cachedTokens"`
+	Output     int64     `json:"outputTokens"`
+	USD        float64   `json:"usd"`
+	Turns      int64     `json:"turns"`
+	Unpriced   int64     `json:"unpricedTokens"`
+	Unreported int64     `json:"unreported"`
+	Caps       struct {
+		Tokens *float64 `json:"tokens"`
+		USD    *float64 `json:"usd"`
+		Turns  *float64 `json:"turns"`
+	} `json:"caps"`
+	Exhausted bool `json:"exhausted"`
+}
+
+type limitReached struct {
+	Seats []string `json:"seats"`
+	Why   string   `json:"why"`
+}
+
+type usageAnswer struct {
+	Usage []struct {
+		apiUsage
+		Timezone string
+	}
+	Fleet struct{ LimitsReached []limitReached }
+}
+
+func (a usageAnswer) zone() *time.Location {
+	return company.Company{Timezone: a.Usage[0].Timezone}.Location()
+}
+
+func (c *cli) usageCommand() *cobra.Command {
+	var window, at string
+	cmd := &cobra.Command{
+		Use:        "usage [HANDLE]",
+		SuggestFor: []string{"cost", "costs", "budget", "spend", "tokens"},
+		Short:      "tokens, dollars and turns of the company and its seats, with their caps",
+		Long: `Shows what the company and each seat, or only HANDLE, used today, this week or this month,
+by the company's time zone. Usage is kept for 100 days. The caps are those in force now.
+
+Dollars are an estimate. UNPRICED tokens have no known cost, and UNREPORTED attempts have no
+final figures, or are still running. With either, the true cost may be higher, which a +
+after the dollars shows.`,
+		Example: "  tenure usage\n  tenure usage support --window month\n  tenure usage --at yesterday -o jsonl",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return nil
+			}
+			return oneHandle(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			w := strings.ToUpper(window)
+			if w != "DAY" && w != "WEEK" && w != "MONTH" {
+				return exit.Usagef("--window: %q is not a window; write day, week or month", window)
+			}
+			if _, err := units.PastTime(at, c.now()); err != nil && cmd.Flags().Changed("at") {
+				return exit.Usagef("--at: %w", err)
+			}
+			variables := map[string]any{"window": w}
+			if len(args) > 0 {
+				if err := validName(args[0]); err != nil {
+					return err
+				}
+				variables["handle"] = args[0]
+			}
+			cl, err := c.client(cmd)
+			if err != nil {
+				return err
+			}
+			defer cl.Close()
+			if at != "" {
+				today, err := askUsage(cmd.Context(), cl, nil) // a date means that day in the company's zone
+				if err != nil {
+					return err
+				}
+				if variables["at"], err = units.PastTime(at, c.now().In(today.zone())); err != nil {
+					return exit.Usagef("--at: %w", err)
+				}
+			}
+			got, err := askUsage(cmd.Context(), cl, variables)
+			if err != nil {
+				return err
+			}
+			return c.writeUsage(cmd, got)
+		},
+	}
+	cmd.Flags().StringVar(&window, "window", "day", "day, week or month")
+	cmd.Flags().StringVar(&at, "at", "", "a time in the window, such as 2026-03-01 or yesterday; without it, now")
+	return cmd
+}
+
+func askUsage(ctx context.Context, cl *client.Client, variables map[string]any) (usageAnswer, error) {
+	got, err := client.Ask[usageAnswer](ctx, cl, usageQuery, variables)
+	if err == nil && len(got.Usage) == 0 {
+		err = errors.New("the node answered without any usage")
+	}
+	return got, err
+}
+
+func (c *cli) writeUsage(cmd *cobra.Command, got usageAnswer) error {
+	items := make([]apiUsage, len(got.Usage))
+	for i, u := range got.Usage {
+		items[i] = u.apiUsage
+	}
+	out := c.output(cmd)
+	err := listing[apiUsage]{
+		whole: map[string]any{"usage": items}, items: items, row: apiUsage.row,
+		header: []string{"SEAT", "TOKENS", "INPUT", "CACHED", "OUTPUT", "USD", "TURNS", "UNPRICED", "UNREPORTED"},
+	}.write(out)
+	if err != nil || out.format != formatText {
+		return err
+	}
+	const layout = "2006-01-02 15:04"
+	zone := got.zone()
+	fmt.Fprintf(cmd.ErrOrStderr(), "from %s until %s, %s\n", items[0].From.In(zone).Format(layout), items[0].Until.In(zone).Format(layout), zone)
+	for _, l := range got.Fleet.LimitsReached { // also those of other windows
+		fmt.Fprintln(cmd.ErrOrStderr(), "now:", plain.Line(l.Why))
+	}
+	return nil
+}
+
+func (u apiUsage) row() []string {
+	seat, dollars := "(company)", fmt.Sprintf("%.2f", u.USD)
+	if u.Handle != nil {
+		seat = plain.Text(*u.Handle)
+	}
+	if u.USD > 0 && u.USD < 0.1 {
+		dollars = strconv.FormatFloat(u.USD, 'f', -1, 64)
+	}
+	if u.Unpriced+u.Unreported > 0 {
+		if dollars += "+"; u.USD == 0 {
+			dollars = unknown
+		}
+	}
+	of := func(used any, limit *float64) string {
+		if limit == nil {
+			return fmt.Sprint(used)
+		}
+		return fmt.Sprint(used, " of ", strconv.FormatFloat(*limit, 'f', -1, 64))
+	}
+	return []string{
+		seat, of(u.Tokens, u.Caps.Tokens), fmt.Sprint(u.Input), fmt.Sprint(u.Cached), fmt.Sprint(u.Output),
+		of(dollars, u.Caps.USD), of(u.Turns, u.Caps.Turns), fmt.Sprint(u.Unpriced), fmt.Sprint(u.Unreported),
+	}
+}
+
+// budgetRows shows on a seat's card why a cap keeps it waiting, if one does.
+func budgetRows(wait *string) [][]string {
+	if wait == nil {
+		return nil
+	}
+	return [][]string{{"budget", plain.Line(*wait)}}
+}
+
+func limitRows(reached []limitReached) (rows [][]string) {
+	for _, l := range reached {
+		rows = append(rows, []string{"limit", plain.Line(l.Why)})
+	}
+	return rows
+}

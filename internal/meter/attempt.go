@@ -1,0 +1,259 @@
+package meter
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/openai"
+)
+
+// Attempt meters one attempt at a turn, or one learning pass. A nil Attempt counts nothing and always has room.
+type Attempt struct {
+	m *Meter
+
+	mu       sync.Mutex          // guards what follows
+	record   events.UsageCharged // as it was last queued
+	tally    budget.Tally
+	turns    int64
+	admitted bool          // Admit has checked the caps for the next step
+	open     bool          // final figures are due
+	final    bool          // the figures so far are not provisional
+	gap      bool          // the usage of some step is unknown
+	baseline *events.Usage // of the agent's session, before this attempt
+}
+
+type attemptKey struct{}
+
+// From returns the attempt that ctx belongs to, or nil.
+func From(ctx context.Context) *Attempt {
+	a, _ := ctx.Value(attemptKey{}).(*Attempt)
+	return a
+}
+
+// Into returns a context that carries the attempt.
+func (a *Attempt) Into(ctx context.Context) context.Context {
+	return context.WithValue(ctx, attemptKey{}, a)
+}
+
+// Learning returns the meter of a reflection or a learning pass. That is no turn, and is recorded only if it spends
+// something. The caller must call End. It returns nil if m is nil.
+func (m *Meter) Learning(seat string) *Attempt {
+	if m == nil {
+		return nil
+	}
+	c, _ := m.company()
+	role, _ := c.Role(seat)
+	return &Attempt{m: m, record: events.UsageCharged{Handle: seat, Attempt: uuid.NewString()}, tally: budget.Tally{Price: role.Price}}
+}
+
+// Start counts an attempt that Admit has let through, and returns its meter. The caller must call End,
+// unless the error, a *NoRoomError, says that the attempt may not run.
+func (m *Meter) Start(ctx context.Context, seat, workKey string) (*Attempt, error) {
+	a := m.Learning(seat)
+	a.record.WorkKey, a.turns, a.admitted = workKey, 1, true
+	if !m.capped(seat, anyCap) {
+		return a, nil // its first step or charge records it
+	}
+	c, _ := m.company()
+	a.change(func() { a.open = usesModel(c, seat) })
+	if err := a.settle(ctx); err != nil {
+		a.change(func() { a.turns, a.open = 0, false })
+		return nil, unknown(err)
+	}
+	return a, nil
+}
+
+// usesModel reports whether the seat's runner is a model or an agent.
+func usesModel(c company.Company, seat string) bool {
+	role, _ := c.Role(seat)
+	return role.Runner.Model.Prompt != "" || role.Runner.Agent.Name != ""
+}
+
+// change applies f and queues the totals if they have changed.
+func (a *Attempt) change(f func()) {
+	if a == nil {
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	before := a.record
+	f()
+	a.record.Total = a.tally.Total()
+	if a.record.Total.Turns = a.turns; a.open || a.gap {
+		a.record.Total.Unreported = 1 // which stands if the node dies
+	}
+	if a.record.Total == before.Total && a.record.SessionTotal == before.SessionTotal {
+		return
+	}
+	a.record.Number++
+	if capped := a.m.capped(a.record.Handle, anyCap); capped || a.m.enabled() {
+		a.m.outbox.put(a.record, capped)
+	}
+}
+
+// settle waits until the charges of a capped seat are stored.
+func (a *Attempt) settle(ctx context.Context) error {
+	if !a.m.capped(a.record.Handle, anyCap) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
+	defer cancel()
+	_, err := a.m.outbox.flush(ctx)
+	return err
+}
+
+// electionTime is how long a step waits to learn whether there is room, before its attempt is given back.
+const electionTime = 15 * time.Second
+
+// Step is called before a model or an agent is asked. It returns a *NoRoomError if that is not allowed.
+func (a *Attempt) Step(ctx context.Context) error {
+	var admitted bool
+	a.change(func() { admitted, a.admitted = a.admitted, false })
+	if !admitted {
+		if err := a.awaitCheck(ctx); err != nil {
+			return err
+		}
+	}
+	a.change(func() { a.open = true })
+	return nil
+}
+
+// Check returns a *NoRoomError unless the attempt may go on. It tries once, for agents that cannot be made to wait.
+func (a *Attempt) Check(ctx context.Context) error {
+	if a == nil {
+		return nil
+	}
+	return a.m.check(ctx, a.record.Handle, stepCap)
+}
+
+func (a *Attempt) awaitCheck(ctx context.Context) error {
+	for began := time.Now(); ; {
+		var noRoom *NoRoomError
+		err := a.Check(ctx)
+		if !errors.As(err, &noRoom) || noRoom.Exhausted || time.Since(began) > electionTime || !sleep(ctx, retryPause) {
+			return err
+		}
+	}
+}
+
+// Dollars returns the least that a dollar cap has left, in microdollars, or 0 if none applies.
+func (a *Attempt) Dollars() (left int64) {
+	if a == nil {
+		return 0
+	}
+	gauges, _ := a.m.Gauges(a.record.Handle) // the check before this step has just read them
+	for _, g := range gauges {
+		if rest := max(1, g.Limit-g.Used); g.Unit == budget.USD && (left == 0 || rest < left) {
+			left = rest
+		}
+	}
+	return left
+}
+
+// Answered charges a request to a model, with the Usage of its answer.
+func (a *Attempt) Answered(u *openai.TokenUsage) {
+	if u == nil {
+		return
+	}
+	a.change(func() {
+		if r := (budget.Report{Input: u.Input, Cached: u.Cached, Output: u.Output}); u.Reported && r.Plausible() {
+			a.tally.Add(r)
+			a.final = true
+		} else {
+			a.gap = true
+		}
+	})
+}
+
+// Provisional charges an increment that an agent's totals will replace.
+func (a *Attempt) Provisional(r budget.Report) {
+	if r.Plausible() && r != (budget.Report{}) {
+		a.change(func() {
+			a.tally.Add(r)
+			a.final = false
+		})
+	}
+}
+
+// Totals charges what an agent reports for its whole session, less what earlier attempts reported for it. worked says
+// that the model has answered in this attempt. Zeroed and implausible totals change nothing.
+func (a *Attempt) Totals(session string, r budget.Report, worked bool) {
+	if a == nil || !r.Plausible() || r == (budget.Report{}) {
+		return
+	}
+	var earlier events.Usage // if it is unknown, all is charged
+	if session != "" {
+		session = events.Digest(session)
+		a.m.peek(0, func(l *budget.Ledger, _ company.Company, _ time.Time) { earlier = l.Session(a.record.Handle, session) })
+	}
+	a.change(func() {
+		if a.baseline == nil {
+			a.baseline = &earlier
+		}
+		a.tally.Set(r.Since(*a.baseline, worked))
+		a.record.Session, a.record.SessionTotal, a.final = session, r.Usage(), true
+	})
+}
+
+// Charge counts what a program says that it spent, and returns a *NoRoomError if it may not go on. After any other
+// error nothing was counted.
+func (a *Attempt) Charge(ctx context.Context, r budget.Report) error {
+	if err := a.m.shell.Require(ctx, level.Two, "charge"); err != nil {
+		return err
+	}
+	a.change(func() { a.tally.Add(r) })
+	return a.awaitCheck(ctx)
+}
+
+// endTimeout keeps a silent broker from delaying a seat's release. The outbox goes on trying.
+const endTimeout = time.Second
+
+// End records that the attempt is over, and returns its totals.
+func (a *Attempt) End(ctx context.Context) events.Usage {
+	if a == nil || a.last().Number == 0 {
+		return events.Usage{}
+	}
+	a.change(func() { a.open = a.open && !a.final })
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
+	defer cancel()
+	_ = a.settle(ctx) // for the seat's next holder; this node's next check waits anyway
+	return a.last().Total
+}
+
+func (a *Attempt) last() events.UsageCharged {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.record
+}
+
+// Launched counts a sandbox's launch as a turn. id names the launch, so repeats add nothing.
+func (m *Meter) Launched(ctx context.Context, seat, id string) {
+	a := m.Learning(seat)
+	a.change(func() { a.record.Attempt, a.turns = id, 1 })
+	a.End(ctx)
+}
+
+// LaunchUsed charges what a launch reported, in the form of the arguments of charge. Repeats add nothing.
+func (m *Meter) LaunchUsed(ctx context.Context, seat, id string, usage []byte) {
+	if len(usage) == 0 || string(usage) == "null" {
+		return
+	}
+	r, err := budget.ParseCharge(usage)
+	if err != nil {
+		m.log.Warn("usage_invalid", "seat", seat, "launch", id, "err", err, "do", "fix what the command writes to $JOB_USAGE_FILE; this launch counts as unreported")
+	}
+	a := m.Learning(seat)
+	a.change(func() {
+		a.record.Attempt, a.gap = id+".usage", err != nil
+		a.tally.Add(r)
+	})
+	a.End(ctx)
+}

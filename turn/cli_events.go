@@ -1,0 +1,134 @@
+package turn
+
+import (
+	"encoding/json"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/internal/budget"
+)
+
+// agentEvent is what one line of an agent's output says about usage and limits.
+type agentEvent struct {
+	session     string
+	message     string         // id of the model's answer; several lines may have the same
+	provisional budget.Report  // of that answer
+	totals      *budget.Report // of the session
+	worked      bool           // the model has answered
+	tools       []string       // that the agent is about to use
+	denied      []string       // tools that it was not permitted to use
+	limited     bool           // a rate or usage limit is reached
+	resets      time.Time      // when, if the line says so
+	outOfMoney  bool           // it stopped at its own dollar limit
+}
+
+func claudeEvent(line []byte) (e agentEvent) {
+	var l struct {
+		Type, Subtype, Result string
+		Session               string `json:"session_id"`
+		Message               struct {
+			ID      string
+			Content []struct{ Type, Name string }
+			Usage   struct {
+				Input   int64 `json:"input_tokens"`
+				Read    int64 `json:"cache_read_input_tokens"`
+				Written int64 `json:"cache_creation_input_tokens"`
+				Output  int64 `json:"output_tokens"`
+			}
+		}
+		ModelUsage map[string]struct{ InputTokens, CacheReadInputTokens, CacheCreationInputTokens, OutputTokens int64 }
+		Cost       float64 `json:"total_cost_usd"`
+		Denials    []struct {
+			Tool string `json:"tool_name"`
+		} `json:"permission_denials"`
+		Status      int `json:"api_error_status"`
+		RetryStatus int `json:"error_status"` // while it retries by itself
+		Limit       struct {
+			Status   string
+			ResetsAt int64
+		} `json:"rate_limit_info"`
+	}
+	if json.Unmarshal(line, &l) != nil {
+		return e
+	}
+	e.session, e.limited = l.Session, l.Status == http.StatusTooManyRequests || l.RetryStatus == http.StatusTooManyRequests
+	switch l.Type {
+	case "assistant":
+		u := l.Message.Usage
+		e.message, e.provisional = l.Message.ID, budget.Report{Input: u.Input + u.Read + u.Written, Cached: u.Read, Output: u.Output}
+		e.worked = e.provisional.Input > 0 // it also writes its errors as messages, without usage
+		for _, block := range l.Message.Content {
+			if block.Type == "tool_use" {
+				e.tools = append(e.tools, block.Name)
+			}
+		}
+	case "result":
+		e.limited = e.limited || l.Status == http.StatusBadRequest && strings.Contains(l.Result, "usage limit") // a workspace's spend limit
+		e.totals, e.outOfMoney = &budget.Report{USD: l.Cost, Priced: l.Cost > 0}, l.Subtype == "error_max_budget_usd"
+		for _, u := range l.ModelUsage { // unlike usage, this includes subagents
+			e.totals.Input += u.InputTokens + u.CacheReadInputTokens + u.CacheCreationInputTokens
+			e.totals.Cached += u.CacheReadInputTokens
+			e.totals.Output += u.OutputTokens
+		}
+		for _, d := range l.Denials {
+			e.denied = append(e.denied, clip(d.Tool, maxTool))
+		}
+	case "rate_limit_event":
+		if l.Limit.Status == "rejected" {
+			e.resets = time.Unix(l.Limit.ResetsAt, 0)
+		}
+	}
+	return e
+}
+
+// Codex reports a limit in prose alone.
+var (
+	codexLimit = regexp.MustCompile(`(?i)(usage|rate)[ _]limit|status:? 429|quota exceeded`)
+	codexReset = regexp.MustCompile(`(?i)try again at (?:(\w{3} \d+)\w*(, \d{4}) )?(\d+:\d\d [AP]M)`)
+)
+
+func codexEvent(line []byte) (e agentEvent) {
+	var l struct {
+		Type   string
+		Thread string `json:"thread_id"`
+		Item   struct{ Type string }
+		Error  struct{ Message string }
+		Usage  struct {
+			Input  int64 `json:"input_tokens"`
+			Cached int64 `json:"cached_input_tokens"`
+			Output int64 `json:"output_tokens"`
+		}
+	}
+	if json.Unmarshal(line, &l) != nil {
+		return e
+	}
+	switch e.session = l.Thread; {
+	case l.Type == "turn.completed":
+		e.worked, e.totals = true, &budget.Report{Input: l.Usage.Input, Cached: l.Usage.Cached, Output: l.Usage.Output}
+	case l.Type == "turn.failed":
+		e.limited, e.resets = codexLimit.MatchString(l.Error.Message), codexResets(l.Error.Message, time.Now())
+	case strings.HasPrefix(l.Type, "item.") && !slices.Contains([]string{"agent_message", "reasoning", "error"}, l.Item.Type):
+		e.tools = []string{l.Item.Type}
+	}
+	return e
+}
+
+// codexResets reads "Try again at Dec 28th, 2026 3:40 AM", which is local time and has no date if that is today.
+func codexResets(message string, now time.Time) time.Time {
+	const day = "Jan 2, 2006"
+	m := codexReset.FindStringSubmatch(message)
+	if m == nil {
+		return time.Time{}
+	}
+	if m[1] == "" {
+		m[1] = now.Format(day)
+	}
+	t, err := time.ParseInLocation(day+" 3:04 PM", m[1]+m[2]+" "+m[3], now.Location())
+	if err != nil {
+		return time.Time{}
+	}
+	return t.Add(time.Minute) // the seconds are cut off
+}

@@ -1,0 +1,126 @@
+package turn
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/tool"
+)
+
+// maxCuts is how often a cap may cut a mail's turn short. Mail that needs more than a whole budget would otherwise use
+// up every window.
+const maxCuts = 3
+
+// maxLimitBackoff is the longest pause after a rate limit whose end is not known.
+const maxLimitBackoff = 15 * time.Minute
+
+// Meter has the worker's attempts counted by m, and makes seats wait at their caps and at providers' rate limits.
+func (w *Worker) Meter(m *meter.Meter) {
+	w.Ready = func(ctx context.Context, handle string) error { return waitForRoom(m.Admit(ctx, handle), false) }
+	limits := &rateLimits{backoff: map[string]time.Duration{}}
+	w.Around = append(w.Around, func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) {
+		attempt, err := w.startMeter(ctx, m, t)
+		if err != nil {
+			return Reply{}, waitForRoom(err, false)
+		}
+		defer func() { t.Usage = attempt.End(ctx) }()
+		reply, err := next(attempt.Into(ctx))
+		if errors.Is(err, ErrFenced) || errors.Is(err, child.ErrAlive) {
+			return reply, err
+		}
+		return reply, waitForRoom(limits.wait(t.Seat, err), true)
+	})
+}
+
+func (w *Worker) startMeter(ctx context.Context, m *meter.Meter, t *Turn) (*meter.Attempt, error) {
+	if t.Events[0].Type == events.ReflectionDue {
+		return m.Learning(t.Seat), nil
+	}
+	return m.Start(ctx, t.Seat, t.WorkKey)
+}
+
+// waitForRoom turns a *meter.NoRoomError into the outcome that keeps the mail's attempt. ran says that the agent had
+// started.
+func waitForRoom(err error, ran bool) error {
+	var noRoom *meter.NoRoomError
+	if !errors.As(err, &noRoom) {
+		return err
+	}
+	wait := &WaitError{Until: time.Now().Add(noRoom.Retry), Why: noRoom.Why, Harmless: !ran}
+	if ran && noRoom.Exhausted {
+		wait.Limit, wait.Reason = maxCuts, "over_budget: a cap cut its turn short three times; raise the cap, and replay the mail"
+	}
+	return wait
+}
+
+// rateLimits remembers the seats whose last attempt met a rate limit, so that their pauses grow.
+type rateLimits struct {
+	mu      sync.Mutex
+	backoff map[string]time.Duration
+}
+
+// wait turns a *rateLimitError into the outcome that keeps the mail's attempt.
+func (l *rateLimits) wait(seat string, err error) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var limit *rateLimitError
+	if !errors.As(err, &limit) {
+		delete(l.backoff, seat)
+		return err
+	}
+	until := limit.until
+	if !until.After(time.Now()) {
+		l.backoff[seat] = min(max(limit.backoff, 2*l.backoff[seat]), maxLimitBackoff)
+		until = time.Now().Add(l.backoff[seat])
+	}
+	why := "a rate or usage limit is reached, and mail waits until " + until.UTC().Format(time.RFC3339) + ": " + limit.Error()
+	return &WaitError{Until: until, Why: why, Harmless: limit.idle}
+}
+
+// nameCharge names the call by which a program reports what it spent.
+const nameCharge = "charge"
+
+// charging adds charge to a program's calls. It is not one of the seat's tools, because what was spent counts also
+// after a question or a fence. A program makes one call at a time.
+type charging struct {
+	Calls
+	noRoom *meter.NoRoomError // set once charge has answered false
+}
+
+// Call implements Calls.
+func (c *charging) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
+	attempt := meter.From(ctx)
+	if name != nameCharge && c.noRoom != nil {
+		return nil, refusal.New(refusal.OverBudget, "%s refused: %v", name, c.noRoom)
+	}
+	if name != nameCharge || attempt == nil {
+		return c.Calls.Call(ctx, id, name, args)
+	}
+	spent, err := budget.ParseCharge(args)
+	if err != nil {
+		return nil, tool.Refuse(name, "%w", err)
+	}
+	if err := attempt.Charge(ctx, spent); err != nil && !errors.As(err, &c.noRoom) {
+		return nil, err
+	}
+	if err := c.Fence(); errors.Is(err, ErrFenced) {
+		return nil, err
+	}
+	return json.Marshal(map[string]bool{"room": c.noRoom == nil})
+}
+
+// blame attributes the failure of a program that was told to stop to the cap.
+func (c *charging) blame(err error) error {
+	if c.noRoom == nil {
+		return err
+	}
+	return errors.Join(err, c.noRoom)
+}
