@@ -96,6 +96,20 @@ func decodeCall(l Line) (Line, error) {
 
 // encodeTurn is the first line a program reads.
 func encodeTurn(req Request) ([]byte, error) {
+	memory := req.Memory()
+	line, err := encodeLine(req, memory)
+	if err == nil || req.Resume == nil {
+		return line, err
+	}
+	short := *req.Resume // the line overflows, so the original mail loses its data
+	short.Events, req.Resume = slices.Clone(short.Events), &short
+	for i := range short.Events {
+		short.Events[i].Data = nil
+	}
+	return encodeLine(req, memory)
+}
+
+func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 	events := req.Events
 	if events == nil {
 		events = []TriggerEvent{} // a program iterates over it; null would break the plain ones
@@ -116,7 +130,8 @@ func encodeTurn(req Request) ([]byte, error) {
 		Thread  json.RawMessage `json:"thread,omitempty"`
 		Memory  json.RawMessage `json:"memory,omitempty"`
 		Before  []tool.Past     `json:"before,omitempty"`
-	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, events, req.Thread, req.Memory(), tool.Shown(req.Before)})
+		Resume  *Resume         `json:"resume,omitempty"`
+	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, events, req.Thread, memory, tool.Shown(req.Before), req.Resume})
 	if err != nil {
 		return nil, fmt.Errorf("the turn of seat %s cannot be written as JSON: %w", req.Seat, err)
 	}
