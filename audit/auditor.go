@@ -127,6 +127,8 @@ func (a *Auditor) judge(rec events.Recorded) {
 		a.hosted(events.SeatLease(e.Handle), e.Epoch, e.Owner, "was established")
 	case events.TriggerSkipped:
 		a.hosted(events.SeatLease(e.Handle), e.Epoch, e.Owner, "skipped a trigger")
+	case events.IntegrationJudged:
+		a.hosted(events.ProvisionLease(e.Kind), e.Epoch, e.Owner, "recorded a pass")
 	case events.SeatUnproven:
 		a.hosted(events.SeatLease(e.Handle), e.Epoch, e.Owner, "said that its teardown is not proven")
 	case events.SeatProven:

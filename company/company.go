@@ -33,6 +33,8 @@ type Company struct {
 	Budget    []budget.Cap // on all seats together
 	LoopLimit *int         // nil if the document sets none
 
+	Integrations []IntegrationSpec // by kind
+
 	places map[string]int // by handle: the index of its role
 }
 

@@ -38,7 +38,7 @@ func parse(name string, doc []byte, newer func(root strictyaml.Place)) (Company,
 
 func readCompany(root strictyaml.Place) Company {
 	var c Company
-	fields, ok := root.Fields("company", "servers", "hooks", "roles")
+	fields, ok := root.Fields("company", "servers", "hooks", "integrations", "roles")
 	if !ok {
 		return c
 	}
@@ -57,6 +57,7 @@ func readCompany(root strictyaml.Place) Company {
 	for i, r := range c.Roles {
 		c.places[r.Handle] = i
 	}
+	c.Integrations = readIntegrations(fields, c.Roles)
 	c.inheritTimezone()
 	if n, ok := fields.Get("hooks"); ok {
 		c.Hooks = readHooks(n, c)

@@ -86,3 +86,18 @@ func TestNewSpellingsNeedLevelTwo(t *testing.T) {
 		}
 	}
 }
+
+func TestIntegrationProblems(t *testing.T) {
+	for text, want := range map[string]string{
+		"a: {exec: [x], every: 14s}":              "less than 15s",
+		"a: {every: 1h}":                          "has no exec",
+		"A B: {exec: [x]}":                        "cannot name",
+		"slack: {exec: [x]}":                      "reserved",
+		"a: {exec: [x, '${secret:k}']}":           "into env",
+		"a: {exec: [x], env: {K: '${secret:k}'}}": "no secret",
+	} {
+		if _, err := company.Parse("", withRoles("  []\nintegrations: {"+text+"}")); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}

@@ -49,6 +49,8 @@ type Deps struct {
 	Now    clock.Source
 	Watch  func(name string) watchdog.Beat // nil: nothing watches
 	Log    *slog.Logger
+	// Renewed, unless nil, is called after each round of renewals. It must not block.
+	Renewed func()
 }
 
 // Limits of one answer.
@@ -164,6 +166,15 @@ func (r *Runner) ensure(ctx context.Context, name string) *term {
 	if t := r.mine(name); t != nil {
 		return t
 	}
+	t, err := r.claim(ctx, name)
+	if err != nil && !errors.As(err, new(*aggregates.HeldError)) { // a peer's is tried again at the next tick
+		r.log.Warn(logNotClaimed, keyDuty, name, keyErr, err)
+	}
+	return t
+}
+
+// claim begins a term, which the heartbeats then renew.
+func (r *Runner) claim(ctx context.Context, name string) (*term, error) {
 	// Cut short it would leave a lease that is not given back before it lapses.
 	claiming, cancel := context.WithTimeout(context.WithoutCancel(ctx), claimTimeout)
 	defer cancel()
@@ -172,13 +183,8 @@ func (r *Runner) ensure(ctx context.Context, name string) *term {
 	tenure, err := r.deps.Leases.Claim(claiming, lease, commands.Claim{
 		Preferred: r.cfg.NodeID, TTL: r.cfg.TTL, Protocol: r.cfg.Protocol, Local: r.cfg.Local, DeadLocal: r.cfg.Local,
 	}, r.deps.Unseen)
-	var held *aggregates.HeldError
-	switch {
-	case errors.As(err, &held):
-		return nil // a peer's; it is tried again at the next tick
-	case err != nil:
-		r.log.Warn(logNotClaimed, keyDuty, name, keyErr, err)
-		return nil
+	if err != nil {
+		return nil, err
 	}
 	r.log.Info(logClaimed, keyDuty, name, keyEpoch, tenure.Epoch)
 	t := &term{tenure: tenure, good: sent}
@@ -187,7 +193,7 @@ func (r *Runner) ensure(ctx context.Context, name string) *term {
 	defer r.mu.Unlock()
 	r.held[name] = t
 	t.lapse = time.AfterFunc(r.left(t), func() { r.lapsed(name, t) })
-	return t
+	return t, nil
 }
 
 // left is how long the term is still provably this node's. The caller holds r.mu.
@@ -240,6 +246,9 @@ func (r *Runner) heartbeats(ctx context.Context) {
 		case <-tick.C:
 		}
 		r.renew(ctx)
+		if r.deps.Renewed != nil {
+			r.deps.Renewed()
+		}
 	}
 }
 

@@ -68,6 +68,9 @@ func makeExamples() map[string]example {
 			events.TriggerSkipped{Handle: "dev-2", Epoch: 7, Owner: alpha, EventID: "mail/17", Why: events.SkipBrokeOutside, Detail: "exit status 2"},
 			events.TriggerSkipped{Handle: "a", Epoch: 1, Owner: alpha, EventID: "x", Why: events.SkipCompleted}},
 		{
+			events.IntegrationJudged{Kind: "accounts", Epoch: 7, Owner: alpha, Revision: 3, State: events.IntegrationFailed, Why: "exit status 2", Findings: []events.PassFinding{{Seat: "dev-2", Problem: "no account", Fix: "invite it"}}},
+			events.IntegrationJudged{Kind: "a", Epoch: 1, Owner: alpha, State: events.IntegrationReady}},
+		{
 			events.MailboxRegistered{Handle: "dev-2", AgentID: "7d9f1c7e-3c5b-5a64-8f0a-2b9e1d4c6a70"},
 			events.MailboxRegistered{Handle: "a", AgentID: "1"}},
 		{

@@ -72,6 +72,8 @@ type NodeFacts struct {
 	SeatsHeld *int `json:"seats_held,omitempty"`
 	// CompanyRevision is what it has applied, mailboxes and all; 0: it does not say.
 	CompanyRevision uint64 `json:"company_revision,omitempty"`
+	// Posture is shed, stuck or isolated while a revision of the company fails to apply there.
+	Posture string `json:"posture,omitempty"`
 	// Answers says that its seats answer the questions of others. Earlier builds run a question as any
 	// other mail, and the seat that asked waits for ever.
 	Answers bool `json:"answers,omitempty"`
@@ -150,6 +152,7 @@ const (
 	ReasonRenewRefused  Reason = "renew_refused"
 	ReasonTTLGrace      Reason = "ttl_grace"
 	ReasonAcquireFailed Reason = "acquire_failed"
+	ReasonPosture       Reason = "posture" // the node cannot apply the company that its peers run
 	ReasonNotHeld       Reason = "not_held"
 	ReasonOlder         Reason = "older_protocol" // V1
 	ReasonRetirement    Reason = "retirement"     // the claim of a mailbox's retirement, R6

@@ -74,6 +74,7 @@ var table = []row{
 	{"retirement-completed", 1, StreamFleet, atRetirement, RetirementCompleted{}},
 
 	{"company-applied", level.Max, StreamFleet, atCompany, CompanyApplied{}},
+	{"integration-judged", 1, StreamFleet, atIntegration, IntegrationJudged{}},
 	{"mail-replayed", 1, StreamFleet, atParked, MailReplayed{}},
 	{"mail-returned", 1, StreamFleet, atParked, MailReturned{}},
 	{"mail-dropped", 1, StreamFleet, atParked, MailDropped{}},

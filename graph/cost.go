@@ -46,6 +46,8 @@ func costs() generated.ComplexityRoot {
 	c.Fleet.Nodes = func(child int) int { return times(child, costNodes) }
 	c.Fleet.Unplaceable = func(int) int { return costMail }
 	usageCosts(&c)
+	c.Query.Integrations = func(child int) int { return child + costDocument }
+	c.Mutation.RunIntegration = func(child int, _ string) int { return child + costMail }
 	c.Seat.ExpiresAt = func(int) int { return costLogRead }
 	c.Node.PresenceExpiresAt = func(int) int { return costLogRead }
 	c.Completion.Reply = func(int) int { return costReply }

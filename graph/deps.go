@@ -42,6 +42,9 @@ type Deps struct {
 	Tokens func() *Tokens
 	// Level returns the fleet's feature level; nil stands for level 1.
 	Level func(context.Context) (int, error)
+	// Posture returns the config posture of this node. It and Integrations are nil if no node runs.
+	Posture      func() string
+	Integrations Integrations
 	// ReadOnly says why nothing can be changed here; "" if tokens decide.
 	ReadOnly string
 	// SpoolDir is where exports are collected before they are sent; "" is the

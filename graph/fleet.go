@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/posture"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -69,6 +70,19 @@ func (r *reading) node(known roster, id string) *model.Node {
 	return r.nodeOf(known, known.nodes[i])
 }
 
+// postureOf is "" for a node that has not said which revision it runs.
+func postureOf(n projections.Node, newest uint64) string {
+	switch {
+	case n.Posture != "":
+		return n.Posture
+	case n.CompanyRevision >= newest:
+		return string(posture.Current)
+	case n.CompanyRevision > 0:
+		return string(posture.Behind)
+	}
+	return ""
+}
+
 func (r *reading) nodeOf(known roster, n projections.Node) *model.Node {
 	out := &model.Node{
 		ID: n.ID, Incarnation: string(n.Holder.Owner), State: nodeState(r.liveness(n.Holder.Owner), n),
@@ -79,6 +93,7 @@ func (r *reading) nodeOf(known roster, n projections.Node) *model.Node {
 	if n.CompanyRevision > 0 {
 		out.CompanyRevision = number(n.CompanyRevision)
 	}
+	out.Posture = text(postureOf(n, known.newest))
 	if out.Roles == nil {
 		out.Roles = []string{}
 	}

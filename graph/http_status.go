@@ -20,11 +20,15 @@ func (a *api) health(w http.ResponseWriter, r *http.Request) {
 		Status   string           `json:"status"`
 		Node     string           `json:"node"`
 		Owner    string           `json:"owner"`
+		Posture  string           `json:"posture,omitempty"`
 		Seats    *[]string        `json:"seats,omitempty"` // left out where it may not be seen
 		Unproven map[string]int64 `json:"unproven_seconds,omitempty"`
 	}
 	out := health{Status: "ok", Node: a.deps.Node, Owner: string(a.deps.Self)}
 	if a.admits(r) {
+		if a.deps.Posture != nil {
+			out.Posture = a.deps.Posture()
+		}
 		unproven := a.deps.Host.Unproven()
 		seats := slices.DeleteFunc(slices.Sorted(slices.Values(a.deps.Host.Held())), func(handle string) bool {
 			_, stranded := unproven[handle]

@@ -20,6 +20,7 @@ type roster struct {
 	counts  projections.Counts
 	// revision of the company that nodes should run, for explanations; 0 if that does not matter.
 	revision uint64
+	newest   uint64 // revision of the company in the view
 }
 
 func (r *reading) readRoster() (roster, error) {
@@ -33,7 +34,11 @@ func (r *reading) readRoster() (roster, error) {
 	if err != nil {
 		return known, err
 	}
-	known.counts = fleet.Counts
+	c, _, err := r.reader.Company()
+	if err != nil {
+		return known, err
+	}
+	known.counts, known.newest = fleet.Counts, c.Revision
 	known.failing, known.silent = r.deps.Host.Failing(), r.deps.Host.Silent()
 	known.refused = r.deps.Host.Refusals()
 	for _, n := range fleet.Nodes {

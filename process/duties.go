@@ -49,8 +49,9 @@ func (n *Node) wireDuties() error {
 	}
 	n.duties = duty.NewRunner(cfg, duty.Deps{
 		Leases: n.shell, Unseen: n.logClock.UnseenFor, Now: n.Now, Log: n.Log,
-		Watch: n.Watchdog.Watch,
+		Watch: n.Watchdog.Watch, Renewed: n.Started.Renewed,
 	},
+		n.integrationDuty(),
 		duty.Duty{Name: dutyMaintenance, Every: n.Config.Mailbox.Tick, Tick: n.retire.Tick},
 		n.waiterDuty(),
 		duty.Duty{Name: dutyRetention, Every: cmp.Or(n.Prune, retentionEvery), Tick: n.alsoPruneSchedules(renewals.Tick)},
@@ -67,7 +68,7 @@ func (n *Node) runDuties(ctx context.Context) error {
 		return context.Cause(ctx)
 	case <-n.Views.Ready():
 	}
-	return n.duties.Run(ctx)
+	return n.integrations.Run(ctx, n.duties.Run)
 }
 
 // older names a live lease, of a node or a seat, at an older protocol, "" for none (V1, R6).

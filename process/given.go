@@ -1,6 +1,7 @@
 package process
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"log/slog"
@@ -64,6 +65,11 @@ type Given struct {
 	Secrets secret.Vault // of the seats' programs
 
 	Sandboxes sandbox.Provider // replaces all providers in tests
+
+	// AcceptRevision, unless nil, may make a revision of the company fail to apply.
+	AcceptRevision func(revision uint64) error
+	// Integrate runs a pass of an integration; nil: the program that the company names.
+	Integrate func(ctx context.Context, kind string, revision, epoch uint64) ([]events.PassFinding, error)
 
 	Parts  []part.Part                    // what each seat has besides its inbox
 	Runner func(company.Role) turn.Runner // runs a seat's turns; nil: the programs that the company names

@@ -13,7 +13,9 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/hook"
+	"github.com/seat-tenure/tenure/internal/integration"
 	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/internal/posture"
 	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/internal/upgrade"
 	"github.com/seat-tenure/tenure/memory"
@@ -59,6 +61,9 @@ type Node struct {
 	slack         *slack.Connector
 	cachedSecrets *hook.SecretCache // of hooks and Slack apps
 
+	posture      *posture.Monitor
+	integrations *integration.Service
+
 	// transcripts has what agents wrote here, and written what they wrote anywhere.
 	transcripts *transcript.Transcripts
 	written     *transcript.Collector
@@ -89,6 +94,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.Started = &child.Started{}
 	}
 	n.roster = n.newRoster()
+	n.posture = n.newPosture()
 	if err := insist(ctx, func(ctx context.Context) error { return n.roster.Start(ctx, g.Company) }); err != nil {
 		return nil, err
 	}
@@ -101,6 +107,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 	if n.operator, err = n.newOperator(); err != nil {
 		return nil, err
 	}
+	n.wireIntegrations()
 	return n, insist(ctx, func(ctx context.Context) error { return n.host.OpenHandoffs(ctx, n.Store) })
 }
 

@@ -98,6 +98,9 @@ func (n *Node) renewed(handles []string) {
 
 // lasts implements child.Lasts. Some owners are parts of a seat, as seat:servers.
 func (n *Node) lasts(owner string) (left time.Duration, known bool) {
+	if lease, ok := strings.CutPrefix(owner, workerOwner); ok {
+		return n.duties.Lasts(lease), true
+	}
 	handle, _, _ := strings.Cut(owner, ":")
 	return n.host.Lasts(handle)
 }
@@ -113,7 +116,7 @@ func (n *Node) local() string {
 // newRoster makes what keeps this node on the company's newest revision.
 func (n *Node) newRoster() *roster.Keeper {
 	return roster.New(roster.Deps{
-		Node: n.Config.Node.ID, Patience: n.timings().Patience(),
+		Node: n.Config.Node.ID, Patience: n.timings().Patience(), Accept: n.AcceptRevision,
 		Store: n.Store, Shell: n.shell, Cursors: n.cursors, Mail: n.mail, Views: n.Views, Copy: answers{n}.Copy,
 		Watched: n.logClock.Watched, Lapsed: answers{n}.lapsed,
 		Working: func(what string) func() { return n.Watchdog.Working(what, workFor) },
@@ -187,6 +190,7 @@ func (n *Node) parts() []func(context.Context) error {
 		n.slack.Outbox.Run,
 		n.inboxes.Run,
 		n.roster.Run,
+		n.posture.Run,
 		n.operator.Run,
 	}
 	if slices.Contains(n.Config.Node.Roles, roleWorkers) {

@@ -56,6 +56,6 @@ func (n *Node) serveHooks(ctx context.Context) error {
 		Self: n.self, Company: n.roster.Current, Secret: n.cachedSecrets.Get, Send: n.shell.Send, Count: n.Metrics.HookRequest, Log: n.Log,
 		Routes:    map[string]func(company.Company, string) (hook.Route, bool){"hooks": hook.Webhook, "slack": slack.Route},
 		Ready:     func() bool { return len(n.NotReady()) == 0 },
-		Withdrawn: func() bool { return false },
+		Withdrawn: func() bool { return n.posture.State().Withdrawn() },
 	}).Serve(ctx, n.Hooks)
 }

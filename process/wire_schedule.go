@@ -20,7 +20,7 @@ func (n *Node) schedulerDuty() duty.Duty {
 	s := &schedule.Scheduler{Fleet: scheduledFleet{n}, Writer: n.shell, TTL: n.Store.LeaseTTL(), Now: time.Now, Log: n.Log}
 	return duty.Duty{Name: "scheduler", Every: schedule.Interval, Tick: s.Tick, Ready: func() bool {
 		c, _ := n.roster.Current()
-		return n.roster.Converged() && slices.ContainsFunc(c.Roles, func(r company.Role) bool { return len(r.Schedules) > 0 })
+		return n.posture.State().Schedules() && slices.ContainsFunc(c.Roles, func(r company.Role) bool { return len(r.Schedules) > 0 })
 	}}
 }
 

@@ -135,6 +135,7 @@ type Node struct {
 	Draining  bool              `json:"draining,omitempty"`
 	Cordoned  bool              `json:"cordoned,omitempty"`
 	Withdrawn bool              `json:"withdrawn,omitempty"`
+	Posture   string            `json:"posture,omitempty"`
 	// SeatsSaid is how many seats the node says it holds (P11); nil: it does
 	// not say.
 	SeatsSaid *int `json:"seats_said,omitempty"`
@@ -151,14 +152,14 @@ type Node struct {
 // Facts is what the node says of itself, as its newest claim or report has it.
 func (n Node) Facts() events.NodeFacts {
 	return events.NodeFacts{
-		Roles: n.Roles, Labels: n.Labels, Draining: n.Draining, Cordoned: n.Cordoned,
+		Roles: n.Roles, Labels: n.Labels, Draining: n.Draining, Cordoned: n.Cordoned, Posture: n.Posture,
 		Withdrawn: n.Withdrawn, SeatsHeld: n.SeatsSaid, CompanyRevision: n.CompanyRevision, Level: n.Level,
 	}
 }
 
 func (n *Node) said(f events.NodeFacts) {
 	n.Roles, n.Labels, n.SeatsSaid = f.Roles, f.Labels, f.SeatsHeld
-	n.Draining, n.Cordoned, n.Withdrawn = f.Draining, f.Cordoned, f.Withdrawn
+	n.Draining, n.Cordoned, n.Withdrawn, n.Posture = f.Draining, f.Cordoned, f.Withdrawn, f.Posture
 	n.CompanyRevision, n.Level, n.Answers = f.CompanyRevision, f.Level, f.Answers
 }
 

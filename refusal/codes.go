@@ -24,6 +24,8 @@ const (
 	TooLarge       Code = "TOO_LARGE"       // the NATS server takes no message of that size
 	Clipped        Code = "CLIPPED"         // the mail was too large to be kept whole
 
+	UnknownIntegration Code = "UNKNOWN_INTEGRATION" // the company has none of that kind
+
 	SeatPresent    Code = "SEAT_PRESENT" // the company has the seat, so its mailbox stays
 	UnknownMailbox Code = "UNKNOWN_MAILBOX"
 	AlreadyRetired Code = "ALREADY_RETIRED"

@@ -36,8 +36,10 @@ type Deps struct {
 	Lapsed   func(events.Incarnation) bool              // that process has certainly lost its presence
 	Working  func(what string) (done func())            // watches a piece of work
 	Complete func(ctx context.Context, revision uint64) // told when all mailboxes of a revision are registered
-	Now      clock.Source
-	Log      *slog.Logger
+	// Accept, unless nil, may reject a revision that this build can read.
+	Accept func(revision uint64) error
+	Now    clock.Source
+	Log    *slog.Logger
 }
 
 // Keeper has the company as this node last read it from the log. Mail is routed by it, never
@@ -50,6 +52,7 @@ type Keeper struct {
 	company  company.Company
 	revision uint64
 	known    bool
+	failed   events.CompanyApplied // the newest revision that did not apply
 }
 
 // New returns a Keeper that has no company yet.
@@ -91,10 +94,27 @@ func (r *Keeper) Take(e events.CompanyApplied) {
 	r.Shell.Observe(e)
 	if err := r.set(e); err != nil {
 		r.Log.Error("company_unreadable", "revision", e.Revision, "err", err,
-			"do", "this node goes on with the revision before; run a build at least as new as the one that applied it")
+			"do", "run a build at least as new as the one that applied it")
 		return
 	}
 	r.look()
+}
+
+// Failed returns the newest revision that ever failed to apply, 0 for none.
+func (r *Keeper) Failed() uint64 {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.failed.Revision
+}
+
+// Retry tries again to apply that revision.
+func (r *Keeper) Retry() {
+	r.mu.RLock()
+	failed := r.failed
+	r.mu.RUnlock()
+	if r.set(failed) == nil {
+		r.look()
+	}
 }
 
 // set puts a revision in force unless that or a newer one is already: a node reads the same
@@ -104,11 +124,17 @@ func (r *Keeper) set(e events.CompanyApplied) error {
 		return nil
 	}
 	c, err := Read(e)
-	if err != nil {
-		return err
+	if err == nil && r.Accept != nil {
+		err = r.Accept(e.Revision)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if err != nil {
+		if e.Revision > r.failed.Revision {
+			r.failed = e
+		}
+		return err
+	}
 	if !r.known || e.Revision > r.revision {
 		r.company, r.revision, r.known = c, e.Revision, true
 	}

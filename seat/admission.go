@@ -57,7 +57,7 @@ func (x *holdings) mayStart(handle string) (uint64, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	s, ok := x.held[handle]
-	if !ok || s.phase != held || s.over {
+	if !ok || s.phase != held || s.over || x.withdrawn.Load() {
 		return 0, &NotHeldError{Handle: handle}
 	}
 	age := clock.HolderElapsed(s.good, x.deps.Now())

@@ -100,7 +100,7 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 		},
 	}.View()
 	v.Self, v.Nodes = h.cfg.NodeID, append(v.Nodes, h.ownNode())
-	v.CompanyKnown, v.Behind, v.Earlier = s.CompanyKnown, s.Behind || s.Unread, earlier.nodes
+	v.CompanyKnown, v.Behind, v.Earlier = s.CompanyKnown, s.lag().blocksClaims(), earlier.nodes
 	v.Preferred, v.Promised, v.Refusals = preferred, h.handoffs.Promised(), h.Refusals()
 	v.Draining, v.Busy = h.presence.closed(), make(map[string]bool, len(here))
 	v.Limits = h.cfg.Limits.ceiling(h.lastPass.Load().Claimed)

@@ -105,9 +105,8 @@ func (h ends) Unfit(handle string) events.DeclineReason {
 		return events.DeclineUnproven
 	}
 	offer, err := h.deps.Fleet.Offer(handle)
-	last := h.lastPass.Load()
 	switch {
-	case err != nil || last.behind && offer.Behind || last.unread && offer.Unread:
+	case err != nil || lag{offer.Behind, offer.Unread}.persists(h.lastPass.Load().lag):
 		return events.DeclineBehind
 	case !offer.Listed || !offer.Seat.Fits(h.ownNode()):
 		return events.DeclineReplaced

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/clock"
@@ -20,7 +21,8 @@ type holdings struct {
 	deps Deps
 	log  *slog.Logger
 
-	locks sync.Map // of seatLock, by handle
+	withdrawn atomic.Bool // see Host.SetPosture
+	locks     sync.Map    // of seatLock, by handle
 
 	mu     sync.Mutex // guards what follows; never held while calling out
 	held   map[string]*holding

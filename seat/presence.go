@@ -36,6 +36,9 @@ type presence struct {
 	revision uint64 // of the company, as applied here
 	owed     bool   // the fleet may not know all of this yet, and the next pass reports it
 
+	posture   string // see Host.SetPosture
+	withdrawn bool
+
 	rival aggregates.HeldError // the other process that had the presence at the last try; zero while that may be a dead predecessor
 }
 
@@ -59,7 +62,7 @@ func (p *presence) applied(revision uint64) {
 func (p *presence) closed() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.draining || p.cordoned
+	return p.draining || p.cordoned || p.withdrawn
 }
 
 // ready says why this node cannot take seats, or nil: its presence is its own.
@@ -67,6 +70,8 @@ func (p *presence) ready() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
+	case p.withdrawn:
+		return fmt.Errorf("the config posture is %s: this node cannot apply the company that its peers run; its log says why", p.posture)
 	case p.tenure == nil && p.refused != nil:
 		return p.refused
 	case p.tenure == nil:
@@ -156,7 +161,7 @@ func (p *presence) facts() events.NodeFacts {
 	f := p.cfg.Facts
 	f.Level = level.Max
 	f.Draining, f.Cordoned = p.draining || p.emptying, p.cordoned
-	f.CompanyRevision = p.revision
+	f.CompanyRevision, f.Posture, f.Withdrawn = p.revision, p.posture, f.Withdrawn || p.withdrawn
 	return f
 }
 

@@ -24,15 +24,31 @@ type Pass struct {
 	// presence, can lapse; 0 for none.
 	NextLapse time.Duration
 
-	behind bool  // the view lagged. Each batch makes it lag for a moment, so only two such passes in a row count
-	unread bool  // the node did not run the company that the view had, as for a moment after each revision
-	swept  Swept // for the observer
+	lag   lag
+	swept Swept // for the observer
 
 	// The presences as this pass or a late one before it saw them, and as they
 	// were seen about an interval before that: a seat is given back only if it
 	// was too many in both (case 11).
 	recent, earlier reading
 }
+
+// lag says in which ways a node's view of the fleet is out of date.
+type lag struct {
+	behind bool // the view is not level with the log, as for a moment with each batch
+	unread bool // the node does not run the company that the view has, as for a moment after each revision
+}
+
+func (s Sight) lag() lag { return lag{s.Behind, s.Unread} }
+
+// blocksClaims reports whether any lag shows. A claim can wait for the next pass (P10).
+func (l lag) blocksClaims() bool { return l.behind || l.unread }
+
+// persists reports whether the previous pass saw the same lag.
+func (l lag) persists(before lag) bool { return l.behind && before.behind || l.unread && before.unread }
+
+// stale reports whether the node's company may lack seats that the fleet's has (P10, R5).
+func (l lag) stale(before lag) bool { return l.unread || l.persists(before) }
 
 type reading struct {
 	nodes []placement.Node
@@ -99,6 +115,9 @@ func (w *sweeper) run(ctx context.Context) {
 // sweep runs one pass: presence, leases in its own name that it does not hold,
 // what placement wants given back, what it wants claimed.
 func (w *sweeper) sweep(ctx context.Context) Pass {
+	if w.withdrawn.Load() {
+		w.shed(ctx)
+	}
 	w.beat.Waits(claimTimeout)
 	if present := w.presence.ensure(ctx); !present || !w.cfg.RunsSeats {
 		w.presence.reportOwed(ctx)
@@ -132,14 +151,14 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 		recent = reading{view.Nodes, time.Now(), w.presence.facts().CompanyRevision}
 	}
 	plan := placement.Sweep(view)
-	stale := sight.Unread || sight.Behind && before.behind
-	if stale { // it has an older company, where seats may be missing that are back (P10, R5)
+	stale := sight.lag().stale(before.lag)
+	if stale {
 		plan.Decommissioned, plan.Moved = nil, nil
 	}
 	plan.Decommissioned, plan.Moved = w.judged(plan.Decommissioned, sight), w.judged(plan.Moved, sight)
 	pass := Pass{
 		Held: plan.Held, Capacity: plan.Capacity, Full: plan.Full, Unplaceable: plan.Unplaceable,
-		recent: recent, earlier: earlier, behind: sight.Behind, unread: sight.Unread,
+		recent: recent, earlier: earlier, lag: sight.lag(),
 	}
 	w.handoffs.Recall(ctx, view)
 	pass.Released = w.giveBackExcess(ctx, sight, view, plan)
@@ -269,8 +288,8 @@ func (w *sweeper) watched(ctx context.Context) Swept {
 	if err != nil || w.deps.Observe == nil {
 		return Swept{End: SweepIdle}
 	}
-	before := w.lastPass.Swap(&Pass{behind: sight.Behind})
-	if sight.Unread || sight.Behind && before.behind {
+	before := w.lastPass.Swap(&Pass{lag: sight.lag()})
+	if sight.lag().stale(before.lag) {
 		return Swept{End: SweepIdle}
 	}
 	view := w.view(sight, reading{})

@@ -236,6 +236,20 @@ type ComplexityRoot struct {
 		Why func(childComplexity int) int
 	}
 
+	Integration struct {
+		Findings func(childComplexity int) int
+		Kind     func(childComplexity int) int
+		Since    func(childComplexity int) int
+		State    func(childComplexity int) int
+		Why      func(childComplexity int) int
+	}
+
+	IntegrationFinding struct {
+		Fix     func(childComplexity int) int
+		Problem func(childComplexity int) int
+		Seat    func(childComplexity int) int
+	}
+
 	Job struct {
 		Answer       func(childComplexity int) int
 		Arguments    func(childComplexity int) int
@@ -392,32 +406,33 @@ type ComplexityRoot struct {
 	}
 
 	Mutation struct {
-		AnswerJob     func(childComplexity int, id string, text string, launch *int, reason *string, dryRun *bool) int
-		ApplyCompany  func(childComplexity int, document string, expectedRevision *int, dryRun *bool, reason string) int
-		ApproveJob    func(childComplexity int, id string, reason *string, dryRun *bool) int
-		CancelJob     func(childComplexity int, id string, reason *string, dryRun *bool) int
-		CordonNode    func(childComplexity int, id string, dryRun *bool, reason string) int
-		DenyJob       func(childComplexity int, id string, reason *string, dryRun *bool) int
-		DraftSkill    func(childComplexity int, name string, like []string) int
-		DrainNode     func(childComplexity int, id string, deadline *time.Duration, dryRun *bool, reason string) int
-		DropParked    func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		DropWaiting   func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		FenceSeat     func(childComplexity int, handle string, dryRun *bool, reason string) int
-		ForgetMemory  func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
-		MoveSeat      func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
-		PauseSeat     func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
-		PinSkill      func(childComplexity int, handle string, name string, pinned *bool, dryRun *bool, reason string) int
-		ReleaseSeat   func(childComplexity int, handle string, dryRun *bool, reason string) int
-		ReplayParked  func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		RestoreSkill  func(childComplexity int, handle string, name string, dryRun *bool, reason string) int
-		ResumeSeat    func(childComplexity int, handle string, dryRun *bool, reason string) int
-		RetireMailbox func(childComplexity int, handle string, now *bool, dryRun *bool, reason string) int
-		RetryJob      func(childComplexity int, id string, reason *string, dryRun *bool) int
-		RunSchedule   func(childComplexity int, handle string, name string, id *string) int
-		SendMessage   func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) int
-		TeachSkill    func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
-		UncordonNode  func(childComplexity int, id string, dryRun *bool, reason string) int
-		UpgradeFleet  func(childComplexity int, dryRun *bool, reason *string) int
+		AnswerJob      func(childComplexity int, id string, text string, launch *int, reason *string, dryRun *bool) int
+		ApplyCompany   func(childComplexity int, document string, expectedRevision *int, dryRun *bool, reason string) int
+		ApproveJob     func(childComplexity int, id string, reason *string, dryRun *bool) int
+		CancelJob      func(childComplexity int, id string, reason *string, dryRun *bool) int
+		CordonNode     func(childComplexity int, id string, dryRun *bool, reason string) int
+		DenyJob        func(childComplexity int, id string, reason *string, dryRun *bool) int
+		DraftSkill     func(childComplexity int, name string, like []string) int
+		DrainNode      func(childComplexity int, id string, deadline *time.Duration, dryRun *bool, reason string) int
+		DropParked     func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		DropWaiting    func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		FenceSeat      func(childComplexity int, handle string, dryRun *bool, reason string) int
+		ForgetMemory   func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
+		MoveSeat       func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
+		PauseSeat      func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
+		PinSkill       func(childComplexity int, handle string, name string, pinned *bool, dryRun *bool, reason string) int
+		ReleaseSeat    func(childComplexity int, handle string, dryRun *bool, reason string) int
+		ReplayParked   func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		RestoreSkill   func(childComplexity int, handle string, name string, dryRun *bool, reason string) int
+		ResumeSeat     func(childComplexity int, handle string, dryRun *bool, reason string) int
+		RetireMailbox  func(childComplexity int, handle string, now *bool, dryRun *bool, reason string) int
+		RetryJob       func(childComplexity int, id string, reason *string, dryRun *bool) int
+		RunIntegration func(childComplexity int, kind string) int
+		RunSchedule    func(childComplexity int, handle string, name string, id *string) int
+		SendMessage    func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) int
+		TeachSkill     func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
+		UncordonNode   func(childComplexity int, id string, dryRun *bool, reason string) int
+		UpgradeFleet   func(childComplexity int, dryRun *bool, reason *string) int
 	}
 
 	Node struct {
@@ -426,6 +441,7 @@ type ComplexityRoot struct {
 		Incarnation       func(childComplexity int) int
 		Labels            func(childComplexity int) int
 		Level             func(childComplexity int) int
+		Posture           func(childComplexity int) int
 		PresenceExpiresAt func(childComplexity int) int
 		Protocol          func(childComplexity int) int
 		Roles             func(childComplexity int) int
@@ -540,6 +556,7 @@ type ComplexityRoot struct {
 		ExplainPlacement func(childComplexity int, handle string, without []string) int
 		Fleet            func(childComplexity int, at *model.PointInTime) int
 		HolderAt         func(childComplexity int, handle string, at model.PointInTime) int
+		Integrations     func(childComplexity int) int
 		Job              func(childComplexity int, id string) int
 		JobLog           func(childComplexity int, id string) int
 		Jobs             func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
@@ -817,6 +834,7 @@ type FleetResolver interface {
 	LimitsReached(ctx context.Context, obj *model.Fleet) ([]*model.LimitReached, error)
 }
 type MutationResolver interface {
+	RunIntegration(ctx context.Context, kind string) (*model.Integration, error)
 	SendMessage(ctx context.Context, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) (*model.SendResult, error)
 	RunSchedule(ctx context.Context, handle string, name string, id *string) (*model.SendResult, error)
 	DrainNode(ctx context.Context, id string, deadline *time.Duration, dryRun *bool, reason string) (model.OperationResult, error)
@@ -870,6 +888,7 @@ type QueryResolver interface {
 	ParkedContent(ctx context.Context, handle string, position model.Position) (*model.ParkedContent, error)
 	PausedTurn(ctx context.Context, handle string, position model.Position) (*model.PausedTurn, error)
 	Company(ctx context.Context, revision *int) (*model.CompanyRevision, error)
+	Integrations(ctx context.Context) ([]*model.Integration, error)
 	CompanyRevisions(ctx context.Context, first *int, after *string) (*model.CompanyRevisionConnection, error)
 	ExplainPlacement(ctx context.Context, handle string, without []string) (*model.PlacementExplanation, error)
 	Memory(ctx context.Context, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) (*model.MemoryConnection, error)
@@ -1711,6 +1730,56 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Forgotten.Why(childComplexity), true
+
+	case "Integration.findings":
+		if e.ComplexityRoot.Integration.Findings == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Integration.Findings(childComplexity), true
+	case "Integration.kind":
+		if e.ComplexityRoot.Integration.Kind == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Integration.Kind(childComplexity), true
+	case "Integration.since":
+		if e.ComplexityRoot.Integration.Since == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Integration.Since(childComplexity), true
+	case "Integration.state":
+		if e.ComplexityRoot.Integration.State == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Integration.State(childComplexity), true
+	case "Integration.why":
+		if e.ComplexityRoot.Integration.Why == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Integration.Why(childComplexity), true
+
+	case "IntegrationFinding.fix":
+		if e.ComplexityRoot.IntegrationFinding.Fix == nil {
+			break
+		}
+
+		return e.ComplexityRoot.IntegrationFinding.Fix(childComplexity), true
+	case "IntegrationFinding.problem":
+		if e.ComplexityRoot.IntegrationFinding.Problem == nil {
+			break
+		}
+
+		return e.ComplexityRoot.IntegrationFinding.Problem(childComplexity), true
+	case "IntegrationFinding.seat":
+		if e.ComplexityRoot.IntegrationFinding.Seat == nil {
+			break
+		}
+
+		return e.ComplexityRoot.IntegrationFinding.Seat(childComplexity), true
 
 	case "Job.answer":
 		if e.ComplexityRoot.Job.Answer == nil {
@@ -2567,6 +2636,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.RetryJob(childComplexity, args["id"].(string), args["reason"].(*string), args["dryRun"].(*bool)), true
+	case "Mutation.runIntegration":
+		if e.ComplexityRoot.Mutation.RunIntegration == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_runIntegration_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.RunIntegration(childComplexity, args["kind"].(string)), true
 	case "Mutation.runSchedule":
 		if e.ComplexityRoot.Mutation.RunSchedule == nil {
 			break
@@ -2653,6 +2733,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Node.Level(childComplexity), true
+	case "Node.posture":
+		if e.ComplexityRoot.Node.Posture == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Node.Posture(childComplexity), true
 	case "Node.presenceExpiresAt":
 		if e.ComplexityRoot.Node.PresenceExpiresAt == nil {
 			break
@@ -3183,6 +3269,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.HolderAt(childComplexity, args["handle"].(string), args["at"].(model.PointInTime)), true
+	case "Query.integrations":
+		if e.ComplexityRoot.Query.Integrations == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Query.Integrations(childComplexity), true
 
 	case "Query.job":
 		if e.ComplexityRoot.Query.Job == nil {
@@ -4658,6 +4750,8 @@ type Query {
     "Number of the revision; the active one when left out."
     revision: Int
   ): CompanyRevision
+  "The company's integrations, by kind. Their results are read from the log's leader."
+  integrations: [Integration!]
   "Revisions of the company, newest first."
   companyRevisions(
     "How many at most, 1 to 500."
@@ -4867,8 +4961,37 @@ type Event {
   data: JSON
 }
 
+"The newest result of an integration."
+type Integration {
+  "Its name in the company document, or slack."
+  kind: ID!
+  "One of unknown (no pass yet), ready, needs_action and failed."
+  state: String!
+  "When the result last changed; null before the first pass."
+  since: Time
+  "What needs action."
+  findings: [IntegrationFinding!]!
+  "Why the pass failed."
+  why: String
+}
+
+"Something about an integration that a person has to fix."
+type IntegrationFinding {
+  "The seat that it concerns, if any."
+  seat: String
+  "What is wrong."
+  problem: String!
+  "What to do."
+  fix: String
+}
+
 "What can be done."
 type Mutation {
+  "Runs a pass of an integration and waits for it, up to two minutes. Refused with HELD while another pass of that kind runs."
+  runIntegration(
+    "Which integration."
+    kind: ID!
+  ): Integration!
   "Sends mail to a seat's inbox. With wait, answers when the turn has completed or the time is up. REFUSED when the seat is unknown or a human's: extensions.refusal says which, extensions.nearest lists handles that may have been meant."
   sendMessage(
     "Handle of the seat."
@@ -5454,6 +5577,8 @@ type Node {
   seatsWithdrawn: Boolean!
   "Revision of the company that the node has applied, mailboxes and all; null until it says."
   companyRevision: Int
+  "Whether it runs the newest revision: current, behind, or, if that failed to apply, shed, stuck or isolated. Null until it says."
+  posture: String
   "Those seats, by handle."
   seats(
     "How many at most, 1 to 500."
@@ -6956,6 +7081,34 @@ func (ec *executionContext) childFields_Fleet(ctx context.Context, field graphql
 	return nil, fmt.Errorf("no field named %q was found under type Fleet", field.Name)
 }
 
+func (ec *executionContext) childFields_Integration(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "kind":
+		return ec.fieldContext_Integration_kind(ctx, field)
+	case "state":
+		return ec.fieldContext_Integration_state(ctx, field)
+	case "since":
+		return ec.fieldContext_Integration_since(ctx, field)
+	case "findings":
+		return ec.fieldContext_Integration_findings(ctx, field)
+	case "why":
+		return ec.fieldContext_Integration_why(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Integration", field.Name)
+}
+
+func (ec *executionContext) childFields_IntegrationFinding(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "seat":
+		return ec.fieldContext_IntegrationFinding_seat(ctx, field)
+	case "problem":
+		return ec.fieldContext_IntegrationFinding_problem(ctx, field)
+	case "fix":
+		return ec.fieldContext_IntegrationFinding_fix(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type IntegrationFinding", field.Name)
+}
+
 func (ec *executionContext) childFields_Job(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "id":
@@ -7278,6 +7431,8 @@ func (ec *executionContext) childFields_Node(ctx context.Context, field graphql.
 		return ec.fieldContext_Node_seatsWithdrawn(ctx, field)
 	case "companyRevision":
 		return ec.fieldContext_Node_companyRevision(ctx, field)
+	case "posture":
+		return ec.fieldContext_Node_posture(ctx, field)
 	case "seats":
 		return ec.fieldContext_Node_seats(ctx, field)
 	}
@@ -8737,6 +8892,20 @@ func (ec *executionContext) field_Mutation_retryJob_args(ctx context.Context, ra
 		return nil, err
 	}
 	args["dryRun"] = arg2
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_runIntegration_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "kind",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["kind"] = arg0
 	return args, nil
 }
 
@@ -13106,6 +13275,199 @@ func (ec *executionContext) fieldContext_Forgotten_why(_ context.Context, field 
 	return graphql.NewScalarFieldContext("Forgotten", field, false, false, "String")
 }
 
+func (ec *executionContext) _Integration_kind(ctx context.Context, field graphql.CollectedField, obj *model.Integration) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Integration_kind(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Kind, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Integration_kind(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Integration", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Integration_state(ctx context.Context, field graphql.CollectedField, obj *model.Integration) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Integration_state(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.State, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Integration_state(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Integration", field, false, false, "String")
+}
+
+func (ec *executionContext) _Integration_since(ctx context.Context, field graphql.CollectedField, obj *model.Integration) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Integration_since(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Since, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Integration_since(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Integration", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Integration_findings(ctx context.Context, field graphql.CollectedField, obj *model.Integration) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Integration_findings(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Findings, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.IntegrationFinding) graphql.Marshaler {
+			return ec.marshalNIntegrationFinding2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐIntegrationFindingᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Integration_findings(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Integration",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_IntegrationFinding(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Integration_why(ctx context.Context, field graphql.CollectedField, obj *model.Integration) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Integration_why(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Why, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Integration_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Integration", field, false, false, "String")
+}
+
+func (ec *executionContext) _IntegrationFinding_seat(ctx context.Context, field graphql.CollectedField, obj *model.IntegrationFinding) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_IntegrationFinding_seat(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Seat, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_IntegrationFinding_seat(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("IntegrationFinding", field, false, false, "String")
+}
+
+func (ec *executionContext) _IntegrationFinding_problem(ctx context.Context, field graphql.CollectedField, obj *model.IntegrationFinding) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_IntegrationFinding_problem(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Problem, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_IntegrationFinding_problem(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("IntegrationFinding", field, false, false, "String")
+}
+
+func (ec *executionContext) _IntegrationFinding_fix(ctx context.Context, field graphql.CollectedField, obj *model.IntegrationFinding) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_IntegrationFinding_fix(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Fix, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_IntegrationFinding_fix(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("IntegrationFinding", field, false, false, "String")
+}
+
 func (ec *executionContext) _Job_id(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -15582,6 +15944,50 @@ func (ec *executionContext) fieldContext_MemorySize_rows(_ context.Context, fiel
 	return fc, nil
 }
 
+func (ec *executionContext) _Mutation_runIntegration(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_runIntegration(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().RunIntegration(ctx, fc.Args["kind"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Integration) graphql.Marshaler {
+			return ec.marshalNIntegration2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐIntegration(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_runIntegration(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Integration(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_runIntegration_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Mutation_sendMessage(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -17041,6 +17447,29 @@ func (ec *executionContext) _Node_companyRevision(ctx context.Context, field gra
 }
 func (ec *executionContext) fieldContext_Node_companyRevision(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Node", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Node_posture(ctx context.Context, field graphql.CollectedField, obj *model.Node) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Node_posture(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Posture, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Node_posture(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Node", field, false, false, "String")
 }
 
 func (ec *executionContext) _Node_seats(ctx context.Context, field graphql.CollectedField, obj *model.Node) (ret graphql.Marshaler) {
@@ -19327,6 +19756,38 @@ func (ec *executionContext) fieldContext_Query_company(ctx context.Context, fiel
 	if fc.Args, err = ec.field_Query_company_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_integrations(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_integrations(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Query().Integrations(ctx)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Integration) graphql.Marshaler {
+			return ec.marshalOIntegration2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐIntegrationᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Query_integrations(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Integration(ctx, field)
+		},
 	}
 	return fc, nil
 }
@@ -26524,6 +26985,102 @@ func (ec *executionContext) _Forgotten(ctx context.Context, sel ast.SelectionSet
 	return out
 }
 
+var integrationImplementors = []string{"Integration"}
+
+func (ec *executionContext) _Integration(ctx context.Context, sel ast.SelectionSet, obj *model.Integration) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, integrationImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Integration")
+		case "kind":
+			out.Values[i] = ec._Integration_kind(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "state":
+			out.Values[i] = ec._Integration_state(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "since":
+			out.Values[i] = ec._Integration_since(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "findings":
+			out.Values[i] = ec._Integration_findings(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "why":
+			out.Values[i] = ec._Integration_why(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var integrationFindingImplementors = []string{"IntegrationFinding"}
+
+func (ec *executionContext) _IntegrationFinding(ctx context.Context, sel ast.SelectionSet, obj *model.IntegrationFinding) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, integrationFindingImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("IntegrationFinding")
+		case "seat":
+			out.Values[i] = ec._IntegrationFinding_seat(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "problem":
+			out.Values[i] = ec._IntegrationFinding_problem(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "fix":
+			out.Values[i] = ec._IntegrationFinding_fix(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var jobImplementors = []string{"Job"}
 
 func (ec *executionContext) _Job(ctx context.Context, sel ast.SelectionSet, obj *model.Job) graphql.Marshaler {
@@ -27552,6 +28109,13 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 		switch field.Name {
 		case "__typename":
 			out.Values[i] = graphql.MarshalString("Mutation")
+		case "runIntegration":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_runIntegration(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		case "sendMessage":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_sendMessage(ctx, field)
@@ -27825,6 +28389,11 @@ func (ec *executionContext) _Node(ctx context.Context, sel ast.SelectionSet, obj
 			}
 		case "companyRevision":
 			out.Values[i] = ec._Node_companyRevision(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "posture":
+			out.Values[i] = ec._Node_posture(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
@@ -28587,6 +29156,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, false,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_company(ctx, field)
+				})
+		case "integrations":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_integrations(ctx, field)
 				})
 		case "companyRevisions":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
@@ -30981,6 +31556,38 @@ func (ec *executionContext) marshalNInt2int(ctx context.Context, sel ast.Selecti
 	return res
 }
 
+func (ec *executionContext) marshalNIntegration2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐIntegration(ctx context.Context, sel ast.SelectionSet, v *model.Integration) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Integration!")
+		return graphql.Null
+	}
+	return ec._Integration(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNIntegrationFinding2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐIntegrationFindingᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.IntegrationFinding) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNIntegrationFinding2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐIntegrationFinding(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNIntegrationFinding2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐIntegrationFinding(ctx context.Context, sel ast.SelectionSet, v *model.IntegrationFinding) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "IntegrationFinding!")
+		return graphql.Null
+	}
+	return ec._IntegrationFinding(ctx, sel, v)
+}
+
 func (ec *executionContext) unmarshalNJSON2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJSON(ctx context.Context, v any) (model.JSON, error) {
 	var res model.JSON
 	err := res.UnmarshalGQL(v)
@@ -32291,6 +32898,25 @@ func (ec *executionContext) marshalOInt2ᚖint(ctx context.Context, sel ast.Sele
 	_ = ctx
 	res := graphql.MarshalInt(*v)
 	return res
+}
+
+func (ec *executionContext) marshalOIntegration2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐIntegrationᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Integration) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNIntegration2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐIntegration(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
 }
 
 func (ec *executionContext) unmarshalOJSON2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJSON(ctx context.Context, v any) (model.JSON, error) {

@@ -28,6 +28,7 @@ type Node struct {
 	SeatsHeld   *int
 
 	SeatsWithdrawn  bool
+	Posture         *string
 	CompanyRevision *int
 	Silence         *Silence
 

@@ -19,6 +19,7 @@ var pure = []string{"internal/budget", "internal/job", "internal/level", "intern
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
+	"internal/posture", "internal/integration",
 	"internal/upgrade",
 	"internal/sandbox", "internal/jobhost",
 	"internal/hook", "internal/schedule", "internal/slack",
@@ -110,8 +111,12 @@ var folders = map[string]folderRule{
 		"a seat's memory is told about tenures; it may not reach into the host"},
 	"transcript": {[]string{"internal/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
 		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
-	"graph": {[]string{"internal/job", "internal/budget", "internal/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
+	"graph": {[]string{"internal/job", "internal/budget", "internal/posture", "internal/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
 		"the API reads views and sends commands; broker, store and host come as interfaces"},
+	"internal/posture": {[]string{"events"},
+		"a posture is decided from revision numbers alone"},
+	"internal/integration": {[]string{"events", "refusal", "aggregates", "company", "commands", "duty", "child", "plain", "internal/peer"},
+		"a pass holds a worker lease and runs a program; it runs no seats"},
 	"replay": {[]string{"events", "placement", "projections", "audit", "company", "badgerstore", "knowledge", "graph", "roster", "web"},
 		"an exported history is read with what nodes read theirs with, and without anything that runs a seat"},
 	"metrics": {[]string{"internal/budget", "events", "placement", "projections", "seat", "turn"},
@@ -137,7 +142,7 @@ var folders = map[string]folderRule{
 		"every node registers its company's mailboxes, whatever runs there"},
 	"operate": {[]string{"internal/job", "internal/upgrade", "internal/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
 		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
-	"process": {[]string{"internal/job", "internal/jobhost", "internal/meter", "internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
+	"process": {[]string{"internal/job", "internal/jobhost", "internal/meter", "internal/posture", "internal/integration", "internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
 		"lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir"},
 		"a node runs without a command line, and asks no other through its API"},
 	"bench":           {[]string{everything}, "measures whatever there is"},

@@ -172,6 +172,8 @@ func about(subject string) (text, seat string) {
 		return rest[2] + ":" + rest[3], ""
 	case rest[0] == "fleet" && rest[1] == "saga" && len(rest) == 4:
 		return rest[3], rest[3]
+	case rest[0] == "fleet" && rest[1] == "integration" && len(rest) == 3:
+		return "integration:" + rest[2], ""
 	case rest[0] == "fleet" && len(rest) > 2 && rest[1] != "run":
 		return rest[2], rest[2] // host, mailbox, parked
 	case rest[0] == "fleet":

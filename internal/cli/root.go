@@ -87,7 +87,7 @@ Exit codes: 0 success, 1 failure, 2 wrong usage, 3 stopped by force (its
 seats lapse after one lease TTL), 4 timed out, 75 the node stalled (restart it),
 78 bad configuration (a restart does not help).`
 
-const rootExample = `  tenure dev
+const rootExample = ` tenure dev
   tenure send writer --data '{"text":"hello"}' --wait
   tenure fleet
   tenure seat stop writer
@@ -108,7 +108,7 @@ func (c *cli) rootCommand() *cobra.Command {
 	c.addGlobalFlags(root.PersistentFlags())
 	root.AddCommand(
 		withoutArgs(dev.Command(buildVersion())), runCommand(),
-		c.openCommand(), c.sendCommand(), c.scheduleCommand(), c.slackCommand(), c.fleetCommand(), c.usageCommand(), c.nodeCommand(), c.seatCommand(), c.companyCommand(),
+		c.openCommand(), c.sendCommand(), c.scheduleCommand(), c.slackCommand(), c.fleetCommand(), c.usageCommand(), c.nodeCommand(), c.seatCommand(), c.companyCommand(), c.integrationCommand(),
 		c.sagaCommand(), c.inboxCommand(), c.mailboxCommand(), c.memoryCommand(), c.callCommand(), c.jobCommand(),
 		c.eventCommand(), c.auditCommand(), c.replayCommand(), group(configCommand()), c.mcpCommand(), c.versionCommand(),
 	)

@@ -1,0 +1,18 @@
+package commands
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// Integration reads an integration's newest events.IntegrationJudged from the log's leader.
+func (s *Shell) Integration(ctx context.Context, kind string) (r events.Recorded, found bool, err error) {
+	return s.newest(ctx, events.StreamFleet, s.subjects.Integration(kind))
+}
+
+// RecordIntegration stores the result of a pass. It is refused once t has ended.
+func (s *Shell) RecordIntegration(ctx context.Context, t Tenure, e events.IntegrationJudged) error {
+	e.Epoch, e.Owner = t.Epoch, t.Owner
+	return s.onTenure(ctx, t, e)
+}

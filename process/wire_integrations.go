@@ -1,0 +1,54 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/duty"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/integration"
+	"github.com/seat-tenure/tenure/internal/posture"
+)
+
+// workerOwner, followed by the name of a worker lease, owns the programs that run under that lease. No handle has a dot.
+const workerOwner = "worker."
+
+func (n *Node) wireIntegrations() {
+	n.integrations = integration.NewService(&integration.Reconciler{
+		Shell: n.shell, Leases: n.duties, Company: n.roster.InForce, Confirm: n.posture.Confirm, Check: n.checkIntegration, Log: n.Log,
+	}, n.bus, slices.Contains(n.Config.Node.Roles, roleWorkers))
+}
+
+func (n *Node) integrationDuty() duty.Duty {
+	return duty.Duty{
+		Name: integration.Duty, Every: integration.TickInterval,
+		Tick: func(ctx context.Context) error { return n.integrations.Tick(ctx) },
+		Ready: func() bool {
+			c, _ := n.roster.Current()
+			return len(c.Integrations) > 0 && n.posture.State() == posture.Current
+		},
+	}
+}
+
+func (n *Node) checkIntegration(ctx context.Context, c company.Company, spec company.IntegrationSpec, in integration.Input) ([]events.PassFinding, error) {
+	switch {
+	case n.Integrate != nil:
+		return n.Integrate(ctx, in.Kind, in.Revision, in.Epoch)
+	case spec.Kind == company.SlackIntegration:
+		return nil, errors.ErrUnsupported
+	}
+	owner := workerOwner + events.ProvisionLease(spec.Kind).ID
+	if err := n.Started.EndChildren(ctx, owner); err != nil { // of an earlier pass
+		return nil, err
+	}
+	env, err := n.env(company.Role{Secrets: spec.Secrets, Env: spec.Env})(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return integration.RunProgram(ctx, child.Program{
+		Command: spec.Exec, Env: env.Vars, Hide: child.Hide{env.Hide}, Mark: n.mark(), Of: owner, Epoch: in.Epoch, Log: n.Log.With("kind", spec.Kind),
+	}, in)
+}

@@ -1,0 +1,31 @@
+package process
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/posture"
+)
+
+func (n *Node) newPosture() *posture.Monitor {
+	return &posture.Monitor{
+		Revisions: func() posture.Revisions {
+			return posture.Revisions{Failed: n.roster.Failed(), Applied: n.roster.Applied(), Peer: n.host.PeerRevision()}
+		},
+		Newest: func(ctx context.Context) (uint64, error) {
+			r, _, err := n.shell.Company(ctx)
+			newest, _ := r.Event.(events.CompanyApplied)
+			return newest.Revision, err
+		},
+		Changed: func(s posture.State) {
+			if !s.Failed() {
+				s = "" // the revision in the presence tells current from behind
+			}
+			n.host.SetPosture(string(s), s.Withdrawn())
+		},
+		Retry: n.roster.Retry, Log: n.Log,
+	}
+}
+
+// Posture returns the node's config posture: current, behind, shed, stuck or isolated.
+func (n *Node) Posture() string { return string(n.posture.State()) }
