@@ -31,6 +31,8 @@ type Memories interface {
 
 const maxRecalled = 20 // rows that one search finds
 
+const maxRecallQuery = 32_000 // bytes; a query may be a whole mail
+
 // Memory lists rows.
 func (q queryResolver) Memory(ctx context.Context, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) (*model.MemoryConnection, error) {
 	ask := knowledge.Inquiry{Want: knowledge.WantRows, Kinds: memoryKinds(kinds)}
@@ -148,8 +150,8 @@ func (q queryResolver) Recall(ctx context.Context, handle, query string, kinds [
 	if err != nil {
 		return nil, err
 	}
-	if strings.TrimSpace(query) == "" || len(query) > events.MaxNote {
-		return nil, model.Badf("query", "write words to search for, %d bytes at most", events.MaxNote)
+	if strings.TrimSpace(query) == "" || len(query) > maxRecallQuery {
+		return nil, model.Badf("query", "write words to search for, %d bytes at most", maxRecallQuery)
 	}
 	ask := knowledge.Inquiry{Want: knowledge.WantHits, Words: query, Kinds: memoryKinds(kinds), Limit: limit}
 	if since != nil {
