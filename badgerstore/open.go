@@ -26,9 +26,9 @@ const (
 	keyCheckpoint = "!checkpoint/"
 )
 
-// formatVersion numbers how this package keeps rows; projections.SchemaVersion
-// numbers the rows. Stores of version 1 may lack events that their reader skipped.
-const formatVersion = 2
+// formatVersion numbers the rows and how this package keeps them. Stores of version 1 may lack events that
+// their reader skipped; those of version 2 lack the fields of feature level 2.
+const formatVersion = 3
 
 // openingFile exists while a store is opened and checked, and counts the
 // starts that have not come through.

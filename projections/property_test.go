@@ -241,8 +241,8 @@ func checkHolders(t *rapid.T, v projections.View, handle string, edges []events.
 	}
 }
 
-// The form of rows is frozen per SchemaVersion: a store keeps rows of older
-// builds. If this fails, raise SchemaVersion and write a new golden file
+// The form of rows is frozen: a store keeps rows of older
+// builds. If this fails, raise formatVersion in badgerstore and rewrite the golden file
 // (make golden).
 func TestRowsGolden(t *testing.T) {
 	rows := rowstest.Memory{}

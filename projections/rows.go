@@ -10,9 +10,9 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// SchemaVersion numbers the form of keys and rows. Every change of either
-// raises it; a store of another version is rebuilt, not migrated.
-const SchemaVersion = 11
+// SchemaVersion numbers the form of keys and rows. Its value is released, so a change of either now raises
+// formatVersion in package badgerstore. A store of another version is rebuilt, not migrated.
+const SchemaVersion = 10
 
 // Rows is the inside of one transaction of a store: it reads what it wrote.
 type Rows interface {
