@@ -39,6 +39,7 @@ CI_SIM        := 2000
 CI_ROBUST     := 2100
 CI_AGENTS     := 2400
 CI_WEB        := 2550
+CI_COMPAT     := 2700
 
 # Seeds that `make sim` plays, and the first of them. The stage of `make ci` plays
 # for SIM_FOR, and fails if that is less than SIM_LEAST.
@@ -139,6 +140,10 @@ robust-budget: ## a short run for `make ci`; where namespaces are not allowed, p
 agents: ## Claude Code, Codex and the agents of the how-to pages at work, with a scripted model (npm, Node.js, Python); NO_AGENTS='reason' leaves them out
 	@$(if $(NO_AGENTS),echo 'agents: left out because: $(NO_AGENTS)',tools/agents/run $(CURDIR)/.cache/agents)
 
+.PHONY: compat
+compat: ## this build against the released ones: Go API, commands, data, rolling upgrades (needs the git history); ONLY=pattern
+	@tools/compat .cache/compat $(if $(ONLY),-run '$(ONLY)') | tools/expect '^--- PASS: $(if $(ONLY),,TestRollingUpgrade)'
+
 .PHONY: fuzz
 fuzz: ## each fuzz target in turn, FUZZTIME (30s) each
 	tools/fuzz $(FUZZTIME)
@@ -232,6 +237,7 @@ ci: ## all that must pass before a change lands, in less than 45 minutes
 	@$(STAGE) robust $(CI_ROBUST) $(MAKE) --no-print-directory robust-budget
 	@$(STAGE) agents $(CI_AGENTS) $(MAKE) --no-print-directory agents
 	@$(STAGE) web $(CI_WEB) $(MAKE) --no-print-directory web-test
+	@$(STAGE) compat $(CI_COMPAT) $(MAKE) --no-print-directory compat
 
 .PHONY: clean
 clean: ## remove what was built, tools and lint cache too; ./data stays

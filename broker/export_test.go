@@ -115,3 +115,12 @@ func StoppedBy(line string) bool {
 var WhileSilent = whileSilent
 
 var VersionBelow = versionBelow
+
+// Compacted reports for each configured stream whether a message may replace an earlier one.
+func Compacted() map[events.Stream]bool {
+	all := map[events.Stream]bool{}
+	for _, s := range allSettings("acme") {
+		all[s.stream] = s.perSubj > 0 && !s.once
+	}
+	return all
+}

@@ -91,11 +91,13 @@ func broken(old, now *ast.Schema) []string {
 	return lost
 }
 
-// TestSchemaOnlyGrows holds the schema against the one that was released: what
-// clients use of it stays. After a release, copy schema.graphql over it.
+// TestSchemaOnlyGrows holds the schema against those that were released: what
+// clients use of them stays. After a release, add a copy of schema.graphql.
 func TestSchemaOnlyGrows(t *testing.T) {
-	for _, lost := range broken(load(t, "../testdata/schema/released.graphql"), load(t, "../schema.graphql")) {
-		t.Error(lost)
+	for _, release := range []string{"released", "b510d6b4"} {
+		for _, lost := range broken(load(t, "../testdata/schema/"+release+".graphql"), load(t, "../schema.graphql")) {
+			t.Errorf("%s: %s", release, lost)
+		}
 	}
 }
 

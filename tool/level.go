@@ -3,10 +3,8 @@ package tool
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 
 	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/refusal"
 )
 
 // Leveled returns t with a check before each call that the fleet has the tool's feature level. Tools of MCP
@@ -17,11 +15,7 @@ func Leveled(t Tool, require func(ctx context.Context, needs int, what string) e
 		return t
 	}
 	t.call = func(ctx context.Context, c Call, raw json.RawMessage) (any, error) {
-		err := require(ctx, needs, "this tool")
-		if refusal.Is(err, refusal.NeedsUpgrade) { // agents see only the text
-			return nil, fmt.Errorf("%s refused (%s): %w", t.Name, refusal.NeedsUpgrade, err)
-		}
-		if err != nil {
+		if err := require(ctx, needs, "the tool "+t.Name); err != nil {
 			return nil, err
 		}
 		return call(ctx, c, raw)

@@ -79,7 +79,8 @@ func (cl *Client) Would(ctx context.Context, act string, arguments map[string]an
 }
 
 func (d done) refusal() error {
-	return fmt.Errorf("%w (%s)", &refusal.Error{Code: d.Code, Message: plain.Text(d.Message)}, plain.Text(string(d.Code)))
+	message := strings.TrimSuffix(d.Message, " ("+string(d.Code)+")")
+	return fmt.Errorf("%w (%s)", &refusal.Error{Code: d.Code, Message: plain.Text(message)}, plain.Text(string(d.Code)))
 }
 
 func (cl *Client) operate(ctx context.Context, act string, arguments map[string]any, fields string) (done, error) {

@@ -15,6 +15,20 @@ var violations = map[string]struct {
 		broken: map[string]string{"extras/a.go": "package extras"},
 		fine:   map[string]string{"broker/deep/a.go": "package deep", "natstest/a.go": "package natstest", "root.go": "package tenure"},
 	},
+	"stream lists": {
+		broken: map[string]string{
+			"audit/a.go": `package audit; var a = []events.Stream{events.StreamFleet, events.StreamWork}`,
+			"audit/b.go": `package audit; var b = []string{string(events.StreamFleet), "DEAD"}`,
+		},
+		fine: map[string]string{"audit/c.go": `package audit; var c = []events.Stream{events.StreamFleet}`},
+	},
+	"tool levels": {
+		broken: map[string]string{
+			"tool/a.go": `package tool; var a = New("teleport")`,
+			"turn/a.go": `package turn; import "github.com/seat-tenure/tenure/tool"; const n = "teleport"; var a = tool.New[int](n)`,
+		},
+		fine: map[string]string{"tool/b.go": `package tool; const n = "send"; var b = New(n)`},
+	},
 	"our imports": {
 		broken: map[string]string{
 			"events/a.go":           `package events; import "github.com/seat-tenure/tenure/placement"`,

@@ -147,6 +147,7 @@ var folders = map[string]folderRule{
 		"a node runs without a command line, and asks no other through its API"},
 	"bench":           {[]string{everything}, "measures whatever there is"},
 	"sim":             {[]string{everything}, "drives whatever there is"},
+	"internal/compat": {nil, "runs released builds beside this one; it has only tests"},
 	"internal/proof":  {nil, "puts faults into the source and runs what must notice; it knows files, not packages"},
 	"internal/robust": {[]string{everything}, "breaks whatever there is"},
 }
@@ -222,6 +223,8 @@ var checks = map[string]func(tree) []string{
 	"func size":    checkFuncSize,
 	"package docs": checkPackageDocs,
 	"examples":     checkExamples,
+	"stream lists": checkStreamLists,
+	"tool levels":  checkToolLevels,
 	"names":        checkNames,
 	"test package": checkTestPackages,
 }

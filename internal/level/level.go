@@ -29,14 +29,14 @@ const Header = "Tenure-Level"
 // Advice tells an operator how to raise the level.
 const Advice = "upgrade every node, then run `tenure fleet upgrade`"
 
-// Error refuses a feature above the fleet's level.
+// Error refuses a feature above the fleet's level. Its text ends with its code, because agents see only the text.
 type Error struct {
 	What        string
 	Needs, Have int
 }
 
 func (e *Error) Error() string {
-	return fmt.Sprintf("feature level %d is needed for %s, and the fleet is at level %d: %s", e.Needs, e.What, e.Have, Advice)
+	return fmt.Sprintf("feature level %d is needed for %s, and the fleet is at level %d: %s (%s)", e.Needs, e.What, e.Have, Advice, e.Refusal())
 }
 
 // Refusal returns the code of the refusal.

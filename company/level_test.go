@@ -1,0 +1,60 @@
+package company_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+func TestEveryKeyDeclaresItsLevel(t *testing.T) {
+	keys := allKeys(t, "", "%")
+	for _, key := range keys {
+		_, declared := level.Declared(level.Key, key)
+		covered := slices.ContainsFunc(level.Names(level.Key, level.Max), func(parent string) bool {
+			return strings.HasPrefix(key, parent+".") || strings.HasPrefix(key, parent+"[")
+		})
+		if !declared && !covered {
+			t.Errorf("add `key %s` to a file in internal/level/features/%d", key, level.Max)
+		}
+	}
+	for _, key := range level.Names(level.Key, level.Base) {
+		if !strings.HasSuffix(key, "*") && !slices.Contains(keys, key) {
+			t.Errorf("the released key %s is gone", key)
+		}
+	}
+}
+
+func TestCheckLevel(t *testing.T) {
+	// Names that users choose are no keys, even where they look like new ones.
+	const released = `company: {name: Acme}
+servers:
+  sandbox: {url: "http://127.0.0.1:1/mcp", headers: {approve: x}, reads: [a]}
+  hooks: {command: [x], env: {memory: x}}
+roles:
+  - {handle: ada, kind: human}
+  - handle: dev
+    runner: {cli: {command: [x, "{url}"], env: {budget: "{token}"}}, prompt: p}
+    placement: {labels: {slack: x}}
+    secrets: {schedules: x}
+    env: {sandbox: x}
+    servers: [sandbox]
+`
+	const newer = released + "    supervisor: ada\n"
+	if _, err := company.Parse("", []byte(newer)); err != nil {
+		t.Fatal(err)
+	}
+	if err := company.CheckLevel([]byte(released), level.Base); err != nil {
+		t.Error(err)
+	}
+	if err := company.CheckLevel([]byte(newer), level.Two); err != nil {
+		t.Error(err)
+	}
+	err := company.CheckLevel([]byte(newer), level.Base)
+	if !refusal.Is(err, refusal.NeedsUpgrade) || !strings.Contains(err.Error(), "for roles[1].supervisor (line 13), and the fleet") {
+		t.Errorf("got %v, want a refusal that names the key", err)
+	}
+}

@@ -1,0 +1,115 @@
+package compat_test
+
+import (
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/cmd/node/client" //nolint:staticcheck // the deprecated package is under test
+	"github.com/seat-tenure/tenure/events"
+)
+
+const (
+	firstCompany = `roles:
+  - {handle: sink, runner: $note}
+  - {handle: idle, runner: $note}
+`
+	previousCompany = firstCompany + `  - {handle: keeper, runner: $keep}
+  - {handle: buyer, runner: $cut, servers: [shop]}
+servers: {shop: $shop}
+`
+)
+
+// storeMail leaves the seat idle paused, with completed, parked and waiting mail.
+func (n *node) storeMail() {
+	n.do("send idle --id done --wait")
+	n.do(`send idle --id odd --type odd --data '{"text":"parked"}'`)
+	n.await("inbox parked idle -o json", `"odd"`)
+	n.do("seat pause idle --reason holiday")
+	n.await("seat show idle -o json", `"paused": true`)
+	n.do("send sink --id barrier --wait") // by now the inbox has heard of the pause, too
+	n.do(`send idle --id w1 --data '{"text":"waiting"}'`)
+	n.do("send idle --id w2")
+}
+
+// storeMemory leaves a note, and a turn that has acted and still runs.
+func (n *node) storeMemory() {
+	n.do("send keeper --id fact --wait")
+	n.do("send buyer --id order")
+	eventually(n.t, "the buyer has acted", func() bool { return len(n.lines("turns")) == 1 && len(n.lines("sink")) == 2 })
+	n.await("call ls buyer -o json", "ordered")
+	n.do("send sink --id flush --wait")
+}
+
+// wantMail checks that what storeMail left is there, before and after the upgrade, and is worked on once.
+func (n *node) wantMail() {
+	for _, level := range []string{"1", "2"} {
+		n.await("seat show idle -o json", `"HELD"`)
+		n.do("fleet -o json", "\n  \"level\": "+level)
+		n.do("seat show idle -o json", `"paused": true`)
+		n.do("inbox ls idle -o json", `"w1"`, `"w2"`)
+		n.do("inbox peek idle -o json", "waiting")
+		n.do("inbox parked idle -o json", `"odd"`)
+		n.await("fleet upgrade", "accepted")
+		n.stop(syscall.SIGTERM).start(current).ready()
+	}
+	n.do("seat resume idle --reason back")
+	n.do("send idle --id done")
+	n.do("send idle --id last --wait")
+	if got, want := n.lines("idle"), []string{"done", "w1", "w2", "last"}; !slices.Equal(got, want) {
+		n.t.Errorf("the seat worked on %q, want %q", got, want)
+	}
+	n.do("audit")
+	n.wantNoAlarm("mail_parked", "seats_unplaceable") // the second while the only node is drained
+}
+
+func TestDataOfTheFirstRelease(t *testing.T) {
+	needBuilds(t)
+	t.Parallel()
+	n := newSite(t, firstCompany).node("n").start(first).ready()
+	n.storeMail()
+	n.do("node drain n --reason upgrade")
+	n.stop(syscall.SIGTERM).start(current).ready().wantMail()
+
+	// A program of that time has no token, and knows the stream by its former name.
+	api, err := client.New(n.addr, time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer api.Close()
+	got, _, err := client.AskPart[struct{ Fleet struct{ SeatCount int } }](t.Context(), api, "{ fleet { seatCount } }", nil, time.Second)
+	if err != nil || got.Fleet.SeatCount != 2 {
+		t.Errorf("got %+v, %v; want 2 seats", got, err)
+	}
+	if err := api.Follow(t.Context(), "MEMORY", 0, func(events.Message) error { return io.ErrShortWrite }); !errors.Is(err, io.ErrShortWrite) {
+		t.Errorf("following MEMORY: %v", err)
+	}
+}
+
+func TestDataOfThePreviousRelease(t *testing.T) {
+	needBuilds(t)
+	t.Parallel()
+	n := newSite(t, previousCompany).node("n").start(previous).ready()
+	n.storeMail()
+	n.storeMemory()
+	n.do("event export --file history.jsonl")
+	n.stop(syscall.SIGKILL).start(current).ready()
+
+	n.do("send buyer --id order --wait")
+	if turns := n.lines("turns"); len(turns) != 2 || !strings.Contains(turns[1], `"before":`) || !strings.Contains(turns[1], "ordered") {
+		t.Errorf("the second attempt was not told what the first did: %q", turns)
+	}
+	n.do("send sink --id last --wait")
+	if orders, mail := n.lines("orders"), n.lines("sink"); len(orders) != 1 || len(mail) != 4 {
+		t.Errorf("the cut turn acted twice: orders %q, mail %q", orders, mail)
+	}
+	n.wantMail()
+	n.await("memory recall keeper ferry", "leaves at noon")
+	n.do("memory ls keeper --kind episode -o json", "episode-")
+	n.await("call ls buyer -o json", "ordered")
+	n.do("audit --file history.jsonl")
+}

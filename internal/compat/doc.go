@@ -1,0 +1,4 @@
+// Package compat tests this build against the released ones: their Go API, commands and data directories,
+// and fleets that mix them. It builds the releases from the git history, so `make compat` runs it, and
+// `make test` only tests its comparisons.
+package compat

@@ -1,0 +1,30 @@
+#!/bin/sh
+# agent.sh BEHAVIOUR DIR: an agent that writes the id of each mail that it works on to DIR/SEAT.
+read -r turn
+seat=${turn#*\"seat\":\"}
+seat=${seat%%\"*}
+id=${turn#*\"events\":\[\{\"id\":\"}
+id=${id%%\"*}
+
+call() {
+	printf '{"type":"call","id":"%s","tool":"%s","args":%s}\n' "$1" "$1" "$2"
+	read -r result
+	case $result in *'"ok":true'*) ;; *) echo "$result" >&2 && exit 1 ;; esac
+}
+
+case $1 in
+relay)
+	call send '{"to":"sink"}'
+	;;
+keep)
+	call remember '{"text":"the ferry leaves at noon"}'
+	;;
+cut) # acts, and then waits to be killed on its first attempt
+	call send '{"to":"sink"}'
+	(call shop__order '{}') # a repeat is refused, or answered from the record
+	printf '%s\n' "$turn" >>"$2/turns"
+	case $turn in *'"attempt":1,'*) read -r _; exit 1 ;; esac
+	;;
+esac
+echo "$id" >>"$2/$seat"
+echo '{"type":"done","reply":"ok"}'
