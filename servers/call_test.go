@@ -276,7 +276,7 @@ func TestOAuth(t *testing.T) {
 	t.Parallel()
 	var issued, valid atomic.Int32
 	s := mcptest.New(t, mcptest.Handlers{"tools/call": func(r *mcptest.Request) {
-		if got := r.HTTP.Header.Get("Authorization"); got == fmt.Sprint("Bearer token-", valid.Load()) {
+		if got := r.HTTP.Header.Get("Authorization"); got == fmt.Sprint("Bearer access-token-", valid.Load()) {
 			r.Reply(mcptest.Text(got))
 		} else {
 			r.W.WriteHeader(http.StatusUnauthorized)
@@ -290,7 +290,7 @@ func TestOAuth(t *testing.T) {
 			fmt.Fprintf(w, `{"error":"invalid_client","error_description":%q}`, r.FormValue("client_secret"))
 			return
 		}
-		fmt.Fprintf(w, `{"access_token":"token-%d","expires_in":3600}`, issued.Add(1))
+		fmt.Fprintf(w, `{"access_token":"access-token-%d","expires_in":3600}`, issued.Add(1))
 	}))
 	t.Cleanup(login.Close)
 	with := func(password string) servers.Spec {

@@ -13,7 +13,10 @@ const maxConversation = 8 << 20
 
 // opening returns what the model reads first: its task, its earlier messages if it resumes, and the turn.
 func (m Model) opening(req Request) ([]openai.ChatMessage, error) {
-	said := []openai.ChatMessage{{Role: openai.System, Content: m.Task + tool.Instructions(req.Tools)}}
+	said := []openai.ChatMessage{{Role: openai.System, Content: m.Task}}
+	if instructions := tool.Instructions(req.Tools); instructions != "" {
+		said[0].Content += "\n\n" + instructions
+	}
 	var earlier []openai.ChatMessage
 	if req.Resume != nil && json.Unmarshal(req.Resume.Messages, &earlier) == nil && len(earlier) > 0 {
 		// Some chat templates refuse a user's message directly after a tool's.

@@ -47,8 +47,10 @@ func (e Endpoint) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// maxRedacted is how many of the newest access tokens Redact knows.
-const maxRedacted = 8
+const (
+	maxRedacted = 8 // of the newest access tokens that Redact knows
+	minTokenLen = 8 // shorter ones occur in any text by chance
+)
 
 // Tokens obtains and caches access tokens with the OAuth client credentials grant.
 type Tokens struct {
@@ -111,7 +113,9 @@ func (t *Tokens) Redact(text string) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, token := range t.issued {
-		text = strings.ReplaceAll(text, token, "[secret]")
+		if len(token) >= minTokenLen {
+			text = strings.ReplaceAll(text, token, "[secret]")
+		}
 	}
 	return text
 }
