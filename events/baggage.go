@@ -1,6 +1,7 @@
 package events
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -85,7 +86,8 @@ func (b Baggage) encode(h Header) {
 // Replayed mail starts a new chain.
 func decodeBaggage(h Header) Baggage {
 	b := Baggage{Scope: h.Get(HeaderScope), ReplyTo: h.Get(HeaderReplyTo)}
-	if parent := h.Get(HeaderTraceParent); validBaggage(HeaderTraceParent, parent) == nil {
+	// NATS headers are case-sensitive. The other spellings are those of Go's HTTP carrier and of CloudEvents.
+	if parent := cmp.Or(h.Get(HeaderTraceParent), h.Get("Traceparent"), h.Get("ce-traceparent")); validBaggage(HeaderTraceParent, parent) == nil {
 		b.TraceParent = parent
 	}
 	chain := h.Get(HeaderChain)

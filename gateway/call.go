@@ -183,7 +183,7 @@ func (t *Session) call(ctx context.Context, of tool.Tool, asked request) (result
 		return shown(of, nil, errOver), errOver
 	}
 	defer t.running.Done()
-	until, end := context.WithCancelCause(context.WithoutCancel(ctx))
+	until, end := context.WithCancelCause(context.WithoutCancel(t.ctx)) // with the turn's values, such as its span
 	defer end(nil)
 	defer context.AfterFunc(ctx, func() { end(errGivenUp) })()
 	defer context.AfterFunc(t.ctx, func() { end(errOver) })() //nolint:contextcheck // the turn ends its calls
@@ -201,7 +201,7 @@ func (t *Session) call(ctx context.Context, of tool.Tool, asked request) (result
 	case errors.Is(err, errGivenUp):
 		err = errNotMade
 	case err == nil:
-		value, err = t.do(until, asked.name(), of.Name, asked.Params.Arguments)
+		value, err = t.do(until, asked.name(), of.Name, asked.Params.Arguments) //nolint:contextcheck // until ends with ctx
 	}
 	return shown(of, value, err), err
 }

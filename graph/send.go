@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/tracing"
 )
 
 // Why a message is refused, in extensions.refusal.
@@ -33,6 +34,7 @@ func (m mutationResolver) SendMessage(ctx context.Context, handle, mailType stri
 	mail := events.Mail{
 		Handle: handle, Mailbox: events.Inbox, Type: mailType, Time: time.Now(),
 		Source: string(m.deps.Self), Data: json.RawMessage(data),
+		Baggage: events.Baggage{TraceParent: tracing.TraceParent(ctx)},
 	}
 	if conversation != nil {
 		mail.Conversation = *conversation

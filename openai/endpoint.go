@@ -13,6 +13,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/tracing"
 )
 
 // Endpoint is a URL that answers questions about one model. It is safe for concurrent use.
@@ -67,6 +69,9 @@ func (e *Endpoint) post(ctx context.Context, question any, most int) ([]byte, er
 		return nil, err
 	}
 	request.Header.Set("Content-Type", "application/json")
+	if parent := tracing.TraceParent(ctx); parent != "" {
+		request.Header.Set(tracing.Header, parent)
+	}
 	if e.Key != nil {
 		request.Header.Set("Authorization", "Bearer "+e.Key())
 	}

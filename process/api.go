@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/tracing"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/web"
@@ -25,7 +26,7 @@ func (n *Node) handler() http.Handler {
 	deps := n.apiDeps()
 	mux := http.NewServeMux()
 	mux.Handle("/metrics", graph.Beside(deps, n.Metrics.Handler()))
-	mux.Handle("/", graph.New(deps))
+	mux.Handle("/", tracing.Handler(graph.New(deps)))
 	mux.Handle("GET /{$}", web.Handler())
 	mux.Handle("GET /assets/", web.Handler())
 	return mux

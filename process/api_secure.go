@@ -35,6 +35,9 @@ func CheckFiles(cfg config.Config) error {
 	if _, err := endpointKey("embeddings", cfg.Embeddings.EndpointSection, nil); err != nil {
 		return err
 	}
+	if _, err := tracingHeaders(cfg.Tracing, nil); err != nil {
+		return err
+	}
 	if _, err := endpointKey("chat", cfg.Chat, nil); err != nil {
 		return err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/gateway"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/sandbox"
+	"github.com/seat-tenure/tenure/internal/tracing"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/part"
@@ -74,6 +75,8 @@ type Given struct {
 	Parts  []part.Part                    // what each seat has besides its inbox
 	Runner func(company.Role) turn.Runner // runs a seat's turns; nil: the programs that the company names
 	Prune  time.Duration                  // between two prunings of renewals; 0: retentionEvery
+
+	tracer tracing.Tracer
 }
 
 // API is where a node serves its API, and for whom.

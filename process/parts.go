@@ -58,6 +58,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 	worker.Unrecorded = (&unrecorded{n: n}).proves
 	n.wireSlack(worker)
 	n.wireBudget(worker)
+	worker.Trace(n.tracer, agents{n}.provider)
 	n.inboxes = turn.NewInboxes(worker, n.mail, n.Started, n.Log)
 	n.inboxes.Watch = n.Watchdog.Watch
 	n.pauses = &turn.Pauses{Inboxes: n.inboxes, View: n.Views.View}

@@ -45,7 +45,7 @@ func userOf(role company.Role) (*child.User, error) {
 func (n *Node) hidden() []string {
 	c := n.Config
 	files := []string{
-		c.File, c.DataDir, c.Secrets.Dir, c.API.Tokens, c.API.TLS.Key, c.Hooks.TLS.Key, c.Stream.TLS.Key, c.Stream.Credentials, c.Embeddings.KeyFile, c.Chat.KeyFile, c.Logging.File,
+		c.File, c.DataDir, c.Secrets.Dir, c.API.Tokens, c.API.TLS.Key, c.Hooks.TLS.Key, c.Stream.TLS.Key, c.Stream.Credentials, c.Embeddings.KeyFile, c.Chat.KeyFile, c.Tracing.HeadersFile, c.Logging.File,
 	}
 	if tokens, err := statedir.Path(); err == nil {
 		files = append(files, tokens)

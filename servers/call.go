@@ -9,6 +9,7 @@ import (
 	"net/http"
 
 	"github.com/seat-tenure/tenure/internal/mcpclient"
+	"github.com/seat-tenure/tenure/internal/tracing"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -39,6 +40,9 @@ func (s *server) request(ctx context.Context, method string, params map[string]a
 func (s *server) send(ctx context.Context, l *link, method string, params map[string]any) (json.RawMessage, error) {
 	if method == methodList { // the caller's start timeout applies
 		return l.call(ctx, method, params)
+	}
+	if parent := tracing.TraceParent(ctx); parent != "" {
+		params["_meta"] = map[string]string{tracing.Header: parent}
 	}
 	ctx, cancel := s.within(ctx, cmp.Or(s.Timeout, callFor), "it did not answer")
 	defer cancel()

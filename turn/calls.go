@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/tracing"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -98,6 +99,8 @@ func object(args json.RawMessage) (_ json.RawMessage, is bool) {
 // do has the tool do a call.
 func (c *fencedCalls) do(ctx context.Context, t tool.Tool, name string, args json.RawMessage) (value json.RawMessage, outcome events.CallOutcome, err error) {
 	began := time.Now()
+	ctx, span := tracing.StartTool(ctx, t.Name)
+	defer func() { span.End(callErrorType(outcome)) }()
 	value, err = c.tools.Call(ctx, name, args)
 	outcome = callOutcome(err)
 	c.called(t, outcome, time.Since(began))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/tracing"
 )
 
 // DefaultTimeout is how long a program may take when its role says nothing.
@@ -91,6 +92,9 @@ func (e Exec) settled(ctx context.Context) (_ Exec, err error) {
 		if e.env, err = e.Env(ctx); err != nil {
 			return e, fmt.Errorf("%s %w: %w", e, errNotStarted, err)
 		}
+	}
+	if parent := tracing.TraceParent(ctx); parent != "" {
+		e.env.Vars = append([]string{"TRACEPARENT=" + parent}, e.env.Vars...)
 	}
 	if !e.owned && e.env.User == nil && e.Hidden == nil {
 		return e, nil

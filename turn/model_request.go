@@ -95,7 +95,7 @@ func (r *modelRun) request(ctx context.Context, said []openai.ChatMessage, funct
 	if err := r.calls.Fence(); err != nil { // the check may have waited
 		return openai.ChatMessage{}, err
 	}
-	answer, err := r.Chat.Answer(ctx, said, functions)
+	answer, err := tracedAnswer(ctx, r.Chat, said, functions)
 	attempt.Answered(answer.Usage)
 	r.begun = r.begun || err == nil
 	return answer, err

@@ -50,7 +50,7 @@ func logNames(t *testing.T) (names, errors map[string]bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, dir := range append(dirs, "seat", "child", "servers", "turn", "badgerstore", "broker", "graph", "process", "handoff", "roster", "operate", "commands", "duty", "memory") {
+	for _, dir := range append(dirs, "internal/tracing/otlp", "seat", "child", "servers", "turn", "badgerstore", "broker", "graph", "process", "handoff", "roster", "operate", "commands", "duty", "memory") {
 		files, err := filepath.Glob(filepath.Join("../..", dir, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: no code (%v)", dir, err)

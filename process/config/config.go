@@ -31,6 +31,7 @@ type Config struct {
 	Chat         EndpointSection // of a language model, for seats and their learning
 	Secrets      SecretsSection
 	Logging      LoggingSection
+	Tracing      TracingSection
 }
 
 // NodeSection is who this node is.
@@ -145,6 +146,7 @@ func Default() Config {
 		Seat:         SeatSection{Limits: "adaptive", SweepInterval: 5 * time.Second, ClaimLimitPerSweep: 4, ReleaseLimitPerSweep: 2},
 		Mailbox:      MailboxSection{Grace: 24 * time.Hour, Tick: 15 * time.Minute, RetireBudget: 30 * time.Second, ResumeAfter: 15 * time.Minute},
 		API:          APISection{Listen: "127.0.0.1:8420"},
+		Tracing:      TracingSection{Sample: 1},
 		Logging:      LoggingSection{Level: "info", Format: "text", Stderr: true},
 	}
 }

@@ -78,7 +78,7 @@ func place(t *testing.T, path, text string) {
 // sample is a text for each kind of value, as a variable or a flag takes it.
 func sample(f config.Field) string {
 	switch f.At(new(config.Config)).(type) {
-	case *int:
+	case *int, *float64:
 		return "7"
 	case *bool:
 		return "false"
@@ -149,6 +149,8 @@ func TestConfigFieldsAreComplete(t *testing.T) {
 			at.Set(reflect.ValueOf([]string{"x"}))
 		case reflect.Map:
 			at.Set(reflect.ValueOf(map[string]string{"x": "x"}))
+		case reflect.Float64:
+			at.SetFloat(1)
 		default:
 			at.SetInt(1)
 		}
@@ -231,6 +233,8 @@ func TestConfigYAMLRoundTrip(t *testing.T) {
 				*at = rapid.MapOfN(text, text, 0, 3).Draw(rt, f.Path())
 			case *bool:
 				*at = rapid.Bool().Draw(rt, f.Path())
+			case *float64:
+				*at = rapid.SampledFrom([]float64{0, 1e-7, 0.25, 1}).Draw(rt, f.Path())
 			case *int:
 				*at = rapid.IntRange(0, 1000).Draw(rt, f.Path())
 			case *time.Duration:

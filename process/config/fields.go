@@ -66,6 +66,9 @@ var everyField = []field{
 	{path: "chat.key_file", at: func(c *Config) any { return &c.Chat.KeyFile }, usage: "file of the endpoint's key"},
 	{path: "secrets.dir", at: func(c *Config) any { return &c.Secrets.Dir }, usage: "folder of the seats' secrets, one file each; empty for none"},
 	{path: "secrets.command", at: func(c *Config) any { return &c.Secrets.Command }, usage: "program and arguments that print the secret whose name is added"},
+	{path: "tracing.url", at: func(c *Config) any { return &c.Tracing.URL }, usage: "URL of an OTLP/HTTP endpoint for traces; empty for none"},
+	{path: "tracing.headers_file", at: func(c *Config) any { return &c.Tracing.HeadersFile }, usage: "file of headers to send to it, one Name: value a line"},
+	{path: "tracing.sample", at: func(c *Config) any { return &c.Tracing.Sample }, usage: "share of new traces that is recorded, from 0 to 1"},
 	{path: "logging.level", at: func(c *Config) any { return &c.Logging.Level }, usage: "debug, info, warn or error"},
 	{path: "logging.format", at: func(c *Config) any { return &c.Logging.Format }, usage: "text or json"},
 	{path: "logging.stderr", at: func(c *Config) any { return &c.Logging.Stderr }, usage: "log to stderr"},
@@ -103,6 +106,8 @@ func setFromNode(at any, n strictyaml.Place) bool {
 		return keep(at)(n.Text())
 	case *int:
 		return keep(at)(n.Int())
+	case *float64:
+		return keep(at)(n.Number())
 	case *bool:
 		return keep(at)(n.Bool())
 	case *time.Duration:
@@ -142,6 +147,12 @@ func setFromText(at any, text string) (message, fix string) {
 		n, err := strconv.Atoi(text)
 		if err != nil {
 			return strictyaml.Quote(text) + " is not a whole number", "write digits alone"
+		}
+		*at = n
+	case *float64:
+		n, err := strconv.ParseFloat(text, 64)
+		if err != nil {
+			return strictyaml.Quote(text) + " is not a number", "write one such as 0.25"
 		}
 		*at = n
 	case *bool:

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -124,11 +125,13 @@ func writeYAML(w io.Writer, fields []field, value func(field) string) error {
 	return nil
 }
 
-// value is what may be shown: a string, int, bool, []string or
+// value is what may be shown: a string, number, bool, []string or
 // map[string]string; durations as people write them.
 func (f field) value(c *Config) any {
 	switch at := f.at(c).(type) {
 	case *string:
+		return *at
+	case *float64:
 		return *at
 	case *int:
 		return *at
@@ -161,6 +164,8 @@ func textValue(v any) string {
 
 func yamlValue(v any) string {
 	switch v := v.(type) {
+	case float64:
+		return strconv.FormatFloat(v, 'f', -1, 64)
 	case string:
 		return yamlText(v)
 	case []string:

@@ -127,7 +127,7 @@ var fleetFileNotes = map[string]string{
 func fleetEnviron(environ []string) []string {
 	ours := map[string]bool{}
 	for _, path := range config.Paths() {
-		left := path == "node.labels" || strings.HasPrefix(path, "seat.")
+		left := path == "node.labels" || strings.HasPrefix(path, "seat.") || strings.HasPrefix(path, "tracing.")
 		ours[config.EnvName(path)] = !left
 	}
 	var kept []string

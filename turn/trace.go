@@ -1,0 +1,94 @@
+package turn
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/tracing"
+	"github.com/seat-tenure/tenure/openai"
+)
+
+// Trace makes each attempt a span around the worker's other wrappers. agent names a seat's provider and model.
+func (w *Worker) Trace(tracer tracing.Tracer, agent func(handle string) (provider, model string)) {
+	w.Around = slices.Insert(w.Around, 0, func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) {
+		if tracer.Provider == nil && t.Baggage.TraceParent == "" && tracing.TraceParent(ctx) == "" {
+			return next(ctx)
+		}
+		attempt := describe(t)
+		attempt.Provider, attempt.Model = agent(t.Seat)
+		ctx, span := tracer.StartAttempt(ctx, attempt)
+		failure := "panic"
+		defer func() { span.End(failure) }()
+		t.Baggage.TraceParent = tracing.TraceParent(ctx)
+		reply, err := next(ctx)
+		failure = errorType(err)
+		if t.Usage.Input+t.Usage.Output > 0 {
+			span.SetUsage(t.Usage.Input, t.Usage.Output)
+		}
+		return reply, err
+	})
+}
+
+// describe returns what a span records of a turn. The first mail is its parent and the others are links. So is a
+// webhook's, whose sender must not decide what this company samples.
+func describe(t *Turn) tracing.Attempt {
+	a := tracing.Attempt{Seat: t.Seat, AgentID: t.AgentID, WorkKey: t.WorkKey, Epoch: t.Epoch, Number: t.Attempt, Parent: t.Baggage.TraceParent}
+	for i, e := range t.Events {
+		webhook := e.Type == events.ExternalNotification && (strings.HasPrefix(e.ID, "hook:") || strings.HasPrefix(e.ID, "slack:"))
+		if i == 0 && webhook {
+			a.Parent = ""
+		}
+		if i > 0 || webhook {
+			a.Links = append(a.Links, e.Baggage.TraceParent)
+		}
+		a.Conversation = e.Conversation
+	}
+	return a
+}
+
+// errorType classifies an error for a span, which must not hold its text.
+func errorType(err error) string {
+	later, isLater := errors.AsType[*openai.LaterError](err)
+	switch {
+	case err == nil:
+		return ""
+	case errors.Is(err, ErrStoppedByPerson):
+		return "stopped"
+	case errors.Is(err, ErrFenced):
+		return "fenced"
+	case errors.As(err, new(*WaitError)), isLater && later.Limited:
+		return "limited"
+	case errors.As(err, new(*TimeoutError)), errors.Is(err, context.DeadlineExceeded):
+		return "timeout"
+	case errors.Is(err, context.Canceled):
+		return "canceled"
+	case errors.Is(err, openai.ErrContextLength):
+		return "context_length"
+	case isLater:
+		return "unavailable"
+	}
+	return "failed"
+}
+
+// tracedAnswer asks the model in a span.
+func tracedAnswer(ctx context.Context, chat *openai.Chat, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
+	ctx, span := tracing.StartChat(ctx, chat.Model)
+	answer, err := chat.Answer(ctx, said, functions)
+	if used := answer.Usage; used != nil && used.Reported {
+		span.SetUsage(used.Input, used.Output)
+	}
+	span.End(errorType(err))
+	return answer, err
+}
+
+// callErrorType is errorType for a tool call. One that panicked has no outcome.
+func callErrorType(outcome events.CallOutcome) string {
+	if outcome == events.CallMade {
+		return ""
+	}
+	return cmp.Or(string(outcome), "panic")
+}
