@@ -88,7 +88,9 @@ type MailboxesDeps struct {
 	Boxes  Boxes
 	Mail   commands.Purger
 	Fleet  Fleet
-	Unseen commands.Unseen
+	// EndJobs ends and drops the jobs of the tenure's seat (R7); nil if seats have none.
+	EndJobs func(context.Context, commands.Tenure) error
+	Unseen  commands.Unseen
 	// Watched is for how long, in all, this process has followed the log: see
 	// broker.LogClock. The grace counts no other time.
 	Watched func() time.Duration

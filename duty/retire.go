@@ -153,7 +153,10 @@ func (r *retirement) perform(ctx context.Context, effect sagas.RetirementEffect)
 			}
 			return sagas.ResumeRetirement{MarkRetirement: mark, Unseen: r.unseen, Stale: r.m.timings.ResumeAfter, Back: r.by.back}
 		})
-	case sagas.EffectEndRuns: // no run outlives its holder yet, so there is none to end (R7)
+	case sagas.EffectEndRuns:
+		if err := r.endJobs(ctx); err != nil {
+			return err
+		}
 		return r.step(ctx, func(sagas.Retirement, aggregates.Mailbox) sagas.RetirementCommand {
 			return sagas.EndRuns{Owner: owner, Epoch: epoch}
 		})
@@ -171,6 +174,20 @@ func (r *retirement) perform(ctx context.Context, effect sagas.RetirementEffect)
 	default:
 		panic("duty: no way to " + string(effect) + " under a tenure")
 	}
+}
+
+// endJobs leaves a third of the remaining time for the deletion, or for taking the mark back (R7).
+func (r *retirement) endJobs(ctx context.Context) error {
+	if r.m.deps.EndJobs == nil {
+		return nil
+	}
+	deadline, _ := ctx.Deadline()
+	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline)*2/3)
+	defer cancel()
+	if err := r.m.deps.EndJobs(ctx, r.tenure); err != nil {
+		return refusal.New(refusal.JobsRemain, "the mail of %s is kept until all its jobs are wound up; try again: %v", r.state.Handle, err)
+	}
+	return nil
 }
 
 // marks are up to where the mail goes: all there is now. A mark that was left stays

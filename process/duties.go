@@ -38,7 +38,7 @@ func (n *Node) wireDuties() error {
 	cfg := duty.Config{NodeID: n.Config.Node.ID, TTL: n.Store.LeaseTTL(), Protocol: seat.Protocol, Local: n.local()}
 	shell := commands.New(broker.NewLog(n.Store), n.Store.Subjects(), self)
 	n.retire = duty.NewMailboxes(cfg, n.timings(), duty.MailboxesDeps{
-		Self: self, Leases: shell, Steps: shell, Boxes: n.cursorsOf(shell), Mail: n.mail, Fleet: n.sight(),
+		Self: self, Leases: shell, Steps: shell, Boxes: n.cursorsOf(shell), Mail: n.mail, Fleet: n.sight(), EndJobs: n.wireJobRetirement(shell),
 		Unseen: n.logClock.UnseenFor, Watched: n.logClock.Watched, Now: n.Now, Log: n.Log,
 	})
 	renewals := &duty.Renewals{

@@ -187,6 +187,7 @@ func (n *Node) parts() []func(context.Context) error {
 		n.transcripts.Run,
 		n.localSandboxes.Run,
 		n.waiter.Run,
+		n.jobRetirer.Run,
 		n.jobs.Run,
 		n.slack.Outbox.Run,
 		n.inboxes.Run,

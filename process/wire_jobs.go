@@ -13,5 +13,6 @@ func (n *Node) wireJobs(worker *turn.Worker) {
 		Company: func() company.Company { c, _ := n.roster.Current(); return c },
 		Changed: func(handle string) { n.inboxes.JobsChanged(handle) },
 	})
+	n.Metrics.ReadJobs(n.jobs.States)
 	worker.Jobs, worker.Runs, n.memories.ForgetJobs = n.jobs, n.jobs, n.jobs.Forget
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
@@ -28,6 +29,7 @@ type sandboxParts struct {
 	localSandboxes *sandbox.Local
 	jobs           *jobhost.Host
 	waiter         *jobhost.Waiter
+	jobRetirer     *jobhost.Retirer
 }
 
 func (n *Node) wireSandboxes() {
@@ -51,6 +53,12 @@ func (n *Node) wireSandboxes() {
 
 func (n *Node) waiterDuty() duty.Duty {
 	return duty.Duty{Name: dutySandboxWaiter, Every: n.waiter.Interval(), Tick: n.waiter.Tick}
+}
+
+// wireJobRetirement returns the step of a retirement that ends the seat's jobs. shell is that of retirements.
+func (n *Node) wireJobRetirement(shell *commands.Shell) func(context.Context, commands.Tenure) error {
+	n.jobRetirer = jobhost.NewRetirer(n.jobs, shell)
+	return n.jobRetirer.EndJobs
 }
 
 // goneFor returns how long ago, at least, a node last renewed or released its presence.

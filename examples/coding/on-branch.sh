@@ -1,0 +1,25 @@
+#!/bin/sh
+# usage: on-branch.sh COMMAND [ARGUMENT]...
+#
+# Runs a sandbox's command in a clone of $REPOSITORY, and pushes its work to the branch JOB/LAUNCH.
+# Each launch has its own branch, so one that was given up as lost cannot overwrite another's work.
+set -eu
+
+if [ ! -d .git ]; then
+	git clone --quiet -- "$REPOSITORY" . </dev/null
+	if [ -n "${JOB_RESEEDED-}" ]; then # the previous launch's sandbox is gone
+		git checkout --quiet --detach "origin/$JOB_ID/$((JOB_LAUNCH - 1))"
+	fi
+	git config user.name "$JOB_SEAT"
+	git config user.email "$JOB_SEAT@tenure.invalid"
+fi
+
+status=0
+"$@" || status=$?
+
+branch=$JOB_ID/$JOB_LAUNCH
+git add --all
+git commit --quiet --allow-empty --message "Work of $branch"
+git push --quiet origin "HEAD:refs/heads/$branch"
+echo "pushed $branch"
+exit $status

@@ -1,0 +1,174 @@
+package jobhost
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/sandbox"
+)
+
+// maxRetiring bounds how many jobs of a seat are wound up at once.
+const maxRetiring = 16
+
+// Retirer ends the jobs of removed seats (R7).
+type Retirer struct {
+	host  *Host
+	shell *commands.Shell
+	// A provider may take a minute to stop a sandbox, which is longer than a retirement may last. So Run makes
+	// the stops, and a later attempt finds those that have succeeded.
+	requests chan *stopping
+	stops    sync.Map // of *stopping, by sandbox id
+}
+
+type stopping struct {
+	ref  sandbox.Ref
+	done chan struct{} // closed by Run when err is set
+	err  error
+}
+
+// NewRetirer returns a Retirer. shell must write as the owner of the tenures that EndJobs is given.
+func NewRetirer(host *Host, shell *commands.Shell) *Retirer {
+	return &Retirer{host: host, shell: shell, requests: make(chan *stopping)}
+}
+
+// Run stops sandboxes for EndJobs until ctx ends.
+func (r *Retirer) Run(ctx context.Context) error {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case s := <-r.requests:
+			wg.Go(func() {
+				defer close(s.done)
+				if s.err = r.host.Sandboxes.Stop(ctx, s.ref); s.err != nil {
+					r.stops.Delete(s.ref.ID)
+				}
+			})
+		}
+	}
+}
+
+func (r *Retirer) stop(ctx context.Context, ref sandbox.Ref) error {
+	v, begun := r.stops.LoadOrStore(ref.ID, &stopping{ref: ref, done: make(chan struct{})})
+	s := v.(*stopping)
+	if !begun {
+		select {
+		case r.requests <- s:
+		case <-ctx.Done():
+			r.stops.Delete(ref.ID)
+		}
+	}
+	select {
+	case <-s.done:
+		r.stops.Delete(ref.ID)
+		return s.err
+	case <-ctx.Done():
+		return fmt.Errorf("sandbox %s is not deleted yet", ref.ID)
+	}
+}
+
+// retiring is one attempt to end a seat's jobs.
+type retiring struct {
+	*Retirer
+	deps   Deps
+	tenure commands.Tenure
+
+	mu     sync.Mutex // guards memory
+	memory *commands.MemoryFence
+}
+
+// EndJobs ends every job of the tenure's seat, does what each still owes, and drops its record. After an error, the
+// next call or the seat's next holder continues from the stored records.
+func (r *Retirer) EndJobs(ctx context.Context, t commands.Tenure) error {
+	// The takeover comes first, so that a former holder can add no job after the scan.
+	opened := r.shell.OpenMemories(ctx, []commands.Tenure{t})[0]
+	if opened.Err != nil {
+		return opened.Err
+	}
+	worker := *r.host.Worker
+	worker.Ledger = r.shell
+	x := &retiring{Retirer: r, deps: r.host.Deps, tenure: t, memory: opened.Memory}
+	x.deps.Worker = &worker
+	jobs, err := x.endAll(ctx)
+	if err != nil {
+		return err
+	}
+	var g errgroup.Group
+	g.SetLimit(maxRetiring)
+	for _, j := range jobs {
+		g.Go(func() error { return x.windUp(ctx, j) })
+	}
+	return g.Wait()
+}
+
+// endAll stores the end of every open job, and returns all records.
+func (x *retiring) endAll(ctx context.Context) (map[string]job.Record, error) {
+	reader, jobs, next := Reader{x.deps.Store}, map[string]job.Record{}, map[string]string{}
+	_, err := reader.scan(ctx, x.tenure.Lease.ID, func(msg events.Message) {
+		if j, err := reader.decode(msg); err == nil { // nobody polls the sandbox of an unreadable record, so it has ended
+			jobs[j.Key], next[j.Previous] = j, j.ID()
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	for key, j := range jobs {
+		if !job.Open(j) {
+			continue
+		}
+		if id, ok := next[j.ID()]; ok { // a crash kept the holder from ending it
+			j = job.Succeed(j, id, utcNow())
+		}
+		j = job.End(j, events.JobSeatRemoved, events.NoAnswerFrom(j.Handle), utcNow())
+		if err := x.store(ctx, j); err != nil {
+			return nil, err
+		}
+		if jobs[key] = j; j.End == events.JobSeatRemoved {
+			x.deps.Log.Warn("sandbox_run_failed", "seat", j.Handle, "epoch", x.tenure.Epoch, "job", j.ID(), "kind", j.Kind, "reason", j.End)
+		}
+	}
+	return jobs, nil
+}
+
+// windUp performs what an ended job owes, and then erases it.
+func (x *retiring) windUp(ctx context.Context, j job.Record) (err error) {
+	for _, e := range job.Owed(j) {
+		if e.Kind == job.Stop {
+			err = x.stop(ctx, Ref(j, e.Sandbox))
+		} else {
+			err = x.deps.Perform(ctx, x.tenure, j, e)
+		}
+		if err == nil {
+			j, _ = job.Performed(j, e)
+			err = x.store(ctx, j)
+		}
+		if err != nil {
+			return fmt.Errorf("%s %s: %w", e.Kind, j.ID(), err)
+		}
+	}
+	// The parts go first, because a removed seat has no holder that would find abandoned ones.
+	store := x.deps.Store
+	if err := erase(ctx, store, store.Subjects().JobPart(j.Handle, j.Key, "*")); err != nil {
+		return err
+	}
+	return erase(ctx, store, store.Subjects().Job(j.Handle, j.Key))
+}
+
+func (x *retiring) store(ctx context.Context, j job.Record) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	j.Change, j.Epoch, j.Owner = rand.Text(), x.tenure.Epoch, x.tenure.Owner
+	if _, err := x.shell.ChangeRow(ctx, x.memory, j); err != nil {
+		return err
+	}
+	return x.shell.Settle(ctx, x.memory) // a late copy of the write would bring an erased record back
+}

@@ -1,0 +1,14 @@
+package jobhost
+
+import "github.com/seat-tenure/tenure/events"
+
+// States yields the kind and state of every job of the seats that this node holds.
+func (h *Host) States(yield func(events.JobKind, events.JobState) bool) {
+	for _, s := range h.all() {
+		for _, j := range s.jobs() {
+			if !yield(j.Kind, j.State) {
+				return
+			}
+		}
+	}
+}
