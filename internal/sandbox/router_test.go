@@ -1,0 +1,49 @@
+package sandbox_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/sandbox"
+)
+
+// bus sends every request to the node that registered its handlers last.
+type bus map[string]broker.CommandHandler
+
+func (b bus) Answer(name string, fn broker.CommandHandler) { b[name] = fn }
+
+func (b bus) Inquire(ctx context.Context, _, name string, args, answer any) error {
+	if b[name] == nil {
+		return events.ErrUnavailable
+	}
+	raw, _ := json.Marshal(args)
+	raw, err := b[name](ctx, broker.Request{Args: raw})
+	if err != nil {
+		return errors.New(err.Error())
+	}
+	return json.Unmarshal(raw, answer)
+}
+
+func TestLocalSandboxOfAnotherNode(t *testing.T) {
+	t.Parallel()
+	var gone time.Duration
+	b := bus{}
+	holder := &sandbox.Router{Gone: func(context.Context, string) (time.Duration, error) { return gone, nil }}
+	holder.Serve(b, "holder:00000001")
+	(&sandbox.Router{Local: startNode(t, t.TempDir(), true)}).Serve(b, "host:00000001")
+	onHost := func(script string) sandbox.Ref { ref := shell(script); ref.Node = "host"; return ref }
+	testProvider(t, holder, onHost)
+
+	clear(b)
+	holder.LeaseTTL = time.Minute // raises lost_after to three minutes
+	for _, gone = range []time.Duration{2 * time.Minute, 3 * time.Minute} {
+		if err := holder.Stop(t.Context(), onHost("")); (err == nil) != (gone == 3*time.Minute) {
+			t.Errorf("stop after the host has been gone for %v: %v", gone, err)
+		}
+	}
+}
