@@ -24,6 +24,8 @@ type Mail struct {
 	// else. "" if the source itself wrote it.
 	Sender     string
 	SenderName string
+	Actor      string // name of the API token that sent it, if one did
+	Subject    string // the CloudEvents attribute
 	Questions  Questions
 	Data       json.RawMessage
 	Baggage    Baggage
@@ -121,7 +123,7 @@ func (m Mail) bounded() error {
 // repeats of one attempt to send, and nothing else.
 func EncodeMail(s Subjects, m Mail, sendAttempt string) (Write, error) {
 	err := errors.Join(ValidHandle(m.Handle), present("id", m.ID), present("type", m.Type),
-		line("id", m.ID), line("type", m.Type), line("source", m.Source),
+		line("id", m.ID), line("type", m.Type), line("source", m.Source), line("actor", m.Actor), line("subject", m.Subject),
 		line("conversation", m.Conversation), line("sender", m.Sender), line("sender name", m.SenderName), line("send attempt", sendAttempt))
 	if err == nil && !slices.Contains(Mailboxes[:], m.Mailbox) {
 		err = fmt.Errorf("%q is not a mailbox of a seat", m.Mailbox)
@@ -140,7 +142,7 @@ func EncodeMail(s Subjects, m Mail, sendAttempt string) (Write, error) {
 	h.Set(HeaderMsgID, MailMsgID(m.Handle, m.Mailbox, m.ID, sendAttempt))
 	for key, value := range map[string]string{
 		HeaderSource: m.Source, HeaderConversation: m.Conversation, HeaderSender: m.Sender, HeaderSenderName: m.SenderName,
-		HeaderQuestions: m.Questions.header(),
+		HeaderQuestions: m.Questions.header(), HeaderActor: m.Actor, headerSubject: m.Subject,
 	} {
 		if value != "" {
 			h.Set(key, value)
@@ -174,7 +176,9 @@ func DecodeMail(s Subjects, msg Message) (Mail, error) {
 	if !ok || !ok2 {
 		return Mail{}, fmt.Errorf("subject %q is not a mailbox", msg.Subject)
 	}
+	msg = NormalizeMail(msg)
 	m := Mail{
+		Actor: optionalText(msg.Header, HeaderActor), Subject: optionalText(msg.Header, headerSubject),
 		Handle: handle, Mailbox: Mailbox(box), ID: msg.Header.Get(HeaderID), Type: msg.Header.Get(HeaderType),
 		Conversation: msg.Header.Get(HeaderConversation), Source: msg.Header.Get(HeaderSource), Data: msg.Data,
 		Sender: msg.Header.Get(HeaderSender), SenderName: msg.Header.Get(HeaderSenderName), Baggage: decodeBaggage(msg.Header),

@@ -122,7 +122,6 @@ func TestUnreadableMailIsToldApart(t *testing.T) {
 		"another's name":    func(m *events.Message) { m.Header.Set(events.HeaderSender, "\xff") },
 		"no type":           func(m *events.Message) { delete(m.Header, events.HeaderType) },
 		"no header":         func(m *events.Message) { m.Header = nil },
-		"no data":           func(m *events.Message) { m.Data = nil },
 		"no JSON":           func(m *events.Message) { m.Data = []byte("hello") },
 		"data in Latin-1":   func(m *events.Message) { m.Data = []byte("\"K\xf6ln\"") },
 		"data nested deep":  func(m *events.Message) { m.Data = nested(events.MaxLevels + 1) },

@@ -38,6 +38,8 @@ type TurnCompleted struct {
 	Unanswered bool `json:"unanswered,omitempty"`
 	// Next is the id of the mail that continues the work, if the turn asked a seat or suspended on a job.
 	Next string `json:"next,omitempty"`
+	// Origins says where the turn's mail came from, by event id, as far as that is known.
+	Origins map[string]MailOrigin `json:"origins,omitempty"`
 	Kept
 }
 

@@ -72,6 +72,7 @@ func (q queryResolver) WaitingMail(ctx context.Context, handle string, first *in
 }
 
 func waitingOf(w Waiting) *model.WaitingMail {
+	w.Message = events.NormalizeMail(w.Message)
 	h := w.Message.Header
 	out := &model.WaitingMail{
 		Position: model.Position(w.Message.Seq), At: w.Message.At, State: model.WaitingMailStateUnread,

@@ -189,6 +189,7 @@ func refused(why, message string, nearest []string) *model.Error {
 func (m mutationResolver) send(ctx context.Context, mail events.Mail) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
+	mail.Actor = actorOf(ctx)
 	seq, err := m.deps.Mail.Send(ctx, mail)
 	nothingSent := errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrBusy)
 	if errors.Is(err, events.ErrUnknown) || err != nil && ctx.Err() != nil && !nothingSent {

@@ -48,7 +48,7 @@ func TestSendMessage(t *testing.T) {
 	}
 	m.Time = time.Time{}
 	want := events.Mail{Handle: "ada", Mailbox: events.Inbox, ID: "mail-7", Type: "task_assigned", Conversation: "talk-1",
-		Source: string(nodeA), Data: []byte(`{"n":12345678901234567,"s":"<&>"}`)}
+		Source: string(nodeA), Actor: "ann", Data: []byte(`{"n":12345678901234567,"s":"<&>"}`)}
 	if !reflect.DeepEqual(m, want) {
 		t.Errorf("got %+v, want %+v", m, want)
 	}

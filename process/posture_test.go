@@ -42,7 +42,7 @@ func (h *hosted) wantAnswer(t *testing.T, request string, status int, want strin
 	r.Header.Set("Authorization", "Bearer "+token)
 	r.Header.Set("Content-Type", "application/json")
 	deps, got := h.Deps(), httptest.NewRecorder()
-	tokens, _ := graph.ParseTokens("", token)
+	tokens, _ := graph.ParseTokens("", "ops:"+token)
 	deps.Tokens = func() *graph.Tokens { return tokens }
 	graph.New(deps).ServeHTTP(got, r)
 	if got.Code != status || !strings.Contains(got.Body.String(), want) {

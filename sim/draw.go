@@ -54,6 +54,11 @@ func Draw(seed uint64) Script {
 			s.Steps = append(s.Steps, Step{At: at, Do: Drop, Times: 1 + r.IntN(3)})
 		}
 	}
+	if seed%5 == 2 {
+		for range 3 {
+			s.Steps = append(s.Steps, Step{At: d.ms(10_000, 100_000), Do: Unreadable, Node: d.one("", d.node(), d.node()), For: d.ms(1000, 60_000)})
+		}
+	}
 	if seed%5 == 3 {
 		s.Steps = append(s.Steps, d.rollingUpgrade(s.Nodes)...)
 	}

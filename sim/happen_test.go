@@ -44,6 +44,8 @@ func (w *world) happen(s sim.Step) {
 		w.placed[s.Seat] = s.To
 		w.apply()
 		w.after(s.For, func() { delete(w.placed, s.Seat); w.apply() })
+	case sim.Unreadable:
+		w.unreadable(s)
 	case sim.Foreign:
 		w.intrude(s)
 	case sim.Holds:
@@ -304,6 +306,7 @@ func (p *process) heal() {
 	}
 	p.wake()
 	p.cuts, p.stales = 0, 0
+	p.rejects.Store(0)
 	p.cut(0)
 	p.stale(0)
 	p.wire.delay(0)

@@ -29,6 +29,8 @@ type process struct {
 	dead atomic.Bool
 	pauses
 
+	rejects atomic.Int32 // revisions fail to apply while it is positive
+
 	mu      sync.Mutex
 	trouble map[sim.Verb][]trouble // of hooks to come; guarded by mu
 
@@ -60,6 +62,7 @@ func (w *world) boot(id string) {
 		if p.old {
 			g.Store = leveltest.Older(g.Store)
 		}
+		g.AcceptRevision, g.Integrate = p.acceptRevision, p.integrate
 		g.Parts, g.Runner = []part.Part{tools{p}}, func(company.Role) turn.Runner { return agent{p} }
 	})
 	w.note(string(p.Self) + " starts")

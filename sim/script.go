@@ -72,9 +72,12 @@ const (
 	Lull    Verb = "lull"    // only the first five seats get mail for that long
 	Holds   Verb = "holds"   // nothing happens: node has to hold seat now; for stories
 	Turns   Verb = "turns"   // the next times turns of seat: how=fail, panic, break, hang, stubborn or steady, for
+
+	Unreadable Verb = "unreadable" // a new revision fails to apply on node, or on all, for that long
 )
 
 var verbs = []Verb{
+	Unreadable,
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
 	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }

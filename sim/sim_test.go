@@ -141,6 +141,7 @@ func (s *sum) missing() (all []string) {
 	if s.seeds >= enough {
 		seen["reflection"] = s.tally.Reflections
 		seen["turn that was run again"] = s.tally.Reruns
+		seen["pass of an integration"] = s.granted[sim.Unreadable]
 		for _, verb := range []sim.Verb{sim.Upgrade, sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Drop, sim.Cordon, sim.Drain} {
 			seen[string(verb)+" that a node accepted"] = s.granted[verb]
 		}

@@ -50,6 +50,8 @@ type world struct {
 	asked   int // how often operators asked for something
 	notes   []line
 
+	postures postures
+
 	mu      sync.Mutex
 	history map[events.Stream][]events.Message // guarded by mu
 	faults  []string                           // the judge's apart; guarded by mu
@@ -248,7 +250,7 @@ func (w *world) apply() {
 			roster = append(roster, events.RosterSeat{Handle: seat, Node: w.placed[seat]})
 		}
 	}
-	if err := nodetest.ApplyRoles(w.ctx, w.f, w.roleKeys, roster...); err != nil {
+	if err := nodetest.ApplyWith(w.ctx, w.f, w.integrationKeys(), w.roleKeys, roster...); err != nil {
 		w.fault("apply the company: %v", err)
 	}
 }
@@ -270,6 +272,7 @@ func (w *world) heal() {
 		p.heal()
 	}
 	w.retireOldBuilds()
+	w.postures.healed = true
 	clear(w.placed)
 	clear(w.removed)
 	w.apply()

@@ -59,6 +59,7 @@ func (w *Worker) begin(t commands.Tenure, agent Agent, todo []trigger, attempt i
 		turn.Events = append(turn.Events, TriggerEvent{
 			ID: t.mail.ID, Type: t.mail.Type, Time: t.mail.Time, Data: t.mail.Data, Conversation: t.mail.Conversation,
 			Sender: t.mail.From(), SenderName: t.mail.SenderName, Baggage: t.mail.Baggage,
+			Actor: t.mail.Actor, Source: outsideSource(t.mail), Subject: t.mail.Subject,
 		})
 		turn.Baggage = turn.Baggage.Join(t.mail.Baggage)
 		turn.Questions = turn.Questions.And(t.mail.Answers())

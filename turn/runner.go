@@ -56,6 +56,9 @@ type TriggerEvent struct {
 	Conversation string          `json:"conversation"`
 	Sender       string          `json:"sender,omitempty"` // who is speaking: a handle, or platform:id
 	SenderName   string          `json:"sender_name,omitempty"`
+	Actor        string          `json:"actor,omitempty"`  // name of the API token that sent it
+	Source       string          `json:"source,omitempty"` // Source and Subject are those of a CloudEvent
+	Subject      string          `json:"subject,omitempty"`
 	Baggage      events.Baggage  `json:"-"`
 }
 

@@ -258,7 +258,7 @@ func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, all []trigger, 
 			ack = append(ack, d.seq)
 		}
 		w.log(m, []trigger{d.trigger}).Info(logTriggerSkipped, "why", w.skipReason(d))
-		w.report(ctx, m, d.mail.ID, w.skipReason(d), fmt.Sprintf("recorded at epoch %d by %s", d.by.Epoch, d.by.Owner))
+		w.report(ctx, m, d.mail.ID, w.skipReason(d), skipDetail(w.log(m, []trigger{d.trigger}), d.mail, d.by))
 	}
 	if last == 0 {
 		return todo, proceed

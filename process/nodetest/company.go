@@ -17,7 +17,13 @@ func Apply(ctx context.Context, f *seattest.Fleet, seats ...events.RosterSeat) e
 
 // ApplyRoles is Apply with each role's runner and further keys, in YAML's flow style.
 func ApplyRoles(ctx context.Context, f *seattest.Fleet, keys func(handle string) string, seats ...events.RosterSeat) error {
+	return ApplyWith(ctx, f, "", keys, seats...)
+}
+
+// ApplyWith is ApplyRoles with further top-level lines.
+func ApplyWith(ctx context.Context, f *seattest.Fleet, top string, keys func(handle string) string, seats ...events.RosterSeat) error {
 	var doc strings.Builder
+	doc.WriteString(top)
 	doc.WriteString("company: {name: Acme}\nroles:\n")
 	for _, s := range seats {
 		doc.WriteString("  - {handle: " + s.Handle + ", " + keys(s.Handle))

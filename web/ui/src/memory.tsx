@@ -7,7 +7,7 @@ import type { Conversation, MemoryContent, MemoryKind, MemoryRow } from './schem
 import { Now, When } from './when'
 import { clock, count } from './words'
 
-const row = `id kind position replaces at epoch source who trust from text content {
+const row = `id kind position replaces at epoch source who trust scope from text content {
   __typename
   ... on Note { until about }
   ... on Episode { asked answered account outcome why conversation knew turns tools }
@@ -21,7 +21,7 @@ const listing = gql`query($handle: ID!, $kinds: [MemoryKind!], $conversation: St
   }
 }`
 const searching = gql`query($handle: ID!, $query: String!, $kinds: [MemoryKind!]) {
-  recall(handle: $handle, query: $query, kinds: $kinds, first: 20) { hits { row { ${row} } matched } searched }
+  recall(handle: $handle, query: $query, kinds: $kinds, first: 20) { hits { row { ${row} } matched weak } searched }
 }`
 const one = gql`query($handle: ID!, $id: ID!, $at: PointInTime) { memoryRow(handle: $handle, id: $id, at: $at) { ${row} } }`
 const talks = gql`query($handle: ID!, $after: String) {
@@ -93,11 +93,12 @@ function One({ handle, id, at, show }: { handle: string; id: string; at: object 
 }
 
 function Found({ handle, words, kinds, show }: { handle: string; words: string; kinds: MemoryKind[] | null; show: Shown }) {
-  const { got, why } = useAnswer<{ recall: { hits: { row: MemoryRow }[]; searched: number } }>(searching, { handle, query: words, kinds })
+  const { got, why } = useAnswer<{ recall: { hits: { row: MemoryRow; weak: boolean }[]; searched: number } }>(searching, { handle, query: words, kinds })
+  const weak = got?.recall.hits.filter((h) => h.weak).length
   return (
     <>
       <Unseen why={why} old={!!got} />
-      {got && <p class="soft">{count(got.recall.hits.length, 'entry', 'entries')} of {got.recall.searched.toLocaleString('en')} match, the best first.</p>}
+      {got && <p class="soft">{count(got.recall.hits.length, 'entry', 'entries')} of {got.recall.searched.toLocaleString('en')} match, the best first{weak ? `; ${weak} only weakly` : ''}.</p>}
       {got && got.recall.hits.length > 0 && <ul class="entries">{got.recall.hits.map((h) => show(h.row))}</ul>}
     </>
   )
@@ -107,7 +108,7 @@ function Found({ handle, words, kinds, show }: { handle: string; words: string; 
 function origin(r: MemoryRow): string {
   const wrote = { TURN: 'in a turn', REFLECTION: 'looking back on a turn', LEARNING: 'merged from other entries', PERSON: 'written by a person', IMPORT: 'imported' }[r.source]
   const trust = { OWN: 'its own experience', TOLD: r.who ? `told by ${r.who}` : 'somebody told it', OUTSIDE: r.who ? `read at ${r.who}` : 'read outside' }[r.trust]
-  return `${trust}, ${wrote}`
+  return `${trust}, ${wrote}${r.scope ? `, only for ${r.scope}` : ''}`
 }
 
 function Row({ r, handle }: { r: MemoryRow; handle: string }) {
