@@ -117,8 +117,9 @@ func TestUnreachableServerIsReported(t *testing.T) {
 		t.Fatal("a server that answers was reported")
 	}
 	s.Close()
-	b.expect("bank__pay", "REFUSED", "connection refused")
+	b.call("bank__pay", `{}`) // it may meet a connection that is closing
 	if got := <-reported; got != "writer" {
 		t.Errorf("got %s", got)
 	}
+	b.expect("bank__pay", "REFUSED", "connection refused")
 }

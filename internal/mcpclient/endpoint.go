@@ -19,8 +19,16 @@ type Endpoint struct {
 	URL       string
 	Headers   map[string]string
 	Tokens    *Tokens           // nil: no OAuth
-	Transport http.RoundTripper // nil: http.DefaultTransport
+	Transport http.RoundTripper // nil: a copy of http.DefaultTransport
 }
+
+// defaultTransport has a pool of its own: when others close a shared pool, a response can be lost with it.
+var defaultTransport = sync.OnceValue(func() http.RoundTripper {
+	if shared, ok := http.DefaultTransport.(*http.Transport); ok {
+		return shared.Clone()
+	}
+	return http.DefaultTransport
+})
 
 // RoundTrip implements http.RoundTripper. Credentials do not follow a redirect to another host, or from https to http.
 func (e Endpoint) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -40,7 +48,7 @@ func (e Endpoint) RoundTrip(r *http.Request) (*http.Response, error) {
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
-	response, err := roundTripOnce(cmp.Or(e.Transport, http.DefaultTransport), r)
+	response, err := roundTripOnce(cmp.Or(e.Transport, defaultTransport()), r)
 	if err == nil && token != "" && response.StatusCode == http.StatusUnauthorized {
 		e.Tokens.reject(token)
 	}
