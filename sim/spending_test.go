@@ -232,3 +232,24 @@ func TestLoopGuard(t *testing.T) {
 		})
 	}
 }
+
+// TestModelContinuesAfterItsQuestion: the turn on the answer has the results of the turn that asked.
+func TestModelContinuesAfterItsQuestion(t *testing.T) {
+	var resumed []string
+	model := func(r modelRequest) string {
+		switch r.Events[0].Type {
+		case events.TaskAssigned:
+			return []string{modelCalls("seat_status", `{"seat":"s1"}`), modelCalls("ask", `{"to":"s1","question":"When?"}`)}[len(r.results)]
+		case events.A2AMessage:
+			resumed = r.results
+		}
+		return modelDone
+	}
+	spend(t, "a", modelCompany("timezone: UTC", 2), model, func(t *testing.T, s *spenders) {
+		s.send("s0", "start")
+		s.rest()
+		if used := s.counted(); len(resumed) != 2 || !strings.Contains(resumed[0], `"seat":"s1"`) || used.Turns != 3 || used.Unreported != 0 {
+			t.Errorf("it resumed with %q; counted %+v", resumed, used)
+		}
+	})
+}

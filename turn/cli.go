@@ -81,6 +81,9 @@ const maxShownCall = 200
 // stopsFor is how long an agent may go on after it has submitted its reply.
 const stopsFor = 10 * time.Second
 
+// totalsFor is the same for an agent that reports its usage when it ends, after one more answer of its model.
+const totalsFor = 30 * time.Second
+
 type submitArgs struct {
 	Reply json.RawMessage `json:"reply" jsonschema:"the result of this turn: text, or any JSON"`
 }
@@ -254,6 +257,9 @@ func (c CLI) listen(ctx context.Context, proc *child.Child, work []byte, r *cliR
 			gone = nil // all is over but for what was written before
 		case <-answered:
 			answered, late = nil, time.After(stopsFor)
+			if c.Kind.event != nil {
+				late = time.After(totalsFor)
+			}
 			if r.usage.stopped() != nil {
 				interrupt()
 			}
@@ -319,6 +325,8 @@ func (c CLI) outcome(ctx context.Context, r *cliRun, listed bool, said, failed s
 		return Reply{}, &ExitError{ExitStatus: exit, Trace: t}
 	case r.usage.interrupted: // what it says after its tools were refused is no finished answer
 		return Reply{}, &FailedError{Why: "it was interrupted", Trace: t}
+	case r.usage.answer != "" && listed:
+		return inWords(r.usage.answer), nil
 	case failed != "":
 		return Reply{}, &FailedError{Why: clip(failed, maxWhy), Trace: t}
 	case !listed:

@@ -22,6 +22,8 @@ type agentEvent struct {
 	denied      []string       // tools that it was not permitted to use
 	limited     bool           // a rate or usage limit is reached
 	resets      time.Time      // when, if the line says so
+	text        string         // that the agent itself says
+	finished    bool           // its last message ended the turn
 	outOfMoney  bool           // it stopped at its own dollar limit
 }
 
@@ -29,9 +31,11 @@ func claudeEvent(line []byte) (e agentEvent) {
 	var l struct {
 		Type, Subtype, Result string
 		Session               string `json:"session_id"`
+		Parent                string `json:"parent_tool_use_id"` // of a subagent
+		StopReason            string `json:"stop_reason"`
 		Message               struct {
 			ID      string
-			Content []struct{ Type, Name string }
+			Content []struct{ Type, Name, Text string }
 			Usage   struct {
 				Input   int64 `json:"input_tokens"`
 				Read    int64 `json:"cache_read_input_tokens"`
@@ -63,9 +67,12 @@ func claudeEvent(line []byte) (e agentEvent) {
 		for _, block := range l.Message.Content {
 			if block.Type == "tool_use" {
 				e.tools = append(e.tools, block.Name)
+			} else if l.Parent == "" {
+				e.text += block.Text
 			}
 		}
 	case "result":
+		e.finished = l.StopReason == "end_turn"
 		e.limited = e.limited || l.Status == http.StatusBadRequest && strings.Contains(l.Result, "usage limit") // a workspace's spend limit
 		e.totals, e.outOfMoney = &budget.Report{USD: l.Cost, Priced: l.Cost > 0}, l.Subtype == "error_max_budget_usd"
 		for _, u := range l.ModelUsage { // unlike usage, this includes subagents

@@ -27,6 +27,8 @@ type agentUsage struct {
 
 	seen        map[string]bool // messages that were charged
 	session     string
+	lastText    string // since its last use of a tool
+	answer      string // that was finished when the dollars ran out
 	denied      []string
 	resets      time.Time
 	worked      bool
@@ -74,9 +76,14 @@ func (u *agentUsage) read(ctx context.Context, line []byte) (interrupt bool) {
 		u.attempt.Totals(u.session, *e.totals, u.worked)
 		u.denied = slices.Compact(slices.Sorted(slices.Values(append(u.denied, e.denied...))))
 	}
+	if u.lastText = cmp.Or(e.text, u.lastText); len(e.tools) > 0 {
+		u.lastText = ""
+	}
 	switch {
 	case u.noRoom != nil:
 		interrupt = len(e.tools) > 0
+	case e.outOfMoney && u.ourDollars && e.finished && u.lastText != "": // it calls that an error too
+		u.answer = u.lastText
 	case e.outOfMoney && u.ourDollars:
 		if u.noRoom = u.attempt.Check(ctx); u.noRoom == nil { // the window has ended meanwhile, or the cap rose
 			u.noRoom = &meter.NoRoomError{Why: "the turn spent the dollars that the budget had left when it began", Exhausted: true}

@@ -71,8 +71,9 @@ func editCalls(m *openai.ChatMessage, edit func(string) string) {
 }
 
 func editMemory(m *openai.ChatMessage, edit func(string) string) {
-	if memory := string(turnIn(m).Memory); memory != "" {
-		m.Content = strings.Replace(m.Content, `"memory":`+memory, `"memory":`+editJSON(memory, edit), 1)
+	t := turnIn(m)
+	for key, value := range map[string]json.RawMessage{`"memory":`: t.Memory, `"thread":`: t.Thread} {
+		m.Content = strings.Replace(m.Content, key+string(value), key+editJSON(string(value), edit), 1)
 	}
 }
 
@@ -85,9 +86,9 @@ func editMail(m *openai.ChatMessage, edit func(string) string) {
 
 // turnTexts are the parts of a turn line that may be shortened.
 type turnTexts struct {
-	Memory json.RawMessage
-	Events []TriggerEvent
-	Resume struct{ Events []TriggerEvent }
+	Memory, Thread json.RawMessage
+	Events         []TriggerEvent
+	Resume         struct{ Events []TriggerEvent }
 }
 
 // turnIn decodes the turn line that m begins with, if any. A reflection has nothing to shorten: when it overflows, it

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
 // chargingAgent charges something invalid and then 600 tokens, calls a tool, and replies with the results. If the mail
@@ -77,6 +79,25 @@ roles:
 	} {
 		if stdout, stderr, code := node.tenure(strings.Fields(command)...); code != want.code || !strings.Contains(stdout+stderr, want.says) {
 			t.Errorf("tenure %s: exit %d, want %+v\n%.2000s%s", command, code, want, stdout, stderr)
+		}
+	}
+}
+
+// TestJobsAreCharged: a launch counts as a turn and reports through its file, and its resume waits at the cap.
+func TestJobsAreCharged(t *testing.T) {
+	t.Parallel()
+	agent := fileOf(t, "agent.sh", `read -r turn
+echo '{"type":"call","id":"1","tool":"run_sandbox","args":{"brief":"Build."}}'; read -r result
+echo '{"type":"done","reply":1}'
+`)
+	for usage, want := range map[string][2]float64{`{"usd":2.5}`: {2.5, 0}, `oops`: {0, 1}} {
+		command := fileOf(t, "job.sh", `echo '`+usage+`' >"$JOB_USAGE_FILE"`)
+		node := startCompany(t, `company: {name: Acme}
+roles: [{handle: dev, runner: {exec: [sh, `+agent+`]}, sandbox: {command: [sh, `+command+`]}, budget: {turns: {month: 2}}}]`)
+		node.must(nil, "send", "dev", "--data", "{}", "--wait")
+		fleettest.Eventually(t, time.Minute, "the resume is due", func() bool { return strings.Contains(node.must(nil, "job", "ls", "-o", "json"), "READY") })
+		if u := node.usage("dev"); u.Turns != 2 || [2]float64{u.USD, float64(u.Unreported)} != want {
+			t.Errorf("%s: counted %+v", usage, u)
 		}
 	}
 }

@@ -112,6 +112,7 @@ func TestInteropAgentsAreMetered(t *testing.T) {
 		"Claude Code at a token cap":   {"claude-code", "tokens: {month: 2000}", "", []string{recall, recall, "hang"}, 0, "2000 tokens a month"},
 		"Claude Code submits at a cap": {"claude-code", "tokens: {month: 1}", "", []string{`mcp__seat__submit {"reply":1}`, "hang"}, 1, ""},
 		"Claude Code at a dollar cap":  {"claude-code", "usd: {month: 0.003}", "", []string{recall}, 0, "0.003 usd a month"},
+		"Claude Code ends at a cap":    {"claude-code", "usd: {month: 0.001}", "", []string{"done"}, 1, ""},
 		"Claude Code at a limit":       {"claude-code", "", "", []string{`mcp__seat__send {"to":"sink"}`, "limit"}, 0, "usage limit"},
 		"Codex":                        {"codex", "", "", []string{`recall {"query":"boat"}`, "done"}, 1, ""},
 		"Codex resumes":                {"codex", "", "resume --last -", []string{"done"}, 3, ""},

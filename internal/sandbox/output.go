@@ -31,6 +31,8 @@ func (r redactor) sanitize(s Status) Status {
 	out := Status{State: s.State, Stderr: suffix(r.hide(s.Stderr), MaxLog), Why: prefix(r.hide(s.Why), maxWhy)}
 	if usage := bytes.TrimSpace(s.Usage); len(usage) <= maxUsage && isObject(usage) && r.hide(string(usage)) == string(usage) {
 		out.Usage = usage
+	} else if len(usage) > 0 && string(usage) != "null" {
+		out.Usage = []byte(`{"unreadable":true}`) // so that the launch counts as unreported, not as free
 	}
 	if s.State != Exited {
 		return out
