@@ -81,14 +81,7 @@ func costs() generated.ComplexityRoot {
 	c.Query.CompanyRevisions = func(child int, first *int, _ *string) int { return listCost(child, first, 20) }
 	c.CompanyRevision.Document = func(int) int { return costDocument }
 	c.Mutation.ApplyCompany = func(child int, _ string, _ *int, _ *bool, _ string) int { return child + costMail }
-	c.Mutation.DrainNode = func(int, string, *time.Duration, *bool, string) int { return costMail }
-	c.Mutation.CordonNode = func(int, string, *bool, string) int { return costMail }
-	c.Mutation.UncordonNode = func(int, string, *bool, string) int { return costMail }
-	c.Mutation.MoveSeat = func(int, string, string, *bool, string) int { return costMail }
-	c.Mutation.ReleaseSeat = func(int, string, *bool, string) int { return costMail }
-	c.Mutation.FenceSeat = func(int, string, *bool, string) int { return costMail }
-	c.Mutation.PauseSeat = func(int, string, *bool, *bool, string) int { return costMail }
-	c.Mutation.ResumeSeat = func(int, string, *bool, string) int { return costMail }
+	operationCosts(&c)
 	c.Mutation.SendMessage = func(child int, _, _ string, _ model.JSON, _, _ *string, _ *model.MessageSender, _ *time.Duration) int {
 		return child + costMail
 	}
@@ -254,4 +247,16 @@ func measure(set ast.SelectionSet, seen map[*ast.FragmentDefinition]extent) exte
 		}
 	}
 	return sum
+}
+
+// operationCosts prices the operations on nodes and seats.
+func operationCosts(c *generated.ComplexityRoot) {
+	c.Mutation.DrainNode = func(int, string, *time.Duration, *bool, string) int { return costMail }
+	c.Mutation.CordonNode = func(int, string, *bool, string) int { return costMail }
+	c.Mutation.UncordonNode = func(int, string, *bool, string) int { return costMail }
+	c.Mutation.MoveSeat = func(int, string, string, *bool, string) int { return costMail }
+	c.Mutation.ReleaseSeat = func(int, string, *bool, string) int { return costMail }
+	c.Mutation.FenceSeat = func(int, string, *bool, string) int { return costMail }
+	c.Mutation.PauseSeat = func(int, string, *bool, *bool, string) int { return costMail }
+	c.Mutation.ResumeSeat = func(int, string, *bool, string) int { return costMail }
 }

@@ -75,7 +75,7 @@ func lastErrorOf(c model.InboxCursor, seq uint64, seat *model.Seat) *model.LastE
 		out.State = model.LastErrorStateRunning
 	default:
 		out.State = model.LastErrorStateWaiting
-		if seat != nil && seat.State == model.SeatStateHeld && !seat.Paused && open.Run == "" && !f.At.IsZero() && seat.Since != nil {
+		if seat != nil && seat.State == model.SeatStateHeld && !seat.Paused && open.Run == "" && !open.Interrupted && !f.At.IsZero() && seat.Since != nil {
 			next := aggregates.TriedAgain(open.Attempts, f.At, *seat.Since)
 			out.NextAttempt = &next
 		}

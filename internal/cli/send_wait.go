@@ -121,6 +121,9 @@ func (w *turnWait) news(now turnProgress) (lines []string) {
 	if e.Attempt == nil || len(w.sent.Failures) > 0 && *w.sent.Failures[len(w.sent.Failures)-1].Attempt >= *e.Attempt {
 		return lines
 	}
+	if plain.Line(whyOf(e)) == w.hindered { // a cap cut the turn short, which is no failure
+		return lines
+	}
 	w.sent.Failures = append(w.sent.Failures, e)
 	line := fmt.Sprintf("attempt %d failed: %s", *e.Attempt, plain.Line(whyOf(e)))
 	if next := nextAttempt(e, w.now()); next != "" {

@@ -124,6 +124,9 @@ after the dollars shows.`,
 
 func askUsage(ctx context.Context, cl *client.Client, variables map[string]any) (usageAnswer, error) {
 	got, err := client.Ask[usageAnswer](ctx, cl, usageQuery, variables)
+	if told, is := errors.AsType[*client.APIError](err); is && told.Extensions.Code == "BEFORE_HISTORY" {
+		err = fmt.Errorf("%w (BEFORE_HISTORY); choose a later --at", err)
+	}
 	if err == nil && len(got.Usage) == 0 {
 		err = errors.New("the node answered without any usage")
 	}

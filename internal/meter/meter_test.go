@@ -3,6 +3,7 @@ package meter_test
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -10,6 +11,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
@@ -172,13 +175,33 @@ func TestOnlyModelsLoopsAreStoppedByDefault(t *testing.T) {
 // a node's start costs.
 func BenchmarkCharges(b *testing.B) {
 	for _, charges := range []int{10_000, 100_000} {
-		m := start(b, level.Two)
-		for i := range charges {
-			if _, err := m.fleet.Op.RecordUsage(b.Context(), events.UsageCharged{Handle: "desk", Attempt: fmt.Sprint(i), Number: 1, Total: events.Usage{Input: 1}}); err != nil {
+		store := natstest.R1(b).Store(0)
+		leveltest.Raise(b, store)
+		shell := commands.New(broker.NewLog(store), store.Subjects(), "op:00000000")
+		batch := make([]events.Event, 500)
+		for i := 0; i < charges; i += len(batch) {
+			for j := range batch {
+				batch[j] = events.UsageCharged{Handle: "desk", Attempt: fmt.Sprint(i + j), Number: 1, Total: events.Usage{Input: 1}}
+			}
+			if _, err := shell.RecordUsage(b.Context(), batch...); err != nil {
 				b.Fatal(err)
 			}
 		}
-		m.used(b)
+		c, _ := company.Parse("company.yaml", []byte(document))
+		boot := func(b *testing.B) (m rig, stop func()) {
+			ctx, cancel := context.WithTimeout(b.Context(), 10*time.Minute)
+			m.Meter = meter.New(store, shell, func() (company.Company, bool) { return c, true }, slog.New(slog.DiscardHandler))
+			var running sync.WaitGroup
+			running.Go(func() { _ = m.Run(ctx) })
+			for m.Admit(ctx, "desk") != nil { // until it has read the stream
+				if ctx.Err() != nil {
+					b.Fatal(ctx.Err())
+				}
+			}
+			return m, func() { cancel(); running.Wait() }
+		}
+		m, stop := boot(b)
+		b.Cleanup(stop)
 		b.Run(fmt.Sprint("check/", charges), func(b *testing.B) {
 			for b.Loop() {
 				if err := m.Admit(b.Context(), "desk"); err != nil {
@@ -193,13 +216,8 @@ func BenchmarkCharges(b *testing.B) {
 		})
 		b.Run(fmt.Sprint("start/", charges), func(b *testing.B) {
 			for b.Loop() {
-				ctx, stop := context.WithCancel(b.Context())
-				fresh := rig{Meter: meter.New(m.fleet.Conn, m.fleet.Op, func() (company.Company, bool) { return company.Company{}, true }, m.log.Logger())}
-				var running sync.WaitGroup
-				running.Go(func() { _ = fresh.Run(ctx) })
-				fresh.used(b)
+				_, stop := boot(b)
 				stop()
-				running.Wait()
 			}
 		})
 	}

@@ -69,24 +69,28 @@ func (o *outbox) run(ctx context.Context) {
 		case <-ctx.Done():
 		case <-o.wake:
 		}
-		err := o.drain(ctx)
+		err := o.drain(ctx, maxBatch)
 		if err != nil && ctx.Err() == nil {
 			o.log.Warn("usage_write_failed", "err", err, "do", "nothing if it passes: the node retries, and meanwhile seats under a cap wait")
 		}
 		for pause := retryPause; err != nil && sleep(ctx, pause); pause = min(2*pause, maxPause) {
-			err = o.drain(ctx)
+			err = o.drain(ctx, 1) // a broker without room for batches still takes single writes
 		}
 		o.reportLoss(false)
 	}
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), brokerTimeout)
 	defer cancel()
-	o.reportLoss(o.drain(last) != nil)
+	o.reportLoss(o.drain(last, maxBatch) != nil)
 }
 
-func (o *outbox) drain(ctx context.Context) error {
-	for {
+// drain empties the queue. Its first writes have at most size records.
+func (o *outbox) drain(ctx context.Context, size int) error {
+	for writes := 0; ; writes++ {
+		if writes == maxBatch {
+			size = maxBatch
+		}
 		o.mu.Lock()
-		batch := slices.Clone(o.queue[:min(len(o.queue), maxBatch)])
+		batch := slices.Clone(o.queue[:min(len(o.queue), size)])
 		o.mu.Unlock()
 		if len(batch) == 0 {
 			return nil
