@@ -183,3 +183,38 @@ func TestNoMemoryAlarmAfterTheFirstRelease(t *testing.T) {
 		})
 	}
 }
+
+// A node that hosts a replica outlasts the takeover of its seats, which may be reading from that replica.
+func TestReplicaStopsAfterItsSuccessorServes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := levelOneFleet(t)
+		a := boot(t, f, "a", nil, func(g *process.Given) {
+			g.Config.Stream.Cluster.Name, g.Config.Stream.Cluster.Routes = "acme", []string{"a", "b", "c"}
+		})
+		b := boot(t, f, "b", nil, nil)
+		awaitShares(t, time.Minute, []*hosted{a, b}, 1, 1)
+		b.twin.Conn.Faults.Delay(100 * time.Millisecond)
+		if a.stop(); b.held() != 2 {
+			t.Error("the node stopped while its successor was still taking over")
+		}
+	})
+}
+
+func TestStartCreatesMissingStreams(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, f := t.Context(), levelOneFleet(t)
+		a := boot(t, f, "a", nil, nil)
+		if _, body, err := a.client(t).Get(ctx, "/events?stream=USAGE"); !strings.Contains(string(body), "NEEDS_UPGRADE") {
+			t.Errorf("USAGE at level 1: %s, %v", body, err)
+		}
+		a.stop()
+		if _, err := f.Op.Upgrade(ctx, 2); err != nil { // the shell alone creates no stream
+			t.Fatal(err)
+		}
+		if _, body, err := boot(t, f, "a", nil, nil).client(t).Get(ctx, "/events"); !strings.Contains(string(body), `"stream":"USAGE"`) {
+			t.Errorf("the export at level 2 lacks USAGE: %.300s, %v", body, err)
+		}
+	})
+}

@@ -159,6 +159,9 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	g.Go(func() error {
 		err := n.host.Run(hosting)
+		if n.Config.Clustered() {
+			upgrade.AwaitSuccessors(serving, n.Views, n.self)
+		}
 		if n.stay != nil && ctx.Err() != nil {
 			n.Log.Info("node_seats_returned", "node", n.Config.Node.ID)
 			n.stay()
