@@ -62,6 +62,9 @@ func checkToolLevels(whole tree) []string {
 	return eachFile(whole, func(file goFile) (violations []string) {
 		ast.Inspect(file.ast, func(node ast.Node) bool {
 			if call, is := node.(*ast.CallExpr); is && !file.test && makesTool(file, call.Fun) {
+				if field, is := call.Args[0].(*ast.SelectorExpr); is && field.Sel.Name == "Name" {
+					return true // it wraps a tool that was made elsewhere
+				}
 				name := constantText(constants, file.ast.Name.Name, call.Args[0])
 				if _, ok := level.Declared(level.Tool, name); !ok {
 					violations = append(violations, fmt.Sprintf(

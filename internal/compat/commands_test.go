@@ -202,6 +202,9 @@ func (n *node) compare(calls []string) {
 	}
 }
 
+// offline are the new commands that ask no node.
+var offline = []string{"schedule next", "slack manifest"}
+
 // Each command that is newer than the node works, or says that the node is too old. It is called as in its
 // first plain example.
 func TestNewCommandsAgainstAnOlderNode(t *testing.T) {
@@ -210,13 +213,13 @@ func TestNewCommandsAgainstAnOlderNode(t *testing.T) {
 	n, released := newSite(t, "roles: [{handle: writer, runner: $note}]").node("n").start(previous).ready(), helps(t, previous)
 	n.refuses("fleet upgrade", "too old")
 	for command, help := range helps(t, current) {
-		if _, old := released[command]; old || strings.Contains(help, "tenure "+command+" [command]") {
+		if _, old := released[command]; old || slices.Contains(offline, command) || strings.Contains(help, "tenure "+command+" [command]") {
 			continue
 		}
 		_, examples, _ := strings.Cut(help, "\nExamples:")
 		example := regexp.MustCompile(`(?m)^  tenure (` + command + `[^|<>$@/:\n]*)$`).FindStringSubmatch(examples)
 		if example == nil {
-			t.Errorf("%s needs an example without pipes, paths or addresses", command)
+			t.Errorf("%s needs an example without pipes, paths or addresses, or a place in offline", command)
 			continue
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -225,6 +228,5 @@ func TestNewCommandsAgainstAnOlderNode(t *testing.T) {
 		if err != nil && !strings.Contains(err.Error(), "too old") {
 			t.Error(err)
 		}
-		t.Logf("%s: too old = %v", example[1], err != nil)
 	}
 }

@@ -107,7 +107,11 @@ func TestDataOfThePreviousRelease(t *testing.T) {
 	if orders, mail := n.lines("orders"), n.lines("sink"); len(orders) != 1 || len(mail) != 4 {
 		t.Errorf("the cut turn acted twice: orders %q, mail %q", orders, mail)
 	}
-	n.wantMail()
+	// The release reads what this build has added.
+	n.do("send keeper --from chat:ada --conversation c --wait")
+	n.stop(syscall.SIGTERM).start(previous).ready().do("send keeper --wait")
+	n.do("audit")
+	n.stop(syscall.SIGTERM).start(current).ready().wantMail()
 	n.await("memory recall keeper ferry", "leaves at noon")
 	n.do("memory ls keeper --kind episode -o json", "episode-")
 	n.await("call ls buyer -o json", "ordered")
