@@ -1,0 +1,3 @@
+package slack
+
+var Render = render
