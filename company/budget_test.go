@@ -11,16 +11,16 @@ import (
 func FuzzBudget(f *testing.F) {
 	cases := map[string]string{
 		`tokens: {day: 0, week: 2_000_000, month: 1.1M}`: "[{tokens day 0} {tokens week 2000000} {tokens month 1100000}]",
-		`turns: {day: "2,000", week: 2e3}`: "[{turns day 2000} {turns week 2000}]",
-		`usd: {day: $0.07, month: 5 USD}`: "[{usd day 70000} {usd month 5000000}]",
-		`usd: {day: -1}`: "is negative",
-		`usd: {day: "0,500"}`: "not a valid amount",
-		`usd: {day: .nan}`: "not a valid amount",
-		`usd: {day: 1e30}`: "too large",
-		`turns: {day: 1.5}`: "whole number",
-		`turns: {day: }`: "c.yaml:1:",
-		`turns: {year: 1}`: "c.yaml:1:",
-		`turns: 5`: "c.yaml:1:",
+		`turns: {day: "2,000", week: 2e3}`:               "[{turns day 2000} {turns week 2000}]",
+		`usd: {day: $0.07, month: 5 USD}`:                "[{usd day 70000} {usd month 5000000}]",
+		`usd: {day: -1}`:                                 "is negative",
+		`usd: {day: "0,500"}`:                            "not a valid amount",
+		`usd: {day: .nan}`:                               "not a valid amount",
+		`usd: {day: 1e30}`:                               "too large",
+		`turns: {day: 1.5}`:                              "whole number",
+		`turns: {day: }`:                                 "c.yaml:1:",
+		`turns: {year: 1}`:                               "c.yaml:1:",
+		`turns: 5`:                                       "c.yaml:1:",
 	}
 	for caps := range cases {
 		f.Add(caps)
@@ -36,11 +36,11 @@ func FuzzBudget(f *testing.F) {
 func TestDollarCapsNeedPrices(t *testing.T) {
 	const limit = ", budget: {usd: {day: 1}}"
 	for runner, refused := range map[string]bool{
-		"{model: {prompt: Help.}}": true,
-		"{agent: codex, prompt: Help.}": true,
+		"{model: {prompt: Help.}}":                                    true,
+		"{agent: codex, prompt: Help.}":                               true,
 		"{agent: codex, prompt: Help.}, price: {input: 0, output: 0}": false,
-		"{agent: claude-code, prompt: Help.}": false,
-		"{exec: [sh]}": false,
+		"{agent: claude-code, prompt: Help.}":                         false,
+		"{exec: [sh]}":                                                false,
 	} {
 		for _, where := range [][2]string{{limit, ""}, {"", limit}} {
 			_, err := company.Parse("c.yaml", []byte("company: {name: Acme"+where[0]+"}\nroles:\n  - {handle: a, runner: "+runner+where[1]+"}"))

@@ -53,3 +53,22 @@ func TestScheduleKeepsItsData(t *testing.T) {
 		t.Errorf("got %s in %q, %v", s.Data, s.Timezone, err)
 	}
 }
+
+func TestExposedSeatsAreWarnedOf(t *testing.T) {
+	const hook, slack = "h: {to: support, verify: github, secret: s}", "slack: {token: t, signing_secret: s, allow: [C1]}"
+	for _, c := range []struct {
+		hook, role    string
+		scope, budget bool
+	}{
+		{"", "schedules: [{name: s, every: 1h}]", false, false},
+		{hook, "", true, true},
+		{"", slack + ", memory: {}", true, true},
+		{hook, "memory: {scope: seat}", false, true},
+		{hook, "budget: {turns: {day: 5}}", true, false},
+	} {
+		got := company.Warnings("company.yaml", triggerDocument(c.hook, c.role)).Error()
+		if strings.Contains(got, "no memory.scope") != c.scope || strings.Contains(got, "no budget") != c.budget {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}

@@ -14,7 +14,7 @@ func Warnings(name string, doc []byte) Problems {
 	if !ok {
 		return nil
 	}
-	readCompany(root)
+	warnOfExposure(root, readCompany(root))
 	root.EachText(warnOfPlaceholders)
 	return report.Warnings()
 }

@@ -89,7 +89,7 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	if err := a.maybeAsk(ctx, req, calls); err != nil {
 		return turn.Reply{}, err
 	}
-	return turn.Reply{JSON: json.RawMessage(`{"ok":true}`)}, nil
+	return turn.Reply{JSON: json.RawMessage(`{"text":"done"}`)}, nil
 }
 
 // call does one call. What it sends is seen on the wire; a question counts as something

@@ -94,6 +94,7 @@ type Judge struct {
 type Tally struct {
 	Mails, Turns, Deeds, Tenures int
 	Questions, Reflections       int
+	Posts                        int // to Slack
 	Edges                        int // events of FLEET but renewals
 	Reruns                       int // turns that were reported as run again
 	Duplicated                   int // deeds past the end of a tenure, after an uncounted pause

@@ -59,6 +59,7 @@ func (w *world) boot(id string) {
 		p.wire = &wire{Store: n.Conn, p: p, turns: writes{attempts: map[tenureOf]map[uint64]int{}, admitted: map[tenureOf][]uint64{}}}
 		p.log = &ears{Handler: g.Log.Handler(), p: p, heard: &heard{reran: map[string]int{}}}
 		g.Log, g.Store, g.Prune = slog.New(p.log), p.wire, pruneEvery
+		p.connectSlack(g)
 		if p.old {
 			g.Store = leveltest.Older(g.Store)
 		}

@@ -140,6 +140,7 @@ func (s *sum) missing() (all []string) {
 	seen["question"] = s.tally.Questions
 	if s.seeds >= enough {
 		seen["reflection"] = s.tally.Reflections
+		seen["post to Slack"] = s.tally.Posts
 		seen["turn that was run again"] = s.tally.Reruns
 		seen["pass of an integration"] = s.granted[sim.Unreadable]
 		for _, verb := range []sim.Verb{sim.Upgrade, sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Drop, sim.Cordon, sim.Drain} {
@@ -163,6 +164,7 @@ func (s *sum) add(o outcome) {
 		s.granted[verb] += n
 	}
 	s.tally.Mails += o.tally.Mails
+	s.tally.Posts += o.tally.Posts
 	s.tally.Questions += o.tally.Questions
 	s.tally.Reflections += o.tally.Reflections
 	s.tally.Turns += o.tally.Turns

@@ -111,7 +111,9 @@ type modelOf struct {
 }
 
 func (m modelOf) RoundTrip(r *http.Request) (*http.Response, error) {
-	var body struct{ Messages []struct{ Role, Content string } }
+	var body struct {
+		Messages []struct{ Role, Content string }
+	}
 	var asked modelRequest
 	if err := errors.Join(json.NewDecoder(r.Body).Decode(&body), pass(r.Context(), 200*time.Millisecond)); err != nil {
 		return nil, err

@@ -31,15 +31,16 @@ const (
 // world is a fleet to which a script happens. All but what it hands to the
 // processes belongs to the driver's goroutine.
 type world struct {
-	script sim.Script
-	began  time.Time
-	f      *seattest.Fleet
-	judge  *sim.Judge
-	builds builds
-	plans  *plans
-	ctx    context.Context
-	parts  sync.WaitGroup // followers and inboxes, until ctx ends
-	acts   sync.WaitGroup // what operators asked for
+	script   sim.Script
+	began    time.Time
+	f        *seattest.Fleet
+	judge    *sim.Judge
+	builds   builds
+	plans    *plans
+	triggers *triggers
+	ctx      context.Context
+	parts    sync.WaitGroup // followers and inboxes, until ctx ends
+	acts     sync.WaitGroup // what operators asked for
 
 	nodes   map[string]*process // the newest of each id
 	all     []*process
@@ -81,6 +82,7 @@ func play(t *testing.T, s sim.Script) outcome {
 		nodes: map[string]*process{}, removed: map[string]int{}, placed: map[string]string{},
 		history: map[events.Stream][]events.Message{}, granted: map[sim.Verb]int{},
 	}
+	w.triggers = newTriggers(t, s.Seed)
 	defer func() {
 		w.heal()
 		w.acts.Wait()
@@ -108,6 +110,7 @@ func play(t *testing.T, s sim.Script) outcome {
 	}
 	rested := time.Since(start) - s.For
 	out := outcome{faults: w.verdict(), tally: w.judge.Tally(), rested: rested}
+	_, out.tally.Posts = w.checkTriggers()
 	w.mu.Lock()
 	out.granted = maps.Clone(w.granted)
 	w.mu.Unlock()
@@ -159,6 +162,7 @@ func (w *world) landed(st events.Stream, batch []events.Message) {
 		if st == events.StreamMail {
 			if m, err := events.DecodeMail(w.f.Subjects, msg); err == nil {
 				w.judge.Mailed(m, msg.Seq, time.Now())
+				w.triggerMailed(m, msg.Seq)
 			}
 			continue
 		}
@@ -168,6 +172,7 @@ func (w *world) landed(st events.Stream, batch []events.Message) {
 			continue
 		}
 		w.checkLevel(r)
+		w.triggers.logged(r.Event)
 		w.judge.Logged(r, time.Now())
 	}
 }
@@ -261,13 +266,14 @@ func (w *world) roleKeys(seat string) string {
 	if i := slices.Index(w.script.Seats, seat); i%2 == 0 || i >= busySeats {
 		keys += ", learning: {by: runner}"
 	}
-	return keys
+	return keys + w.triggerKeys(seat)
 }
 
 // heal makes all well: what was begun ends, and what was taken away comes back.
 func (w *world) heal() {
 	w.due = nil
 	w.plans.drop()
+	w.triggers.heal()
 	for _, p := range w.all {
 		p.heal()
 	}
@@ -330,6 +336,9 @@ func (w *world) unsettled() string {
 		if err != nil || lease.Status != aggregates.LeaseHeld || lease.Owner != holders[0].Self {
 			return fmt.Sprintf("%s holds %s, and the log says %+v (%v)", holders[0].Self, seat, lease, err)
 		}
+	}
+	if id, _ := w.checkTriggers(); id != "" {
+		return id + " has no post"
 	}
 	if n := w.judge.Waiting(); n > 0 {
 		return fmt.Sprintf("%d mails wait", n)

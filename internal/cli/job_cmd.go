@@ -44,6 +44,8 @@ type apiJob struct {
 	Reply     json.RawMessage `json:"reply"`
 	Epoch     string          `json:"epoch"`
 	raw       json.RawMessage
+	// unfinished is why the work that went on after the job has no reply.
+	unfinished error
 }
 
 func (j *apiJob) UnmarshalJSON(data []byte) error {

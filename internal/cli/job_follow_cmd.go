@@ -36,7 +36,8 @@ func (c *cli) jobWaitCommand() *cobra.Command {
 		Use:   "wait ID",
 		Short: "wait until a job, and every job that follows it, has ended",
 		Long: `Waits until the job has ended. If its agent suspended again, it waits for that job too, and
-so on. Then it shows the last job. Exit code 0 if that ended as COMPLETED, 4 at the timeout, else 1.`,
+so on. Then it shows the last job. If the agent asked another seat, it waits for the end of
+that work, and shows its reply. Exit code 0 if that ended as COMPLETED, 4 at the timeout, else 1.`,
 		Example: "  tenure job wait ID\n  tenure job wait ID --timeout 8h -o json | jq .reply",
 		Args:    oneJob,
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
@@ -57,7 +58,7 @@ so on. Then it shows the last job. Exit code 0 if that ended as COMPLETED, 4 at 
 			case *j.End != model.JobEndCompleted:
 				return fmt.Errorf("%s ended as %s: %s", j.ID, *j.End, given(j.Why))
 			}
-			return nil
+			return j.unfinished
 		}),
 	}
 	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Minute, "how long to wait for the end")
@@ -77,7 +78,7 @@ func awaitJob(ctx context.Context, cl *client.Client, id string, timeout time.Du
 				return failed != nil
 			}
 			if last = j; j.Next == nil {
-				return j.End != nil
+				return j.End != nil && last.followQuestion(ctx, cl)
 			}
 			id = *j.Next
 		}

@@ -277,3 +277,20 @@ func TestThread(t *testing.T) {
 		}
 	})
 }
+
+func TestCheck(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		c := company.Company{Roles: []company.Role{{Handle: "no-app"}}}
+		for i, token := range []string{"revoked", "shared", "shared", "missing", "fine"} {
+			c.Roles = append(c.Roles, company.Role{Handle: fmt.Sprint("s", i), Slack: &company.SlackApp{Token: token}})
+		}
+		d.Inject("auth.test", "", slacktest.LoseResponse, slacktest.Refuse("token_revoked"))
+		if findings, err := d.api.Check(t.Context(), c); err == nil {
+			t.Errorf("an outage gave the findings %v", findings)
+		}
+		findings, err := d.api.Check(t.Context(), c)
+		if err != nil || len(findings) != 3 || !regexp.MustCompile(`s0 .*token_revoked.*s2 .*with s1.*s3 .*missing`).MatchString(fmt.Sprint(findings)) {
+			t.Errorf("got %v, %v", findings, err)
+		}
+	})
+}
