@@ -89,7 +89,7 @@ func (r Request) Memory() json.RawMessage {
 	return r.Remembers()
 }
 
-// Reply is what a runner answered. It goes into the completion and nowhere else.
+// Reply is what a runner answered. It goes into the completion, and to the mail's reply address.
 type Reply struct {
 	JSON json.RawMessage // the program's `reply`; nil only beside an error
 	Did  Did

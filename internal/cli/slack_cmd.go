@@ -26,7 +26,11 @@ that a seat needs. No node is asked.`,
 			if err != nil {
 				return exit.Usagef("--url: %w", err)
 			}
-			return c.output(cmd).json(m)
+			out := c.output(cmd)
+			if out.format == formatText {
+				out.format = formatJSON
+			}
+			return out.json(m)
 		},
 	}
 	manifest.Flags().StringVar(&base, "url", "", "public address of the nodes' hooks.listen (required)")

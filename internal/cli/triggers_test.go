@@ -79,6 +79,15 @@ func TestHooksListener(t *testing.T) {
 	} {
 		p.expectHook(status, line, "", http.Header{"Authorization": {"Bearer " + api.Token}})
 	}
+	large, err := net.Dial("tcp", p.hooksAddr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer large.Close()
+	_, err = fmt.Fprintf(large, "POST /hooks/github HTTP/1.1\r\nHost: h\r\nContent-Length: %d\r\n\r\n%s", 25<<20+1, make([]byte, 25<<20+1))
+	if response, _ := io.ReadAll(large); err != nil || !strings.HasPrefix(string(response), "HTTP/1.1 413") {
+		t.Errorf("a sender that writes before it reads got %q, %v", response, err)
+	}
 	io.Copy(io.Discard, slow) // until the node closes it, which takes longer than a TTL
 	p.await(startLimit, "msg=turn_completed .*event=hook:bearer:k")
 	if out := p.must(nil, "send", "support", "--wait", "-o", "jsonl"); !strings.Contains(out, `"epoch":"1"`) {

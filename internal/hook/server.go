@@ -6,12 +6,13 @@ package hook
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -151,13 +152,27 @@ func (s *Receiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		})
 	}
 	s.deps.Count(route.Label, status)
+	respond(w, r, status, append(Marshal(response), '\n'))
+}
+
+// respond ignores errors, which mean that the sender has left.
+func respond(w http.ResponseWriter, r *http.Request, status int, body []byte) {
+	if status == http.StatusRequestEntityTooLarge || status == http.StatusServiceUnavailable {
+		// Many senders read only once they have written all, and would see a reset in place of the status.
+		control := http.NewResponseController(w)
+		_ = control.EnableFullDuplex()
+		w.Header().Set("Connection", "close")
+		defer io.CopyN(io.Discard, r.Body, maxBuffered)
+		defer control.Flush()
+	}
 	if status == http.StatusServiceUnavailable {
 		w.Header().Set("Retry-After", "5")
 	}
 	w.Header().Set("Content-Type", "application/json; charset=utf-8")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(response) // the sender may have left
+	_, _ = w.Write(body)
 }
 
 func (s *Receiver) route(path string) (Route, bool) {
