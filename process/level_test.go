@@ -206,8 +206,9 @@ func TestStartCreatesMissingStreams(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, f := t.Context(), levelOneFleet(t)
 		a := boot(t, f, "a", nil, nil)
-		if _, body, err := a.client(t).Get(ctx, "/events?stream=USAGE"); !strings.Contains(string(body), "NEEDS_UPGRADE") {
-			t.Errorf("USAGE at level 1: %s, %v", body, err)
+		err := a.client(t).Follow(ctx, "USAGE", 0, func(events.Message) error { return nil })
+		if !strings.Contains(fmt.Sprint(err), "NEEDS_UPGRADE") {
+			t.Errorf("USAGE at level 1: %v", err)
 		}
 		a.stop()
 		if _, err := f.Op.Upgrade(ctx, 2); err != nil { // the shell alone creates no stream
