@@ -42,7 +42,8 @@ func Parse(expr string, zone *time.Location) (Timetable, error) {
 	case len(fields) != 5:
 		return Timetable{}, fmt.Errorf("it needs 5 fields, and has %d", len(fields))
 	}
-	for _, field := range fields {
+	for i, field := range fields {
+		fields[i] = normalize(i, field)
 		if strings.Contains(","+field+",", ",,") { // the library reads "," as a field that nothing matches
 			return Timetable{}, fmt.Errorf("the list %q has an empty item", field)
 		}
@@ -55,6 +56,29 @@ func Parse(expr string, zone *time.Location) (Timetable, error) {
 		return Timetable{}, ErrNever
 	}
 	return Timetable{fields: parsed, zone: zone, hourly: fields[1] == "*"}, nil
+}
+
+// normalize rewrites common spellings of field i that the library refuses: a step of one whole hour, day or year,
+// and full names.
+func normalize(i int, field string) string {
+	switch {
+	case i == 0 && field == "*/60", i == 1 && field == "*/24":
+		return "0"
+	case i == 3 && field == "*/12":
+		return "1"
+	}
+	field = strings.ToLower(field)
+	shorten := func(name fmt.Stringer) {
+		full := strings.ToLower(name.String())
+		field = strings.ReplaceAll(field, full, full[:3])
+	}
+	for month := time.January; i == 3 && month <= time.December; month++ {
+		shorten(month)
+	}
+	for day := time.Sunday; i == 4 && day <= time.Saturday; day++ {
+		shorten(day)
+	}
+	return field
 }
 
 // Next returns the first due time after t, in UTC.
