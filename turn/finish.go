@@ -50,9 +50,11 @@ func (w *Worker) perform(ctx context.Context, a *attempt, o outcome, s step) dis
 		a.jobs.Launch(ctx)
 	case stepAnswer:
 		a.c.Unanswered = !w.answer(ctx, m.Tenure, a.turn.Questions, a.turn.Baggage, a.c)
+	case stepRemember:
+		w.remember(ctx, m.Tenure, a.turn, a.c)
 	case stepComplete:
 		a.box.worked = slices.Max(a.c.EventIDs) // the one that is recorded last
-		a.recorded = w.complete(ctx, m, a.turn, a.c)
+		a.recorded = w.complete(ctx, m, a.c)
 	case stepReport:
 		for _, id := range a.c.EventIDs {
 			w.report(ctx, m, id, o.Skip, a.c.Why)
@@ -181,14 +183,12 @@ func silent(err error) bool {
 	return errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrUnknown)
 }
 
-// complete records the turn, and reports whether the ledger has it. The seat's memory comes first, because
-// nothing adds a missing episode once the ledger says that the work is done. If the ledger does not answer,
+// complete records the turn, and reports whether the ledger has it. If the ledger does not answer,
 // complete tries again for electionFor, since a caller may wait for the completion. If that fails, the
 // effects of the turn remain, and it logs an error (K3).
-func (w *Worker) complete(ctx context.Context, m *commands.Mailbox, turn *Turn, c events.TurnCompleted) (recorded bool) {
+func (w *Worker) complete(ctx context.Context, m *commands.Mailbox, c events.TurnCompleted) (recorded bool) {
 	ctx, cancel := outlast(ctx)
 	defer cancel()
-	w.remember(ctx, m.Tenure, turn, c)
 	err := w.Ledger.Complete(ctx, m.Tenure, c)
 	for over := time.Now().Add(electionFor); silent(err) && time.Now().Before(over) && pause(ctx, readAgain); {
 		err = w.Ledger.Complete(ctx, m.Tenure, c) // write-once under its own id: to find it there is not an error

@@ -112,6 +112,8 @@ func (w *Worker) remember(ctx context.Context, tenure commands.Tenure, t *Turn, 
 	if w.Memory == nil {
 		return
 	}
+	ctx, stop := outlast(ctx)
+	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, rememberFor)
 	defer cancel()
 	if err := w.Memory.Record(ctx, tenure, *t, c); err != nil {

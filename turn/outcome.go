@@ -33,7 +33,8 @@ const (
 	stepCommit    step = "commit"    // store the job or the continuation, and the end of the job that was resumed
 	stepLaunch    step = "launch"    // start the job's sandbox
 	stepAnswer    step = "answer"    // answer the seats that asked
-	stepComplete  step = "complete"  // record the episode and the completion
+	stepRemember  step = "remember"  // record the episode; nothing adds it once the ledger or a job says that the turn is over
+	stepComplete  step = "complete"  // record the completion
 	stepReport    step = "report"    // record why the mail gets no other turn (B3)
 	stepSettle    step = "settle"    // see settlementOf
 )
@@ -48,17 +49,17 @@ type outcome struct {
 
 // outcomeOf maps a result to its steps. The first row that applies wins.
 func outcomeOf(r result) outcome {
-	final := []step{stepCommit, stepAnswer, stepComplete, stepSettle}
-	giveUp := []step{stepFail, stepCommit, stepAnswer, stepComplete, stepReport, stepSettle}
+	final := []step{stepCommit, stepAnswer, stepRemember, stepComplete, stepSettle}
+	giveUp := []step{stepFail, stepAnswer, stepRemember, stepComplete, stepReport, stepSettle}
 	if r.Resumed { // the job's record owes the answers
-		final = []step{stepCommit, stepComplete, stepSettle}
-		giveUp = []step{stepFail, stepCommit, stepComplete, stepReport, stepSettle}
+		final = []step{stepRemember, stepCommit, stepComplete, stepSettle}
+		giveUp = []step{stepFail, stepRemember, stepCommit, stepComplete, stepReport, stepSettle}
 	}
 	switch {
 	case r.Obsolete:
 		return outcome{Ending: EndStopped, Steps: []step{stepSettle}}
 	case r.Suspended:
-		return outcome{Ending: EndCompleted, Recorded: events.OutcomeDone, Steps: []step{stepCommit, stepLaunch, stepComplete, stepSettle}}
+		return outcome{Ending: EndCompleted, Recorded: events.OutcomeDone, Steps: []step{stepRemember, stepCommit, stepLaunch, stepComplete, stepSettle}}
 	case r.Replied:
 		return outcome{Ending: EndCompleted, Recorded: events.OutcomeDone, Steps: final}
 	case r.Stopped:
