@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/sim"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
@@ -86,6 +87,9 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 		}
 		plan.how = ""
 	}
+	if err := a.maybeSuspend(ctx, req, calls); err != nil {
+		return turn.Reply{}, err
+	}
 	if err := a.maybeAsk(ctx, req, calls); err != nil {
 		return turn.Reply{}, err
 	}
@@ -96,7 +100,7 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 // that the turn does, too.
 func (a agent) call(ctx context.Context, calls turn.Calls, id, name, args string) error {
 	_, err := calls.Call(ctx, id, name, json.RawMessage(args))
-	if d, is := ctx.Value(turnKey{}).(*deeds); is && name == tool.NameSeatStatus && !errors.Is(err, turn.ErrFenced) {
+	if d, is := ctx.Value(turnKey{}).(*deeds); is && name == tool.NameSeatStatus && !errors.Is(err, turn.ErrFenced) && !refusal.Is(err, refusal.BadArguments) {
 		a.p.did(d.Deed)
 	}
 	return err

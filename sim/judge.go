@@ -82,6 +82,7 @@ type Judge struct {
 	works    map[letter]string // keys of the work that is done, by mail
 	knew     []Knew            // not judged yet
 
+	jobs      map[string]*jobHistory // by id
 	roster    []events.RosterSeat
 	questions map[letter]*question
 	drops     map[uint64]time.Time // by position in MAIL: when a node confirmed the drop; zero until then
@@ -93,6 +94,7 @@ type Judge struct {
 // Tally is how much a Judge has seen.
 type Tally struct {
 	Mails, Turns, Deeds, Tenures int
+	Jobs                         int
 	Questions, Reflections       int
 	Posts                        int // to Slack
 	Edges                        int // events of FLEET but renewals
@@ -139,7 +141,7 @@ func NewJudge(ttl time.Duration) *Judge {
 		given: map[letter]bool{}, done: map[letter]time.Time{}, stopped: map[letter]bool{}, parked: map[letter]string{}, excused: map[string]bool{},
 		naps:     map[events.Incarnation][]time.Time{},
 		memories: map[string]*memory{}, episodes: map[letter]bool{}, works: map[letter]string{},
-		questions: map[letter]*question{}, drops: map[uint64]time.Time{},
+		questions: map[letter]*question{}, jobs: map[string]*jobHistory{}, drops: map[uint64]time.Time{},
 	}
 }
 
@@ -241,6 +243,7 @@ func (j *Judge) Tally() Tally {
 
 // began judges that a turn began on what the cursor and the ledger say.
 func (j *Judge) began(d Deed) {
+	j.beganBesideJobs(d)
 	if d.Rerun {
 		j.tally.Reruns++
 	}

@@ -37,7 +37,7 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 		}
 		j.done[l] = at
 		j.stopped[l] = e.Outcome == events.OutcomeStopped
-		if e.WorkKey != "" {
+		if job := j.resumedJob(e.EventID); e.WorkKey != "" && (e.Attempts > 0 || e.Next == "") && (job == nil || !j.stopped[l]) { // a cancellation and an answer by mail have no turn
 			j.works[l] = e.WorkKey
 		}
 	case events.MailParked:
@@ -48,6 +48,10 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 			j.fault("%s on %s was parked after %d attempts of %d: %s", e.EventID, e.Handle, e.Attempts, budget, e.Reason)
 		}
 		j.parked[letter{e.Handle, e.EventID}] = e.Reason
+	case events.JobRecorded:
+		j.jobRecorded(e, at)
+	case events.CallBegun:
+		j.callBegun(e, at)
 	case events.CursorEvent:
 		j.cursor(e, at)
 	default:
@@ -86,11 +90,12 @@ func (j *Judge) tenureOf(l events.Lease, epoch uint64) *tenure {
 // cursor takes in a snapshot, and finds attempts by what has changed.
 func (j *Judge) cursor(e events.CursorEvent, landed time.Time) {
 	handle, box, now := e.Cursor()
-	if box != events.Inbox {
+	if box == events.Reflect {
 		return
 	}
-	before := j.cursors[handle]
-	j.cursors[handle] = now
+	key := handle + " " + string(box)
+	before := j.cursors[key]
+	j.cursors[key] = now
 	if now.Epoch < before.Epoch {
 		j.fault("the cursor of %s went back from epoch %d to %d", handle, before.Epoch, now.Epoch)
 	}

@@ -60,6 +60,7 @@ func (w *world) boot(id string) {
 		p.log = &ears{Handler: g.Log.Handler(), p: p, heard: &heard{reran: map[string]int{}}}
 		g.Log, g.Store, g.Prune = slog.New(p.log), p.wire, pruneEvery
 		p.connectSlack(g)
+		g.Sandboxes = &w.boxes
 		if p.old {
 			g.Store = leveltest.Older(g.Store)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/sandbox/sandboxtest"
 	"github.com/seat-tenure/tenure/process/nodetest"
 	"github.com/seat-tenure/tenure/seat/seattest"
 	"github.com/seat-tenure/tenure/sim"
@@ -41,6 +42,7 @@ type world struct {
 	ctx      context.Context
 	parts    sync.WaitGroup // followers and inboxes, until ctx ends
 	acts     sync.WaitGroup // what operators asked for
+	boxes    sandboxtest.Fake
 
 	nodes   map[string]*process // the newest of each id
 	all     []*process
@@ -93,6 +95,7 @@ func play(t *testing.T, s sim.Script) outcome {
 		w.watch(st)
 	}
 	w.watch(events.StreamMail)
+	w.boxes.Run = runSandbox
 	w.chooseLevel(t)
 	w.apply()
 	start := time.Now()
@@ -226,6 +229,7 @@ func (w *world) until(end time.Time) bool {
 func (w *world) send() {
 	draw := drawFor(w.script.Seed, "mail", w.letters)
 	w.letters++
+	w.decideJobs()
 	id := fmt.Sprint("m", w.letters)
 	if draw.IntN(20) == 0 {
 		id = fmt.Sprint("m", 1+draw.IntN(w.letters))
@@ -249,7 +253,7 @@ func (w *world) send() {
 
 // apply makes the company what it is to be now.
 func (w *world) apply() {
-	var roster []events.RosterSeat
+	roster := []events.RosterSeat{{Handle: person}}
 	for _, seat := range w.script.Seats {
 		if w.removed[seat] == 0 {
 			roster = append(roster, events.RosterSeat{Handle: seat, Node: w.placed[seat]})
@@ -262,7 +266,10 @@ func (w *world) apply() {
 
 // roleKeys describes a seat's role. Most seats reflect.
 func (w *world) roleKeys(seat string) string {
-	keys := "runner: {exec: [simulated]}"
+	if seat == person {
+		return "kind: human"
+	}
+	keys := "runner: {exec: [simulated]}" + w.jobKeys(seat)
 	if i := slices.Index(w.script.Seats, seat); i%2 == 0 || i >= busySeats {
 		keys += ", learning: {by: runner}"
 	}
@@ -299,6 +306,7 @@ func (w *world) rest() {
 				w.boot(id)
 			}
 		}
+		w.decideJobs()
 		w.f.Advance(tick)
 		if len(w.found()) > 0 {
 			return
@@ -339,6 +347,12 @@ func (w *world) unsettled() string {
 	}
 	if id, _ := w.checkTriggers(); id != "" {
 		return id + " has no post"
+	}
+	if open := w.judge.OpenJobs(); len(open) > 0 {
+		return fmt.Sprintf("%d jobs are open; %s of %s is %s", len(open), open[0].ID(), open[0].Handle, open[0].State)
+	}
+	if live := w.boxes.Live(); len(live) > 0 {
+		return fmt.Sprintf("the sandbox of %s is left", live[0].Job)
 	}
 	if n := w.judge.Waiting(); n > 0 {
 		return fmt.Sprintf("%d mails wait", n)

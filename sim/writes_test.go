@@ -59,7 +59,7 @@ func (p *process) wrote(st events.Stream, w events.Write, seq uint64) {
 	msg := events.Message{Stream: st, Seq: seq, Subject: w.Subject, At: time.Now(), Header: w.Header, Data: w.Data}
 	switch st {
 	case events.StreamMail:
-		if m, err := events.DecodeMail(p.w.f.Subjects, msg); err == nil && m.Mailbox != events.Reflect { // the ledger has no look back (K4)
+		if m, err := events.DecodeMail(p.w.f.Subjects, msg); err == nil && m.Mailbox == events.Inbox { // the ledger has no other mail (K4)
 			p.w.judge.Sent(m.Handle, m.ID, seq, time.Now())
 		}
 	case events.StreamCursor:
@@ -74,21 +74,22 @@ func (p *process) wrote(st events.Stream, w events.Write, seq uint64) {
 // cursor finds the mail of a turn by the attempts that have become more.
 func (w *writes) cursor(e events.CursorEvent) {
 	handle, box, now := e.Cursor()
-	if box != events.Inbox {
+	if box == events.Reflect {
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	// A tenure's first writes may have had no answer. Then what others tried before would look new.
 	of := tenureOf{handle, now.Epoch}
-	before, attempts := w.attempts[of], map[uint64]int{}
+	inBox := tenureOf{handle + " " + string(box), now.Epoch}
+	before, attempts := w.attempts[inBox], map[uint64]int{}
 	var more []uint64
 	for _, o := range now.Open {
 		if attempts[o.Seq] = o.Attempts; o.Attempts > before[o.Seq] && o.Running && o.RanAt == now.Epoch {
 			more = append(more, o.Seq)
 		}
 	}
-	w.attempts[of] = attempts
+	w.attempts[inBox] = attempts
 	if _, is := e.(events.CursorAttempted); is && len(more) > 0 { // else it tells the same attempt again
 		w.admitted[of] = more
 	}

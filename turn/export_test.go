@@ -25,3 +25,11 @@ func ReadLine(agent, line string) string {
 	_, failed := CLIKinds[agent].Says([]byte(line))
 	return fmt.Sprintln(e.provisional, e.totals, "limited", e.limited, e.resets.Format(time.DateTime), e.denied, failed)
 }
+
+// The scheduler, for its property test.
+type (
+	LoopState = loopState
+	BoxState  = boxState
+)
+
+var Next = next

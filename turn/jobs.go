@@ -13,6 +13,8 @@ import (
 
 // Jobs keeps work that outlives its turn. A Worker calls it only from the loop of a seat that is up.
 type Jobs interface {
+	// Any reports whether the seat has any job.
+	Any(handle string) bool
 	// Take reports whether the inbox mail at seq belongs to a job, and so must not start a turn: a record names it
 	// already, or it answers an open question.
 	Take(ctx context.Context, seq uint64, mail events.Mail) (bool, error)

@@ -90,7 +90,8 @@ func (b *mailbox) restart() {
 			b.due[o.Seq] = aggregates.TriedAgain(o.Attempts, time.Time{}, now)
 		}
 	}
-	b.caught = b.m.Box != events.Inbox // the others are mostly empty, and are read when there is a reason
+	// A mailbox that is most likely empty is first read when a heartbeat finds mail in it.
+	b.caught = b.m.Box == events.Reflect || b.m.Box == events.Control && !b.worker.Jobs.Any(b.seat())
 }
 
 // state describes the mailbox to the scheduler. holder is the job that holds the seat.

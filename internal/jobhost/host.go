@@ -117,9 +117,6 @@ func (h *Host) Up(ctx context.Context, held part.Held) error {
 			return fmt.Errorf("recover %s: %w", j.ID(), err)
 		}
 	}
-	if len(jobs) > 0 {
-		s.spawn(func(context.Context) { s.Changed(s.handle()) }) // control mail may have come while nobody held the seat
-	}
 	return nil
 }
 

@@ -14,6 +14,9 @@ import (
 	"github.com/seat-tenure/tenure/turn"
 )
 
+// Any implements turn.Jobs.
+func (h *Host) Any(handle string) bool { return len(h.Records.Jobs(handle)) > 0 }
+
 // Take implements turn.Jobs.
 func (h *Host) Take(ctx context.Context, seq uint64, mail events.Mail) (taken bool, err error) {
 	jobs := h.Records.Jobs(mail.Handle)

@@ -1,0 +1,88 @@
+package sim
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// jobHistory is what the log has said of one job.
+type jobHistory struct {
+	events.JobRecorded           // the newest
+	created, changed   time.Time // when the first record landed, and the first in this state
+	caller             string    // the run that recorded the approved call
+}
+
+// resumedJob returns the job that a mail id resumes, or nil.
+func (j *Judge) resumedJob(mail string) *jobHistory {
+	return j.jobs[strings.TrimSuffix(mail, ".finished")]
+}
+
+func (j *Judge) jobRecorded(e events.JobRecorded, at time.Time) {
+	if e.Kind == events.JobContinuation {
+		return
+	}
+	h := j.jobs[e.ID()]
+	if h == nil {
+		h = &jobHistory{created: at}
+		j.jobs[e.ID()] = h
+		j.tally.Jobs++
+	}
+	if h.Change == e.Change { // stored twice after a lost acknowledgement
+		return
+	}
+	for epoch := range j.memoryOf(e.Handle).opened {
+		if epoch > e.Epoch {
+			j.fault("at %s epoch %d changed %s, although epoch %d had the seat", clockOf(at), e.Epoch, e.ID(), epoch)
+		}
+	}
+	if h.End != "" && e.End != h.End || h.Outcome != "" && e.Outcome != h.Outcome || h.Approved && !e.Approved {
+		j.fault("at %s %s went back on what was decided: from %+v to %+v", clockOf(at), e.ID(), h.JobRecorded, e)
+	}
+	if h.State != e.State {
+		h.changed = at
+	}
+	h.JobRecorded = e
+}
+
+// callBegun checks that a call which needs approval has one, and that no other run has used it.
+func (j *Judge) callBegun(e events.CallBegun, at time.Time) {
+	h := j.resumedJob(e.EventIDs[0])
+	if h == nil || h.Tool != e.Tool {
+		return
+	}
+	if !h.Approved || h.caller != "" && h.caller != e.Run {
+		j.fault("at %s the call of %s was made without an unused approval", clockOf(at), h.ID())
+	}
+	h.caller = e.Run
+}
+
+// beganBesideJobs checks that a turn begins neither behind a running job (S2) nor on mail that a job consumed.
+func (j *Judge) beganBesideJobs(d Deed) {
+	for id, h := range j.jobs {
+		if h.Handle != d.Seat || j.slept(d.Owner, h.created, d.At) {
+			continue
+		}
+		if h.State == events.JobRunning && h.changed.Before(d.At) {
+			j.fault("%v while %s was running", d, id)
+		}
+		if h.created.Before(d.At) && slices.ContainsFunc(d.Mails, func(m string) bool { return slices.Contains(h.Mail[0].EventIDs, m) }) {
+			j.fault("%v, and %s had consumed that mail", d, id)
+		}
+	}
+}
+
+// OpenJobs returns the newest records of the jobs that are not over, the oldest first.
+func (j *Judge) OpenJobs() (open []events.JobRecorded) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, h := range j.jobs {
+		if !h.Closed || len(h.Stop) > 0 {
+			open = append(open, h.JobRecorded)
+		}
+	}
+	slices.SortFunc(open, func(a, b events.JobRecorded) int { return a.Created.Compare(b.Created) })
+	return open
+}
