@@ -115,7 +115,7 @@ type JobRecorded struct {
 	Claim    uint64  `json:"claim,omitempty"`    // position in MAIL of this round's control message
 	Attempts int     `json:"attempts,omitempty"` // number of the latest attempt
 	Retried  bool    `json:"retried,omitempty"`
-	Failure  string  `json:"failure,omitempty"` // why it is stuck, or ended without a reply
+	Failure  string  `json:"failure,omitempty"` // why its last resume failed, or it ended without a reply
 	Reply    JobData `json:"reply,omitzero"`
 	Next     string  `json:"next,omitempty"`   // the job on which the resume suspended
 	Awaits   string  `json:"awaits,omitempty"` // id of the answer to the seat's own question

@@ -30,8 +30,14 @@ func (w *world) jobKeys(seat string) string {
 	return keys
 }
 
-// maybeSuspend ends some turns, resumes too, with a job. Before the upgrade that is refused.
+// maybeSuspend ends some turns, resumes too, with a job. Before the upgrade that is refused. Once the faults
+// are over it starts no more, because each can delay a seat's backlog by the sandbox's timeout.
 func (a agent) maybeSuspend(ctx context.Context, req turn.Request, calls turn.Calls) (err error) {
+	select {
+	case <-a.p.w.plans.over:
+		return nil
+	default:
+	}
 	draw := drawFor(a.p.w.script.Seed, "job", req.Seat, req.Events[0].ID, req.Attempt)
 	a.p.gate.wait()
 	switch draw.IntN(24) {

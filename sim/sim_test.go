@@ -139,6 +139,7 @@ func (s *sum) missing() (all []string) {
 	seen := map[string]int{"turn": s.tally.Turns, "call or effect of a turn": s.tally.Deeds - s.tally.Turns, "mail": s.tally.Mails}
 	seen["question"] = s.tally.Questions
 	if s.seeds >= enough {
+		seen["job"] = s.tally.Jobs
 		seen["reflection"] = s.tally.Reflections
 		seen["post to Slack"] = s.tally.Posts
 		seen["turn that was run again"] = s.tally.Reruns
@@ -167,6 +168,7 @@ func (s *sum) add(o outcome) {
 	s.tally.Posts += o.tally.Posts
 	s.tally.Questions += o.tally.Questions
 	s.tally.Reflections += o.tally.Reflections
+	s.tally.Jobs += o.tally.Jobs
 	s.tally.Turns += o.tally.Turns
 	s.tally.Deeds += o.tally.Deeds
 	s.tally.Tenures += o.tally.Tenures
@@ -177,6 +179,6 @@ func (s *sum) add(o outcome) {
 func (s *sum) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return fmt.Sprintf("%d seeds: %d mails, %d questions, %d reflections, %d turns with %d deeds, %d tenures, %d turns run again and reported, %d deeds duplicated by uncounted pauses; nodes accepted %v; at rest after %v at the latest",
-		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.Reflections, s.tally.Turns, s.tally.Deeds-s.tally.Turns, s.tally.Tenures, s.tally.Reruns, s.tally.Duplicated, s.granted, s.longest.Round(time.Millisecond))
+	return fmt.Sprintf("%d seeds: %d mails, %d questions, %d jobs, %d reflections, %d turns with %d deeds, %d tenures, %d turns run again and reported, %d deeds duplicated by uncounted pauses; nodes accepted %v; at rest after %v at the latest",
+		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.Jobs, s.tally.Reflections, s.tally.Turns, s.tally.Deeds-s.tally.Turns, s.tally.Tenures, s.tally.Reruns, s.tally.Duplicated, s.granted, s.longest.Round(time.Millisecond))
 }

@@ -20,6 +20,9 @@ func (w *Worker) finish(ctx context.Context, a *attempt, o outcome) (v dispositi
 	a.logEnding(o.Ending)
 	for _, s := range o.Steps {
 		if v = w.perform(ctx, a, o, s); v != proceed && v != nakked && v != held {
+			if s == stepCommit { // the turn runs again
+				o.Ending = EndFailed
+			}
 			break
 		}
 	}

@@ -50,8 +50,8 @@ type JobAttempt interface {
 	Commit(ctx context.Context, e TurnEnd) error
 	// Launch starts the sandbox whose launch Commit recorded, if any.
 	Launch(ctx context.Context)
-	// Close ends the attempt. recorded says whether the ledger has its completion.
-	Close(recorded bool)
+	// Close ends the attempt. recorded says whether the ledger has its completion; failure is the agent's error.
+	Close(recorded bool, failure error)
 }
 
 // TurnEnd is what a turn that is over for good leaves to its jobs.

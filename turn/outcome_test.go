@@ -65,7 +65,7 @@ func (oneJob) Continues(events.Mail) bool                                { retur
 func (j oneJob) Begin(*turn.Turn, turn.DueJob) turn.JobAttempt           { return j }
 func (oneJob) Suspended() string                                         { return "job-1" }
 func (oneJob) Launch(context.Context)                                    {}
-func (oneJob) Close(bool)                                                {}
+func (oneJob) Close(bool, error)                                         {}
 
 func (oneJob) Open(context.Context, func(string, json.RawMessage) (tool.Past, error)) error {
 	return nil

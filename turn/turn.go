@@ -97,7 +97,7 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 	a.log.Info(logTurnStarted, "attempt", a.turn.Attempt, "type", a.todo[0].mail.Type)
 	if w.Jobs != nil {
 		a.jobs = w.Jobs.Begin(a.turn, a.due)
-		defer func() { a.jobs.Close(a.recorded) }()
+		defer func() { a.jobs.Close(a.recorded, a.err) }()
 	}
 	running, flight := a.box.gate.begin(ctx, a.turn, a.agent.Runner)
 	w.work(running, a)

@@ -145,6 +145,15 @@ func Called(j Record, outcome events.CallOutcome, value []byte, why string) Reco
 	return j
 }
 
+// Failed notes why an attempt to resume j failed.
+func Failed(j Record, why string) (_ Record, changed bool) {
+	if why = events.Shorten(why, maxWhy); j.State != events.JobResuming || j.Failure == why {
+		return j, false
+	}
+	j.Failure = why
+	return j, true
+}
+
 // Stick gives up resuming j until a person retries it.
 func Stick(j Record, why string, now time.Time) Record {
 	j.State, j.Since, j.Claim, j.Failure = events.JobStuck, now, 0, events.Shorten(why, maxWhy)

@@ -37,19 +37,20 @@ func TestJobSurvivesACrashAfterEveryWrite(t *testing.T) {
 	for name, plan := range map[string][]string{"sandbox": {callSandbox}, "approval": {callPay}, "again": {callAsk, callSandbox}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			first := 1
+			first, ran := 1, false
 			for killed := true; killed && !t.Failed(); first++ {
 				seconds := []int{1 + first%3}
 				if os.Getenv("TENURE_CASES") == "full" {
 					seconds = []int{0, 1, 2, 3, 4, 5, 6, 7, 8}
 				}
+				killed = false // also if -run skips the subtests
 				for _, second := range seconds {
 					t.Run(fmt.Sprint(first, ",", second), func(t *testing.T) {
-						withRig(t, 15*time.Second, func(r *rig) { killed = crashStory(r, plan, first, second) })
+						withRig(t, 15*time.Second, func(r *rig) { killed, ran = crashStory(r, plan, first, second), true })
 					})
 				}
 			}
-			if first < 15 && !t.Failed() {
+			if first < 15 && ran && !t.Failed() {
 				t.Errorf("the story had only %d writes", first)
 			}
 		})

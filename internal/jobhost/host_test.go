@@ -202,8 +202,8 @@ func TestFailingResumeGetsStuck(t *testing.T) {
 		r.must(r.decide(approval, job.Approve))
 		r.ask("m")
 		r.boxes.Exit(run, sandbox.Status{})
-		if r.completion("m"); r.job(run).State != events.JobResuming {
-			r.t.Errorf("mail waited until the job was %s", r.job(run).State)
+		if r.completion("m"); r.job(run).State != events.JobResuming || r.job(run).Failure != "no model" {
+			r.t.Errorf("mail waited until the job was %+v", r.job(run))
 		}
 		r.reaches(run, events.JobStuck)
 		if j := r.reaches(approval, events.JobStuck); len(r.ran()) != 3+2*turn.Budget || !strings.Contains(j.Failure, "no model") {
@@ -391,5 +391,30 @@ func TestLearningDropsOnlyAbandonedParts(t *testing.T) {
 		r.until("the part is gone", func() bool { return r.count(events.StreamMemories, r.Subjects.JobPart("dev", abandoned.Key, "*")) == 0 })
 		r.must(r.decide(id, job.Answer))
 		r.wantResume(id, "Monday")
+	})
+}
+
+func TestResumeSeesOnlyItsScope(t *testing.T) {
+	withRig(t, 15*time.Second, func(r *rig) {
+		r.apply(rigCompany + "    memory: {scope: sender}\n")
+		r.takeOver()
+		r.onTurn(func(ctx context.Context, req turn.Request, calls turn.Calls) error {
+			if req.Resume == nil {
+				return makeCall(ctx, calls, `remember {"text":"The door code is code-of-`+req.Events[0].ID+`"}`)
+			}
+			found, err := calls.Call(ctx, "1", "recall", []byte(`{"query":"door code"}`))
+			own, read := "code-of-"+req.Resume.Events[0].ID, string(found)+string(req.Memory())
+			if n := strings.Count(read, own); n == 0 || n != strings.Count(read, "code-of-") {
+				r.t.Errorf("want only %s in %s", own, read)
+			}
+			return err
+		})
+		for _, customer := range []string{"ines", "omar"} {
+			r.post(events.Mail{ID: customer, Sender: "chat:" + customer, Conversation: "c", Data: asJSON([]string{callAsk})})
+		}
+		r.takeOver()
+		r.say("a1", "ada", "Tell them the door code")
+		r.say("a2", "ada", "Tell them the door code")
+		r.wantRan("ines", "omar", "ines+", "omar+")
 	})
 }

@@ -147,7 +147,15 @@ func (a *attempt) Launch(ctx context.Context) {
 	a.start(ctx, a.requested.Key, sandbox.Input{Stdin: a.text})
 }
 
-func (a *attempt) Close(recorded bool) {
+func (a *attempt) Close(recorded bool, failure error) {
+	if a.due != nil && failure != nil { // people should not have to wait until the job is stuck to see why
+		a.spawn(func(ctx context.Context) {
+			_, _ = a.update(ctx, a.due.j.Key, func(j job.Record) (job.Record, bool, error) { // the node's log has it too
+				j, changed := job.Failed(j, failure.Error())
+				return j, changed, nil
+			})
+		})
+	}
 	for _, release := range a.releases {
 		release()
 	}
