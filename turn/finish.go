@@ -141,7 +141,7 @@ func (w *Worker) settle(ctx context.Context, a *attempt) disposition {
 		return deferred
 	case settleAfterPost:
 		for _, t := range a.todo {
-			a.box.enqueue(t, Delivery{Completion: a.c, Turn: a.turn, First: true})
+			a.box.enqueue(t, Delivery{Completion: a.c})
 		}
 		return held
 	case settleAhead:

@@ -23,15 +23,13 @@ type WaitError struct {
 
 func (e *WaitError) Error() string { return e.Why }
 
-// Delivery is a message for the reply address of some work.
+// Delivery is a message for the reply address of some work. It may be offered more than once, and by several nodes.
 type Delivery struct {
 	Tenure  commands.Tenure
 	ReplyTo string
 	// Completion has the reply, unless the work failed. The last of its EventIDs identifies the message.
 	Completion events.TurnCompleted
-	Turn       *Turn // that replied; nil except on the first try
-	First      bool  // no earlier try, here or elsewhere, can have delivered it
-	Notice     bool  // the work waits for a person, and has no reply yet
+	Notice     bool // the work waits for a person, and has no reply yet
 }
 
 // Waiting returns why a seat on this node starts no turn for now, or nil.

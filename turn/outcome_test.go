@@ -192,13 +192,13 @@ func TestUndeliveredReplyDelaysOnlyItsConversation(t *testing.T) {
 		var got []string
 		next := sit(t, f, &agent{}, func(w *turn.Worker) {
 			w.Deliver = func(_ context.Context, d turn.Delivery) (time.Time, error) {
-				got = append(got, fmt.Sprint(d.Completion.EventIDs, d.First))
+				got = append(got, fmt.Sprint(d.Completion.EventIDs))
 				return time.Time{}, errors.New("no such channel")
 			}
 		})
 		f.Advance(time.Minute)
 		next.kill()
-		if ran := append(d.agent.ids(), next.agent.ids()...); !slices.Equal(ran, []string{"e1", "e3", "e2"}) || !slices.Equal(got, []string{"[e1] false", "[e2] true"}) {
+		if ran := append(d.agent.ids(), next.agent.ids()...); !slices.Equal(ran, []string{"e1", "e3", "e2"}) || !slices.Equal(got, []string{"[e1]", "[e2]"}) {
 			t.Errorf("ran %q, delivered %q", ran, got)
 		}
 		if c := cursor(t, f); len(c.Open) > 0 || c.Failed.Why != "no such channel" {

@@ -71,7 +71,6 @@ func (o *outbox) nextPost() *post {
 func (b *mailbox) deliver(ctx context.Context) disposition {
 	w, p := b.worker, b.nextPost()
 	retry, failed := w.Deliver(ctx, p.Delivery)
-	p.Turn, p.First = nil, false
 	if failed == nil && !retry.IsZero() {
 		p.due = retry
 		return held

@@ -45,8 +45,7 @@ func (s *seat) reconcile(key string) {
 	}
 }
 
-// occupy keeps a job's effects from starting until release is called. So a stop never overtakes a start, and
-// a turn's completion never precedes its episode.
+// occupy keeps a job's effects from starting until release is called. So a stop never overtakes a start.
 func (s *seat) occupy(key string) (release func()) {
 	s.track(key, func(t *tracked) { t.busy = true })
 	return func() {
@@ -103,24 +102,15 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// perform is Perform with what only the holder knows.
+// perform is Perform with a bound on the stops under way.
 func (s *seat) perform(ctx context.Context, j job.Record, e job.Effect) error {
-	switch e.Kind {
-	case job.Post:
-		var d turn.Delivery
-		s.track(j.Key, func(t *tracked) {
-			d.First, d.Turn = t.inherited != e.ID, t.turn
-			t.inherited, t.turn = e.ID, nil
-		})
-		return s.post(ctx, s.tenure, j, e, d)
-	case job.Stop:
+	if e.Kind == job.Stop {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case s.slots <- struct{}{}:
 			defer func() { <-s.slots }()
 		}
-	case job.Complete, job.Wake, job.Close:
 	}
 	return s.Perform(ctx, s.tenure, j, e)
 }
@@ -143,7 +133,7 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 	case job.Close:
 		return d.close(ctx, t, j)
 	case job.Post:
-		return d.post(ctx, t, j, e, turn.Delivery{})
+		return d.post(ctx, t, j, e)
 	default:
 		return d.Sandboxes.Stop(ctx, Ref(j, e.Sandbox))
 	}
@@ -198,11 +188,11 @@ func (d *Deps) close(ctx context.Context, t commands.Tenure, j job.Record) error
 }
 
 // post delivers a message to the job's reply address. The deliverer bounds the retries, and logs a final failure.
-func (d *Deps) post(ctx context.Context, t commands.Tenure, j job.Record, e job.Effect, delivery turn.Delivery) (err error) {
+func (d *Deps) post(ctx context.Context, t commands.Tenure, j job.Record, e job.Effect) (err error) {
 	if d.Worker.Deliver == nil {
 		return nil
 	}
-	delivery.Tenure, delivery.ReplyTo, delivery.Notice = t, j.Baggage.ReplyTo, e.Notice()
+	delivery := turn.Delivery{Tenure: t, ReplyTo: j.Baggage.ReplyTo, Notice: e.Notice()}
 	if delivery.Completion, err = d.result(ctx, t, j, e.ID); err != nil {
 		return err
 	}
@@ -211,6 +201,5 @@ func (d *Deps) post(ctx context.Context, t commands.Tenure, j job.Record, e job.
 		if failed != nil || retry.IsZero() || !sleep(ctx, time.Until(retry)) {
 			return context.Cause(ctx)
 		}
-		delivery.First, delivery.Turn = false, nil
 	}
 }

@@ -82,10 +82,8 @@ type seat struct {
 
 // tracked is what a tenure knows of a job beyond its record.
 type tracked struct {
-	busy      bool         // the seat's loop is working on it, so no effect starts
-	started   []job.Effect // those that are owed, and under way or done
-	inherited string       // the post that a predecessor owed, and may have made
-	turn      *turn.Turn   // that gave the reply to be posted
+	busy    bool         // the seat's loop is working on it, so no effect starts
+	started []job.Effect // those that are owed, and under way or done
 }
 
 // Name implements part.Part.
@@ -104,11 +102,7 @@ func (h *Host) Up(ctx context.Context, held part.Held) error {
 	h.mu.Lock()
 	h.seats[s.handle()] = s
 	h.mu.Unlock()
-	jobs := s.jobs()
-	for _, j := range jobs {
-		s.track(j.Key, func(t *tracked) { t.inherited = j.Post })
-	}
-	for _, j := range jobs {
+	for _, j := range s.jobs() {
 		err := s.endPrevious(ctx, *j)
 		if err == nil {
 			_, err = s.update(ctx, j.Key, func(j job.Record) (job.Record, bool, error) { return j, j.State == events.JobRunning, nil })

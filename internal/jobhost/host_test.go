@@ -418,3 +418,19 @@ func TestResumeSeesOnlyItsScope(t *testing.T) {
 		r.wantRan("ines", "omar", "ines+", "omar+")
 	})
 }
+
+func TestApproveEntryWithoutAToolRefusesTheSeat(t *testing.T) {
+	onOneNode(t, func(r *rig) {
+		r.apply(strings.Replace(rigCompany, "[send]", "[sned]", 1))
+		r.Advance(r.TTL)
+		r.ask("q", callPay)
+		r.wantRan()
+		if held := r.node().Held(); len(held) > 0 || !strings.Contains(r.node().Log.String(), "matches no tool") {
+			r.t.Errorf("it holds %q", held)
+		}
+		r.apply(rigCompany)
+		if c := r.completion("q"); c.Attempts != 1 || len(r.jobs()) != 1 {
+			r.t.Errorf("completed as %+v", c)
+		}
+	})
+}

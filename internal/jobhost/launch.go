@@ -135,6 +135,12 @@ func (s *seat) reported(ctx context.Context, r sandbox.Report) error {
 		exit.Outcome = events.JobLost
 		exit.Why = cmp.Or(status.Why, r.Why, "the sandbox is missing") + "; the command may never have started, or may still be working"
 	}
+	if status.Usage == nil {
+		status.Usage = r.Usage
+	}
+	if s.Exited != nil {
+		s.Exited(ctx, s.tenure, j, status.Usage)
+	}
 	return s.finish(ctx, j, exit)
 }
 

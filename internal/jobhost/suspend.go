@@ -38,9 +38,6 @@ func (a *attempt) Commit(ctx context.Context, e turn.TurnEnd) error {
 	if a.due == nil {
 		return nil
 	}
-	if a.due.j.Baggage.ReplyTo != "" && c.Next == "" {
-		a.track(a.due.j.Key, func(t *tracked) { t.turn = a.turn })
-	}
 	_, err := a.due.change(ctx, func(j job.Record) job.Record { return job.Resumed(j, c, utcNow()) })
 	return err
 }
