@@ -120,9 +120,9 @@ func (crashing) RecordFired(context.Context, events.ScheduleFired, uint64) error
 	return events.ErrUnavailable
 }
 
-// TestDutyMovesAcrossClockChanges moves the duty 1,200 times, with crashes, outages and a former holder that goes on
+// TestCase31DutyMovesAcrossClockChanges moves the duty 1,200 times, with crashes, outages and a former holder that goes on
 // ticking. Each due time is accounted for once, and has mail exactly if it is recorded as sent.
-func TestDutyMovesAcrossClockChanges(t *testing.T) {
+func TestCase31DutyMovesAcrossClockChanges(t *testing.T) {
 	for i, c := range [][2]string{
 		{"Europe/Berlin", "2027-03-27"}, {"Europe/Berlin", "2027-10-30"}, {"Australia/Lord_Howe", "2027-04-03"},
 		{"Australia/Lord_Howe", "2027-10-02"}, {"America/Santiago", "2027-04-03"}, {"America/Santiago", "2027-09-04"},
