@@ -239,8 +239,14 @@ func TestAnyMutationIsCaught(t *testing.T) {
 		file := slices.Collect(bytes.Lines(anyRun(t).export()))
 		name := rapid.SampledFrom(names).Draw(t, "mutation")
 		mutated := bytes.Join(mutations[name](t, slices.Clone(file)), nil)
-		if bytes.Equal(mutated, bytes.Join(file, nil)) {
-			return // two equal lines changed places: there are none, but no matter
+		var trimmed []byte
+		for line := range bytes.Lines(mutated) {
+			if line = bytes.TrimSpace(line); len(line) > 0 {
+				trimmed = append(append(trimmed, line...), '\n')
+			}
+		}
+		if bytes.Equal(trimmed, bytes.Join(file, nil)) {
+			return // white space around lines is not part of the history
 		}
 		if r, err := audit.Check(bytes.NewReader(mutated)); err == nil && r.OK() {
 			t.Fatalf("%s was not caught:\n%s", name, mutated)

@@ -103,6 +103,8 @@ func (r *Reader) next() (line []byte, broken bool, err error) {
 	}
 	line, stated, ok := detach(line)
 	switch {
+	case r.line == 1 && bytes.Contains(line, []byte("}\r{")):
+		return nil, false, &LineError{r.line, errors.New("the lines end in CR alone; convert them to LF")}
 	case ok:
 	case r.line == 1 && (bytes.HasPrefix(line, []byte("\xff\xfe")) || bytes.HasPrefix(line, []byte("\xfe\xff"))):
 		return nil, false, &LineError{r.line, errors.New("the file is UTF-16; convert it to UTF-8")}

@@ -40,6 +40,7 @@ func TestErrorsNameTheCause(t *testing.T) {
 		"- handle: a\n\u00a0\u00a0kind: human":     "4:1: there is a no-break space (U+00A0)",
 		"- handle: a\n  kind:\u00a0human":          "4:8: there is a no-break space",
 		"- handle: a\n  kind: human\u200b":         "4:14: there is a zero-width space",
+		"```\n":                                    "code fence",
 		"- {<<: text, handle: a, kind: human}":     "<< takes a map",
 		"- {<<: {handle: a, handle: b}, title: T}": "is given twice",
 		"": "is empty, not a list",

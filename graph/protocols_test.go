@@ -148,7 +148,7 @@ func TestInteropGraphQL(t *testing.T) {
 
 func TestTokenFilesAsEditorsSaveThem(t *testing.T) {
 	deps := acme(t).deps(t)
-	deps.Tokens = tokens(t, "\ufeffann:"+annsToken+"\tRead # her laptop\r\n")
+	deps.Tokens = tokens(t, "\ufeff# tokens\rann:"+annsToken+"\tRead # her laptop\r\n")
 	got := httptest.NewRecorder()
 	graph.New(deps).ServeHTTP(got, request("{caller{name role}}", nil))
 	if !strings.Contains(got.Body.String(), `{"name":"ann","role":"READ"}`) {

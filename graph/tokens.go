@@ -41,7 +41,7 @@ func ParseTokens(file, text string) (*Tokens, error) {
 	}
 	t := &Tokens{}
 	number := 0
-	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
+	for line := range strings.Lines(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(text, "\ufeff"))) {
 		number++
 		words := strings.Fields(line)
 		// Only after the role: before it, a comment could hide one and make the token an admin's.

@@ -61,9 +61,13 @@ const quoteFix = `put the whole text in quotes, or write | after the key and the
 // needsQuotes matches a line whose unquoted value has a colon, or begins with a character that YAML reserves.
 var needsQuotes = regexp.MustCompile(`^[ -]*[\w-]+: +([^"'{\[&|>#\s][^#]*:(\s|$)|[@%*` + "`" + `]|(".*"|'.*'|\[[^\]]*\]) *\pL)`)
 
-// withQuoteFix improves the fix of a syntax error whose line has text that needs quotes.
-func withQuoteFix(p Problem, doc string) Problem {
-	if lines := strings.SplitN(doc, "\n", p.Line+1); p.Line > 0 && p.Line <= len(lines) && needsQuotes.MatchString(lines[p.Line-1]) {
+// withBetterFix improves the fix of a syntax error if its line shows a common mistake.
+func withBetterFix(p Problem, doc string) Problem {
+	switch lines := strings.SplitN(doc, "\n", p.Line+1); {
+	case p.Line < 1 || p.Line > len(lines):
+	case strings.HasPrefix(lines[p.Line-1], "```"):
+		p.Fix = "remove the lines of the Markdown code fence"
+	case needsQuotes.MatchString(lines[p.Line-1]):
 		p.Fix = quoteFix
 	}
 	return p

@@ -3,6 +3,7 @@ package strictyaml
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -92,9 +93,20 @@ func (v *value) unquotedFix() string {
 	return "write it in quotes: " + Quote(text)
 }
 
+var decimal = regexp.MustCompile(`^-?\d+(\.\d+)?$`)
+
+// quotedNumber reports whether n is a number in quotes, as templates write them.
+func (n Place) quotedNumber() bool {
+	if n.v.kind != kindText || !decimal.MatchString(n.v.text) {
+		return false
+	}
+	n.NeedsLevel(level.Two)
+	return true
+}
+
 // Int reads a plain decimal integer.
 func (n Place) Int() (int, bool) {
-	if n.v.kind != kindInteger {
+	if n.v.kind != kindInteger && !n.quotedNumber() {
 		n.wrongType("a whole number", "write digits alone")
 		return 0, false
 	}
@@ -109,7 +121,7 @@ func (n Place) Int() (int, bool) {
 // Number reads a number such as 2 or 1.5.
 func (n Place) Number() (float64, bool) {
 	const fix = "write one such as 2 or 1.5"
-	if n.v.kind != kindInteger && n.v.kind != kindOther {
+	if n.v.kind != kindInteger && n.v.kind != kindOther && !n.quotedNumber() {
 		n.wrongType("a number", fix)
 		return 0, false
 	}

@@ -56,7 +56,7 @@ func parse(report *ProblemReport, doc string) ast.Node {
 	warnOfPlainText(report, tokens)
 	file, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey()) // Fields reports duplicates, with both lines
 	if err != nil {
-		report.Add(withQuoteFix(syntaxProblem(err), doc))
+		report.Add(withBetterFix(syntaxProblem(err), doc))
 		return nil
 	}
 	var body ast.Node
@@ -100,7 +100,7 @@ func scan(report *ProblemReport, doc string) (token.Tokens, bool) {
 			p := Problem{Message: "is not valid YAML", Fix: "correct the YAML"}
 			if len(more) > 0 {
 				last := more[len(more)-1]
-				p = withQuoteFix(problemAt(last, "is not valid YAML: "+last.Error, p.Fix), doc)
+				p = withBetterFix(problemAt(last, "is not valid YAML: "+last.Error, p.Fix), doc)
 				if strings.Contains(last.Error, "tab character") || strings.Contains(last.Error, "\t") {
 					p.Message, p.Fix = "is not valid YAML: there is a tab here", "indent with spaces, not tabs"
 				}

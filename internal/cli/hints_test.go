@@ -30,5 +30,8 @@ func TestHints(t *testing.T) {
 			t.Errorf("%s: exit %d\n%s%swant %q and %q", c.line, code, stdout, stderr, c.stdout, c.stderr)
 		}
 	}
+	if _, stderr, _ := node.tenure("seat", "who", "show", "--at", "2001-03-01 09:00 +01:00"); !strings.Contains(stderr, "at 2001-03-01T08:00:00Z") {
+		t.Errorf("the error does not say how --at was read: %s", stderr)
+	}
 	launch(t, "event", "tail", "--seat", "shwo", "--addr", node.url).await(startLimit, `did you mean show\?`)
 }

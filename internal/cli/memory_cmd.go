@@ -142,7 +142,20 @@ func (m *moment) into(variables map[string]any) {
 	}
 }
 
+// explain makes cmd's errors say which time the flag was taken for.
+func (m *moment) explain(cmd *cobra.Command) {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		err := run(cmd, args)
+		if m.value["time"] != nil && errors.As(err, new(*client.APIError)) {
+			return fmt.Errorf("at %s: %w", m, err)
+		}
+		return err
+	}
+}
+
 func (m *moment) add(cmd *cobra.Command) {
+	m.explain(cmd)
 	cmd.Flags().Var(m, "at", "what the seat remembered then: a time, how long ago (5m), or a position of its memory")
 }
 

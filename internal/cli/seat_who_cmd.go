@@ -63,6 +63,7 @@ export and needs no node; "now" is then the end of the export.`,
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "answer from this export, - for stdin, instead of a live node")
+	at.explain(cmd)
 	cmd.Flags().Var(&at, "at", "a time, how long ago (5m), or the position of an event of FLEET")
 	return cmd
 }

@@ -6,6 +6,7 @@ package config
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
@@ -181,6 +182,7 @@ func Load(path string, env []string, flags map[string]string) (Config, Sources, 
 	l.readEnv(env)
 	l.readFlags(flags)
 	l.expandPaths(env)
+	l.config.Logging.Level, l.config.Logging.Format = strings.ToLower(l.config.Logging.Level), strings.ToLower(l.config.Logging.Format)
 	l.problems = append(l.problems, validate(l.config, l.sources, l.bad)...)
 	if len(l.problems) == 0 {
 		return l.config, l.sources, nil

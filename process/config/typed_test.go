@@ -14,6 +14,8 @@ func TestNodeFilesAsPeopleWriteThem(t *testing.T) {
 	for doc, dataDir := range map[string]string{ // "" for an error
 		"data_dir: ~/tenure":           "/home/ada/tenure",
 		"data_dir: ${HOME}/tenure":     "/home/ada/tenure",
+		"logging: {level: DEBUG}":      "./data",
+		`stream: {replicas: "1"}`:      "./data",
 		"data_dir: ~/old":              "~/old",
 		"data_dir: ~bob/tenure":        "",
 		"data_dir: $STATE/tenure":      "",
