@@ -224,7 +224,8 @@ func (o *Operator) Operate(ctx context.Context, by graph.Act, op graph.Operation
 		return o.decideJob(ctx, by, op)
 	}
 	if !by.DryRun {
-		return o.act(ctx, by, op)
+		done, err := o.act(ctx, by, op)
+		return done, o.withCause(err)
 	}
 	if _, err := o.act(commands.DryRun(ctx), by, op); err != nil && !errors.Is(err, commands.ErrDryRun) {
 		return graph.Done{}, err

@@ -2,6 +2,7 @@ package operate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -96,9 +97,6 @@ func (o *Operator) holder(ctx context.Context, handle string) (events.Incarnatio
 	})
 	if err == nil {
 		err = refusal.New(refusal.NotHeld, "no node holds seat %q; `tenure seat explain %s` says why", handle, handle)
-		if unready := o.Host.Ready(); unready != nil {
-			err = refusal.New(refusal.NotHeld, "no node holds seat %q, and this one cannot: %v", handle, unready)
-		}
 	}
 	return "", 0, err
 }
@@ -110,6 +108,17 @@ func refusedBy(err error, node string) error {
 		return refusal.New(refusal.NotHeld, "node %q was restarted and does not hold the seat any more; look again", node)
 	case refusal.Is(err, refusal.Panicked, refusal.Failed, refusal.ReplyUnusable, refusal.Unreadable, refusal.IDReused):
 		return fmt.Errorf("%s (%s)", err.Error(), told.Code) // a fault of one of the nodes, not a refusal
+	}
+	return err
+}
+
+// withCause adds to NOT_HELD and MOVING why this node cannot hold seats, such as a full broker.
+func (o *Operator) withCause(err error) error {
+	if !refusal.Is(err, refusal.NotHeld, refusal.Moving) || errors.Is(err, events.ErrUnknown) {
+		return err
+	}
+	if unready := o.Host.Ready(); unready != nil {
+		return refusal.New(refusal.Of(err).Code, "%s; %v", refusal.Of(err).Message, unready)
 	}
 	return err
 }

@@ -134,3 +134,19 @@ func TestLagShedsTheDutyButNoSeat(t *testing.T) {
 		}
 	})
 }
+
+// While the broker refuses every write, a node does not spin, and tells operators why it holds nothing.
+func TestNodeBacksOffFromABrokerThatRefuses(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t)
+		h := boot(t, f, "a", fleettest.Echoes(1, ""), nil)
+		awaitShares(t, time.Minute, []*hosted{h}, 1)
+		h.twin.Conn.Faults.Refuse(events.StreamFleet, f.Subjects.Prefix()+".>", 100_000, errors.New("the account is full"))
+		time.Sleep(2 * time.Minute)
+		if n := h.logs.Count("msg=seat_sweep_failed"); n == 0 || n > 24 {
+			t.Errorf("%d passes failed, want at most one per interval", n)
+		}
+		h.wantAnswer(t, `mutation{releaseSeat(handle:"s000",reason:"r"){... on Refused{message}}}`, 200, "the account is full")
+	})
+}
