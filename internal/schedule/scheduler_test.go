@@ -171,6 +171,31 @@ func TestCase31DutyMovesAcrossClockChanges(t *testing.T) {
 	}
 }
 
+// TestCase31ClocksApart moves the duty 20 times between two nodes whose clocks are 40 s apart, and leaves it unserved
+// over one due time. Each minute is mailed once.
+func TestCase31ClocksApart(t *testing.T) {
+	inFleet(t, "2027-03-01", func(t *testing.T, f *fleet) {
+		f.apply(`{name: s, cron: "* * * * *"}`)
+		nodes := []*schedule.Scheduler{f.scheduler(), f.scheduler()}
+		nodes[1].Now = func() time.Time { return time.Now().Add(40 * time.Second) }
+		for move := range 21 {
+			for range 50 {
+				f.tick(nodes[move%2], time.Second)
+			}
+			if move == 0 {
+				f.Advance(20 * time.Second)
+			}
+		}
+		var want []string
+		for minute := 1; minute <= 17; minute++ {
+			want = append(want, fmt.Sprintf("schedule:s:2027-03-01T00:%02d:00Z", minute))
+		}
+		if got := f.mailIDs(); !slices.Equal(got, want) {
+			t.Errorf("mailed %q", got)
+		}
+	})
+}
+
 // TestNoRepeatAfterTheLedgerForgot moves the duty eight days after a monthly fire (K1).
 func TestNoRepeatAfterTheLedgerForgot(t *testing.T) {
 	if company.MaxCatchup >= broker.CompletionsStay {
