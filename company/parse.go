@@ -181,7 +181,6 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers 
 	}
 	readProgramOf(&role, fields)
 	role.readSpending(fields)
-	people.read(&role, fields)
 	readTriggersOf(&role, fields)
 	if names, has := fields.Get("servers"); has {
 		role.Servers = serversOf(names, role, servers)
