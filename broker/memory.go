@@ -42,6 +42,7 @@ type memoryHub struct {
 	mu      sync.Mutex // guards all below, the streams' content included
 	streams map[events.Stream]*memoryLog
 	absent  map[events.Stream]bool // not created yet: see CreateStreams
+	objects map[string]memoryObject
 	subs    map[*memorySub]struct{}
 
 	listeners []*memoryListener // of buses; whose turn it is comes first
@@ -58,7 +59,7 @@ func NewMemory(cfg Config) (*Memory, error) {
 		return nil, err
 	}
 	hub := &memoryHub{
-		subjects: subjects, ttl: cfg.LeaseTTL,
+		subjects: subjects, ttl: cfg.LeaseTTL, objects: map[string]memoryObject{},
 		streams: map[events.Stream]*memoryLog{}, absent: map[events.Stream]bool{}, subs: map[*memorySub]struct{}{},
 	}
 	for _, s := range allSettings(cfg.Prefix) {

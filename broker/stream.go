@@ -127,6 +127,8 @@ type Store interface {
 
 	// create creates a stream, or verifies the one that exists.
 	create(context.Context, settings) error
+	// objects is the fleet's object store, for ObjectsOf.
+	objects() Objects
 
 	// Close ends the connection and waits for its goroutines. Streams fail with
 	// ErrUnavailable from then on.

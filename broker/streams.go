@@ -60,6 +60,8 @@ func allSettings(prefix string) []settings {
 		{stream: events.StreamMemories, token: "memories", marker: "_log.%s", perSubj: events.RowVersions, batches: true},
 		{stream: events.StreamDead, token: "dead", marker: "_log.%s", perSubj: 1, once: true, maxAge: 90 * 24 * time.Hour},
 		{stream: events.StreamUsage, token: "usage", marker: "_log.%s", perSubj: -1, maxAge: events.UsageRetention, batches: true, noDel: true},
+		{stream: events.StreamEstate, token: "estate", marker: "_log", perSubj: -1, batches: true},
+		{stream: events.StreamVectors, token: "vectors", marker: "_log", perSubj: 1, batches: true},
 	}
 	for i := range all {
 		all[i].name, all[i].prefix = strings.ToUpper(prefix)+"_"+string(all[i].stream), prefix

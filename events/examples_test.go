@@ -154,7 +154,7 @@ func makeExamples() map[string]example {
 	for _, e := range append(memoryExamples(), jobExamples()...) {
 		add(all, e)
 	}
-	for _, e := range usageExamples() {
+	for _, e := range append(usageExamples(), estateExamples()...) {
 		add(all, e)
 	}
 	return all

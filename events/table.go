@@ -109,6 +109,14 @@ var table = []row{
 	{"job-recorded", 1, StreamMemories, atJob, JobRecorded{}},
 	{"job-part-stored", 1, StreamMemories, atJobPart, JobPartStored{}},
 
+	{"task-recorded", 1, StreamEstate, atRecord, EstateRecord{Kind: EstateTask}},
+	{"page-recorded", 1, StreamEstate, atRecord, EstateRecord{Kind: EstatePage}},
+	{"file-recorded", 1, StreamEstate, atRecord, EstateRecord{Kind: EstateFile}},
+	{"copy-recorded", 1, StreamEstate, atRecord, EstateRecord{Kind: EstateNode}},
+	{"record-embedded", 1, StreamVectors, atRecordVector, RecordEmbedded{}},
+	{"estate-anchored", 1, StreamFleet, atAnchor, EstateAnchored{}},
+	{"objects-collected", 1, StreamFleet, atCollection, ObjectsCollected{}},
+
 	{NameStreamMarked, 1, "", "", StreamMarked{}}, // see Subjects.Marker
 }
 

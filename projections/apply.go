@@ -89,7 +89,7 @@ func applyFleetEvent(rows Rows, r events.Recorded) error {
 		return nil // read from the log
 	case events.TriggerSkipped:
 		return skip(rows, r, e)
-	case events.IntegrationJudged:
+	case events.EstateAnchored, events.ObjectsCollected, events.IntegrationJudged:
 		return nil // read from the log's leader
 	case events.ParkedEvent:
 		return decideParked(rows, r, e)

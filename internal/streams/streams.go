@@ -28,6 +28,8 @@ var table = []Traits{
 	{Name: events.StreamMail, Level: level.Base},
 	{Name: events.StreamMemories, Level: level.Base, Exported: true, Compacted: true},
 	{Name: events.StreamUsage, Level: level.Two, Exported: true},
+	{Name: events.StreamEstate, Level: level.Two, Exported: true},
+	{Name: events.StreamVectors, Level: level.Two, Compacted: true},
 }
 
 // Of returns the row of a stream, or the zero Traits if there is no such stream.
