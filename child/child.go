@@ -127,13 +127,13 @@ type Child struct {
 	// Lines are the lines of stdout. The channel is closed at its end, or before a line that is too long;
 	// see TooLong.
 	Lines <-chan []byte
-	// Gone is closed when the keeper has ended, or is not waited for any more.
+	// Gone is closed when the keeper is done with the program, or is not waited for any more.
 	Gone <-chan struct{}
 
 	run    *run
 	memory *Started
 	log    *slog.Logger
-	keeper *exec.Cmd
+	keeper *keeperProcess
 	pipes  pipes
 	group  string // control group; "" for none
 	limits Limits
@@ -149,12 +149,14 @@ type Child struct {
 	quit    chan struct{} // closed by End: lines are not read any more
 	tooLong bool          // set before lines closes
 
-	started chan error      // one value: nil once the program runs
-	exited  chan ExitStatus // at most one value: as the keeper saw it
-	resists chan struct{}   // closed when the keeper says that something will not end
-	gone    chan struct{}
-	clean   bool        // before gone: the keeper saw nothing left
-	leave   atomic.Bool // the keeper is not to be waited for
+	started  chan error      // one value: nil once the program runs
+	exited   chan ExitStatus // at most one value: as the keeper saw it
+	resists  chan struct{}   // closed when the keeper says that something will not end
+	gone     chan struct{}
+	clean    bool        // before gone: the keeper saw nothing left
+	leave    atomic.Bool // the keeper is not to be waited for
+	reusable atomic.Bool // the keeper is of the pool, and has not been released
+	unread   bool        // set before writing closes
 
 	writing, reading, logging chan struct{} // closed as those goroutines end
 
@@ -271,7 +273,10 @@ func (p Program) Start() (*Child, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := terms{Umask: int(programUmask.Load()) - 1, User: p.User}
+	t := terms{Path: path, Args: p.Command, Dir: p.Dir, Umask: int(programUmask.Load()) - 1, User: p.User}
+	if t.Env, err = p.environ(mark); err != nil {
+		return nil, err
+	}
 	if err := p.bound(mark, &t); err != nil {
 		return nil, err
 	}
@@ -279,17 +284,8 @@ func (p Program) Start() (*Child, error) {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	// argv[0] makes it a keeper; /proc/self/exe is this very binary, also after a
-	// newer one was put in its place.
-	cmd := &exec.Cmd{
-		Path:        "/proc/self/exe",
-		Args:        append([]string{keeperName, path}, p.Command...),
-		Env:         p.environ(mark, t),
-		Dir:         p.Dir,
-		SysProcAttr: &syscall.SysProcAttr{Setsid: true},
-	}
 	c := &Child{
-		run: &run{mark: mark}, group: t.Group, limits: p.Limits, memory: p.Mark.Started, log: log, keeper: cmd, stderr: &stderrLog{log: log, wrote: p.Wrote, hide: p.Hide},
+		run: &run{mark: mark}, group: t.Group, limits: p.Limits, memory: p.Mark.Started, log: log, stderr: &stderrLog{log: log, wrote: p.Wrote, hide: p.Hide},
 		out: make(chan []byte), hushed: make(chan struct{}), lines: make(chan []byte), skims: p.Skims, longest: cmp.Or(p.MaxLine, MaxLine), hide: p.Hide, quit: make(chan struct{}),
 		started: make(chan error, 1), exited: make(chan ExitStatus, 1), resists: make(chan struct{}), gone: make(chan struct{}),
 		writing: make(chan struct{}), reading: make(chan struct{}), logging: make(chan struct{}),
@@ -301,15 +297,18 @@ func (p Program) Start() (*Child, error) {
 	if c.memory == nil {
 		c.memory = &Started{}
 	}
-	if err := c.launch(p.Stdout, p.Stderr); err != nil {
+	if err := c.launch(p.Mark, t, p.Stdout, p.Stderr); err != nil {
 		_ = os.Remove(t.Group) // "" for none
 		return nil, err
 	}
 	return c, nil
 }
 
-// environ is the environment of the program's keeper.
-func (p Program) environ(mark string, t terms) []string {
+// environ is the environment of the program.
+func (p Program) environ(mark string) ([]string, error) {
+	if strings.Contains(strings.Join(p.Env, ""), "\x00") {
+		return nil, errors.New("an environment variable contains NUL")
+	}
 	env := os.Environ()
 	if p.User != nil || p.Confined != nil {
 		env = common(env)
@@ -317,7 +316,7 @@ func (p Program) environ(mark string, t terms) []string {
 	if p.User != nil {
 		env = append(env, "USER="+p.User.Name, "LOGNAME="+p.User.Name)
 	}
-	return append(append(childEnv(env, mark), p.Env...), t.String())
+	return (&exec.Cmd{Env: append(childEnv(env, mark), p.Env...)}).Environ(), nil // the last of each name
 }
 
 // childEnv is the node's environment without the node's own settings, and with
@@ -333,7 +332,7 @@ func childEnv(environ []string, mark string) []string {
 }
 
 // launch makes the pipes, starts the keeper and the goroutines.
-func (c *Child) launch(stdout, stderr io.Writer) (err error) {
+func (c *Child) launch(m Mark, t terms, stdout, stderr io.Writer) (err error) {
 	var theirs, ours []*os.File
 	pipe := func() (r, w *os.File) {
 		if err == nil {
@@ -346,22 +345,18 @@ func (c *Child) launch(stdout, stderr io.Writer) (err error) {
 	stderrR, stderrW := pipe()
 	controlR, controlW := pipe()
 	statusR, statusW := pipe()
-	theirs = []*os.File{stdinR, stdoutW, stderrW, controlR, statusW}
+	theirs = []*os.File{stdinR, stdoutW, stderrW, keeperControl: controlR, keeperStatus: statusW}
 	ours = []*os.File{stdinW, stdoutR, stderrR, controlW, statusR}
 	if err == nil {
-		c.keeper.Stdin, c.keeper.Stdout, c.keeper.Stderr = stdinR, stdoutW, stderrW
-		c.keeper.ExtraFiles = []*os.File{keeperControl - 3: controlR, keeperStatus - 3: statusW}
-		err = c.keeper.Start()
+		c.memory.addKeeper(controlW, ownerOf(c.run.mark)) // first: the node may hang once the program runs
+		err = c.assignKeeper(m, t, theirs)
 	}
 	closeAll(theirs)
 	if err != nil {
+		c.memory.removeKeeper(controlW)
 		closeAll(ours)
 		return err
 	}
-	keeper, _ := readProcess(c.keeper.Process.Pid)
-	c.run.known = []process{keeper}
-	c.memory.add(c.run) // a keeper that was killed since is looked for by its mark
-	c.memory.addKeeper(controlW, ownerOf(c.run.mark))
 	c.pipes = pipes{stdin: stdinW, stdout: stdoutR, stderr: stderrR, control: controlW, status: statusR}
 	go c.write()
 	go c.read(stdout)
@@ -420,6 +415,7 @@ func (c *Child) write() {
 	for {
 		select {
 		case <-c.hushed:
+			c.unread = broken || abandoned(c.pipes.stdin)
 			return
 		case line := <-c.out:
 			if !broken {
@@ -443,7 +439,7 @@ func (c *Child) read(raw io.Writer) {
 }
 
 func (c *Child) split() {
-	in := bufio.NewReaderSize(c.pipes.stdout, 64<<10)
+	in := bufio.NewReaderSize(c.pipes.stdout, 8<<10)
 	for {
 		line, err := readLine(in, c.longest, c.skims)
 		if err != nil && line == nil {

@@ -24,6 +24,7 @@ func (c *Child) End(ctx context.Context, how Farewell) error {
 }
 
 func (c *Child) endNow(ctx context.Context, how Farewell) error {
+	defer c.run.expected.Store(false)
 	close(c.quit)
 	c.closeStdin(how)
 	c.exit = ExitStatus{Code: -1}
@@ -126,6 +127,7 @@ func (c *Child) awaitEnd(ctx context.Context) error {
 		limit = 0 // the keeper has tried for long enough
 	case <-late.C:
 	}
+	c.releaseKeeper(false)
 	_, err := c.memory.end(ctx, limit, c.run)
 	if err != nil {
 		c.leave.Store(true)
@@ -133,7 +135,7 @@ func (c *Child) awaitEnd(ctx context.Context) error {
 	return err
 }
 
-// watch reads the keeper's reports and reaps it.
+// watch reads the keeper's reports and then releases or reaps it.
 func (c *Child) watch() {
 	defer close(c.gone)
 	told := false // started has its value
@@ -163,10 +165,12 @@ func (c *Child) watch() {
 			close(c.resists)
 		}
 	}
-	if c.leave.Load() {
-		c.memory.unwaited(c.run, c.keeper.Process)
-	} else {
-		_ = c.keeper.Wait()
+	switch {
+	case c.releaseKeeper(c.clean):
+	case c.leave.Load():
+		c.memory.unwaited(c.run, c.keeper.cmd.Process)
+	default:
+		_ = c.keeper.cmd.Wait()
 	}
 	if !told {
 		c.started <- errors.New("this binary does not act as a keeper: its main must call child.KeepIfAsked first")

@@ -1,6 +1,7 @@
 package child
 
 import (
+	"encoding/gob"
 	"errors"
 	"fmt"
 	"io"
@@ -12,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A keeper is a small process between the node and one program. It is this same
+// A keeper is a small process between the node and one program at a time. It is this same
 // binary under another name, and it exists for one thing: no signal and no
 // handler runs in a node that is killed with SIGKILL, so something that outlives
 // the node by a moment must end the node's processes.
@@ -29,10 +30,15 @@ import (
 // The program's stdin, stdout and stderr go straight to the node.
 const keeperName = "tenure-keeper"
 
-// Descriptors of a keeper beside the program's three.
+// keeperSocket is the descriptor on which a keeper gets its programs. It exits when that is closed.
+const keeperSocket = 3
+
+// The pipes that come with each program, after its own three. They are new each time, so that no order or report
+// can be taken for another program's.
 const (
 	keeperControl = 3 // reads: orders of the node; closed means that the node is dead
 	keeperStatus  = 4 // writes: what happened, one line each
+	keeperPipes   = 5
 )
 
 // Orders and reports between node and keeper. They never leave one binary, so
@@ -76,7 +82,8 @@ func KeepIfAsked() {
 	}
 	// Never unlocked: see the parent-death signal above.
 	runtime.LockOSThread()
-	os.Exit(keep(os.Args[1], os.Args[2:]))
+	serve()
+	os.Exit(0)
 }
 
 // keeper is the state of a keeper's one goroutine. Only that goroutine reaps,
@@ -89,29 +96,68 @@ type keeper struct {
 	empty   bool // the kernel says there is no child left
 }
 
-func keep(path string, argv []string) int {
-	k := &keeper{status: os.NewFile(keeperStatus, "status")}
-	changed, err := k.prepare()
-	t, bad := takeTerms()
-	if err = errors.Join(err, bad); err == nil {
-		err = k.start(t, path, argv)
+// serve keeps one program after another, until the node has no more.
+func serve() {
+	changed, unfit := prepare()
+	launches := gob.NewDecoder(os.NewFile(keeperSocket, "node")) // cannot read ahead: the node sends one at a time
+	for {
+		var t terms
+		fds, err := receivePipes()
+		if err != nil || len(fds) != keeperPipes || launches.Decode(&t) != nil {
+			return
+		}
+		keep(t, fds, changed, unfit)
+	}
+}
+
+func receivePipes() ([]int, error) {
+	rights := make([]byte, unix.CmsgSpace(4*keeperPipes))
+	_, n, _, _, err := unix.Recvmsg(keeperSocket, make([]byte, 1), rights, unix.MSG_CMSG_CLOEXEC)
+	if err != nil {
+		return nil, err
+	}
+	messages, err := unix.ParseSocketControlMessage(rights[:n])
+	if err != nil || len(messages) == 0 {
+		return nil, err
+	}
+	return unix.ParseUnixRights(&messages[0])
+}
+
+// keep starts a program, unless the keeper is unfit, and returns when nothing of it is left.
+func keep(t terms, fds []int, changed <-chan os.Signal, unfit error) {
+	lease, err := newLeaseEnd()
+	defer lease.file.Close()
+	k := &keeper{status: os.NewFile(uintptr(fds[keeperStatus]), "status"), lease: lease}
+	defer k.status.Close()
+	if err = errors.Join(unfit, err, unix.SetNonblock(fds[keeperControl], true)); err == nil {
+		k.program, err = t.start(fds[:keeperControl])
+	}
+	control := os.NewFile(uintptr(fds[keeperControl]), "control")
+	defer control.Close()
+	for _, fd := range fds[:keeperControl] { // so that they close when the program closes them
+		_ = unix.Close(fd)
 	}
 	if err != nil {
+		for k.reap(); !k.empty; k.reap() { // it may have run for a moment
+			k.kill()
+			<-time.After(killAgain)
+		}
 		k.say(statusFailed, err)
-		return 1
+		return
 	}
 	p, _ := readProcess(k.program) // hidden where it became another user's already
 	k.say(statusUp, k.program, p.start)
-	return k.run(changed, readOrders(os.NewFile(keeperControl, "control")))
+	done := make(chan struct{})
+	defer close(done)
+	k.run(changed, readOrders(control, done))
 }
 
 // prepare makes the process fit to keep, before there is anything to keep.
-func (k *keeper) prepare() (changed <-chan os.Signal, err error) {
-	// The program must not inherit the pipes of the keeper, nor files that were open
+func prepare() (changed <-chan os.Signal, err error) {
+	// The program must not inherit the socket of the keeper, nor files that were open
 	// when the node was started.
-	unix.CloseOnExec(keeperControl)
-	unix.CloseOnExec(keeperStatus)
-	err = unix.CloseRange(keeperStatus+1, ^uint(0)>>1, unix.CLOSE_RANGE_CLOEXEC)
+	unix.CloseOnExec(keeperSocket)
+	err = unix.CloseRange(keeperSocket+1, ^uint(0)>>1, unix.CLOSE_RANGE_CLOEXEC)
 	if err != nil && !errors.Is(err, unix.ENOSYS) && !errors.Is(err, unix.EINVAL) {
 		return nil, fmt.Errorf("close what was inherited: %w", err)
 	}
@@ -125,25 +171,12 @@ func (k *keeper) prepare() (changed <-chan os.Signal, err error) {
 	// One slot is enough: a dropped signal has one waiting before it.
 	sigchld := make(chan os.Signal, 1)
 	signal.Notify(sigchld, unix.SIGCHLD)
-	k.lease, err = newLeaseEnd()
-	return sigchld, err
-}
-
-// start runs the program and lets go of its three descriptors, so that they
-// close when the program closes them.
-func (k *keeper) start(t terms, path string, argv []string) error {
-	pid, err := t.start(path, argv)
-	if err != nil {
-		return err
-	}
-	k.program = pid
-	_, _, _ = os.Stdin.Close(), os.Stdout.Close(), os.Stderr.Close()
-	return nil
+	return sigchld, nil
 }
 
 // readOrders passes the node's orders on and closes the channel when the node is
-// gone. Its goroutine lives as long as the process.
-func readOrders(control *os.File) <-chan order {
+// gone. Its goroutine ends once control and done are closed.
+func readOrders(control *os.File, done <-chan struct{}) <-chan order {
 	orders := make(chan order)
 	go func() {
 		defer close(orders)
@@ -152,7 +185,11 @@ func readOrders(control *os.File) <-chan order {
 			if _, err := io.ReadFull(control, o[:]); err != nil {
 				return
 			}
-			orders <- o
+			select {
+			case orders <- o:
+			case <-done:
+				return
+			}
 		}
 	}()
 	return orders
@@ -161,7 +198,7 @@ func readOrders(control *os.File) <-chan order {
 // run waits until the program ended or is to end, and then until nothing of it
 // is left, however long that takes: where a process cannot be ended, the keeper is
 // what tells that it, or what it started, is still there.
-func (k *keeper) run(changed <-chan os.Signal, orders <-chan order) int {
+func (k *keeper) run(changed <-chan os.Signal, orders <-chan order) {
 	var graceOver, resists, again <-chan time.Time
 	pause := killAgain
 	for {
@@ -191,7 +228,7 @@ func (k *keeper) run(changed <-chan os.Signal, orders <-chan order) int {
 		}
 		if k.empty {
 			k.say(statusClean)
-			return 0
+			return
 		}
 		// What outlives its program is not waited for.
 		if k.killing = k.killing || k.program == 0; k.killing {

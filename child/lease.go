@@ -103,6 +103,7 @@ func sinceBoot() time.Duration {
 // stop while the machine is suspended: the program would work on beside its successor.
 type leaseEnd struct {
 	timer int
+	file  *os.File        // of timer
 	over  <-chan struct{} // gets one value
 }
 
@@ -111,12 +112,12 @@ func newLeaseEnd() (leaseEnd, error) {
 	if err != nil {
 		return leaseEnd{}, fmt.Errorf("create a timer for the lease: %w", err)
 	}
-	over := make(chan struct{})
-	go func() { // lives as long as the process
-		_, _ = os.NewFile(uintptr(timer), "lease").Read(make([]byte, 8))
+	file, over := os.NewFile(uintptr(timer), "lease"), make(chan struct{}, 1)
+	go func() { // until the file is closed
+		_, _ = file.Read(make([]byte, 8))
 		over <- struct{}{}
 	}()
-	return leaseEnd{timer, over}, nil
+	return leaseEnd{timer, file, over}, nil
 }
 
 // set replaces the end of the lease. until is of sinceBoot.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 )
@@ -23,6 +24,7 @@ type Started struct {
 	// Lasts is set before the first run; nil: programs belong to no lease.
 	Lasts  Lasts
 	leased leased
+	pool   keeperPool
 
 	dir  string
 	boot string
@@ -40,6 +42,7 @@ type run struct {
 	// unwaited is the run's keeper if it is a child of this process that is not waited for
 	// any more, 0 for none.
 	unwaited int
+	expected atomic.Bool // see Child.Expect
 }
 
 // runFile is a run as its file has it.
@@ -64,7 +67,7 @@ func OpenStarted(dir string) (*Started, error) {
 	for _, f := range files {
 		path, was := filepath.Join(dir, f.Name()), runFile{}
 		raw, err := os.ReadFile(path)
-		// A file is renamed into place when it is whole. One that is not was cut off by
+		// A file that is not whole is from before its program started, or was cut off by
 		// an end of the machine, which ended the processes as well.
 		if err == nil && json.Unmarshal(raw, &was) == nil && was.Boot == s.boot && was.Mark != "" {
 			s.add(&run{mark: was.Mark, program: was.Program, known: was.Known, file: path})
@@ -94,16 +97,26 @@ func (s *Started) add(r *run) {
 	s.runs[r.mark] = r
 }
 
+// begin remembers a run whose keeper is about to start its program.
+func (s *Started) begin(r *run, keeper process) error {
+	s.mu.Lock()
+	r.known = []process{keeper}
+	err := s.write(r, overwrite)
+	s.mu.Unlock()
+	s.add(r)
+	return err
+}
+
 // began notes that the run's program runs, for a successor too.
 func (s *Started) began(r *run, program process) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r.program = program
-	return s.write(r)
+	return s.write(r, overwrite)
 }
 
 // write keeps the run for a successor. The caller holds s.mu.
-func (s *Started) write(r *run) error {
+func (s *Started) write(r *run, store func(path string, raw []byte) error) error {
 	if s.dir == "" {
 		return nil
 	}
@@ -115,10 +128,25 @@ func (s *Started) write(r *run) error {
 		_, name, _ := strings.Cut(strings.TrimSuffix(r.mark, "/"), "/")
 		r.file = filepath.Join(s.dir, strings.ReplaceAll(name, "/", "."))
 	}
-	if err := os.WriteFile(r.file+".new", raw, 0o600); err != nil {
+	return store(r.file, raw)
+}
+
+func replace(path string, raw []byte) error {
+	if err := os.WriteFile(path+".new", raw, 0o600); err != nil {
 		return err
 	}
-	return os.Rename(r.file+".new", r.file)
+	return os.Rename(path+".new", path)
+}
+
+// overwrite stores a short record that is at least as long as the one before. A kill cannot split its one write, and
+// unlike replace it does not make ext4 flush the file.
+func overwrite(path string, raw []byte) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(raw)
+	return errors.Join(err, f.Close())
 }
 
 // update replaces what is known of the run by what look makes of it, and forgets a run
@@ -131,7 +159,7 @@ func (s *Started) update(r *run, look func(program process, known []process) []p
 	if len(r.known) == 0 {
 		s.drop(r)
 	} else if !slices.EqualFunc(before, r.known, func(a, b process) bool { return a.pid == b.pid && a.start == b.start }) {
-		_ = s.write(r) // the file as it was usually leads a successor to the rest
+		_ = s.write(r, replace) // the file as it was usually leads a successor to the rest
 	}
 	return r.known
 }
@@ -153,6 +181,7 @@ func (s *Started) forget(r *run) {
 
 func (s *Started) drop(r *run) {
 	delete(s.runs, r.mark)
+	r.known = nil // a look under way must not follow the keeper to its next program
 	if r.file != "" {
 		_ = os.Remove(r.file) // a successor that reads it finds nothing of the run either
 	}

@@ -51,9 +51,9 @@ func (s *Started) EndChildren(ctx context.Context, owner string) error {
 	return err
 }
 
-// Ended is EndChildren that only looks.
+// Ended is EndChildren that only looks, and passes over expected programs.
 func (s *Started) Ended(ctx context.Context, owner string) error {
-	_, err := s.end(ctx, 0, s.of(owner)...)
+	_, err := s.end(ctx, 0, slices.DeleteFunc(s.of(owner), func(r *run) bool { return r.expected.Load() })...)
 	return err
 }
 

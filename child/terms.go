@@ -1,47 +1,35 @@
 package child
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"sync/atomic"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 )
 
-// terms tell a keeper what the command line and the environment of its program do not.
+// terms tell a keeper what to start, and how.
 type terms struct {
-	Umask  int    `json:"umask"` // -1: the keeper's
-	User   *User  `json:"user,omitempty"`
-	Group  string `json:"group,omitempty"`  // control group
-	Memory uint64 `json:"memory,omitempty"` // limit of each process, where there is no group; 0: none
+	Path, Dir string
+	Args, Env []string
+	Umask     int // -1: the keeper's
+	User      *User
+	Group     string // control group
+	Memory    uint64 // limit of each process, where there is no group; 0: none
 }
 
-// termsName is the variable that has them. The program does not get it.
-const termsName = "TENURE_KEEPER"
-
-func (t terms) String() string {
-	text, _ := json.Marshal(t) // texts and numbers always encode
-	return termsName + "=" + string(text)
-}
-
-// takeTerms is the keeper's side.
-func takeTerms() (t terms, err error) {
-	err = json.Unmarshal([]byte(os.Getenv(termsName)), &t)
-	if err == nil && t.Umask >= 0 {
-		unix.Umask(t.Umask)
+// start starts the program with these three descriptors.
+func (t terms) start(stdio []int) (pid int, err error) {
+	if t.Umask >= 0 {
+		defer unix.Umask(unix.Umask(t.Umask))
 	}
-	_ = os.Unsetenv(termsName)
-	return t, err
-}
-
-// start starts the program.
-func (t terms) start(path string, argv []string) (pid int, err error) {
 	attr := &syscall.ProcAttr{
-		Env:   os.Environ(),
-		Files: []uintptr{0, 1, 2},
+		Dir:   t.Dir,
+		Env:   t.Env,
+		Files: []uintptr{uintptr(stdio[0]), uintptr(stdio[1]), uintptr(stdio[2])},
 		// A session is a process group too, and one that no terminal's Ctrl-C
 		// reaches: the node decides when a turn ends.
 		Sys: &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL},
@@ -55,18 +43,21 @@ func (t terms) start(path string, argv []string) (pid int, err error) {
 		attr.Sys.UseCgroupFD, attr.Sys.CgroupFD = true, int(group.Fd())
 	}
 	if u := t.User; u != nil {
-		for fd := range 3 { // else the program could not open /dev/stderr
+		for _, fd := range stdio { // else the program could not open /dev/stderr
 			_ = unix.Fchown(fd, int(u.UID), int(u.GID))
 		}
 		attr.Sys.Credential = &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: u.Groups}
-		attr.Dir, _ = os.Getwd() // entered once more, as the user
+		attr.Dir, _ = filepath.Abs(t.Dir) // the user must be able to reach it
+		if target, err := filepath.EvalSymlinks(attr.Dir); err == nil {
+			attr.Dir = target
+		}
 	}
-	pid, err = syscall.ForkExec(path, argv, attr)
+	pid, err = syscall.ForkExec(t.Path, t.Args, attr)
 	if err != nil && t.User != nil {
-		return 0, fmt.Errorf("user %s cannot enter %s or run %s: %w; give this user the right to both", t.User.Name, attr.Dir, path, err)
+		return 0, fmt.Errorf("user %s cannot enter %s or run %s: %w; give this user the right to both", t.User.Name, attr.Dir, t.Path, err)
 	}
 	if err != nil {
-		return 0, notRun(path, err)
+		return 0, notRun(t.Path, err)
 	}
 	if t.Memory == 0 {
 		return pid, nil

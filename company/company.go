@@ -111,6 +111,8 @@ type RunnerSpec struct {
 type ExecSpec struct {
 	Program []string // the program and its arguments
 	Timeout time.Duration
+	// KeepAlive is how long the program may wait for its next turn; 0: each turn starts it anew.
+	KeepAlive time.Duration
 }
 
 // ModelSpec is a language model, which the node that holds the seat asks.

@@ -95,7 +95,7 @@ var runnerKinds = []string{"exec", "agent", "cli", "model", "echo"}
 
 func readRunner(n strictyaml.Place) RunnerSpec {
 	var r RunnerSpec
-	fields, ok := n.Fields(slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "acts_outside"})...)
+	fields, ok := n.Fields(slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside"})...)
 	if !ok {
 		return r
 	}
@@ -152,6 +152,7 @@ func readRunner(n strictyaml.Place) RunnerSpec {
 			r.Agent.Prompt = readPrompt(prompt)
 		}
 	}
+	r.Exec.KeepAlive = readKeepAlive(fields, kind)
 	r.Acts = readActs(fields, kind)
 	return r
 }

@@ -172,7 +172,7 @@ func (n *Node) runner(role company.Role) turn.Runner {
 	switch {
 	case len(r.Exec.Program) > 0:
 		program.Program, program.Timeout = r.Exec.Program, r.Exec.Timeout
-		return program
+		return n.keptIfAsked(role, program)
 	case r.Agent.Name != "":
 		kind := turn.CLIKinds[r.Agent.Name]
 		if r.Agent.Name == company.OtherAgent {

@@ -191,6 +191,7 @@ func (n *Node) parts() []func(context.Context) error {
 		n.jobs.Run,
 		n.slack.Outbox.Run,
 		n.inboxes.Run,
+		n.Started.ReuseKeepers,
 		n.roster.Run,
 		n.posture.Run,
 		n.operator.Run,

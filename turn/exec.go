@@ -88,14 +88,25 @@ func (e Exec) Check(ctx context.Context) error {
 
 // settled returns a copy of e with its environment read, and its folders made.
 func (e Exec) settled(ctx context.Context) (_ Exec, err error) {
+	if e, err = e.withEnv(ctx); err != nil {
+		return e, err
+	}
+	if parent := tracing.TraceParent(ctx); parent != "" {
+		e.env.Vars = append([]string{"TRACEPARENT=" + parent}, e.env.Vars...)
+	}
+	return e.withFolders()
+}
+
+func (e Exec) withEnv(ctx context.Context) (_ Exec, err error) {
 	if e.Env != nil {
 		if e.env, err = e.Env(ctx); err != nil {
 			return e, fmt.Errorf("%s %w: %w", e, errNotStarted, err)
 		}
 	}
-	if parent := tracing.TraceParent(ctx); parent != "" {
-		e.env.Vars = append([]string{"TRACEPARENT=" + parent}, e.env.Vars...)
-	}
+	return e, nil
+}
+
+func (e Exec) withFolders() (_ Exec, err error) {
 	if !e.owned && e.env.User == nil && e.Hidden == nil {
 		return e, nil
 	}
@@ -134,7 +145,9 @@ func endProgram(ctx context.Context, c *child.Child, how child.Farewell) error {
 }
 
 // start starts the program of a run.
-func (e Exec) start(req Request) (*child.Child, error) {
+func (e Exec) start(req Request) (*child.Child, error) { return e.startWith(req, e.wrote(req)) }
+
+func (e Exec) startWith(req Request, stderr func(line string, cut bool)) (*child.Child, error) {
 	if len(e.Program) == 0 || e.Program[0] == "" {
 		return nil, &StartError{"an empty program", errors.New("the runner names none")}
 	}
@@ -143,7 +156,7 @@ func (e Exec) start(req Request) (*child.Child, error) {
 		log = log.With(keySeat, req.Seat, keyEpoch, req.Epoch)
 	}
 	c, err := child.Program{
-		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Confined: e.confined, Hide: child.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: e.wrote(req), Skims: e.skims,
+		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Confined: e.confined, Hide: child.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims,
 	}.Start()
 	if err != nil {
 		return nil, &StartError{e.String(), err}
@@ -174,15 +187,19 @@ func (e Exec) Run(ctx context.Context, req Request, calls Calls) (reply Reply, e
 	// Also when calls panics: the children must not outlive this call (H7).
 	defer func() { _ = endProgram(ctx, c, farewellTerminate) }()
 
-	charges := &charging{Calls: calls}
-	t := talk{child: c, calls: charges, limit: limit}
-	v := t.run(ctx, first)
+	t := &talk{child: c, calls: &charging{Calls: calls}, limit: limit}
+	return e.conclude(ctx, t, t.run(ctx, first))
+}
+
+// conclude ends the program and returns the result of its run.
+func (e Exec) conclude(ctx context.Context, t *talk, v verdict) (_ Reply, err error) {
+	c := t.child
 	alive := endProgram(ctx, c, v.farewell)
 	if v.byExit != nil {
 		v = v.byExit(c.Exit())
 	}
 	if v.err != nil {
-		err = charges.blame(v.err(Trace{Program: e.String(), Stderr: c.LastWords()}))
+		err = t.calls.blame(v.err(Trace{Program: e.String(), Stderr: c.LastWords()}))
 	}
 	return Reply{JSON: v.reply, Did: v.did}, errors.Join(err, alive)
 }
@@ -203,18 +220,23 @@ func (e Exec) String() string { return strings.Join(e.Program, " ") }
 // talk is the conversation of one run.
 type talk struct {
 	child *child.Child
-	calls Calls
+	calls *charging
 	limit time.Duration
 	lines int
+
+	runID   string // that a kept program may echo
+	running bool   // the program has had a turn before
 }
 
 // run talks until there is a verdict. It does one call after another: the
 // program may ask for several at once and reads the results in order.
 func (t *talk) run(ctx context.Context, first []byte) verdict {
-	if err := t.child.AwaitStart(ctx); err != nil && ctx.Err() == nil {
-		return verdict{farewell: farewellTerminate, err: func(tr Trace) error {
-			return &StartError{tr.Program, err}
-		}}
+	if !t.running {
+		if err := t.child.AwaitStart(ctx); err != nil && ctx.Err() == nil {
+			return verdict{farewell: farewellTerminate, err: func(tr Trace) error {
+				return &StartError{tr.Program, err}
+			}}
+		}
 	}
 	if !t.child.Write(ctx, first) {
 		return t.stopped(ctx)
@@ -248,6 +270,9 @@ func (t *talk) run(ctx context.Context, first []byte) verdict {
 
 // line handles one line; over says that the conversation is.
 func (t *talk) line(ctx context.Context, text []byte) (v verdict, over bool) {
+	if ofOtherRun(text, t.runID) {
+		return t.broke(t.lines, otherRun, text), true
+	}
 	l, err := DecodeLine(text)
 	if err != nil {
 		return t.broke(t.lines, err.Error(), text), true
@@ -298,6 +323,12 @@ func (t *talk) stopped(ctx context.Context) verdict {
 func (t *talk) fellSilent() verdict {
 	if t.child.TooLong() {
 		return t.broke(t.lines+1, fmt.Sprintf("the line is longer than %d bytes", MaxLine), nil)
+	}
+	if t.running && t.lines == 0 { // only once it has exited is it certain whether it read the turn
+		select {
+		case <-t.child.Gone:
+		case <-time.After(time.Second):
+		}
 	}
 	v := verdict{farewell: farewellPolite}
 	v.byExit = func(s child.ExitStatus) verdict {

@@ -113,6 +113,9 @@ func (x *Inboxes) Pause(handle string, position uint64, stop bool) {
 		processes = x.started.Count(handle)
 	}
 	b.gate.pause(position, stop, processes)
+	if stop {
+		x.Programs.stop(handle, ErrStoppedByPerson)
+	}
 }
 
 func (g *gate) flying() bool {
@@ -133,6 +136,9 @@ func (x *Inboxes) found(ctx context.Context, handle string, epoch, position uint
 	b.gate.mu.Unlock()
 	f := p.found
 	if f == nil || p.position < position {
+		if !x.Programs.settle(ctx, handle) {
+			return PauseFound{State: FoundEnding, Why: "its kept program was told to end and has not yet"}, nil
+		}
 		err := x.started.Ended(ctx, handle) // a turn before may have left something
 		if errors.Is(err, child.ErrAlive) {
 			return PauseFound{State: FoundEnding, Why: err.Error()}, nil
@@ -144,7 +150,7 @@ func (x *Inboxes) found(ctx context.Context, handle string, epoch, position uint
 		told.Processes = x.started.Count(handle)
 		return told, nil
 	}
-	if b.gate.still(ctx) != nil {
+	if b.gate.still(ctx) != nil || !x.Programs.settle(ctx, handle) {
 		told.State, told.Why = FoundEnding, "it was told to end and has not yet"
 		return told, nil
 	}

@@ -20,6 +20,7 @@ type inbox struct {
 	boxes   []*mailbox // by priority
 	gate    *gate
 	started *child.Started
+	kept    *Programs
 	watch   func(name string) watchdog.Beat
 
 	wake, quiesce chan struct{} // one slot each, never closed
@@ -179,6 +180,9 @@ func (b *inbox) remind(name events.Mailbox) {
 // alone reports whether all processes of earlier turns have ended. While one has not, the gate is shut until the
 // next renewal, and the seat is being released.
 func (b *inbox) alone(ctx context.Context) bool {
+	if !b.kept.settle(ctx, b.main.seat()) {
+		return false
+	}
 	err := b.started.Ended(ctx, b.main.seat())
 	if err != nil {
 		b.gate.take(sagas.HoldAdmission)

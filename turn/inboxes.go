@@ -43,6 +43,8 @@ type Inboxes struct {
 	Holds func(handle string) error
 	// Reflect, set before the first Up, works on the seats' reflect mailboxes; nil: nothing does.
 	Reflect *Worker
+	// Programs has the seats' kept programs. They end with their inboxes.
+	Programs *Programs
 
 	worker *Worker
 	mail   Mail
@@ -65,7 +67,7 @@ func NewInboxes(w *Worker, mail Mail, started *child.Started, log *slog.Logger) 
 		started = &child.Started{}
 	}
 	return &Inboxes{
-		Watch: (*watchdog.Dog)(nil).Watch, worker: w, mail: mail, started: started, log: log, inbox: map[string]*inbox{}, looked: make(chan struct{}, 1), hurry: make(chan struct{}),
+		Watch: (*watchdog.Dog)(nil).Watch, Programs: &Programs{}, worker: w, mail: mail, started: started, log: log, inbox: map[string]*inbox{}, looked: make(chan struct{}, 1), hurry: make(chan struct{}),
 	}
 }
 
@@ -103,7 +105,7 @@ func (x *Inboxes) Up(ctx context.Context, s part.Held) error {
 
 func (x *Inboxes) newInbox(s part.Held) *inbox {
 	b := &inbox{
-		started: x.started, watch: x.Watch, gate: newGate(),
+		started: x.started, kept: x.Programs, watch: x.Watch, gate: newGate(),
 		wake: make(chan struct{}, 1), quiesce: make(chan struct{}, 1), done: make(chan struct{}), drops: make(chan drop),
 	}
 	for _, name := range x.mailboxes() {
@@ -162,6 +164,10 @@ func (x *Inboxes) Down(ctx context.Context, handle string, mode part.Mode) error
 	b.end(errDetached)
 	if !b.await(ctx, abandonFor, nil) {
 		return fmt.Errorf("the turn in flight on %s has not ended %v after it was told to", handle, abandonFor)
+	}
+	x.Programs.stop(handle, errDetached)
+	if !x.Programs.settle(ctx, handle) {
+		return fmt.Errorf("the kept program of %s has not ended: %w", handle, context.Cause(ctx))
 	}
 	if err := x.started.EndChildren(ctx, handle); err != nil {
 		return err
@@ -269,6 +275,7 @@ func (x *Inboxes) of(handle string) *inbox {
 // Run looks for lost wake-ups, one request for the whole node at each heartbeat and after a broken connection,
 // until ctx ends (design §6).
 func (x *Inboxes) Run(ctx context.Context) error {
+	defer x.Programs.Close(context.WithoutCancel(ctx))
 	beat := x.Watch("inboxes")
 	defer beat.Done()
 	idle := time.NewTicker(beat.Cadence())

@@ -126,12 +126,14 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 		Epoch   uint64          `json:"epoch"`
 		WorkKey string          `json:"work_key"`
 		Attempt int             `json:"attempt"`
+		Run     string          `json:"run,omitempty"`
+		Trace   string          `json:"traceparent,omitempty"`
 		Events  []TriggerEvent  `json:"events"`
 		Thread  json.RawMessage `json:"thread,omitempty"`
 		Memory  json.RawMessage `json:"memory,omitempty"`
 		Before  []tool.Past     `json:"before,omitempty"`
 		Resume  *Resume         `json:"resume,omitempty"`
-	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, events, req.Thread, memory, tool.Shown(req.Before), req.Resume})
+	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, req.run, req.traceParent, events, req.Thread, memory, tool.Shown(req.Before), req.Resume})
 	if err != nil {
 		return nil, fmt.Errorf("the turn of seat %s cannot be written as JSON: %w", req.Seat, err)
 	}

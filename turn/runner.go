@@ -8,7 +8,7 @@
 // which calls the seat's tools through package gateway. Model has a language
 // model call tools. Echo answers with what it was given.
 //
-// Guaranteed by every runner of this package:
+// Guaranteed by every runner of this package, except that a KeptExec hands its program over to Programs:
 //   - each tool call goes through Calls, which checks the fence before it does
 //     anything (spec F2);
 //   - Run blocks, and when it returns no goroutine of it is left;
@@ -79,6 +79,8 @@ type Request struct {
 	// Remembers chooses what the seat knows that matters for the turn. That takes time, so a runner calls it
 	// only if its agent reads the result. Nil means that the seat knows nothing.
 	Remembers func() json.RawMessage
+
+	run, traceParent string // set for a kept program only
 }
 
 // Memory returns what the agent is told of the seat's memory; nil for nothing.

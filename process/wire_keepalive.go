@@ -1,0 +1,28 @@
+package process
+
+import (
+	"crypto/rand"
+	"reflect"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// keptIfAsked returns the runner of an exec role, which keeps its program if the role has keep_alive.
+func (n *Node) keptIfAsked(role company.Role, program turn.Exec) turn.Runner {
+	if role.Runner.Exec.KeepAlive == 0 {
+		return program
+	}
+	return turn.KeptExec{
+		Exec: program, KeepAlive: role.Runner.Exec.KeepAlive, Programs: n.inboxes.Programs,
+		Current: func() bool {
+			c, _ := n.roster.Current()
+			now, _ := c.Role(role.Handle)
+			return reflect.DeepEqual(now, role)
+		},
+		Scope: func(req turn.Request) string {
+			return n.memories.ScopeName(tool.Run{ID: rand.Text(), Seat: req.Seat, WorkKey: req.WorkKey, Baggage: req.Baggage})
+		},
+	}
+}

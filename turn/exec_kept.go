@@ -1,0 +1,154 @@
+package turn
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/tracing"
+)
+
+// KeptExec is an Exec whose program stays after a done line, and reads the seat's next turn. Unlike other runners it
+// leaves processes behind, which Programs ends. A seat must run one turn at a time.
+type KeptExec struct {
+	Exec
+	KeepAlive time.Duration // how long the program may be idle
+	Programs  *Programs
+	// Current reports whether the seat's role is still the one that this runner was made for.
+	Current func() bool
+	// Scope names the part of the seat's memory that a turn uses. A program only ever sees one.
+	Scope func(Request) string
+}
+
+// programKey is what must stay the same for a program to get another turn, beside its role.
+type programKey struct {
+	epoch      uint64
+	scope, env string
+}
+
+// Longest is how long Run may take, which may have to end an earlier program too.
+func (k KeptExec) Longest() time.Duration { return k.Exec.Longest() + abandonFor }
+
+// Run implements Runner.
+func (k KeptExec) Run(ctx context.Context, req Request, calls Calls) (reply Reply, err error) {
+	ended := k.began(req)
+	defer func() { ended(reply, err) }()
+	req.run, req.traceParent = rand.Text(), cmp.Or(tracing.TraceParent(ctx), req.Baggage.TraceParent)
+	first, err := encodeTurn(req)
+	if err != nil {
+		return Reply{}, err
+	}
+	for { // twice at most: a new program misses no turn
+		p, err := k.program(ctx, req)
+		if err != nil {
+			return Reply{}, err
+		}
+		if reply, err := k.converse(ctx, p, req, first, calls); !errors.Is(err, errMissedTurn) {
+			return reply, err
+		}
+	}
+}
+
+// program returns the seat's idle program if it fits the turn, and otherwise replaces it.
+func (k KeptExec) program(ctx context.Context, req Request) (*keptProgram, error) {
+	reading, cancel := context.WithTimeout(ctx, child.StartLimit)
+	defer cancel()
+	e, err := k.withEnv(reading)
+	if err != nil { // its secrets may have been revoked
+		k.Programs.stop(req.Seat, err)
+		return nil, err
+	}
+	key := programKey{req.Epoch, k.Scope(req), fmt.Sprintf("%q %v", slices.Sorted(slices.Values(e.env.Vars)), e.env.User)}
+	if p := k.Programs.of(req.Seat); p != nil && p.take(key) {
+		return p, nil
+	}
+	if started := k.Mark.Started; started != nil {
+		if err := started.Ended(ctx, req.Seat); err != nil { // no turn starts beside what the old program left (H6)
+			return nil, errors.Join(&WaitError{Why: "the seat's last program has not ended", Harmless: true}, err)
+		}
+	}
+	if e, err = e.withFolders(); err != nil {
+		return nil, err
+	}
+	return k.Programs.start(ctx, e, req, key, k.Current)
+}
+
+// errMissedTurn says that a program was exiting when it was handed a turn.
+var errMissedTurn = errors.New("the program exited after its last turn")
+
+// converse has p do one turn, and then keeps or ends it.
+func (k KeptExec) converse(ctx context.Context, p *keptProgram, req Request, first []byte, calls Calls) (Reply, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, k.limit(), errTimeout)
+	defer cancel()
+	kept := false
+	defer func() { // also when calls panics
+		if !kept {
+			_ = p.end(ctx, farewellTerminate)
+		}
+	}()
+	p.request.Store(&req)
+	t := talk{child: p.child, calls: &charging{Calls: calls}, limit: k.limit(), runID: req.run, running: p.turns > 0}
+	v := t.run(ctx, first)
+	if kept = v.reply != nil && ctx.Err() == nil && !suspended(calls); kept {
+		p.keep(k.KeepAlive)
+		return Reply{JSON: v.reply, Did: v.did}, nil
+	}
+	reply, err := k.conclude(ctx, &t, v)
+	if err == nil || ctx.Err() != nil || errors.Is(err, child.ErrAlive) {
+		return reply, err
+	}
+	return reply, keptFailure{Turns: p.turns, Lines: t.lines, Unread: p.child.Unread()}.blame(err)
+}
+
+// suspended reports whether the turn has asked for a job.
+func suspended(calls Calls) bool {
+	a, ok := calls.(*asking)
+	return ok && a.jobs != nil && a.jobs.Suspended() != ""
+}
+
+// keptFailure is what is known of a turn that a kept program failed.
+type keptFailure struct {
+	Turns  int  // that it had done before
+	Lines  int  // that it wrote during this one
+	Unread bool // it had not read all its input
+}
+
+// blame returns err if the turn is at fault, and otherwise an error that costs its mail no attempt.
+func (f keptFailure) blame(err error) error {
+	exit, exited := errors.AsType[*ExitError](err)
+	protocol, broke := errors.AsType[*ProtocolError](err)
+	first := f.Turns > 0 && (exited && f.Lines == 0 || broke && f.Lines <= 1)
+	switch {
+	case first && f.Unread:
+		return errMissedTurn
+	case first && exited && exit.Good() && f.Turns == 1: // it has no loop, but its runtime reads ahead
+		return errMissedTurn
+	case !broke:
+		return err
+	case first || protocol.What == otherRun && f.Turns > 0: // the retry gets a new program
+		return &WaitError{Why: err.Error()}
+	case protocol.What == otherRun:
+		return &WaitError{Why: err.Error(), Limit: maxCuts}
+	}
+	return err
+}
+
+const otherRun = `its "run" is not that of the current turn`
+
+// ofOtherRun reports whether a line names a run other than this one.
+func ofOtherRun(line []byte, run string) bool {
+	if run == "" || !bytes.Contains(line, []byte(`"run"`)) {
+		return false
+	}
+	var echo struct {
+		Run any `json:"run"`
+	}
+	return json.Unmarshal(line, &echo) == nil && echo.Run != nil && echo.Run != run
+}
