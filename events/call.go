@@ -75,6 +75,7 @@ type CallDone struct {
 	Outcome CallOutcome `json:"outcome"`
 	Began   time.Time   `json:"began"`
 	Ended   time.Time   `json:"ended,omitzero"`
-	Epoch   uint64      `json:"epoch"`    // of the tenure that made it
-	Begun   uint64      `json:"position"` // of its CallBegun, which is dropped with the work
+	Epoch   uint64      `json:"epoch"`        // of the tenure that made it
+	Begun   uint64      `json:"position"`     // of its CallBegun, which is dropped with the work
+	To      string      `json:"to,omitempty"` // the recipient of a send or an ask
 }

@@ -40,6 +40,7 @@ type TurnCompleted struct {
 	Next string `json:"next,omitempty"`
 	// Origins says where the turn's mail came from, by event id, as far as that is known.
 	Origins map[string]MailOrigin `json:"origins,omitempty"`
+	Detail  *TurnDetail           `json:"detail,omitempty"` // nil in records of older builds
 	Kept
 }
 

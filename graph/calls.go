@@ -32,7 +32,7 @@ func (q queryResolver) Calls(ctx context.Context, handle string, outcomes []mode
 
 func callOf(c knowledge.SeenCall) *model.Call {
 	return &model.Call{
-		Position: model.Position(c.Begun), Tool: c.Tool, Outcome: model.CallOutcome(strings.ToUpper(string(c.Outcome))), Why: text(c.Why),
+		Position: model.Position(c.Begun), Tool: c.Tool, To: text(c.To), Outcome: model.CallOutcome(strings.ToUpper(string(c.Outcome))), Why: text(c.Why),
 		Arguments: model.JSON(c.Args), Result: model.JSON(c.Value), Began: stamped(c.Began), Ended: stamped(c.Ended),
 		Epoch: model.Epoch(c.Epoch), EventIds: listed(c.EventIDs), Node: text(c.Node),
 	}

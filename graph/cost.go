@@ -93,6 +93,8 @@ func costs() generated.ComplexityRoot {
 	}
 	c.Subscription.Events = func(child int, _ *model.EventFilter, _ *string) int { return child + costLogRead }
 	jobCosts(&c)
+	turnCosts(&c)
+	overviewCosts(&c)
 	memoryCosts(&c)
 	return c
 }

@@ -84,6 +84,8 @@ func waitingOf(w Waiting) *model.WaitingMail {
 	}
 	if w.Unreadable != nil {
 		out.Undecodable = text(w.Unreadable.Error())
+	} else {
+		out.Chain, out.From = text(w.Mail.ChainAt(w.Message.Seq)), text(w.Mail.Author())
 	}
 	if of, err := strconv.ParseUint(h.Get(events.HeaderReplayOf), 10, 64); err == nil {
 		position := model.Position(of)
@@ -139,12 +141,8 @@ func parkedOf(p projections.Parked) *model.ParkedMail {
 	out := &model.ParkedMail{
 		Position: model.Position(p.Position), Handle: p.Handle, ID: text(p.EventID), Type: text(p.Type), Conversation: text(p.Conversation),
 		MailSequence: model.Position(p.MailSeq), At: p.At, Reason: p.Reason, Attempts: p.Attempts, Bytes: p.Bytes, Clipped: p.Clipped,
-		History: []*model.AttemptsEnded{},
-	}
-	for _, h := range p.History {
-		out.History = append(out.History, &model.AttemptsEnded{
-			Epoch: model.Epoch(h.Epoch), End: string(h.End), Count: h.Count, Why: text(h.Why), At: stamped(h.At),
-		})
+		History: attemptsOf(p.History),
+		Chain:   text(events.Mail{Handle: p.Handle, ID: p.EventID, Baggage: events.Baggage{Chain: p.Chain}}.ChainAt(p.MailSeq)),
 	}
 	if d := p.Decided; d != nil {
 		out.Decided = &model.ParkedDecision{How: string(d.How), By: d.By, Reason: d.Reason, At: d.At, Position: model.Position(d.Position)}

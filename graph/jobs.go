@@ -166,7 +166,8 @@ func (q queryResolver) loadJob(ctx context.Context, j job.Record, path string) (
 		Question: text(string(load("question", last.Question))), Answer: text(string(load("answer", last.Answer))),
 		Tool: text(j.Tool), Arguments: load("arguments", j.Args), Result: text(string(load("result", j.Result))), ExitCode: j.ExitCode,
 		Reply: load("reply", j.Reply), Next: text(j.Next), Node: text(j.Sandbox.Node), Owner: string(j.Owner), Epoch: model.Epoch(j.Epoch),
-		Conversation: j.Conversation, EventIds: []string{}, Created: j.Created,
+		Conversation: j.Conversation, Chain: text(j.Baggage.Chain), EventIds: []string{}, Created: j.Created,
+		ArgumentsText: text(string(load("argumentsText", j.Args))),
 	}
 	if j.ExitCode != nil && out.Result == nil {
 		out.Result = new("") // the command printed nothing

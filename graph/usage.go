@@ -3,6 +3,7 @@ package graph
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,7 +22,10 @@ type usageReader interface {
 
 // Usage lists what the company and its seats used in one window.
 func (q queryResolver) Usage(ctx context.Context, handle *string, window *model.UsageWindow, at *time.Time) ([]*model.Usage, error) {
-	query := budget.Query{At: at}
+	return q.usage(ctx, handle, window, budget.Query{At: at})
+}
+
+func (q queryResolver) usage(ctx context.Context, handle *string, window *model.UsageWindow, query budget.Query) ([]*model.Usage, error) {
 	if window != nil {
 		query.Window = map[model.UsageWindow]budget.Window{model.UsageWindowWeek: budget.Week, model.UsageWindowMonth: budget.Month}[*window]
 	}
@@ -41,7 +45,8 @@ func (q queryResolver) Usage(ctx context.Context, handle *string, window *model.
 	if err != nil {
 		return nil, err
 	}
-	if handle != nil && statements[0].Used == (events.Usage{}) { // a misspelt handle must not look like an idle seat
+	used := func(s budget.Statement) bool { return s.Used != (events.Usage{}) }
+	if handle != nil && !slices.ContainsFunc(statements, used) { // a misspelt handle must not look like an idle seat
 		if err := q.addressed(ctx, *handle); err != nil {
 			return nil, err
 		}

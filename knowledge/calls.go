@@ -115,7 +115,7 @@ func (s *Seat) worked(mail string) bool {
 
 // Done is what an episode keeps of the call.
 func (c Called) Done() events.CallDone {
-	d := events.CallDone{Tool: c.Tool, Outcome: c.Outcome, Began: c.Began, Epoch: c.Row.Epoch, Begun: c.begun()}
+	d := events.CallDone{Tool: c.Tool, Outcome: c.Outcome, Began: c.Began, Epoch: c.Row.Epoch, Begun: c.begun(), To: c.Recipient()}
 	if e, is := c.Row.Event.(events.CallReturned); is {
 		d.Ended = e.Ended
 	}

@@ -15,6 +15,7 @@ type Parked struct {
 	EventID      string         `json:"event_id,omitempty"`
 	Type         string         `json:"type,omitempty"`
 	Conversation string         `json:"conversation,omitempty"`
+	Chain        string         `json:"chain,omitempty"` // "" if the mail began one
 	MailSeq      uint64         `json:"mail_seq"`
 	Attempts     int            `json:"attempts"`
 	Reason       string         `json:"reason"`
@@ -77,11 +78,15 @@ func park(rows Rows, r events.Recorded, e events.MailParked) error {
 	if bytes == 0 { // a record of old
 		bytes = len(e.Data)
 	}
+	var chain string
+	if e.Header.Get(events.HeaderReplayOf) == "" {
+		chain = clip(e.Header.Get(events.HeaderChain))
+	}
 	err := put(rows, keyParked+id, Parked{
 		Handle: e.Handle, Key: e.Key(), Mailbox: e.Mailbox, EventID: e.EventID, MailSeq: e.MailSeq,
 		Type: clip(e.Header.Get(events.HeaderType)), Conversation: clip(e.Header.Get(events.HeaderConversation)),
 		Attempts: e.Attempts, Reason: clip(e.Reason), History: e.History, Clipped: e.Clipped, Bytes: bytes,
-		Position: r.Seq, At: stamp(r),
+		Chain: chain, Position: r.Seq, At: stamp(r),
 	})
 	if err != nil {
 		return err

@@ -56,7 +56,12 @@ func trimHead(rows Rows, headKey string, first uint64) error {
 	return rows.Delete(headKey)
 }
 
-func dropCompletion(rows Rows, id string) error { return rows.Delete(keyDone + id) }
+func dropCompletion(rows Rows, id string) error {
+	if err := forget(rows, id); err != nil {
+		return err
+	}
+	return rows.Delete(keyDone + id)
+}
 
 func dropParked(rows Rows, id string) error {
 	handle, _, _ := strings.Cut(id, "/")

@@ -245,12 +245,13 @@ type Completion struct {
 	Outcome  events.TurnOutcome `json:"outcome"`
 	Attempts int                `json:"attempts"`
 	// Reply is nil when it is over MaxReply: read it from WORK at Position.
-	Reply      json.RawMessage `json:"reply,omitempty"`
-	ReplyBytes int             `json:"reply_bytes,omitempty"`
-	Next       string          `json:"next,omitempty"` // the mail that continues the work
-	Why        string          `json:"why,omitempty"`
-	Position   uint64          `json:"position"` // in WORK
-	At         time.Time       `json:"at"`
+	Reply      json.RawMessage    `json:"reply,omitempty"`
+	ReplyBytes int                `json:"reply_bytes,omitempty"`
+	Next       string             `json:"next,omitempty"` // the mail that continues the work
+	Why        string             `json:"why,omitempty"`
+	Position   uint64             `json:"position"` // in WORK
+	At         time.Time          `json:"at"`
+	Detail     *events.TurnDetail `json:"detail,omitempty"`
 	// Skipped: the event came again and was settled by this record, as far back
 	// as the seat's kept skips go, and false while FLEET is not served.
 	Skipped bool `json:"-"`

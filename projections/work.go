@@ -35,13 +35,18 @@ func complete(rows Rows, r events.Recorded, e events.TurnCompleted) error {
 	c := Completion{
 		Handle: e.Handle, EventID: e.EventID, EventIDs: e.EventIDs, WorkKey: e.WorkKey,
 		Epoch: e.Epoch, Owner: e.Owner, Outcome: e.Outcome, Attempts: e.Attempts,
-		Reply: e.Reply, ReplyBytes: len(e.Reply), Why: clip(e.Why), Next: e.Next, Position: r.Seq, At: stamp(r),
+		Reply: e.Reply, ReplyBytes: len(e.Reply), Why: clip(e.Why), Next: e.Next, Detail: e.Detail, Position: r.Seq, At: stamp(r),
 	}
 	if len(c.Reply) > MaxReply {
 		c.Reply = nil
 	}
 	if err := put(rows, keyDone+id, c); err != nil {
 		return err
+	}
+	for _, key := range turnKeys(c) {
+		if err := put(rows, key, id); err != nil {
+			return err
+		}
 	}
 	return put(rows, keyDoneBySeq+ascending(r.Seq), id)
 }
@@ -52,6 +57,11 @@ func forget(rows Rows, id string) error {
 	old, found, err := get[Completion](rows, keyDone+id)
 	if err != nil || !found {
 		return err
+	}
+	for _, key := range turnKeys(old) {
+		if err := rows.Delete(key); err != nil {
+			return err
+		}
 	}
 	return rows.Delete(keyDoneBySeq + ascending(old.Position))
 }

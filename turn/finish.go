@@ -73,7 +73,7 @@ func (a *attempt) completion(o outcome) events.TurnCompleted {
 	t := a.box.m.Tenure
 	c := events.TurnCompleted{
 		Handle: a.turn.Seat, EventIDs: idsOf(a.todo), WorkKey: a.turn.WorkKey, Epoch: t.Epoch, Owner: t.Owner,
-		Outcome: o.Recorded, Attempts: a.turn.Attempt, Origins: originsOf(a.todo),
+		Outcome: o.Recorded, Attempts: a.turn.Attempt, Origins: originsOf(a.todo), Detail: a.detail(),
 	}
 	switch o.Recorded {
 	case events.OutcomeDone:

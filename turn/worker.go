@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -117,9 +116,7 @@ func (w *Worker) decode(msg events.Message) (events.Mail, error) {
 	if w.Scope != nil {
 		mail.Baggage.Scope = w.Scope(mail)
 	}
-	if mail.Baggage.Chain == "" {
-		mail.Baggage.Chain = events.DigestAll(mail.Handle, mail.ID, strconv.FormatUint(msg.Seq, 10))
-	}
+	mail.Baggage.Chain = mail.ChainAt(msg.Seq)
 	return mail, nil
 }
 

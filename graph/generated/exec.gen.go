@@ -88,6 +88,7 @@ type ComplexityRoot struct {
 		Outcome   func(childComplexity int) int
 		Position  func(childComplexity int) int
 		Result    func(childComplexity int) int
+		To        func(childComplexity int) int
 		Tool      func(childComplexity int) int
 		Why       func(childComplexity int) int
 	}
@@ -251,32 +252,34 @@ type ComplexityRoot struct {
 	}
 
 	Job struct {
-		Answer       func(childComplexity int) int
-		Arguments    func(childComplexity int) int
-		Brief        func(childComplexity int) int
-		By           func(childComplexity int) int
-		Conversation func(childComplexity int) int
-		Created      func(childComplexity int) int
-		End          func(childComplexity int) int
-		Ended        func(childComplexity int) int
-		Epoch        func(childComplexity int) int
-		EventIds     func(childComplexity int) int
-		ExitCode     func(childComplexity int) int
-		Handle       func(childComplexity int) int
-		ID           func(childComplexity int) int
-		Kind         func(childComplexity int) int
-		Launch       func(childComplexity int) int
-		Next         func(childComplexity int) int
-		Node         func(childComplexity int) int
-		Outcome      func(childComplexity int) int
-		Owner        func(childComplexity int) int
-		Question     func(childComplexity int) int
-		Reply        func(childComplexity int) int
-		Result       func(childComplexity int) int
-		State        func(childComplexity int) int
-		To           func(childComplexity int) int
-		Tool         func(childComplexity int) int
-		Why          func(childComplexity int) int
+		Answer        func(childComplexity int) int
+		Arguments     func(childComplexity int) int
+		ArgumentsText func(childComplexity int) int
+		Brief         func(childComplexity int) int
+		By            func(childComplexity int) int
+		Chain         func(childComplexity int) int
+		Conversation  func(childComplexity int) int
+		Created       func(childComplexity int) int
+		End           func(childComplexity int) int
+		Ended         func(childComplexity int) int
+		Epoch         func(childComplexity int) int
+		EventIds      func(childComplexity int) int
+		ExitCode      func(childComplexity int) int
+		Handle        func(childComplexity int) int
+		ID            func(childComplexity int) int
+		Kind          func(childComplexity int) int
+		Launch        func(childComplexity int) int
+		Next          func(childComplexity int) int
+		Node          func(childComplexity int) int
+		Outcome       func(childComplexity int) int
+		Owner         func(childComplexity int) int
+		Question      func(childComplexity int) int
+		Reply         func(childComplexity int) int
+		Result        func(childComplexity int) int
+		State         func(childComplexity int) int
+		To            func(childComplexity int) int
+		Tool          func(childComplexity int) int
+		Why           func(childComplexity int) int
 	}
 
 	JobConnection struct {
@@ -486,6 +489,7 @@ type ComplexityRoot struct {
 		At           func(childComplexity int) int
 		Attempts     func(childComplexity int) int
 		Bytes        func(childComplexity int) int
+		Chain        func(childComplexity int) int
 		Clipped      func(childComplexity int) int
 		Conversation func(childComplexity int) int
 		Decided      func(childComplexity int) int
@@ -566,6 +570,7 @@ type ComplexityRoot struct {
 		Memory           func(childComplexity int, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) int
 		MemoryOverview   func(childComplexity int, first *int, after *string) int
 		MemoryRow        func(childComplexity int, handle string, id string, at *model.PointInTime) int
+		NextSchedules    func(childComplexity int, first *int) int
 		Node             func(childComplexity int, id string) int
 		ParkedContent    func(childComplexity int, handle string, position model.Position) int
 		ParkedMail       func(childComplexity int, handle string, decided *bool, first *int, after *string) int
@@ -578,7 +583,10 @@ type ComplexityRoot struct {
 		Seats            func(childComplexity int, filter *model.SeatFilter, first *int, after *string) int
 		SharedSkills     func(childComplexity int, first *int) int
 		Tenures          func(childComplexity int, handle *string, node *string, first *int, after *string) int
+		TopUsage         func(childComplexity int, window *model.UsageWindow, at *time.Time, first *int) int
+		Turns            func(childComplexity int, handle *string, conversation *string, chain *string, first *int, after *string) int
 		Usage            func(childComplexity int, handle *string, window *model.UsageWindow, at *time.Time) int
+		UsageByDay       func(childComplexity int, handle *string, days *int) int
 		WaitingMail      func(childComplexity int, handle string, first *int, after *string) int
 	}
 
@@ -762,6 +770,39 @@ type ComplexityRoot struct {
 		Node   func(childComplexity int) int
 	}
 
+	Turn struct {
+		Began        func(childComplexity int) int
+		Chains       func(childComplexity int) int
+		Completion   func(childComplexity int) int
+		Conversation func(childComplexity int) int
+		From         func(childComplexity int) int
+		Memory       func(childComplexity int) int
+		Next         func(childComplexity int) int
+		Position     func(childComplexity int) int
+		Retries      func(childComplexity int) int
+		Root         func(childComplexity int) int
+		Tokens       func(childComplexity int) int
+		Type         func(childComplexity int) int
+		Usd          func(childComplexity int) int
+	}
+
+	TurnConnection struct {
+		Edges    func(childComplexity int) int
+		PageInfo func(childComplexity int) int
+	}
+
+	TurnEdge struct {
+		Cursor func(childComplexity int) int
+		Node   func(childComplexity int) int
+	}
+
+	TurnMemory struct {
+		Calls   func(childComplexity int) int
+		Expired func(childComplexity int) int
+		Mail    func(childComplexity int) int
+		Tools   func(childComplexity int) int
+	}
+
 	Usage struct {
 		CachedTokens   func(childComplexity int) int
 		Caps           func(childComplexity int) int
@@ -789,8 +830,10 @@ type ComplexityRoot struct {
 		At           func(childComplexity int) int
 		Attempts     func(childComplexity int) int
 		Bytes        func(childComplexity int) int
+		Chain        func(childComplexity int) int
 		Conversation func(childComplexity int) int
 		Data         func(childComplexity int) int
+		From         func(childComplexity int) int
 		ID           func(childComplexity int) int
 		LastError    func(childComplexity int) int
 		Position     func(childComplexity int) int
@@ -879,6 +922,8 @@ type QueryResolver interface {
 	Events(ctx context.Context, filter *model.EventFilter, first *int, after *string, last *int, before *string) (*model.EventConnection, error)
 	Completion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
 	LastCompletion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
+	Turns(ctx context.Context, handle *string, conversation *string, chain *string, first *int, after *string) (*model.TurnConnection, error)
+	NextSchedules(ctx context.Context, first *int) ([]*model.SeatSchedule, error)
 	Schedules(ctx context.Context, first *int, after *string) (*model.SeatScheduleConnection, error)
 	Mailboxes(ctx context.Context, filter *model.MailboxFilter, first *int, after *string) (*model.MailboxConnection, error)
 	Mailbox(ctx context.Context, handle string) (*model.Mailbox, error)
@@ -897,6 +942,8 @@ type QueryResolver interface {
 	Conversations(ctx context.Context, handle string, first *int, after *string) (*model.ConversationConnection, error)
 	RecurringWork(ctx context.Context, handle string) (*model.RecurringWork, error)
 	Usage(ctx context.Context, handle *string, window *model.UsageWindow, at *time.Time) ([]*model.Usage, error)
+	UsageByDay(ctx context.Context, handle *string, days *int) ([]*model.Usage, error)
+	TopUsage(ctx context.Context, window *model.UsageWindow, at *time.Time, first *int) ([]*model.Usage, error)
 	Calls(ctx context.Context, handle string, outcomes []model.CallOutcome, first *int, after *string) (*model.CallConnection, error)
 	Jobs(ctx context.Context, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) (*model.JobConnection, error)
 	Job(ctx context.Context, id string) (*model.Job, error)
@@ -1143,6 +1190,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Call.Result(childComplexity), true
+	case "Call.to":
+		if e.ComplexityRoot.Call.To == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Call.To(childComplexity), true
 	case "Call.tool":
 		if e.ComplexityRoot.Call.Tool == nil {
 			break
@@ -1793,6 +1846,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.Arguments(childComplexity), true
+	case "Job.argumentsText":
+		if e.ComplexityRoot.Job.ArgumentsText == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.ArgumentsText(childComplexity), true
 	case "Job.brief":
 		if e.ComplexityRoot.Job.Brief == nil {
 			break
@@ -1805,6 +1864,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.By(childComplexity), true
+	case "Job.chain":
+		if e.ComplexityRoot.Job.Chain == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Chain(childComplexity), true
 	case "Job.conversation":
 		if e.ComplexityRoot.Job.Conversation == nil {
 			break
@@ -2923,6 +2988,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ParkedMail.Bytes(childComplexity), true
+	case "ParkedMail.chain":
+		if e.ComplexityRoot.ParkedMail.Chain == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ParkedMail.Chain(childComplexity), true
 	case "ParkedMail.clipped":
 		if e.ComplexityRoot.ParkedMail.Clipped == nil {
 			break
@@ -3375,6 +3446,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.MemoryRow(childComplexity, args["handle"].(string), args["id"].(string), args["at"].(*model.PointInTime)), true
+	case "Query.nextSchedules":
+		if e.ComplexityRoot.Query.NextSchedules == nil {
+			break
+		}
+
+		args, err := ec.field_Query_nextSchedules_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.NextSchedules(childComplexity, args["first"].(*int)), true
 	case "Query.node":
 		if e.ComplexityRoot.Query.Node == nil {
 			break
@@ -3507,6 +3589,28 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Tenures(childComplexity, args["handle"].(*string), args["node"].(*string), args["first"].(*int), args["after"].(*string)), true
+	case "Query.topUsage":
+		if e.ComplexityRoot.Query.TopUsage == nil {
+			break
+		}
+
+		args, err := ec.field_Query_topUsage_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.TopUsage(childComplexity, args["window"].(*model.UsageWindow), args["at"].(*time.Time), args["first"].(*int)), true
+	case "Query.turns":
+		if e.ComplexityRoot.Query.Turns == nil {
+			break
+		}
+
+		args, err := ec.field_Query_turns_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.Turns(childComplexity, args["handle"].(*string), args["conversation"].(*string), args["chain"].(*string), args["first"].(*int), args["after"].(*string)), true
 	case "Query.usage":
 		if e.ComplexityRoot.Query.Usage == nil {
 			break
@@ -3518,6 +3622,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Usage(childComplexity, args["handle"].(*string), args["window"].(*model.UsageWindow), args["at"].(*time.Time)), true
+	case "Query.usageByDay":
+		if e.ComplexityRoot.Query.UsageByDay == nil {
+			break
+		}
+
+		args, err := ec.field_Query_usageByDay_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.UsageByDay(childComplexity, args["handle"].(*string), args["days"].(*int)), true
 	case "Query.waitingMail":
 		if e.ComplexityRoot.Query.WaitingMail == nil {
 			break
@@ -4229,6 +4344,136 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.TenureEdge.Node(childComplexity), true
 
+	case "Turn.began":
+		if e.ComplexityRoot.Turn.Began == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Began(childComplexity), true
+	case "Turn.chains":
+		if e.ComplexityRoot.Turn.Chains == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Chains(childComplexity), true
+	case "Turn.completion":
+		if e.ComplexityRoot.Turn.Completion == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Completion(childComplexity), true
+	case "Turn.conversation":
+		if e.ComplexityRoot.Turn.Conversation == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Conversation(childComplexity), true
+	case "Turn.from":
+		if e.ComplexityRoot.Turn.From == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.From(childComplexity), true
+	case "Turn.memory":
+		if e.ComplexityRoot.Turn.Memory == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Memory(childComplexity), true
+	case "Turn.next":
+		if e.ComplexityRoot.Turn.Next == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Next(childComplexity), true
+	case "Turn.position":
+		if e.ComplexityRoot.Turn.Position == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Position(childComplexity), true
+	case "Turn.retries":
+		if e.ComplexityRoot.Turn.Retries == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Retries(childComplexity), true
+	case "Turn.root":
+		if e.ComplexityRoot.Turn.Root == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Root(childComplexity), true
+	case "Turn.tokens":
+		if e.ComplexityRoot.Turn.Tokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Tokens(childComplexity), true
+	case "Turn.type":
+		if e.ComplexityRoot.Turn.Type == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Type(childComplexity), true
+	case "Turn.usd":
+		if e.ComplexityRoot.Turn.Usd == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Usd(childComplexity), true
+
+	case "TurnConnection.edges":
+		if e.ComplexityRoot.TurnConnection.Edges == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnConnection.Edges(childComplexity), true
+	case "TurnConnection.pageInfo":
+		if e.ComplexityRoot.TurnConnection.PageInfo == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnConnection.PageInfo(childComplexity), true
+
+	case "TurnEdge.cursor":
+		if e.ComplexityRoot.TurnEdge.Cursor == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnEdge.Cursor(childComplexity), true
+	case "TurnEdge.node":
+		if e.ComplexityRoot.TurnEdge.Node == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnEdge.Node(childComplexity), true
+
+	case "TurnMemory.calls":
+		if e.ComplexityRoot.TurnMemory.Calls == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnMemory.Calls(childComplexity), true
+	case "TurnMemory.expired":
+		if e.ComplexityRoot.TurnMemory.Expired == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnMemory.Expired(childComplexity), true
+	case "TurnMemory.mail":
+		if e.ComplexityRoot.TurnMemory.Mail == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnMemory.Mail(childComplexity), true
+	case "TurnMemory.tools":
+		if e.ComplexityRoot.TurnMemory.Tools == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnMemory.Tools(childComplexity), true
+
 	case "Usage.cachedTokens":
 		if e.ComplexityRoot.Usage.CachedTokens == nil {
 			break
@@ -4351,6 +4596,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.WaitingMail.Bytes(childComplexity), true
+	case "WaitingMail.chain":
+		if e.ComplexityRoot.WaitingMail.Chain == nil {
+			break
+		}
+
+		return e.ComplexityRoot.WaitingMail.Chain(childComplexity), true
 	case "WaitingMail.conversation":
 		if e.ComplexityRoot.WaitingMail.Conversation == nil {
 			break
@@ -4363,6 +4614,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.WaitingMail.Data(childComplexity), true
+	case "WaitingMail.from":
+		if e.ComplexityRoot.WaitingMail.From == nil {
+			break
+		}
+
+		return e.ComplexityRoot.WaitingMail.From(childComplexity), true
 	case "WaitingMail.id":
 		if e.ComplexityRoot.WaitingMail.ID == nil {
 			break
@@ -4677,6 +4934,24 @@ type Query {
     "Event id of the mail."
     eventId: ID!
   ): Completion
+  "Completed turns, newest first. They are kept for seven days. Mail that is running or will be retried is in waitingMail."
+  turns(
+    "Only the turns of this seat."
+    handle: ID
+    "Only the turns of this conversation. Needs handle."
+    conversation: String
+    "Only the turns of this chain, across seats. Excludes handle."
+    chain: ID
+    "How many at most, 1 to 100."
+    first: Int = 20
+    "A cursor: the list goes on after it."
+    after: String
+  ): TurnConnection!
+  "The schedules that are due next, the soonest first."
+  nextSchedules(
+    "How many at most, 1 to 500."
+    first: Int = 5
+  ): [SeatSchedule!]!
   "The schedules of all seats, by handle and name."
   schedules(
     "How many: 1 to 500."
@@ -4827,6 +5102,22 @@ type Query {
     window: UsageWindow = DAY
     "A time in the window; now when left out."
     at: Time
+  ): [Usage!]!
+  "What the company or one seat used on each of the last days, oldest first, today included."
+  usageByDay(
+    "This seat; the company when left out."
+    handle: ID
+    "How many days, 1 to 90."
+    days: Int = 30
+  ): [Usage!]!
+  "A short form of usage: the company, then the seats that have used most of a cap, then by cost, tokens and turns."
+  topUsage(
+    "The length of the window."
+    window: UsageWindow = DAY
+    "A time in the window; now when left out."
+    at: Time
+    "How many seats at most, 1 to 500."
+    first: Int = 20
   ): [Usage!]!
   "What a seat's agents did outside, the newest call first: all calls for mail that is still open, and those for finished work that the seat remembers. Errors are as of memory."
   calls(
@@ -5654,7 +5945,7 @@ type Seat {
   working: Boolean
   "The newest failure on its mail, and when the seat tries that mail again."
   lastError: LastError!
-  "Why the node that claimed the seat last could not start it. Null when a node holds the seat, or the last one had started it."
+  "Why the last attempt to start the seat failed. It stays during retries, and is null once a node has started the seat."
   startError: String
   "Why the teardown is failing, as the holder first reported it, with what to end by hand. Null when none is failing, or when an older build holds the seat."
   unprovenWhy: String
@@ -5861,6 +6152,64 @@ type Completion {
   why: String
 }
 
+"A completed turn. Records of older builds lack chains, conversation, type, from, began, usage and retries."
+type Turn {
+  "Position of its record among the completions."
+  position: Position!
+  "Its seat, node, outcome and reply."
+  completion: Completion!
+  "The chains of its mail. A chain is everything that one message caused; what this turn causes continues the first."
+  chains: [ID!]!
+  "Whether one of its messages began a chain. A chain without such a turn has lost its beginning, or not completed it."
+  root: Boolean!
+  "The conversation that it belongs to."
+  conversation: String
+  "The type of its first message."
+  type: String
+  "Who wrote its mail: senders, seats, or the names of API tokens."
+  from: [String!]!
+  "When its last attempt began, by its node's clock."
+  began: Time
+  "Tokens of its last attempt; null if none were reported."
+  tokens: Count
+  "Estimated cost of its last attempt; null if that is not known."
+  usd: Float
+  "How earlier attempts ended, the oldest first, as far as that is kept."
+  retries: [AttemptsEnded!]!
+  "Id of the mail that continues the work, if the turn asked a seat or suspended on a job."
+  next: ID
+  "What the seat remembers of it; null when its holder cannot be asked now."
+  memory: TurnMemory
+}
+
+"What a seat remembers of a turn."
+type TurnMemory {
+  "The seat has no such episode: it was forgotten, merged into a summary, or never recorded."
+  expired: Boolean!
+  "What its mail said, in at most 2,000 characters; null if expired."
+  mail: String
+  "Names of the tools that it used."
+  tools: [String!]!
+  "The calls of all its attempts that reached outside, without arguments and results."
+  calls: [Call!]!
+}
+
+"A turn in a list."
+type TurnEdge {
+  "Where the list goes on after it."
+  cursor: String!
+  "The turn."
+  node: Turn!
+}
+
+"A page of turns."
+type TurnConnection {
+  "Its turns."
+  edges: [TurnEdge!]!
+  "Whether the list goes on."
+  pageInfo: PageInfo!
+}
+
 "A schedule that sends a seat mail."
 type SeatSchedule {
   "Handle of the seat."
@@ -5933,6 +6282,10 @@ type WaitingMail {
   type: String
   "Conversation that it belongs to; mail without one is a turn of its own."
   conversation: String
+  "Its chain; null when it cannot be read."
+  chain: ID
+  "Who wrote it, as in Turn; null when that is not known."
+  from: String
   "Who sent it, as the sender says."
   source: String
   "When the broker stored it."
@@ -5997,6 +6350,8 @@ type ParkedMail {
   type: String
   "Conversation that it belongs to."
   conversation: String
+  "Its chain."
+  chain: ID
   "The place that it had in the stream of mail."
   mailSequence: Position!
   "When it was set aside."
@@ -6480,6 +6835,8 @@ type Call {
   position: Position!
   "The tool. Those of a server begin with its name and two underscores."
   tool: String!
+  "The recipient of a send or an ask; null for other tools, and when it is not kept."
+  to: ID
   "What became of it."
   outcome: CallOutcome!
   "Why it failed or was refused; null for others, and when it is not kept."
@@ -6622,6 +6979,8 @@ type Job {
   tool: String
   "The arguments with which that tool is called."
   arguments: JSON
+  "The same as JSON text, for clients whose parser would round long numbers or drop repeated keys."
+  argumentsText: String
   "The last 64 KiB of the command's stdout, or the approved call's value as JSON text."
   result: String
   "The command's exit code."
@@ -6640,6 +6999,8 @@ type Job {
   epoch: Epoch!
   "The conversation in which the agent resumes, and in which mail can answer."
   conversation: String!
+  "The chain of the turn that suspended."
+  chain: ID
   "The mail whose turn suspended."
   eventIds: [ID!]!
   "When the turn suspended."
@@ -6817,6 +7178,8 @@ func (ec *executionContext) childFields_Call(ctx context.Context, field graphql.
 		return ec.fieldContext_Call_position(ctx, field)
 	case "tool":
 		return ec.fieldContext_Call_tool(ctx, field)
+	case "to":
+		return ec.fieldContext_Call_to(ctx, field)
 	case "outcome":
 		return ec.fieldContext_Call_outcome(ctx, field)
 	case "why":
@@ -7139,6 +7502,8 @@ func (ec *executionContext) childFields_Job(ctx context.Context, field graphql.C
 		return ec.fieldContext_Job_tool(ctx, field)
 	case "arguments":
 		return ec.fieldContext_Job_arguments(ctx, field)
+	case "argumentsText":
+		return ec.fieldContext_Job_argumentsText(ctx, field)
 	case "result":
 		return ec.fieldContext_Job_result(ctx, field)
 	case "exitCode":
@@ -7157,6 +7522,8 @@ func (ec *executionContext) childFields_Job(ctx context.Context, field graphql.C
 		return ec.fieldContext_Job_epoch(ctx, field)
 	case "conversation":
 		return ec.fieldContext_Job_conversation(ctx, field)
+	case "chain":
+		return ec.fieldContext_Job_chain(ctx, field)
 	case "eventIds":
 		return ec.fieldContext_Job_eventIds(ctx, field)
 	case "created":
@@ -7497,6 +7864,8 @@ func (ec *executionContext) childFields_ParkedMail(ctx context.Context, field gr
 		return ec.fieldContext_ParkedMail_type(ctx, field)
 	case "conversation":
 		return ec.fieldContext_ParkedMail_conversation(ctx, field)
+	case "chain":
+		return ec.fieldContext_ParkedMail_chain(ctx, field)
 	case "mailSequence":
 		return ec.fieldContext_ParkedMail_mailSequence(ctx, field)
 	case "at":
@@ -7931,6 +8300,72 @@ func (ec *executionContext) childFields_TenureEdge(ctx context.Context, field gr
 	return nil, fmt.Errorf("no field named %q was found under type TenureEdge", field.Name)
 }
 
+func (ec *executionContext) childFields_Turn(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "position":
+		return ec.fieldContext_Turn_position(ctx, field)
+	case "completion":
+		return ec.fieldContext_Turn_completion(ctx, field)
+	case "chains":
+		return ec.fieldContext_Turn_chains(ctx, field)
+	case "root":
+		return ec.fieldContext_Turn_root(ctx, field)
+	case "conversation":
+		return ec.fieldContext_Turn_conversation(ctx, field)
+	case "type":
+		return ec.fieldContext_Turn_type(ctx, field)
+	case "from":
+		return ec.fieldContext_Turn_from(ctx, field)
+	case "began":
+		return ec.fieldContext_Turn_began(ctx, field)
+	case "tokens":
+		return ec.fieldContext_Turn_tokens(ctx, field)
+	case "usd":
+		return ec.fieldContext_Turn_usd(ctx, field)
+	case "retries":
+		return ec.fieldContext_Turn_retries(ctx, field)
+	case "next":
+		return ec.fieldContext_Turn_next(ctx, field)
+	case "memory":
+		return ec.fieldContext_Turn_memory(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Turn", field.Name)
+}
+
+func (ec *executionContext) childFields_TurnConnection(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "edges":
+		return ec.fieldContext_TurnConnection_edges(ctx, field)
+	case "pageInfo":
+		return ec.fieldContext_TurnConnection_pageInfo(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type TurnConnection", field.Name)
+}
+
+func (ec *executionContext) childFields_TurnEdge(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "cursor":
+		return ec.fieldContext_TurnEdge_cursor(ctx, field)
+	case "node":
+		return ec.fieldContext_TurnEdge_node(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type TurnEdge", field.Name)
+}
+
+func (ec *executionContext) childFields_TurnMemory(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "expired":
+		return ec.fieldContext_TurnMemory_expired(ctx, field)
+	case "mail":
+		return ec.fieldContext_TurnMemory_mail(ctx, field)
+	case "tools":
+		return ec.fieldContext_TurnMemory_tools(ctx, field)
+	case "calls":
+		return ec.fieldContext_TurnMemory_calls(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type TurnMemory", field.Name)
+}
+
 func (ec *executionContext) childFields_Usage(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "handle":
@@ -7987,6 +8422,10 @@ func (ec *executionContext) childFields_WaitingMail(ctx context.Context, field g
 		return ec.fieldContext_WaitingMail_type(ctx, field)
 	case "conversation":
 		return ec.fieldContext_WaitingMail_conversation(ctx, field)
+	case "chain":
+		return ec.fieldContext_WaitingMail_chain(ctx, field)
+	case "from":
+		return ec.fieldContext_WaitingMail_from(ctx, field)
 	case "source":
 		return ec.fieldContext_WaitingMail_source(ctx, field)
 	case "at":
@@ -9627,6 +10066,20 @@ func (ec *executionContext) field_Query_memory_args(ctx context.Context, rawArgs
 	return args, nil
 }
 
+func (ec *executionContext) field_Query_nextSchedules_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg0
+	return args, nil
+}
+
 func (ec *executionContext) field_Query_node_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -9952,6 +10405,104 @@ func (ec *executionContext) field_Query_tenures_args(ctx context.Context, rawArg
 		return nil, err
 	}
 	args["after"] = arg3
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_topUsage_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "window",
+		func(ctx context.Context, v any) (*model.UsageWindow, error) {
+			return ec.unmarshalOUsageWindow2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageWindow(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["window"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "at",
+		func(ctx context.Context, v any) (*time.Time, error) {
+			return ec.unmarshalOTime2ᚖtimeᚐTime(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["at"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg2
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_turns_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "conversation",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["conversation"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "chain",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["chain"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg4
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_usageByDay_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "days",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["days"] = arg1
 	return args, nil
 }
 
@@ -10747,6 +11298,29 @@ func (ec *executionContext) _Call_tool(ctx context.Context, field graphql.Collec
 }
 func (ec *executionContext) fieldContext_Call_tool(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Call", field, false, false, "String")
+}
+
+func (ec *executionContext) _Call_to(ctx context.Context, field graphql.CollectedField, obj *model.Call) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Call_to(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.To, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Call_to(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Call", field, false, false, "ID")
 }
 
 func (ec *executionContext) _Call_outcome(ctx context.Context, field graphql.CollectedField, obj *model.Call) (ret graphql.Marshaler) {
@@ -13790,6 +14364,29 @@ func (ec *executionContext) fieldContext_Job_arguments(_ context.Context, field 
 	return graphql.NewScalarFieldContext("Job", field, false, false, "JSON")
 }
 
+func (ec *executionContext) _Job_argumentsText(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_argumentsText(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ArgumentsText, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_argumentsText(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "String")
+}
+
 func (ec *executionContext) _Job_result(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -13995,6 +14592,29 @@ func (ec *executionContext) _Job_conversation(ctx context.Context, field graphql
 }
 func (ec *executionContext) fieldContext_Job_conversation(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Job", field, false, false, "String")
+}
+
+func (ec *executionContext) _Job_chain(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_chain(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Chain, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_chain(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "ID")
 }
 
 func (ec *executionContext) _Job_eventIds(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
@@ -18022,6 +18642,29 @@ func (ec *executionContext) fieldContext_ParkedMail_conversation(_ context.Conte
 	return graphql.NewScalarFieldContext("ParkedMail", field, false, false, "String")
 }
 
+func (ec *executionContext) _ParkedMail_chain(ctx context.Context, field graphql.CollectedField, obj *model.ParkedMail) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ParkedMail_chain(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Chain, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ParkedMail_chain(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ParkedMail", field, false, false, "ID")
+}
+
 func (ec *executionContext) _ParkedMail_mailSequence(ctx context.Context, field graphql.CollectedField, obj *model.ParkedMail) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -19364,6 +20007,94 @@ func (ec *executionContext) fieldContext_Query_lastCompletion(ctx context.Contex
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_turns(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_turns(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().Turns(ctx, fc.Args["handle"].(*string), fc.Args["conversation"].(*string), fc.Args["chain"].(*string), fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.TurnConnection) graphql.Marshaler {
+			return ec.marshalNTurnConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnConnection(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_turns(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_TurnConnection(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_turns_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_nextSchedules(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_nextSchedules(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().NextSchedules(ctx, fc.Args["first"].(*int))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.SeatSchedule) graphql.Marshaler {
+			return ec.marshalNSeatSchedule2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatScheduleᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_nextSchedules(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_SeatSchedule(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_nextSchedules_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_schedules(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -20138,6 +20869,94 @@ func (ec *executionContext) fieldContext_Query_usage(ctx context.Context, field 
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Query_usage_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_usageByDay(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_usageByDay(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().UsageByDay(ctx, fc.Args["handle"].(*string), fc.Args["days"].(*int))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Usage) graphql.Marshaler {
+			return ec.marshalNUsage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_usageByDay(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Usage(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_usageByDay_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_topUsage(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_topUsage(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().TopUsage(ctx, fc.Args["window"].(*model.UsageWindow), fc.Args["at"].(*time.Time), fc.Args["first"].(*int))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Usage) graphql.Marshaler {
+			return ec.marshalNUsage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_topUsage(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Usage(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_topUsage_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -23340,6 +24159,552 @@ func (ec *executionContext) fieldContext_TenureEdge_node(_ context.Context, fiel
 	return fc, nil
 }
 
+func (ec *executionContext) _Turn_position(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_position(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Position, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.Position) graphql.Marshaler {
+			return ec.marshalNPosition2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPosition(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_position(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Turn", field, false, false, "Position")
+}
+
+func (ec *executionContext) _Turn_completion(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_completion(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Completion, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Completion) graphql.Marshaler {
+			return ec.marshalNCompletion2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCompletion(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_completion(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Turn",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Completion(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Turn_chains(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_chains(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Chains, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNID2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_chains(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Turn", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Turn_root(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_root(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Root, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_root(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Turn", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Turn_conversation(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_conversation(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Conversation, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_conversation(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Turn", field, false, false, "String")
+}
+
+func (ec *executionContext) _Turn_type(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_type(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Type, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_type(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Turn", field, false, false, "String")
+}
+
+func (ec *executionContext) _Turn_from(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_from(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.From, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNString2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_from(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Turn", field, false, false, "String")
+}
+
+func (ec *executionContext) _Turn_began(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_began(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Began, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_began(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Turn", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Turn_tokens(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_tokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int64) graphql.Marshaler {
+			return ec.marshalOCount2ᚖint64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_tokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Turn", field, false, false, "Count")
+}
+
+func (ec *executionContext) _Turn_usd(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_usd(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Usd, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *float64) graphql.Marshaler {
+			return ec.marshalOFloat2ᚖfloat64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_usd(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Turn", field, false, false, "Float")
+}
+
+func (ec *executionContext) _Turn_retries(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_retries(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Retries, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.AttemptsEnded) graphql.Marshaler {
+			return ec.marshalNAttemptsEnded2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptsEndedᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_retries(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Turn",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_AttemptsEnded(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Turn_next(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_next(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Next, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_next(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Turn", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Turn_memory(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_memory(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Memory, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.TurnMemory) graphql.Marshaler {
+			return ec.marshalOTurnMemory2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnMemory(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_memory(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Turn",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_TurnMemory(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _TurnConnection_edges(ctx context.Context, field graphql.CollectedField, obj *model.TurnConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnConnection_edges(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Edges, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.TurnEdge) graphql.Marshaler {
+			return ec.marshalNTurnEdge2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnEdgeᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnConnection_edges(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "TurnConnection",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_TurnEdge(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _TurnConnection_pageInfo(ctx context.Context, field graphql.CollectedField, obj *model.TurnConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnConnection_pageInfo(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.PageInfo, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.PageInfo) graphql.Marshaler {
+			return ec.marshalNPageInfo2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPageInfo(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnConnection_pageInfo(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "TurnConnection",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_PageInfo(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _TurnEdge_cursor(ctx context.Context, field graphql.CollectedField, obj *model.TurnEdge) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnEdge_cursor(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Cursor, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnEdge_cursor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnEdge", field, false, false, "String")
+}
+
+func (ec *executionContext) _TurnEdge_node(ctx context.Context, field graphql.CollectedField, obj *model.TurnEdge) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnEdge_node(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Node, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Turn) graphql.Marshaler {
+			return ec.marshalNTurn2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurn(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnEdge_node(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "TurnEdge",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Turn(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _TurnMemory_expired(ctx context.Context, field graphql.CollectedField, obj *model.TurnMemory) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnMemory_expired(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Expired, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnMemory_expired(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnMemory", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _TurnMemory_mail(ctx context.Context, field graphql.CollectedField, obj *model.TurnMemory) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnMemory_mail(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Mail, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnMemory_mail(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnMemory", field, false, false, "String")
+}
+
+func (ec *executionContext) _TurnMemory_tools(ctx context.Context, field graphql.CollectedField, obj *model.TurnMemory) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnMemory_tools(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tools, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNString2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnMemory_tools(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnMemory", field, false, false, "String")
+}
+
+func (ec *executionContext) _TurnMemory_calls(ctx context.Context, field graphql.CollectedField, obj *model.TurnMemory) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnMemory_calls(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Calls, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Call) graphql.Marshaler {
+			return ec.marshalNCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnMemory_calls(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "TurnMemory",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Call(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Usage_handle(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -23829,6 +25194,52 @@ func (ec *executionContext) _WaitingMail_conversation(ctx context.Context, field
 	)
 }
 func (ec *executionContext) fieldContext_WaitingMail_conversation(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("WaitingMail", field, false, false, "String")
+}
+
+func (ec *executionContext) _WaitingMail_chain(ctx context.Context, field graphql.CollectedField, obj *model.WaitingMail) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_WaitingMail_chain(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Chain, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_WaitingMail_chain(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("WaitingMail", field, false, false, "ID")
+}
+
+func (ec *executionContext) _WaitingMail_from(ctx context.Context, field graphql.CollectedField, obj *model.WaitingMail) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_WaitingMail_from(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.From, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_WaitingMail_from(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("WaitingMail", field, false, false, "String")
 }
 
@@ -25978,6 +27389,11 @@ func (ec *executionContext) _Call(ctx context.Context, sel ast.SelectionSet, obj
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "to":
+			out.Values[i] = ec._Call_to(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		case "outcome":
 			out.Values[i] = ec._Call_outcome(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
@@ -27162,6 +28578,11 @@ func (ec *executionContext) _Job(ctx context.Context, sel ast.SelectionSet, obj 
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "argumentsText":
+			out.Values[i] = ec._Job_argumentsText(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		case "result":
 			out.Values[i] = ec._Job_result(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
@@ -27205,6 +28626,11 @@ func (ec *executionContext) _Job(ctx context.Context, sel ast.SelectionSet, obj 
 		case "conversation":
 			out.Values[i] = ec._Job_conversation(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "chain":
+			out.Values[i] = ec._Job_chain(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		case "eventIds":
@@ -28653,6 +30079,11 @@ func (ec *executionContext) _ParkedMail(ctx context.Context, sel ast.SelectionSe
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "chain":
+			out.Values[i] = ec._ParkedMail_chain(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		case "mailSequence":
 			out.Values[i] = ec._ParkedMail_mailSequence(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
@@ -29103,6 +30534,18 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_lastCompletion(ctx, field)
 				})
+		case "turns":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_turns(ctx, field)
+				})
+		case "nextSchedules":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_nextSchedules(ctx, field)
+				})
 		case "schedules":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
 				true, true,
@@ -29210,6 +30653,18 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, true,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_usage(ctx, field)
+				})
+		case "usageByDay":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_usageByDay(ctx, field)
+				})
+		case "topUsage":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_topUsage(ctx, field)
 				})
 		case "calls":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
@@ -30472,6 +31927,223 @@ func (ec *executionContext) _TenureEdge(ctx context.Context, sel ast.SelectionSe
 	return out
 }
 
+var turnImplementors = []string{"Turn"}
+
+func (ec *executionContext) _Turn(ctx context.Context, sel ast.SelectionSet, obj *model.Turn) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, turnImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Turn")
+		case "position":
+			out.Values[i] = ec._Turn_position(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "completion":
+			out.Values[i] = ec._Turn_completion(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "chains":
+			out.Values[i] = ec._Turn_chains(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "root":
+			out.Values[i] = ec._Turn_root(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "conversation":
+			out.Values[i] = ec._Turn_conversation(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "type":
+			out.Values[i] = ec._Turn_type(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "from":
+			out.Values[i] = ec._Turn_from(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "began":
+			out.Values[i] = ec._Turn_began(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "tokens":
+			out.Values[i] = ec._Turn_tokens(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "usd":
+			out.Values[i] = ec._Turn_usd(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "retries":
+			out.Values[i] = ec._Turn_retries(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "next":
+			out.Values[i] = ec._Turn_next(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "memory":
+			out.Values[i] = ec._Turn_memory(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var turnConnectionImplementors = []string{"TurnConnection"}
+
+func (ec *executionContext) _TurnConnection(ctx context.Context, sel ast.SelectionSet, obj *model.TurnConnection) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, turnConnectionImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("TurnConnection")
+		case "edges":
+			out.Values[i] = ec._TurnConnection_edges(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "pageInfo":
+			out.Values[i] = ec._TurnConnection_pageInfo(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var turnEdgeImplementors = []string{"TurnEdge"}
+
+func (ec *executionContext) _TurnEdge(ctx context.Context, sel ast.SelectionSet, obj *model.TurnEdge) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, turnEdgeImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("TurnEdge")
+		case "cursor":
+			out.Values[i] = ec._TurnEdge_cursor(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "node":
+			out.Values[i] = ec._TurnEdge_node(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var turnMemoryImplementors = []string{"TurnMemory"}
+
+func (ec *executionContext) _TurnMemory(ctx context.Context, sel ast.SelectionSet, obj *model.TurnMemory) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, turnMemoryImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("TurnMemory")
+		case "expired":
+			out.Values[i] = ec._TurnMemory_expired(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "mail":
+			out.Values[i] = ec._TurnMemory_mail(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "tools":
+			out.Values[i] = ec._TurnMemory_tools(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "calls":
+			out.Values[i] = ec._TurnMemory_calls(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var usageImplementors = []string{"Usage"}
 
 func (ec *executionContext) _Usage(ctx context.Context, sel ast.SelectionSet, obj *model.Usage) graphql.Marshaler {
@@ -30641,6 +32313,16 @@ func (ec *executionContext) _WaitingMail(ctx context.Context, sel ast.SelectionS
 			}
 		case "conversation":
 			out.Values[i] = ec._WaitingMail_conversation(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "chain":
+			out.Values[i] = ec._WaitingMail_chain(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "from":
+			out.Values[i] = ec._WaitingMail_from(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
@@ -31251,6 +32933,22 @@ func (ec *executionContext) marshalNBoolean2bool(ctx context.Context, sel ast.Se
 	return res
 }
 
+func (ec *executionContext) marshalNCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Call) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCall(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
 func (ec *executionContext) marshalNCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCall(ctx context.Context, sel ast.SelectionSet, v *model.Call) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "Call!")
@@ -31347,6 +33045,14 @@ func (ec *executionContext) marshalNCompanyRevisionEdge2ᚖgithubᚗcomᚋseat�
 		return graphql.Null
 	}
 	return ec._CompanyRevisionEdge(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNCompletion2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCompletion(ctx context.Context, sel ast.SelectionSet, v *model.Completion) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Completion!")
+		return graphql.Null
+	}
+	return ec._Completion(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNConversation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversation(ctx context.Context, sel ast.SelectionSet, v *model.Conversation) graphql.Marshaler {
@@ -32204,6 +33910,22 @@ func (ec *executionContext) marshalNSeatEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 	return ec._SeatEdge(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNSeatSchedule2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatScheduleᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.SeatSchedule) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNSeatSchedule2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatSchedule(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
 func (ec *executionContext) marshalNSeatSchedule2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSeatSchedule(ctx context.Context, sel ast.SelectionSet, v *model.SeatSchedule) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "SeatSchedule!")
@@ -32423,6 +34145,46 @@ func (ec *executionContext) marshalNTime2timeᚐTime(ctx context.Context, sel as
 		graphql.AddInvalidNullFromMarshaler(ctx, "Time!")
 	}
 	return res
+}
+
+func (ec *executionContext) marshalNTurn2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurn(ctx context.Context, sel ast.SelectionSet, v *model.Turn) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Turn!")
+		return graphql.Null
+	}
+	return ec._Turn(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNTurnConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnConnection(ctx context.Context, sel ast.SelectionSet, v *model.TurnConnection) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "TurnConnection!")
+		return graphql.Null
+	}
+	return ec._TurnConnection(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNTurnEdge2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnEdgeᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.TurnEdge) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNTurnEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnEdge(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNTurnEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnEdge(ctx context.Context, sel ast.SelectionSet, v *model.TurnEdge) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "TurnEdge!")
+		return graphql.Null
+	}
+	return ec._TurnEdge(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNUsage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Usage) graphql.Marshaler {
@@ -33381,6 +35143,13 @@ func (ec *executionContext) marshalOTime2ᚖtimeᚐTime(ctx context.Context, sel
 	_ = ctx
 	res := model.MarshalTime(*v)
 	return res
+}
+
+func (ec *executionContext) marshalOTurnMemory2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnMemory(ctx context.Context, sel ast.SelectionSet, v *model.TurnMemory) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._TurnMemory(ctx, sel, v)
 }
 
 func (ec *executionContext) unmarshalOUsageWindow2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageWindow(ctx context.Context, v any) (*model.UsageWindow, error) {

@@ -92,6 +92,8 @@ type Call struct {
 	Position Position `json:"position"`
 	// The tool. Those of a server begin with its name and two underscores.
 	Tool string `json:"tool"`
+	// The recipient of a send or an ask; null for other tools, and when it is not kept.
+	To *string `json:"to,omitempty"`
 	// What became of it.
 	Outcome CallOutcome `json:"outcome"`
 	// Why it failed or was refused; null for others, and when it is not kept.
@@ -394,6 +396,8 @@ type Job struct {
 	Tool *string `json:"tool,omitempty"`
 	// The arguments with which that tool is called.
 	Arguments JSON `json:"arguments,omitempty"`
+	// The same as JSON text, for clients whose parser would round long numbers or drop repeated keys.
+	ArgumentsText *string `json:"argumentsText,omitempty"`
 	// The last 64 KiB of the command's stdout, or the approved call's value as JSON text.
 	Result *string `json:"result,omitempty"`
 	// The command's exit code.
@@ -412,6 +416,8 @@ type Job struct {
 	Epoch Epoch `json:"epoch"`
 	// The conversation in which the agent resumes, and in which mail can answer.
 	Conversation string `json:"conversation"`
+	// The chain of the turn that suspended.
+	Chain *string `json:"chain,omitempty"`
 	// The mail whose turn suspended.
 	EventIds []string `json:"eventIds"`
 	// When the turn suspended.
@@ -696,6 +702,8 @@ type ParkedMail struct {
 	Type *string `json:"type,omitempty"`
 	// Conversation that it belongs to.
 	Conversation *string `json:"conversation,omitempty"`
+	// Its chain.
+	Chain *string `json:"chain,omitempty"`
 	// The place that it had in the stream of mail.
 	MailSequence Position `json:"mailSequence"`
 	// When it was set aside.
@@ -1068,6 +1076,64 @@ type TenureEdge struct {
 	Node *Tenure `json:"node"`
 }
 
+// A completed turn. Records of older builds lack chains, conversation, type, from, began, usage and retries.
+type Turn struct {
+	// Position of its record among the completions.
+	Position Position `json:"position"`
+	// Its seat, node, outcome and reply.
+	Completion *Completion `json:"completion"`
+	// The chains of its mail. A chain is everything that one message caused; what this turn causes continues the first.
+	Chains []string `json:"chains"`
+	// Whether one of its messages began a chain. A chain without such a turn has lost its beginning, or not completed it.
+	Root bool `json:"root"`
+	// The conversation that it belongs to.
+	Conversation *string `json:"conversation,omitempty"`
+	// The type of its first message.
+	Type *string `json:"type,omitempty"`
+	// Who wrote its mail: senders, seats, or the names of API tokens.
+	From []string `json:"from"`
+	// When its last attempt began, by its node's clock.
+	Began *time.Time `json:"began,omitempty"`
+	// Tokens of its last attempt; null if none were reported.
+	Tokens *int64 `json:"tokens,omitempty"`
+	// Estimated cost of its last attempt; null if that is not known.
+	Usd *float64 `json:"usd,omitempty"`
+	// How earlier attempts ended, the oldest first, as far as that is kept.
+	Retries []*AttemptsEnded `json:"retries"`
+	// Id of the mail that continues the work, if the turn asked a seat or suspended on a job.
+	Next *string `json:"next,omitempty"`
+	// What the seat remembers of it; null when its holder cannot be asked now.
+	Memory *TurnMemory `json:"memory,omitempty"`
+}
+
+// A page of turns.
+type TurnConnection struct {
+	// Its turns.
+	Edges []*TurnEdge `json:"edges"`
+	// Whether the list goes on.
+	PageInfo *PageInfo `json:"pageInfo"`
+}
+
+// A turn in a list.
+type TurnEdge struct {
+	// Where the list goes on after it.
+	Cursor string `json:"cursor"`
+	// The turn.
+	Node *Turn `json:"node"`
+}
+
+// What a seat remembers of a turn.
+type TurnMemory struct {
+	// The seat has no such episode: it was forgotten, merged into a summary, or never recorded.
+	Expired bool `json:"expired"`
+	// What its mail said, in at most 2,000 characters; null if expired.
+	Mail *string `json:"mail,omitempty"`
+	// Names of the tools that it used.
+	Tools []string `json:"tools"`
+	// The calls of all its attempts that reached outside, without arguments and results.
+	Calls []*Call `json:"calls"`
+}
+
 // What a seat or the company used in one window.
 type Usage struct {
 	// Handle of the seat; null for the company.
@@ -1120,6 +1186,10 @@ type WaitingMail struct {
 	Type *string `json:"type,omitempty"`
 	// Conversation that it belongs to; mail without one is a turn of its own.
 	Conversation *string `json:"conversation,omitempty"`
+	// Its chain; null when it cannot be read.
+	Chain *string `json:"chain,omitempty"`
+	// Who wrote it, as in Turn; null when that is not known.
+	From *string `json:"from,omitempty"`
 	// Who sent it, as the sender says.
 	Source *string `json:"source,omitempty"`
 	// When the broker stored it.

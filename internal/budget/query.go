@@ -14,6 +14,8 @@ type Query struct {
 	Seat   string // "" for the company and every seat
 	Window Window
 	At     *time.Time // in the window; nil for now
+	// Series, if positive, asks for that many windows up to At, of the seat or of the company alone.
+	Series int
 }
 
 // Statement is what a seat or the company used in one window.
@@ -41,9 +43,17 @@ func (l *Ledger) Answer(q Query, caps map[string][]Cap, now time.Time) ([]Statem
 	if q.At != nil {
 		at = *q.At
 	}
-	from, until := q.Window.Bounds(at, l.zone)
+	from, _ := q.Window.Bounds(at, l.zone)
 	if now.Sub(from) > events.UsageRetention {
 		return nil, ErrExpired
+	}
+	if q.Series > 0 {
+		series := make([]Statement, q.Series)
+		for i := range slices.Backward(series) {
+			series[i] = l.statement(q.Seat, caps[q.Seat], q.Window, at)
+			at = series[i].From.Add(-time.Second)
+		}
+		return series, nil
 	}
 	seats := map[string]bool{q.Seat: true}
 	if q.Seat == "" {
@@ -58,8 +68,13 @@ func (l *Ledger) Answer(q Query, caps map[string][]Cap, now time.Time) ([]Statem
 	}
 	var all []Statement
 	for _, seat := range slices.Sorted(maps.Keys(seats)) {
-		gauges := slices.DeleteFunc(l.Gauges(seat, caps[seat], at), func(g Gauge) bool { return g.Window != q.Window })
-		all = append(all, Statement{Seat: seat, From: from, Until: until, Used: l.Used(seat, q.Window, at), Gauges: gauges})
+		all = append(all, l.statement(seat, caps[seat], q.Window, at))
 	}
 	return all, nil
+}
+
+func (l *Ledger) statement(seat string, caps []Cap, w Window, at time.Time) Statement {
+	from, until := w.Bounds(at, l.zone)
+	gauges := slices.DeleteFunc(l.Gauges(seat, caps, at), func(g Gauge) bool { return g.Window != w })
+	return Statement{Seat: seat, From: from, Until: until, Used: l.Used(seat, w, at), Gauges: gauges}
 }

@@ -121,6 +121,8 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 	case job.Complete:
 		c := completion(t, j.Mail[e.N].EventIDs, j.Mail[e.N].Attempts)
 		c.Reply, c.Next = job.Reply(j.ID()), job.FinishedID(j.ID())
+		c.Detail = detail(j, "")
+		c.Detail.Root = e.N == 0 && j.Previous == "" && j.Baggage.Hops == 0
 		return d.Worker.Ledger.Complete(ctx, t, c)
 	case job.Wake:
 		data, _ := json.Marshal(wakeUp{j.ID(), e.N}) // a string and a number always encode
@@ -146,10 +148,15 @@ func completion(t commands.Tenure, ids []string, attempts int) events.TurnComple
 	}
 }
 
+// detail keeps a completion that no turn wrote in the job's chain and conversation.
+func detail(j job.Record, mailType string) *events.TurnDetail {
+	return &events.TurnDetail{Chains: []string{j.Baggage.Chain}, Conversation: j.Conversation, Type: mailType}
+}
+
 // result returns what became of the job's work, as the completion of the mail id.
 func (d *Deps) result(ctx context.Context, t commands.Tenure, j job.Record, id string) (c events.TurnCompleted, err error) {
 	c = completion(t, []string{id}, j.Attempts)
-	c.Why, c.Next = j.Failure, j.Awaits
+	c.Why, c.Next, c.Detail = j.Failure, j.Awaits, detail(j, events.JobFinished)
 	if j.Next != "" {
 		c.Next = job.FinishedID(j.Next)
 	}
