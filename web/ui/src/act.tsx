@@ -1,5 +1,6 @@
 // What a person can do from the page. One dialog says what it would do, asks why, and does it.
 import { signal } from '@preact/signals'
+import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ask } from './api'
 import { caller, ended } from './fleet'
@@ -12,6 +13,9 @@ export interface Act {
   args: Record<string, unknown>
   choice?: { arg: string; label: string; among: string[]; none: string }
   tick?: { arg: string; label: string }
+  look?: 'do' | 'danger'
+  details?: ComponentChildren // what is being decided
+  optionalReason?: boolean
   done?: () => void
 }
 
@@ -33,10 +37,10 @@ export function Refusal({ needs }: { needs?: Role }) {
   return why ? <p class="why">{why}</p> : null
 }
 
-export function Button({ act, quiet }: { act: Act; quiet?: boolean }) {
+export function Button({ act, quiet, off }: { act: Act; quiet?: boolean; off?: boolean }) {
   const why = refusal()
   return (
-    <button type="button" class={quiet ? 'small' : ''} disabled={!!why} title={why ?? undefined} aria-label={quiet ? `${act.name} ${act.on}` : undefined} onClick={() => (chosen.value = act)}>
+    <button type="button" class={quiet ? 'small' : act.look} disabled={!!why || off} title={why ?? undefined} aria-label={quiet ? `${act.name} ${act.on}` : undefined} onClick={() => (chosen.value = act)}>
       {act.name}
     </button>
   )
@@ -63,7 +67,10 @@ function Form({ act }: { act: Act }) {
   const [failed, fail] = useState('')
   const [busy, work] = useState(false)
   const close = () => { if (chosen.value === act) chosen.value = null }
-  useEffect(() => box.current!.showModal(), [])
+  useEffect(() => {
+    box.current!.showModal()
+    box.current!.scrollTop = 0 // focusing the reason scrolls past long details
+  }, [])
   useEffect(() => {
     let asked = true
     foresee(null)
@@ -92,16 +99,17 @@ function Form({ act }: { act: Act }) {
     <dialog ref={box} onClose={() => (busy ? box.current?.showModal() : close())} aria-label={title}>
       <form onSubmit={go}>
         <h2>{title}</h2>
+        {act.details}
         {act.choice && (act.choice.among.length
           ? <label>{act.choice.label} <select value={option} onChange={(e) => choose(e.currentTarget.value)}>{act.choice.among.map((id) => <option>{id}</option>)}</select></label>
           : <p>{act.choice.none}</p>)}
         {act.tick && <label><input type="checkbox" onChange={(e) => choose(e.currentTarget.checked ? 'yes' : '')} /> {act.tick.label}</label>}
         <p class={would?.__typename === 'Refused' ? 'warn' : ''} role="status">{would?.message ?? (would?.dryRun ? `This would ${would.dryRun.would.replace(`${act.on}: `, '')}.` : '')}</p>
-        <label>Reason, which the log keeps <input name="reason" required maxLength={500} autocomplete="off" /></label>
+        <label>Reason{act.optionalReason && ' (optional)'}, which the log keeps <input name="reason" required={!act.optionalReason} maxLength={500} autocomplete="off" /></label>
         {failed && <p class="warn" role="alert">{failed}</p>}
         <footer>
           <button type="button" disabled={busy} onClick={close}>Cancel</button>
-          <button class="do" disabled={!would?.dryRun || busy}>{act.name}</button>
+          <button class={act.look === 'danger' ? 'do danger' : 'do'} disabled={!would?.dryRun || busy}>{act.name}</button>
         </footer>
       </form>
     </dialog>

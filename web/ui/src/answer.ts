@@ -34,10 +34,11 @@ export function useAnswer<T>(query: string, variables: object, every = 0, about?
       clearTimeout(timer)
       if (document.hidden || busy || over) return
       busy = true
+      const began = performance.now()
       try {
         const got = await ask<T>(query, variables, stop.signal)
         over = !every
-        wait = every
+        wait = Math.max(every, 4 * (performance.now() - began)) // a slow node is asked less often
         if (!stop.signal.aborted) see({ key, got, why: null })
       } catch (e) {
         over = e instanceof Refused

@@ -5,7 +5,7 @@ import { link, note, place } from './place'
 import type { Call, CallOutcome, WaitingMail } from './schema'
 import { clock, span, took } from './words'
 
-const fields = `position tool outcome why arguments result began ended epoch eventIds node`
+const fields = `position tool to outcome why arguments result began ended epoch eventIds node`
 const listing = gql`query($handle: ID!, $outcomes: [CallOutcome!], $after: String) {
   calls(handle: $handle, outcomes: $outcomes, first: 20, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
@@ -14,10 +14,12 @@ const working = gql`query($handle: ID!) {
   calls(handle: $handle, first: 30) { edges { node { ${fields} } } }
 }`
 
-const outcomes: Record<CallOutcome, string> = {
+export const outcomes: Record<CallOutcome, string> = {
   MADE: 'returned', FAILED: 'failed, and may have had an effect', REFUSED: 'refused, so it was not made', RUNNING: 'runs now', UNKNOWN: 'not known whether it was made',
 }
 const ill = (o: CallOutcome) => o === 'FAILED' || o === 'UNKNOWN'
+
+export const CallName = ({ call }: { call: Call }) => <><b>{call.tool}</b>{call.to && <> to <b>{call.to}</b></>}</>
 
 /** Calls is what a seat's agents did outside. */
 export function Calls({ handle }: { handle: string }) {
@@ -37,7 +39,7 @@ export function Calls({ handle }: { handle: string }) {
 
 function OneCall({ c, handle }: { c: Call; handle: string }) {
   return (
-    <Entry what={<><b>{c.tool}</b> <span class={ill(c.outcome) ? 'warn' : 'soft'}>{outcomes[c.outcome]}</span></>}
+    <Entry what={<><CallName call={c} /> <span class={ill(c.outcome) ? 'warn' : 'soft'}>{outcomes[c.outcome]}</span></>}
       about={<>{c.began ? clock(c.began) : 'when is not known'}{c.began && c.ended && `, took ${took(Date.parse(c.ended) - Date.parse(c.began))}`}, epoch {c.epoch}{c.node && `, its effects stay on ${c.node}`}</>}>
       {c.arguments !== null && <p class="clip soft">{JSON.stringify(c.arguments)}</p>}
       {c.why && <p class={ill(c.outcome) ? 'warn' : ''}>{c.why}</p>}
@@ -66,7 +68,7 @@ export function Working({ handle, now }: { handle: string; now: number }) {
       <Unseen why={why ?? (got && got.waitingMail === undefined ? 'the log does not say which mail it works on' : null)} old={!!why && !!got} />
       {mail.map((m) => <p class="clip">Works on: {said(m.data)}{m.attempts > 1 && <span class="soft"> (turn {m.attempts})</span>}</p>)}
       {calls.length > 0 && (
-        <ol>{calls.toReversed().map((c) => <li key={c.position}><b>{c.tool}</b> <span class="soft">{outcomes[c.outcome]}{c.outcome === 'RUNNING' && c.began && `, for ${span(now - Date.parse(c.began))}`}</span></li>)}</ol>
+        <ol>{calls.toReversed().map((c) => <li key={c.position}><CallName call={c} /> <span class="soft">{outcomes[c.outcome]}{c.outcome === 'RUNNING' && c.began && `, for ${span(now - Date.parse(c.began))}`}</span></li>)}</ol>
       )}
       {mail.length > 0 && calls.length === 0 && <p class="soft">It has called nothing outside so far.</p>}
     </section>

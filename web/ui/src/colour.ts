@@ -1,10 +1,7 @@
-// Each node has one colour on all screens.
-const tints = 8
-const seen: string[] = []
+const tints = 6
 
-/** tint is the class that colours what a node holds. */
+/** tint is the class that colours what a node holds. It depends on the id alone, and consecutive ids differ. */
 export function tint(node: string | null): string {
   if (!node) return 'tint-none'
-  if (!seen.includes(node)) seen.push(node)
-  return `tint-${seen.indexOf(node) % tints}`
+  return `tint-${node.split('').reduce((sum, c) => sum + c.charCodeAt(0), 0) % tints}`
 }

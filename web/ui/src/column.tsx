@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { tint } from './colour'
 import type { Seat } from './fleet'
+import { failing } from './needs'
 import { link } from './place'
 import type { Node } from './schema'
 import { count, span } from './words'
@@ -14,11 +15,17 @@ export function stateOf(n: Pick<Node, 'state' | 'since'> & Partial<Pick<Node, 's
   return words[n.state]
 }
 
+export const healthOf = (n: Pick<Node, 'state' | 'silence'>): Props['health'] =>
+  n.state === 'LAPSED' || n.state === 'WITHDRAWN' ? 'down' : n.silence || n.state === 'UNKNOWN' ? 'doubtful' : undefined
+
 interface Props {
   id: string
   title: string
   state: string
   ill?: boolean
+  health?: 'down' | 'doubtful'
+  /** Whether it shows the present, in which seats may be failing. */
+  live?: boolean
   held: Seat[]
   /** How many it has, if held is only some of them. */
   all?: number
@@ -26,18 +33,20 @@ interface Props {
   children?: ComponentChildren
 }
 
-export function Column({ id, title, state, ill, held, all = held.length, room, children }: Props) {
-  const odd = (s: Seat) => (s.state === 'HELD' ? 1 : 0)
+export function Column({ id, title, state, ill, health, live, held, all = held.length, room, children }: Props) {
+  const failed = new Set(live ? failing.value.map((s) => s.handle) : [])
+  const fails = (s: Seat) => failed.has(s.handle) || !!s.startError || s.state === 'UNPROVEN' || s.state === 'UNPLACEABLE'
+  const odd = (s: Seat) => (s.state === 'HELD' && !fails(s) ? 1 : 0)
   const shown = held.toSorted((a, b) => odd(a) - odd(b) || (a.handle < b.handle ? -1 : 1)).slice(0, room)
   return (
-    <section class={`column ${tint(id || null)}`} aria-label={`${title}: ${count(all, 'seat')}, ${state}`}>
+    <section class={`column ${tint(id || null)} ${health ?? ''}`} aria-label={`${title}: ${count(all, 'seat')}, ${state}`}>
       <header>
         <h2>{title}</h2>
         <span class="number">{all.toLocaleString('en')}</span>
         <p class={ill ? 'warn' : ''}>{state}</p>
         {children}
       </header>
-      <ul>{shown.map((s) => <Cell key={s.handle} seat={s} />)}</ul>
+      <ul>{shown.map((s) => <Cell key={s.handle} seat={s} fails={fails(s)} />)}</ul>
       {all > shown.length && <a class="more" href={link('timeline', { find: id })}>and {(all - shown.length).toLocaleString('en')} more</a>}
     </section>
   )
@@ -47,10 +56,10 @@ const doing: Partial<Record<Seat['state'], string>> = {
   ESTABLISHING: 'starting', RELEASING: 'leaving', UNPROVEN: 'stuck', UNOWNED: 'waiting', UNPLACEABLE: 'no node fits', REMOVED: 'removed', UNKNOWN: 'not known',
 }
 
-function Cell({ seat }: { seat: Seat }) {
-  const note = seat.handoff?.to ? `to ${seat.handoff.to}` : seat.paused ? 'paused' : doing[seat.state]
+function Cell({ seat, fails }: { seat: Seat; fails: boolean }) {
+  const note = seat.handoff?.to ? `to ${seat.handoff.to}` : seat.paused ? 'paused' : doing[seat.state] ?? (fails && 'failing')
   return (
-    <li data-seat={seat.handle} class={`cell ${seat.state.toLowerCase()}`}>
+    <li data-seat={seat.handle} class={`cell ${seat.state.toLowerCase()} ${fails ? 'failing' : ''}`}>
       <a href={link('seat', { handle: seat.handle })} title={seat.title ?? undefined}>
         {seat.handle}
         {note && <small> {note}</small>}

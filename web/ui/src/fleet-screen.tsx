@@ -1,10 +1,10 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { Refusal } from './act'
-import { Column, mostCells, stateOf } from './column'
+import { Column, healthOf, mostCells, stateOf } from './column'
 import { Drain, NodeActs } from './drain'
 import { asOf, blind, complete, nodeOf, nodes, revision, type Seat, seats } from './fleet'
 import { FleetThen } from './fleet-then'
-import { failing, limits, mailSearch, parked, questions, turnSearch, unasked } from './needs'
+import { failing, integrations, limits, mailSearch, parked, questions, turnSearch, unasked } from './needs'
 import { link, place } from './place'
 import { When } from './when'
 import { clock, count, span } from './words'
@@ -31,12 +31,12 @@ function FleetNow({ now }: { now: number }) {
       <div class="board" ref={board}>
         {dark.length > 0 && <Column id="" title="No node" state="nothing runs these" held={dark} room={room} />}
         {nodes.value.map((n) => (
-          <Column key={n.id} id={n.id} title={n.id} state={stateOf(n, now)} ill={n.state !== 'READY' || !!n.silence} held={held.get(n.id) ?? []} all={complete.value ? undefined : n.seatsHeld ?? undefined} room={room}>
+          <Column key={n.id} id={n.id} title={n.id} state={stateOf(n, now)} ill={n.state !== 'READY' || !!n.silence} health={healthOf(n)} live held={held.get(n.id) ?? []} all={complete.value ? undefined : n.seatsHeld ?? undefined} room={room}>
             <NodeActs node={n} />
             <Drain node={n} now={now} />
           </Column>
         ))}
-        {away.map((id) => <Column key={id} id={id} title={id} state="gone" ill held={held.get(id)!} room={room} />)}
+        {away.map((id) => <Column key={id} id={id} title={id} state="gone" ill health="down" held={held.get(id)!} room={room} />)}
       </div>
     </>
   )
@@ -63,8 +63,8 @@ function useMoves() {
 }
 
 /** Needs lists what a person has to look at, or says that there is nothing. */
-function Needs({ now }: { now: number }) {
-  const needs = [...ofSight(), ...ofNodes(now), ...ofSeats(), ...ofLimits(), ...ofMail(now)]
+export function Needs({ now }: { now: number }) {
+  const needs = [...ofSight(), ...ofNodes(now), ...ofSeats(), ...ofLimits(), ...ofIntegrations(), ...ofMail(now)]
   if (needs.length > 0) {
     return (
       <section class="needs" aria-label="Needs a person">
@@ -78,7 +78,7 @@ function Needs({ now }: { now: number }) {
   const [running, dark] = [having('HELD'), having('UNKNOWN')]
   if (dark) return <p class="calm">What becomes of {count(dark, 'seat')} is not known yet: {asOf.value!.answeredBy} cannot tell which nodes live.</p>
   const sought = Object.entries({ 'turns that fail': turnSearch.value, 'mail that was set aside': mailSearch.value }).filter(([, s]) => !s.ended || s.why).map(([what]) => what)
-  const calm = unasked.value ? `Nothing is known to need you, but the old mail of ${count(unasked.value, 'seat')} was not searched for questions.` : 'Nothing needs you.'
+  const calm = unasked.value ? `No alarm is known, but the old mail of ${count(unasked.value, 'seat')} was not searched for questions.` : 'No alarms.'
   return <p class="calm">{sought.length ? `Still looking for ${sought.join(' and ')}.` : calm} {count(running, 'seat')} {running === 1 ? 'runs' : 'run'} on {count(nodes.value.length, 'node')}.</p>
 }
 
@@ -111,6 +111,13 @@ function ofSeats(): Need[] {
 
 function ofLimits(): Need[] {
   return limits.value.map(({ seats: [handle], why }): Need => [handle ?? 'The company', `reached a limit: ${why}.`, handle ? link('seat', { handle }) : link('company', {})])
+}
+
+function ofIntegrations(): Need[] {
+  return integrations.value.flatMap(({ kind, why, findings }) => [
+    ...(why ? [`failed its check: ${why.slice(0, 200)}`] : []),
+    ...findings.map((f) => `needs action${f.seat ? ` for ${f.seat}` : ''}: ${f.problem}${f.fix ? `; ${f.fix}` : ''}`),
+  ].map((what): Need => [kind, what, link('company')]))
 }
 
 function ofMail(now: number): Need[] {

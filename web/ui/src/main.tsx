@@ -1,5 +1,5 @@
-import { signal } from '@preact/signals'
-import { render } from 'preact'
+import { effect, signal } from '@preact/signals'
+import { type ComponentType, render } from 'preact'
 import { Dialog } from './act'
 import { signIn, signOut } from './api'
 import { escapeBidiControls } from './bidi'
@@ -7,41 +7,53 @@ import { CompanyScreen } from './company-screen'
 import { EventsScreen } from './events-screen'
 import { asOf, blind, ended, lost, run, shown, signedIn } from './fleet'
 import { FleetScreen } from './fleet-screen'
+import { HomeScreen } from './home-screen'
+import { JobsScreen } from './jobs-screen'
 import { MailScreen } from './mail-screen'
 import { link, place, type Screen } from './place'
 import { SeatScreen } from './seat-screen'
+import { ThreadScreen } from './thread-screen'
 import { Timeline } from './timeline'
+import { UsageScreen } from './usage-screen'
 import { clock, span } from './words'
 
 const now = signal(Date.now())
 setInterval(() => (now.value = Date.now()), 1000)
 
-const screens = { fleet: 'Fleet', timeline: 'Timeline', mail: 'Mail', events: 'Events', company: 'Company' }
+const screens: Record<Screen, [title: string, screen: ComponentType<{ now: number }>]> = {
+  home: ['Home', HomeScreen], jobs: ['Jobs', JobsScreen], usage: ['Usage', UsageScreen],
+  fleet: ['Fleet', FleetScreen], timeline: ['Timeline', Timeline], mail: ['Mail', MailScreen], events: ['Events', EventsScreen], company: ['Company', CompanyScreen],
+  seat: ['Seat', SeatScreen], thread: ['Thread', ThreadScreen],
+}
+const workMenu: Screen[] = ['home', 'jobs', 'usage']
+const fleetMenu: Screen[] = ['fleet', 'timeline', 'mail', 'events', 'company']
+
+// A replay has no jobs, usage or schedules, so it opens on the fleet.
+effect(() => {
+  if (ended.value && place.value.screen === 'home') place.value = { ...place.value, screen: 'fleet' }
+})
+
 const refused = signal<string | null>(null)
 
 function Page() {
   if (!signedIn.value) return <Door />
   const here = place.value.screen
+  const [title, Shown] = screens[here]
   return (
     <>
       <header class="top">
-        <a class="name" href={link('fleet')}>Tenure</a>
+        <a class="name" href={link('home')}>Tenure</a>
         <nav aria-label="Screens">
-          {Object.entries(screens).map(([id, title]) => (
-            <a href={link(id as Screen)} aria-current={id === here ? 'page' : undefined}>{title}</a>
+          {(ended.value ? [fleetMenu] : [workMenu, fleetMenu]).map((menu) => (
+            <div>{menu.map((id) => <a href={link(id)} aria-current={id === here ? 'page' : undefined}>{screens[id][0]}</a>)}</div>
           ))}
         </nav>
         <Sight />
         <button class="quiet" onClick={async () => { await signOut(); location.reload() }}>Sign out</button>
       </header>
-      <main class={lost.value ? 'old' : ''}>
-        <h1 class="unseen">{here === 'seat' ? 'Seat' : screens[here]}</h1>
-        {asOf.value && here === 'fleet' && <FleetScreen now={shown(now.value)} />}
-        {asOf.value && here === 'timeline' && <Timeline />}
-        {asOf.value && here === 'mail' && <MailScreen now={shown(now.value)} />}
-        {asOf.value && here === 'events' && <EventsScreen />}
-        {asOf.value && here === 'company' && <CompanyScreen />}
-        {asOf.value && here === 'seat' && <SeatScreen now={shown(now.value)} />}
+      <main key={here} class={lost.value ? 'old' : ''}>
+        <h1 class="unseen">{title}</h1>
+        {asOf.value && <Shown now={shown(now.value)} />}
       </main>
       <Dialog />
     </>
@@ -86,7 +98,7 @@ async function start() {
   const code = codeHere()
   if (code) {
     history.replaceState(null, '', location.pathname)
-    place.value = { screen: 'fleet', query: new URLSearchParams() }
+    place.value = { screen: 'home', query: new URLSearchParams() }
     refused.value = await signIn(code).catch(() => 'The node did not answer, so you are not signed in.')
   }
   escapeBidiControls()

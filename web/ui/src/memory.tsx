@@ -1,9 +1,11 @@
 import { useState } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { gql } from './api'
+import { Badge } from './badge'
+import { seats } from './fleet'
 import { Entry, List, More, Unseen } from './list'
 import { link, moment, note, place } from './place'
-import type { Conversation, MemoryContent, MemoryKind, MemoryRow } from './schema'
+import type { MemoryContent, MemoryKind, MemoryRow } from './schema'
 import { Now, When } from './when'
 import { clock, count } from './words'
 
@@ -24,23 +26,6 @@ const searching = gql`query($handle: ID!, $query: String!, $kinds: [MemoryKind!]
   recall(handle: $handle, query: $query, kinds: $kinds, first: 20) { hits { row { ${row} } matched weak } searched }
 }`
 const one = gql`query($handle: ID!, $id: ID!, $at: PointInTime) { memoryRow(handle: $handle, id: $id, at: $at) { ${row} } }`
-const talks = gql`query($handle: ID!, $after: String) {
-  conversations(handle: $handle, first: 20, after: $after) {
-    asOf { position } edges { node { key turns people began ended asked } } pageInfo { hasNextPage endCursor } totalCount
-  }
-}`
-
-/** Conversations is what a seat remembers having talked about, and with whom. */
-export function Conversations({ handle }: { handle: string }) {
-  return (
-    <List<Conversation> title="Conversations" none="It remembers no conversation." query={talks} variables={{ handle }} every={5000}>
-      {(c) => (
-        <Entry key={c.key} what={<a class="link clip" href={link('seat', { handle, part: 'memory', conversation: c.key })}>{c.asked || c.key}</a>}
-          about={<>{c.people.length > 0 && `with ${c.people.join(', ')}, `}{count(c.turns, 'turn')}{c.ended && `, the last one ${clock(c.ended)}`}</>} />
-      )}
-    </List>
-  )
-}
 
 const kinds: Record<MemoryKind, string> = { NOTE: 'facts', EPISODE: 'turns', PERSON: 'people', SKILL: 'skills' }
 
@@ -51,7 +36,7 @@ export function Memory({ handle }: { handle: string }) {
   const [conversation, words, id] = [query.get('conversation'), query.get('words'), query.get('row')]
   const at = moment(query.get('when'))
   const variables = { handle, kinds: kind && [kind], at }
-  const show = (r: MemoryRow) => <Row key={r.id} r={r} handle={handle} />
+  const show = (r: MemoryRow, weak?: boolean) => <Row key={r.id} r={r} weak={weak} handle={handle} />
   return (
     <>
       <Filters kind={kind} words={words} />
@@ -59,7 +44,7 @@ export function Memory({ handle }: { handle: string }) {
       {query.get('when') && <p>As it was {at?.position ? `at position ${at.position} of its memory` : `on ${new Date(at!.time!).toLocaleString()}`} <Now /></p>}
       {id ? <One handle={handle} id={id} at={at} show={show} />
         : words ? <Found handle={handle} words={words} kinds={variables.kinds} show={show} />
-        : <List<MemoryRow> title="Memory" none="It remembers nothing of that." query={listing} variables={{ ...variables, conversation }} every={at ? 0 : 5000}>{show}</List>}
+        : <List<MemoryRow> title="Memory" none="It remembers nothing of that." query={listing} variables={{ ...variables, conversation }} every={at ? 0 : 5000}>{(r) => show(r)}</List>}
     </>
   )
 }
@@ -79,7 +64,7 @@ function Filters({ kind, words }: { kind: string | null; words: string | null })
   )
 }
 
-type Shown = (r: MemoryRow) => preact.ComponentChildren
+type Shown = (r: MemoryRow, weak?: boolean) => preact.ComponentChildren
 
 function One({ handle, id, at, show }: { handle: string; id: string; at: object | null; show: Shown }) {
   const { got, why } = useAnswer<{ memoryRow: MemoryRow | null }>(one, { handle, id, at })
@@ -99,7 +84,7 @@ function Found({ handle, words, kinds, show }: { handle: string; words: string; 
     <>
       <Unseen why={why} old={!!got} />
       {got && <p class="soft">{count(got.recall.hits.length, 'entry', 'entries')} of {got.recall.searched.toLocaleString('en')} match, the best first{weak ? `; ${weak} only weakly` : ''}.</p>}
-      {got && got.recall.hits.length > 0 && <ul class="entries">{got.recall.hits.map((h) => show(h.row))}</ul>}
+      {got && got.recall.hits.length > 0 && <ul class="entries">{got.recall.hits.map((h) => show(h.row, h.weak))}</ul>}
     </>
   )
 }
@@ -111,11 +96,11 @@ function origin(r: MemoryRow): string {
   return `${trust}, ${wrote}${r.scope ? `, only for ${r.scope}` : ''}`
 }
 
-function Row({ r, handle }: { r: MemoryRow; handle: string }) {
+function Row({ r, handle, weak }: { r: MemoryRow; handle: string; weak?: boolean }) {
   const c = r.content
   const here = (query: Record<string, string>) => link('seat', { handle, part: 'memory', ...query })
   return (
-    <Entry what={<Content r={r} c={c} />} about={<>{r.at && `${clock(r.at)}, `}{origin(r)}</>}>
+    <Entry what={<Content r={r} c={c} />} acts={weak && <Badge status={['plain', 'weak match']} />} about={<>{r.at && `${clock(r.at)}, `}{origin(r)}</>}>
       <More title="Where it comes from">
         {() => (
           <ul>
@@ -130,13 +115,21 @@ function Row({ r, handle }: { r: MemoryRow; handle: string }) {
   )
 }
 
+/** Ending tells a reply from the question or the job with which a turn paused. */
+function Ending({ text, tools }: { text: string; tools: string[] }) {
+  if (/^job: job-\w+$/.test(text)) return <p class="soft">It suspended on a job.</p>
+  const [line, to] = text.match(/^asked\.to: (.*)$/m) ?? text.match(/\n(.+)$/) ?? ['', ''] // older builds wrote no keys
+  if (!tools.includes('ask') || !(text.startsWith('asked.') || seats.value.has(to))) return <p><span class="soft">Answered:</span> {text}</p>
+  return <p><span class="soft">It asked {to}:</span> {text.replace(line, '').replace('asked.question: ', '').trim()}</p>
+}
+
 function Content({ r, c }: { r: MemoryRow; c: MemoryContent }) {
   switch (c.__typename) {
     case 'Episode':
       return (
         <>
           {c.asked && <p><span class="soft">Asked:</span> {c.asked}</p>}
-          {c.answered && <p><span class="soft">Answered:</span> {c.answered}</p>}
+          {c.answered && <Ending text={c.answered} tools={c.tools} />}
           {c.account && <p>{c.account}</p>}
           {c.outcome !== 'done' && <p class="warn">The turn {c.outcome === 'failed' ? 'failed' : 'was stopped'}{c.why && `: ${c.why}`}</p>}
         </>

@@ -3,7 +3,7 @@ import { signal } from '@preact/signals'
 import { ask, gql } from './api'
 import { ended } from './fleet'
 import { pages, type Page } from './pages'
-import type { Fleet, LimitReached, Mailbox, Seat, WaitingMail } from './schema'
+import type { Fleet, Integration, LimitReached, Mailbox, Seat, WaitingMail } from './schema'
 import { seconds } from './words'
 
 export type Failing = Pick<Seat, 'handle' | 'lastError'>
@@ -16,6 +16,7 @@ export const failing = signal<Failing[]>([])
 export const parked = signal<ReadonlyMap<string, number>>(new Map())
 /** Caps that are exhausted, and mail loops that were stopped. */
 export const limits = signal<LimitReached[]>([])
+export const integrations = signal<Integration[]>([])
 export const questions = signal<Question[]>([])
 /** How many seats have old mail that was not looked through for questions. */
 export const unasked = signal(0)
@@ -32,7 +33,7 @@ const failures = gql`query($first: Int, $after: String) {
 const boxes = gql`query($first: Int, $after: String) {
   mailboxes(first: $first, after: $after) { edges { node { handle parked pending oldestAge } } pageInfo { hasNextPage endCursor } }
 }`
-const reached = gql`query { fleet { limitsReached { seats why } } }`
+const reached = gql`query { fleet { limitsReached { seats why } } integrations { kind why findings { seat problem fix } } }`
 const counting = gql`query($handle: ID!) { mailbox(handle: $handle) { parked } }`
 const waiting = gql`query($handle: ID!) { waitingMail(handle: $handle, first: 50) { edges { node { type source at state } } } }`
 
@@ -59,8 +60,9 @@ async function lookForFailures(stop: AbortSignal) {
   for await (const page of pages<Failing>(failures, stop)) found.push(...page)
   const having = (...states: string[]) => found.filter((s) => states.includes(s.lastError.state))
   failing.value = having('WAITING', 'RUNNING')
-  const { fleet } = await ask<{ fleet: Pick<Fleet, 'limitsReached'> }>(reached, {}, stop)
-  limits.value = fleet.limitsReached ?? limits.value
+  const got = await ask<{ fleet: Pick<Fleet, 'limitsReached'>; integrations?: Integration[] | null }>(reached, {}, stop)
+  limits.value = got.fleet.limitsReached ?? limits.value
+  integrations.value = got.integrations ?? integrations.value
   if (having('UNKNOWN').length) throw new Error('the log does not say now which turns fail')
 }
 

@@ -25,3 +25,5 @@ export async function* pages<T>(query: string, stop?: AbortSignal): AsyncGenerat
     after = page.pageInfo.endCursor
   }
 }
+
+export const nodesOf = <T>(page?: Page<T> | null): T[] => page?.edges.map((e) => e.node) ?? []

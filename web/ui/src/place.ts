@@ -1,12 +1,12 @@
 // Where the page is: the screen and its filters, all of it in the address.
 import { signal } from '@preact/signals'
 
-export type Screen = 'fleet' | 'timeline' | 'mail' | 'events' | 'company' | 'seat'
-const screens: Screen[] = ['timeline', 'mail', 'events', 'company', 'seat']
+const screens = ['home', 'jobs', 'usage', 'thread', 'fleet', 'timeline', 'mail', 'events', 'company', 'seat'] as const
+export type Screen = (typeof screens)[number]
 
 function read() {
   const [screen, query] = location.hash.slice(1).split('?')
-  return { screen: screens.find((s) => s === screen) ?? 'fleet', query: new URLSearchParams(query) }
+  return { screen: screens.find((s) => s === screen) ?? 'home', query: new URLSearchParams(query) }
 }
 
 export const place = signal(read())

@@ -3,11 +3,12 @@ import { type Act, Button, Refusal } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Calls, Working } from './calls'
+import { Chat } from './chat'
 import { tint } from './colour'
 import { nodeOf } from './fleet'
 import { Entry, List, More, said, Unseen } from './list'
 import { Parked } from './mail-screen'
-import { Conversations, Memory } from './memory'
+import { Memory } from './memory'
 import { link, place } from './place'
 import type { PlacementExplanation, Saga, Seat, WaitingMail } from './schema'
 import { clock, count, seconds, span, took } from './words'
@@ -28,8 +29,8 @@ const waiting = gql`query($handle: ID!, $after: String) {
 type Seen = { seat?: Seat | null; explainPlacement: PlacementExplanation | null; sagas: { edges: { node: Saga }[] } | null }
 
 const parts: Record<string, [title: string, part: (props: { handle: string; now: number }) => JSX.Element]> = {
+  chat: ['Chat', Chat],
   mail: ['Mail', Mail],
-  conversations: ['Conversations', Conversations],
   memory: ['Memory', Memory],
   calls: ['Outside calls', Calls],
 }
@@ -42,8 +43,8 @@ export function SeatScreen({ now }: { now: number }) {
   const { seat, explainPlacement: placed } = got
   if (seat === undefined) return <Unseen why="the node does not know how the seat is" />
   if (!seat) return <p class="calm">The log has never named a seat “{handle}”.</p>
-  const chosen = query.get('part') ?? 'mail'
-  const [, Part] = parts[chosen] ?? parts.mail
+  const chosen = Object.keys(parts).find((id) => id === query.get('part')) ?? 'chat'
+  const [, Part] = parts[chosen]
   return (
     <article class="seat">
       <header class="title">
@@ -78,7 +79,7 @@ function actsOn(seat: Seat, placed: PlacementExplanation | null): Act[] {
       ? [
           { ...all, name: 'Move', mutation: 'moveSeat', choice: { arg: 'to', label: 'To', among, none } },
           { ...all, name: 'Release', mutation: 'releaseSeat' },
-          { ...all, name: 'Fence', mutation: 'fenceSeat' },
+          { ...all, name: 'Fence', mutation: 'fenceSeat', look: 'danger' as const },
         ]
       : []),
   ]

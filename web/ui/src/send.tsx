@@ -10,32 +10,46 @@ const sending = gql`mutation($handle: ID!, $data: JSON!, $id: ID!, $conversation
 
 const mostOffered = 100
 
-const newId = () => [...crypto.getRandomValues(new Uint8Array(16))].map((b) => b.toString(16).padStart(2, '0')).join('')
+export const newId = () => [...crypto.getRandomValues(new Uint8Array(16))].map((b) => b.toString(16).padStart(2, '0')).join('')
 
-export function Send() {
-  const [to, choose] = useState(place.value.query.get('to') ?? '')
+interface Mail { handle: string; data: unknown; conversation: unknown }
+
+/** useSend sends mail. send returns its id, or null if it failed. */
+export function useSend(): { send: (mail: Mail) => Promise<string | null>; busy: boolean; failed: string } {
   const tried = useRef(new Map<string, string>()) // ids of mail whose answer was lost: sent again unchanged, it is worked on once
   const [failed, fail] = useState('')
   const [busy, work] = useState(false)
-  const off = refusal()
-  const go = async (e: SubmitEvent) => {
-    e.preventDefault()
-    const form = e.currentTarget as HTMLFormElement
-    const said = new FormData(form)
-    const mail = { handle: to, data: { text: said.get('text') }, conversation: said.get('conversation') || null }
+  const send = async (mail: Mail) => {
     const id = tried.current.get(JSON.stringify(mail)) ?? newId()
     tried.current.set(JSON.stringify(mail), id)
     work(true)
     fail('')
     try {
       await ask(sending, { ...mail, id })
-      location.hash = link('mail', { to, id })
       tried.current.clear()
-      form.querySelector('textarea')!.value = ''
+      return id
     } catch (e) {
       fail(`${(e as Error).message}. If you send it again unchanged, it is worked on once.`)
+      return null
+    } finally {
+      work(false)
     }
-    work(false)
+  }
+  return { send, busy, failed }
+}
+
+export function Send() {
+  const [to, choose] = useState(place.value.query.get('to') ?? '')
+  const { send, busy, failed } = useSend()
+  const off = refusal()
+  const go = async (e: SubmitEvent) => {
+    e.preventDefault()
+    const form = e.currentTarget as HTMLFormElement
+    const said = new FormData(form)
+    const id = await send({ handle: to, data: { text: said.get('text') }, conversation: said.get('conversation') || null })
+    if (!id) return
+    location.hash = link('mail', { to, id })
+    form.querySelector('textarea')!.value = ''
   }
   const offered = [...seats.value.values()].filter((s) => s.state !== 'REMOVED' && s.handle.startsWith(to)).slice(0, mostOffered)
   return (

@@ -27,3 +27,5 @@ export const seconds = (duration: string | null) => (duration ?? '').split('T').
 
 /** took is span for what may take less than a second. */
 export const took = (ms: number) => (ms < 1000 ? `${Math.round(ms)} ms` : span(ms))
+
+export const dollars = (n: number): string => (n > 0 && n < 0.005 ? '<$0.01' : n.toLocaleString('en', { style: 'currency', currency: 'USD' }))

@@ -3,9 +3,8 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
-import { patience, start } from './fleet.mjs'
+import { accessible, patience, start } from './fleet.mjs'
 
-const axe = readFileSync(new URL('../node_modules/axe-core/axe.min.js', import.meta.url), 'utf8')
 let fleet
 
 before(async () => { fleet = await start('--nodes', '3') }, { timeout: patience })
@@ -42,38 +41,6 @@ test('a page that could not sign in says so', async () => {
   await page.getByText('To sign in').waitFor({ timeout: patience })
   await page.close()
 })
-
-const screens = {
-  fleet: 'Nothing needs you',
-  timeline: 'tenures checked',
-  mail: 'No mail is set aside',
-  events: 'seat-claimed',
-  company: 'Part of every agent',
-  'seat?handle=lead': 'No mail waits',
-  'seat?handle=lead&part=conversations': 'spring fair',
-  'seat?handle=lead&part=memory': 'told by chat:ada',
-  'seat?handle=ops&part=calls': 'press__print',
-}
-
-/** accessible proves that axe finds nothing on the page. */
-async function accessible(page, screen) {
-  await page.evaluate(axe)
-  const { violations } = await page.evaluate(() => window.axe.run())
-  assert.deepEqual(violations.map((v) => `${screen}: ${v.help}: ${v.nodes[0].html}`), [])
-}
-
-for (const colorScheme of ['light', 'dark']) {
-  test(`axe finds nothing in ${colorScheme}`, async () => {
-    fleet.tenure('send', 'lead', '--data', '{"text":"A poster for the spring fair"}', '--from', 'chat:ada', '--conversation', 'fair', '--wait')
-    const page = await fleet.open({ colorScheme, bypassCSP: true })
-    for (const [screen, text] of Object.entries(screens)) {
-      await page.evaluate((hash) => { location.hash = hash }, screen)
-      await page.getByText(text).first().waitFor()
-      await accessible(page, screen)
-    }
-    await page.close()
-  })
-}
 
 test('bidirectional controls in the text of others are shown as escapes', async () => {
   const page = await (await fleet.browser.newContext()).newPage()
@@ -406,7 +373,7 @@ test('a question that waits for an answer is shown', async () => {
   fleet.tenure('seat', 'resume', 'reviewer', '--reason', 'it is over')
   fleet.tenure('send', 'reviewer', '--data', '{"text":"and the next one"}', '--wait') // its turn comes after the question's
   await page.reload() // a busy page looks for questions rarely
-  await page.getByText('Nothing needs you').waitFor({ timeout: patience })
+  await page.getByText('No alarms').waitFor({ timeout: patience })
   await page.close()
 })
 
@@ -452,6 +419,8 @@ test('the seats of a killed node are seen moving', async () => {
   await column(page, 'node-2').getByText(seat).waitFor()
   await page.getByRole('button', { name: 'Back to now' }).click()
   await column(page, 'node-2').getByText('dead or cut off').waitFor()
+  assert.match(await column(page, 'node-2').getAttribute('class'), /\bdown\b/)
+  await accessible(page, 'a dead node')
   await page.close()
 })
 
@@ -483,6 +452,6 @@ test('a node that cannot see the log does not say that all is well', async () =>
   assert.equal(await page.locator('main.old').count(), 1)
   await column(page, 'node-1').getByText('not known').first().waitFor()
   await column(page, 'node-1').locator('.cell.unknown').first().waitFor()
-  assert.equal(await page.getByText(/Nothing needs you|\d seats? runs? on/).count(), 0)
+  assert.equal(await page.getByText(/No alarms|\d seats? runs? on/).count(), 0)
   await page.close()
 })

@@ -1,14 +1,26 @@
+import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { createInterface } from 'node:readline'
 import { chromium } from 'playwright-core'
 
 export const tenure = new URL('../../../bin/tenure', import.meta.url).pathname
 
-export const patience = 90_000 // for a lease to lapse on a busy machine
+export const patience = Number(process.env.PATIENCE_MS ?? 90_000) // for a lease to lapse on a busy machine
 
-export const browse = () => chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox'] })
+export const browse = () => chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--disable-gpu', '--disable-quic'] })
+
+const axe = readFileSync(new URL('../node_modules/axe-core/axe.min.js', import.meta.url), 'utf8')
+
+/** accessible proves that axe finds nothing on the page. */
+export async function accessible(page, screen) {
+  if (!await page.evaluate(() => 'axe' in window)) await page.evaluate(axe)
+  const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ['violations'] }))
+  assert.deepEqual(violations.map((v) => `${screen}: ${v.help}: ${v.nodes[0].html}`), [])
+}
+
+export const go = (page, hash) => page.evaluate((to) => { location.hash = to }, hash)
 
 /** start runs `tenure dev` with those arguments, and a browser. */
 export async function start(...args) {
@@ -26,6 +38,7 @@ export async function start(...args) {
   return {
     dir,
     browser,
+    screen: 'fleet', // on which pages open
     /** tenure runs a command on the fleet, and returns what it prints. */
     tenure: (...args) => execFileSync(tenure, ['--addr', addr, ...args]).toString().trim(),
     /** address is one that signs a browser in once. */
@@ -36,6 +49,7 @@ export async function start(...args) {
       page.on('pageerror', (e) => { throw e })
       await Promise.all([page.waitForEvent('websocket'), page.goto(address)]) // by then it has all seats
       await page.getByText('Live from').waitFor()
+      await go(page, this.screen)
       return page
     },
     /** bringBack starts a killed node again, with a file of tokens, and returns the address of its API. */

@@ -1,0 +1,130 @@
+// One job, wherever it is shown, with the decisions that it waits for.
+import type { ComponentChildren, JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { type Act, Button, refusal } from './act'
+import { useAnswer } from './answer'
+import { gql } from './api'
+import { Arguments } from './arguments'
+import { Badge, SeatLink, type Status, ThreadLink } from './badge'
+import { List, More, Unseen } from './list'
+import type { Job, JobOutcome, JobState } from './schema'
+import { clock, took } from './words'
+
+const fields = `id handle kind state outcome end why to by brief question answer tool argumentsText exitCode launch node chain created ended`
+const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
+  jobs(handle: $handle, states: $states, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
+}`
+const one = gql`query($id: ID!) { job(id: $id) { ${fields} } }`
+const result = gql`query($id: ID!) { job(id: $id) { result } }`
+const log = gql`query($id: ID!) { jobLog(id: $id) }`
+
+interface ListProps { title: string; none: string; first: number; states?: JobState[]; handle?: string | null }
+
+export function JobList({ title, none, ...variables }: ListProps): JSX.Element {
+  return (
+    <List<Job> title={title} none={none} query={listing} variables={variables} every={2000}>
+      {(job, refresh) => <li key={job.id} class="entry"><JobCard job={job} refresh={refresh} thread /></li>}
+    </List>
+  )
+}
+
+/** JobById follows a job until it has ended. */
+export function JobById({ id }: { id: string }): JSX.Element {
+  const [over, setOver] = useState(false)
+  const { got, why, again } = useAnswer<{ job: Job | null }>(one, { id }, over ? 0 : 1500)
+  if (got && !over && (!got.job || got.job.state === 'ENDED')) setOver(true)
+  return (
+    <div class="card">
+      <Unseen why={why} old={!!got} />
+      {got?.job ? <JobCard job={got.job} refresh={again} /> : !why && <p class="soft">{got ? 'The record of this job has expired.' : 'Loading'}</p>}
+    </div>
+  )
+}
+
+const outcomes: Record<JobOutcome, Status> = {
+  DONE: ['good', 'done'], ANSWERED: ['good', 'answered'], MADE: ['good', 'approved and made'], DENIED: ['plain', 'denied'], FAILED: ['bad', 'failed'],
+  TIMEOUT: ['bad', 'timed out'], LOST: ['bad', 'sandbox lost'], UNKNOWN: ['bad', 'not known whether it was made'],
+}
+
+function statusOf(job: Job): Status {
+  switch (job.state) {
+    case 'RUNNING': return ['good', 'running']
+    case 'WAITING': return ['waits', `waits for ${job.to ?? 'an operator'}`]
+    case 'READY': return ['plain', 'ready to continue']
+    case 'RESUMING': return ['good', 'resuming']
+    case 'STUCK': return ['bad', 'stuck']
+  }
+  if (job.end === 'BROKE') return ['bad', 'the agent failed afterwards']
+  return job.end === 'COMPLETED' && job.outcome ? outcomes[job.outcome] : ['plain', job.end === 'SEAT_REMOVED' ? 'seat removed' : 'cancelled']
+}
+
+function JobCard({ job, refresh, thread }: { job: Job; refresh: () => void; thread?: boolean }): JSX.Element {
+  const what = { APPROVAL: <>asks to call <code>{job.tool}</code></>, QUESTION: 'has a question', SANDBOX: 'started a sandbox job' }[job.kind]
+  const running = job.state === 'RUNNING'
+  return (
+    <div class="job">
+      <div class="line"><span><SeatLink handle={job.handle} /> {what}</span><Badge status={statusOf(job)} /></div>
+      {job.brief && <p class="verbatim">{job.brief}</p>}
+      {job.argumentsText && <Arguments json={job.argumentsText} />}
+      {job.question && <blockquote class="verbatim">{job.question}</blockquote>}
+      {job.answer && <p class="verbatim"><span class="soft">Answer:</span> {job.answer}</p>}
+      {job.why && <p class="verbatim"><span class="soft">Reason:</span> {job.why}</p>}
+      {running && <Log id={job.id} live />}
+      {job.kind === 'SANDBOX' && !running && <More title="Log">{() => <Log id={job.id} />}</More>}
+      {(job.exitCode !== null || job.outcome === 'MADE') && <More title="Result">{() => <Result id={job.id} />}</More>}
+      <Decisions key={job.launch} job={job} refresh={refresh}>
+        <p class="meta">
+          <time>{clock(job.created)}</time>
+          {job.ended && <span>took {took(Date.parse(job.ended) - Date.parse(job.created))}</span>}
+          {job.node && <span>on {job.node}</span>}
+          {job.exitCode !== null && <span>exit code {job.exitCode}</span>}
+          {job.by && <span>decided by {job.by}</span>}
+          {thread && <ThreadLink chain={job.chain} handle={job.handle} />}
+        </p>
+      </Decisions>
+    </div>
+  )
+}
+
+function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; children: ComponentChildren }): JSX.Element {
+  const [text, setText] = useState('')
+  const approves = job.state === 'WAITING' && job.kind === 'APPROVAL'
+  const answers = job.state === 'WAITING' && !approves
+  const act = (name: string, mutation: string, more?: Partial<Act>): Act => ({
+    name, mutation, on: approves ? `${job.tool} for ${job.handle}` : `of ${job.handle}`, args: { id: job.id }, optionalReason: true, done: refresh,
+    details: job.argumentsText && <Arguments json={job.argumentsText} />, ...more,
+  })
+  const answer = { on: job.handle, args: { id: job.id, text, launch: job.launch }, details: <blockquote class="verbatim">{text}</blockquote> }
+  return (
+    <>
+      {answers && <textarea aria-label={`Your answer to ${job.handle}`} placeholder="Your answer" rows={1} disabled={!!refusal()} value={text} onInput={(e) => setText(e.currentTarget.value)} />}
+      <div class="line">
+        {children}
+        <div class="acts">
+          {!approves && job.state !== 'ENDED' && job.state !== 'RESUMING' && <Button act={act('Cancel job', 'cancelJob', { look: 'danger' })} />}
+          {approves && <><Button act={act('Deny', 'denyJob')} /><Button act={act('Approve', 'approveJob', { look: 'do' })} /></>}
+          {answers && <Button off={!text.trim()} act={act('Answer', 'answerJob', { ...answer, look: 'do' })} />}
+          {job.state === 'STUCK' && <Button act={act('Retry job', 'retryJob', { look: 'do' })} />}
+        </div>
+      </div>
+    </>
+  )
+}
+
+// oxlint-disable-next-line no-control-regex -- terminal colours begin with ESC
+const terminalCodes = /\u001b\[[0-9;?]*[A-Za-z]/g
+
+function Log({ id, live }: { id: string; live?: boolean }): JSX.Element {
+  const { got, why } = useAnswer<{ jobLog: string | null }>(log, { id }, live ? 1500 : 0)
+  return (
+    <>
+      <Unseen why={why} old={!!got} />
+      {got && <pre class="tail" role="log" aria-label="Log" tabIndex={0}><span>{got.jobLog?.replace(terminalCodes, '') || 'The log is empty.'}</span></pre>}
+    </>
+  )
+}
+
+function Result({ id }: { id: string }): JSX.Element {
+  const { got, why } = useAnswer<{ job: Pick<Job, 'result'> | null }>(result, { id })
+  return <><Unseen why={why} />{got && <pre tabIndex={0}>{got.job?.result ?? 'No result is kept.'}</pre>}</>
+}

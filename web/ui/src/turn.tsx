@@ -1,0 +1,162 @@
+// Turns and open mail as messages, for Chat and Thread.
+import type { ComponentChildren, JSX } from 'preact'
+import { type Answer, useAnswer } from './answer'
+import { gql } from './api'
+import { Badge, SeatLink, type Status, ThreadLink } from './badge'
+import { CallName, outcomes } from './calls'
+import { param } from './filters'
+import { seats } from './fleet'
+import { JobById } from './job'
+import { More, said } from './list'
+import { Markdown } from './markdown'
+import type { Page } from './pages'
+import { link, note } from './place'
+import type { ParkedMail, Turn, TurnMemory, WaitingMail } from './schema'
+import { clock, count, dollars, took } from './words'
+
+const listing = gql`query($handle: ID, $conversation: String, $chain: ID, $first: Int, $after: String) {
+  turns(handle: $handle, conversation: $conversation, chain: $chain, first: $first, after: $after) {
+    edges { node {
+      position chains root conversation type from began tokens usd next retries { epoch end count why at }
+      completion { handle eventIds node epoch at outcome attempts reply replyBytes why }
+      memory { expired mail tools calls { position tool to outcome began ended } }
+    } }
+    pageInfo { hasNextPage endCursor }
+  }
+}`
+
+interface TurnFilter { first: number; handle?: string; conversation?: string | null; chain?: string }
+type Turns = Answer<{ turns: Page<Turn> }> & { turns: Turn[]; earlier: string | null }
+
+/** useTurns follows a page of turns, oldest first. The address says which page. */
+export function useTurns(filter: TurnFilter): Turns {
+  const answer = useAnswer<{ turns: Page<Turn> }>(listing, { ...filter, after: param('before') }, 1500)
+  const page = answer.got?.turns
+  const all = page?.edges.map((e) => e.node).toReversed() ?? []
+  // Mail that answered a job's question is recorded like the turn that began the job, whose card shows the answer.
+  const turns = all.filter((t, i) => !jobOf(t) || all.findIndex((other) => other.next === t.next) === i)
+  return { ...answer, turns, earlier: page?.pageInfo.hasNextPage ? page.pageInfo.endCursor : null }
+}
+
+export function TurnPager({ earlier }: { earlier: string | null }): ComponentChildren {
+  return (earlier || param('before')) && (
+    <div class="pager">
+      {earlier && <button onClick={() => note('before', earlier)}>Earlier</button>}
+      {param('before') && <button onClick={() => note('before', null)}>Back to the latest</button>}
+    </div>
+  )
+}
+
+// These go by next, which the node writes: an agent can shape its reply like a job or a question.
+export const jobOf = (t: Turn): string | undefined => t.next?.match(/^(job-.+)\.finished$/)?.[1]
+
+export function questionOf(t: Turn): { to: string; text: string } | null {
+  if (!t.next || jobOf(t)) return null
+  const asked = (t.completion.reply as { asked?: { to?: unknown; question?: unknown } } | null)?.asked
+  return { to: said(asked?.to) || 'another seat', text: said(asked?.question) }
+}
+
+export function statusOf(t: Turn): Status | null {
+  const { outcome } = t.completion
+  return outcome === 'done' ? null : [outcome === 'failed' ? 'bad' : 'plain', outcome]
+}
+
+/** Body shows text as Markdown, and other data as JSON. */
+function Body({ data }: { data: unknown }): JSX.Element {
+  if (typeof data === 'string') return <Markdown text={data} />
+  const { text, ...rest } = (data ?? {}) as { text?: unknown }
+  if (typeof text !== 'string') return <pre>{JSON.stringify(data, null, 2)}</pre>
+  return <><Markdown text={text} />{Object.keys(rest).length > 0 && <pre>{JSON.stringify(rest, null, 2)}</pre>}</>
+}
+
+/** mailOf returns what a turn's mail said, without the envelope of a question or an answer between seats. */
+export function mailOf({ type, memory }: Turn): string {
+  const text = memory?.mail ?? ''
+  if (type === 'a2a_request') return text.replace(/^question: /, '')
+  return type === 'a2a_message' ? text.replace(/^question: .*\nreply(\.text)?: /, '') : text
+}
+
+function Incoming({ turn }: { turn: Turn }): JSX.Element {
+  const { memory, from, completion } = turn
+  return (
+    <div class="message in">
+      <p class="meta"><bdi class="handle">{from.join(', ') || 'Mail'}</bdi><span>to {completion.handle}</span>{completion.eventIds.length > 1 && <span>{completion.eventIds.length} messages</span>}</p>
+      {!memory ? <p class="warn">This message cannot be read until the seat’s holder answers.</p>
+        : memory.expired ? <p class="soft">This message has expired, or was forgotten.</p>
+        : memory.mail ? <Markdown text={mailOf(turn)} /> : <p class="soft">It has no text.</p>}
+    </div>
+  )
+}
+
+function Tools({ memory: { calls, tools } }: { memory: TurnMemory }): ComponentChildren {
+  const others = tools.filter((name) => !calls.some((c) => c.tool === name))
+  const names = [...new Set(calls.map((c) => (c.to ? `${c.tool} to ${c.to}` : c.tool))), ...others]
+  return names.length > 0 && (
+    <More title={`Tools: ${names.join(', ')}`}>
+      {() => (
+        <ul class="calls">
+          {calls.map((c) => <li><CallName call={c} /> <span class="soft">{outcomes[c.outcome]}{c.began && c.ended && `, ${took(Date.parse(c.ended) - Date.parse(c.began))}`}</span></li>)}
+          {others.map((name) => <li><b>{name}</b></li>)}
+        </ul>
+      )}
+    </More>
+  )
+}
+
+/** TurnView shows what a seat read, did and said. With quiet, the mail is on the page already. */
+export function TurnView({ turn, inThread, quiet }: { turn: Turn; inThread?: boolean; quiet?: boolean }): JSX.Element {
+  const c = turn.completion
+  const [job, question, status] = [jobOf(turn), questionOf(turn), statusOf(turn)]
+  return (
+    <li class="turn">
+      {turn.type !== 'job_finished' && !quiet && <Incoming turn={turn} />}
+      {turn.retries.map((r) => <p class="retry warn">{count(r.count, 'attempt')} {r.end === 'failed' ? 'failed' : 'did not finish'} in epoch {r.epoch}{r.why && `: ${r.why}`}</p>)}
+      <div class="message">
+        <p class="meta">
+          <span><SeatLink handle={c.handle} />{question && <> asks <bdi>{question.to}</bdi></>}</span>
+          {status && <Badge status={status} />}
+          <time>{clock(c.at)}</time>
+          {inThread && <span>{turn.began && `${took(Math.max(0, Date.parse(c.at) - Date.parse(turn.began)))} `}on {c.node}</span>}
+          {turn.tokens !== null && <span>{count(turn.tokens, 'token')}{inThread && turn.usd !== null && `, ${dollars(turn.usd)}`}</span>}
+          {!inThread && <ThreadLink chain={turn.chains[0]} handle={c.handle} />}
+          {inThread && turn.chains[0] !== param('chain') && <span>continues in another <ThreadLink chain={turn.chains[0]} handle={c.handle} /></span>}
+        </p>
+        {job ? <JobById id={job} /> : question ? <Markdown text={question.text} /> : c.reply !== null ? <Body data={c.reply} />
+          : <p class="soft verbatim">{c.why ?? (c.replyBytes && c.replyBytes > 'null'.length ? 'The reply is too long to show here.' : 'It gave no reply.')}</p>}
+        {turn.memory && <Tools memory={turn.memory} />}
+      </div>
+    </li>
+  )
+}
+
+function progressOf(mail: WaitingMail, handle: string): Status {
+  const seat = seats.value.get(handle)
+  if (seat && seat.state !== 'HELD' && seat.state !== 'RELEASING') return ['waits', 'waits for a node']
+  if (mail.state === 'RUNNING') return ['good', `${handle} is working`]
+  if (seat?.paused) return ['waits', `${handle} is paused`]
+  return mail.state === 'FAILED' ? ['bad', 'failed, will be retried'] : ['plain', mail.state === 'HELD' ? 'waits for a job' : 'waiting']
+}
+
+/** isOpen leaves out mail that is completed and not yet settled. */
+export const isOpen = (mail: WaitingMail, handle: string, turns: Turn[]): boolean =>
+  !turns.some(({ completion: c }) => c.handle === handle && c.eventIds.includes(mail.id ?? ''))
+
+export function OpenMail({ mail, handle }: { mail: WaitingMail; handle: string }): JSX.Element {
+  return (
+    <li class="turn">
+      <div class="message in">
+        <p class="meta"><bdi class="handle">{mail.from ?? 'Mail'}</bdi><span>to {handle}</span><time>{clock(mail.at)}</time><Badge status={progressOf(mail, handle)} /></p>
+        {mail.data !== undefined && <Body data={mail.data} />}
+      </div>
+      {mail.lastError.why && <p class="retry warn">Attempt {mail.lastError.attempt} failed: {mail.lastError.why}</p>}
+    </li>
+  )
+}
+
+export function ParkedNote({ mail }: { mail: ParkedMail }): JSX.Element {
+  return <li class="turn"><p class="retry warn">{clock(mail.at)}: a message to {mail.handle} was <a class="link" href={link('mail', { handle: mail.handle })}>parked</a>: {mail.reason}</p></li>
+}
+
+export type Timed = [at: string, item: JSX.Element]
+
+export const inOrder = (items: Timed[]): JSX.Element[] => items.toSorted(([a], [b]) => Date.parse(a) - Date.parse(b)).map(([, item]) => item)

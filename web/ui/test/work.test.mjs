@@ -1,0 +1,197 @@
+// The screens that show the work, over a small shop. With SCREENSHOTS=DIR, pictures of all screens are saved there.
+import assert from 'node:assert/strict'
+import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { after, before, test } from 'node:test'
+import { accessible, go, patience, start } from './fleet.mjs'
+
+const dir = mkdtempSync(tmpdir() + '/tenure-shop-')
+const path = (relative) => new URL(relative, import.meta.url).pathname
+const runner = { exec: [process.execPath, path('agent.mjs')] }
+const company = {
+  company: { name: 'Northwind', budget: { usd: { day: 5, month: 50 } } },
+  servers: { shop: { command: [path('../../../examples/refund/shop.sh')] } },
+  roles: [
+    { handle: 'ada', title: 'Owner', kind: 'human' },
+    { handle: 'support', title: 'Customer support', runner, servers: ['shop'], supervisor: 'ada', approve: ['shop__refund'], budget: { tokens: { day: 100_000 } } },
+    { handle: 'stock', title: 'Warehouse', runner },
+    { handle: 'books', title: 'Bookkeeper', runner },
+    { handle: 'buyer', title: 'Purchasing', runner },
+    { handle: 'dev', title: 'Developer', runner, sandbox: { command: ['sh', '-c', `exec tail --pid ${process.pid} -f ${dir}/log >&2`] } },
+    { handle: 'report', title: 'Analyst', runner, schedules: [{ name: 'daily-report', cron: `0 ${(new Date().getUTCHours() + 4) % 24} * * *` }] },
+  ],
+}
+let fleet, page, thread
+
+before(async () => {
+  writeFileSync(dir + '/log', 'Cloning the repository\n')
+  writeFileSync(dir + '/company.yaml', JSON.stringify(company))
+  fleet = await start('--company', dir + '/company.yaml')
+  fleet.screen = ''
+  page = await fleet.open({ bypassCSP: true }) // the page must be safe without its policy, too
+}, { timeout: patience })
+
+after(async () => {
+  await fleet?.stop()
+  rmSync(dir, { recursive: true, force: true })
+})
+
+const send = (seat, data, ...flags) => fleet.tenure('send', seat, '--data', JSON.stringify(data), ...flags)
+const region = (name) => page.getByRole('region', { name, exact: true })
+const see = (text, within = page.locator('main')) => within.getByText(text).first().waitFor()
+
+async function decide(within, name, inDialog) {
+  await within.getByRole('button', { name, exact: true }).click()
+  const dialog = page.getByRole('dialog')
+  await see('This would', dialog)
+  await inDialog?.(dialog)
+  await dialog.getByRole('button', { name, exact: true }).click()
+  await dialog.waitFor({ state: 'detached' })
+}
+
+async function screenshot(name) {
+  if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}.png` })
+}
+
+test('a refund is approved on Home, and its thread shows all that the message caused', async () => {
+  await see('No approval or question is waiting.')
+  await screenshot('empty')
+  send('support', { text: 'The teapot of order A-17 arrived broken.' }, '--from', 'chat:mia', '--conversation', 'ticket-17')
+  await see('"eur": 64.9', region('Waiting for you'))
+  await see('waits for ada', region('Seats'))
+  fleet.tenure('seat', 'release', 'support', '--reason', 'maintenance')
+  fleet.tenure('send', 'report', '--data', '{}', '--wait')
+  await go(page, 'seat?handle=support')
+  await see(/in epoch 2.*No turn runs/)
+  await go(page, 'home')
+  await decide(region('Waiting for you'), 'Approve', (dialog) => see('"order": "A-17"', dialog))
+  await region('Latest turns').getByRole('link', { name: 'Booked under' }).click()
+  for (const text of [/^5 turns, 3 seats, .* tokens, at least \$0\.\d\d$/, 'approved and made', 'support restarted on', 'send to books']) await see(text)
+  assert.match(await page.getByRole('list', { name: 'Thread' }).innerText(), /chat:mia.*teapot.*asks stock.*until March.*shop__refund.*restarted.*refunded €64.90.*1 attempt failed.*ledger is locked.*Booked/s)
+  thread = new URL(page.url()).hash
+})
+
+test('the reply after a question appears in the chat that began it', async () => {
+  await go(page, 'seat?handle=buyer')
+  await page.getByLabel('Message to buyer').fill('How many **mugs**?')
+  await page.keyboard.press('Enter')
+  await page.waitForURL(/conversation=/)
+  await page.getByLabel('Your answer to buyer').fill('200 "tall" mugs')
+  await decide(region('Chat'), 'Answer')
+  await see('Ordered: 200 "tall" mugs')
+  assert.match(await region('Chat').innerText(), /local.*How many mugs\?.*has a question.*Ordered/s)
+})
+
+test('the log of a running job grows', async () => {
+  send('dev', { text: 'Fix the rounding of VAT at checkout.' })
+  await go(page, 'jobs?state=running')
+  await see('Cloning the repository')
+  appendFileSync(dir + '/log', '\x1b[32m42 tests\x1b[0m passed\n')
+  await see('42 tests passed')
+})
+
+test('every screen fits, and axe finds nothing, light and dark, wide and narrow', async () => {
+  send('buyer', { text: 'Our supplier has no teapots until March. Shall I order 50 elsewhere, at 8% more?' }, '--wait')
+  send('support', { text: 'Order A-23 has a crack in the lid.' }, '--from', 'chat:noah', '--conversation', 'ticket-23')
+  const screens = {
+    home: ['home', '"A-23"', 'daily-report', 'of $50.00', 'running a job', 'No alarms', 'Booked under'],
+    chat: ['seat?handle=support&conversation=ticket-17', 'approved and made', 'ticket-23'],
+    thread: [thread, 'approved and made', 'restarted'],
+    jobs: ['jobs', '42 tests'],
+    usage: ['usage', 'Cap $5.00', 'Cap $50.00', 'of 100K'],
+    fleet: ['fleet', 'No alarms'],
+    timeline: ['timeline', 'tenures checked'],
+    mail: ['mail', 'No mail is set aside'],
+    events: ['events', 'seat-claimed'],
+    company: ['company', 'Bookkeeper'],
+    inbox: ['seat?handle=support&part=mail', 'No mail waits'],
+    memory: ['seat?handle=support&part=memory', 'It asked stock: Can we replace order A-17?'],
+    calls: ['seat?handle=support&part=calls', 'send to books'],
+  }
+  const looks = [['light', 1280], ['dark', 390], ...(process.env.SCREENSHOTS ? [['light', 390], ['dark', 1280]] : [])]
+  for (const [name, [hash, ...texts]] of Object.entries(screens)) {
+    await go(page, hash)
+    for (const text of texts) await see(text)
+    for (const [colorScheme, width] of looks) {
+      await page.emulateMedia({ colorScheme })
+      await page.setViewportSize({ width, height: 860 })
+      await screenshot(`${name}-${colorScheme}-${width}`)
+      await accessible(page, `${name}, ${colorScheme}, ${width}`)
+      assert.equal(await page.locator('main').evaluate((main) => main.scrollWidth), width, `${name} scrolls sideways`)
+    }
+  }
+})
+
+/** hostile tries to run, load and disguise things. Only links, which the test never follows, name another host. */
+const hostile = [
+  '<script>window.ran = 1</script><img src="/loaded" onerror="window.ran = 1"><iframe src="/loaded"></iframe><style>@import "/loaded"</style>',
+  'Inline <svg onload="window.ran = 1"> <button>Approve</button> <!-- hidden -->',
+  '![pixel](/loaded) ![pixel][ref]', '[ref]: /loaded',
+  '[a](javascript:window.ran=1) [b](JaVa&#83;cript:1) [c](data:text/html,x) [d](#home) <javascript:1> [e](https://bank.example@evil.example)',
+  '[https://bank.example](https://evil.example/)', '# Waiting for you', 'pay \u202e001\u202c &#x202e; `\u2067code`', '| a |\n|---|\n| <img src=/loaded> |',
+].join('\n\n')
+
+test('hostile mail, replies and arguments run nothing, load nothing and hide nothing', async () => {
+  const requests = []
+  page.on('request', (r) => r.url().endsWith('/graphql') || requests.push(r.url()))
+  const inert = async () => {
+    assert.equal(await page.locator('main :is(script, img, iframe, style, svg), .markdown :is(button, h1, h2)').count(), 0)
+    assert.doesNotMatch(await page.locator('body').textContent(), /[\u202a-\u202e\u2066-\u2069]/)
+    assert.equal(await page.evaluate(() => window.ran), undefined)
+    assert.deepEqual(requests, [])
+  }
+  send('report', { text: hostile, reply: hostile }, '--conversation', '<b>\u202ec', '--wait')
+  await go(page, 'seat?handle=report')
+  await see('<!-- hidden -->')
+  assert.deepEqual(await page.locator('.markdown a').allInnerTexts(), Array(3).fill('https://bank.example (evil.example)'))
+  await inert()
+  await screenshot('hostile-chat')
+  for (const reply of ['> '.repeat(900) + 'deep', '*a _'.repeat(5000) + 'slow']) send('report', { reply }, '--wait')
+  await see(/_slow$/)
+
+  send('support', { raw: `{"eur":1,"id":9007199254740993,"to":"p\u0430ypal\u200b\u202e12\u{e0041}","memo":"\\",\\n\\"eur\\": 2","note":${JSON.stringify(hostile)},"\\u0065ur":9e2}` })
+  await go(page, 'home')
+  const card = region('Waiting for you').getByRole('listitem').filter({ hasText: 'memo' })
+  await decide(card, 'Deny', async (dialog) => {
+    for (const place of [card, dialog]) {
+      const lines = await place.locator('.arguments div').allTextContents()
+      assert.deepEqual(lines.toSpliced(4, 1), ['{', '"eur": 9e2,', '"id": 9007199254740993,', '"memo": "\\",\\n\\"eur\\": 2",', '"to": "p\u0430ypal\\u200b\\u202e12\\udb40\\udc41"', '}'])
+      assert.equal(JSON.parse(`{${lines[4].slice(0, -1)}}`).note, hostile)
+      assert.deepEqual(await place.locator('mark').allTextContents(), ['\u0430'])
+    }
+    await inert()
+    await accessible(page, 'dialog')
+    await screenshot('hostile-approval')
+    await dialog.getByLabel('Reason').fill('two amounts')
+  })
+  await see('I cannot refund this order: two amounts')
+})
+
+test('a failing seat looks so', async () => {
+  send('report', { fail: true })
+  await go(page, 'seat?handle=report')
+  await see(/Attempt \d+ failed: .*no figures/)
+  await go(page, 'fleet')
+  await page.reload()
+  await see('report failing', page.locator('.cell.failing'))
+  await go(page, 'home')
+  await see('failing', region('Seats'))
+  await screenshot('failing')
+})
+
+test('a job is cancelled', async () => {
+  await go(page, 'jobs?handle=dev')
+  await see('42 tests')
+  await decide(region('Jobs'), 'Cancel job')
+  await see('cancelled')
+})
+
+test('what has expired or cannot be read is not shown as empty', async () => {
+  await go(page, 'thread?chain=gone')
+  await see('This thread has expired')
+  await page.route('**/graphql', (route) => (/jobs\(|turns\(|topUsage/.test(route.request().postData()) ? route.abort() : route.continue()))
+  await go(page, 'home')
+  for (const name of ['Waiting for you', 'Latest turns', 'Spending']) await see('This cannot be seen now', region(name))
+  await see('between turns', region('Seats'))
+  assert.equal(await page.getByText(/No approval|No turn|\$0|idle/).count(), 0)
+})
