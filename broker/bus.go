@@ -91,6 +91,7 @@ type Bus struct {
 
 	answers   *answers
 	inquiring chan struct{}           // one for each question that waits for its answer
+	routing   chan struct{}           // the same for EstateQuestion
 	running   atomic.Pointer[busLine] // nil unless commands can be sent
 	ready     chan struct{}           // closed by Run when commands arrive
 }
@@ -114,7 +115,7 @@ func NewBus(cfg BusConfig) (*Bus, error) {
 	return &Bus{
 		cfg: cfg, subjects: newBusSubjects(subjects), log: log,
 		handlers: map[string]CommandHandler{}, questions: map[string]CommandHandler{},
-		answers: newAnswers(), inquiring: make(chan struct{}, questionsWaiting), ready: make(chan struct{}),
+		answers: newAnswers(), routing: make(chan struct{}, questionsWaiting), inquiring: make(chan struct{}, questionsWaiting), ready: make(chan struct{}),
 	}, nil
 }
 

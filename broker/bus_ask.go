@@ -65,14 +65,15 @@ func (b *Bus) send(ctx context.Context, cmd *busCommand) (json.RawMessage, error
 	case err != nil:
 		return nil, sendError(err)
 	case errors.Is(reply.Error, nats.ErrNoResponders):
-		return nil, errNoListener
+		return nil, ErrNoListener
 	case reply.Error != nil:
 		return nil, fmt.Errorf("%w: %w", events.ErrUnknown, reply.Error)
 	}
 	return reply.HandlerResult.result()
 }
 
-var errNoListener = fmt.Errorf("%w: no process of that node is connected; is it running, and its id right?", events.ErrUnavailable)
+// ErrNoListener says that no process of the node is connected, so that nothing was delivered.
+var ErrNoListener = fmt.Errorf("%w: no process of that node is connected; is it running, and its id right?", events.ErrUnavailable)
 
 func checkRequest(node, name string, req Request) error {
 	why := ""

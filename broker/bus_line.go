@@ -35,6 +35,7 @@ type busLine struct {
 
 	slots     chan struct{} // one for each command under way
 	questions chan struct{} // one for each question that is being answered
+	estate    chan struct{} // the same for EstateQuestion
 	stopping  atomic.Bool
 
 	mu      sync.Mutex
@@ -53,7 +54,7 @@ func newRouter(logger watermill.LoggerAdapter) (*message.Router, error) {
 func (b *Bus) newLine(ctx context.Context, conn busConn) (*busLine, error) {
 	l := &busLine{
 		bus: b, conn: conn, gate: &gate{}, slots: make(chan struct{}, busInFlight), questions: make(chan struct{}, questionsInFlight),
-		waiting: map[string]chan requestreply.Reply[busAnswer]{},
+		estate: make(chan struct{}, estateInFlight), waiting: map[string]chan requestreply.Reply[busAnswer]{},
 	}
 	logger := watermillLog{log: b.log}
 	var in message.Subscriber
@@ -62,6 +63,9 @@ func (b *Bus) newLine(ctx context.Context, conn busConn) (*busLine, error) {
 	l.send, errSend = cqrs.NewCommandBusWithConfig(l.out, cqrs.CommandBusConfig{
 		GeneratePublishTopic: func(p cqrs.CommandBusGeneratePublishTopicParams) (string, error) {
 			cmd := p.Command.(*busCommand)
+			if cmd.question && cmd.Name == EstateQuestion {
+				return b.subjects.estate(cmd.node), nil
+			}
 			if cmd.question {
 				return b.subjects.question(cmd.node), nil
 			}
@@ -97,6 +101,8 @@ func (l *busLine) route(ctx context.Context, in message.Subscriber, logger water
 	questions := l.router.AddConsumerHandler("questions", l.bus.subjects.question(l.bus.cfg.Self.NodeID()), in,
 		func(msg *message.Message) error { return l.question(ctx, msg) })
 	questions.AddMiddleware(l.admit(l.questions))
+	l.router.AddConsumerHandler("estate", l.bus.subjects.estate(l.bus.cfg.Self.NodeID()), in,
+		func(msg *message.Message) error { return l.question(ctx, msg) }).AddMiddleware(l.admit(l.estate))
 	l.router.AddConsumerHandler("answers", l.bus.subjects.answer("*"), in, l.deliver)
 	return nil
 }
@@ -223,7 +229,7 @@ func (l *busLine) ListenForNotifications(ctx context.Context, p requestreply.Bac
 	ch := make(chan requestreply.Reply[busAnswer], 1)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.waiting) >= busWaiting+questionsWaiting {
+	if len(l.waiting) >= busWaiting+2*questionsWaiting {
 		return nil, fmt.Errorf("%w: %d commands are waiting for an answer", events.ErrBusy, len(l.waiting))
 	}
 	l.waiting[operation] = ch
@@ -246,7 +252,7 @@ func (l *busLine) forget(operation string) chan requestreply.Reply[busAnswer] {
 func (l *busLine) stop(cut func()) {
 	l.stopping.Store(true)
 	grace := time.AfterFunc(busStopGrace, cut)
-	for _, slots := range []chan struct{}{l.slots, l.questions} {
+	for _, slots := range []chan struct{}{l.slots, l.questions, l.estate} {
 		for range cap(slots) {
 			slots <- struct{}{}
 		}

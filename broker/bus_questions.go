@@ -20,8 +20,13 @@ const (
 	MaxReply = 768 << 10
 
 	questionsInFlight = 32  // that one node answers at once; more are refused as busy
+	estateInFlight    = 64  // the same for EstateQuestion
 	questionsWaiting  = 256 // whose answers one node waits for; others wait to be asked
 )
+
+// EstateQuestion names the calls that are routed to a copy of the estate. Agents make many, so they have their own
+// slots on both sides. Unlike other questions they may write, under an operation id of their own.
+const EstateQuestion = "estate"
 
 // Answer names the handler of a question, before Run. A question changes nothing, so it needs
 // neither an id nor somebody who still waits, and its answer is not remembered. Questions have
@@ -43,9 +48,13 @@ func (b *Bus) Inquire(ctx context.Context, node, name string, args, answer any) 
 }
 
 func (b *Bus) inquire(ctx context.Context, node, name string, args json.RawMessage) (json.RawMessage, error) {
+	slots := b.inquiring
+	if name == EstateQuestion {
+		slots = b.routing
+	}
 	select {
-	case b.inquiring <- struct{}{}:
-		defer func() { <-b.inquiring }()
+	case slots <- struct{}{}:
+		defer func() { <-slots }()
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: this node waits for the answers to %d other questions", events.ErrBusy, questionsWaiting)
 	}
@@ -54,7 +63,7 @@ func (b *Bus) inquire(ctx context.Context, node, name string, args json.RawMessa
 		return nil, err
 	}
 	reply, err := b.send(ctx, &busCommand{node: node, question: true, Name: name, ID: req.ID, Args: args})
-	if errors.Is(err, errNoListener) && b.takesNoQuestions(ctx, node) {
+	if errors.Is(err, ErrNoListener) && b.takesNoQuestions(ctx, node) {
 		err = refusal.New(refusal.UnknownCommand, "node %q runs an older build, which does not answer other nodes' questions; start a newer one there", node)
 	}
 	if errors.Is(err, events.ErrUnknown) {

@@ -69,6 +69,7 @@ func newBusSubjects(s events.Subjects) busSubjects {
 
 func (s busSubjects) node(id string) string          { return s.ops + id }
 func (s busSubjects) question(id string) string      { return s.ops + "_question." + id }
+func (s busSubjects) estate(id string) string        { return s.ops + "_estate." + id }
 func (s busSubjects) answer(operation string) string { return s.inbox + operation }
 
 // commandMarshaler is cqrs' own, but for the name: theirs comes from the Go type.

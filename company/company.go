@@ -34,6 +34,7 @@ type Company struct {
 	LoopLimit *int         // nil if the document sets none
 
 	Integrations []IntegrationSpec // by kind
+	Estate       *EstateSpec       // nil if it has none
 
 	places map[string]int // by handle: the index of its role
 }

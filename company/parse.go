@@ -38,7 +38,7 @@ func parse(name string, doc []byte, newer func(root strictyaml.Place)) (Company,
 
 func readCompany(root strictyaml.Place) Company {
 	var c Company
-	fields, ok := root.Fields("company", "servers", "hooks", "integrations", "roles")
+	fields, ok := root.Fields("company", "servers", "hooks", "integrations", "estate", "retention", "roles")
 	if !ok {
 		return c
 	}
@@ -58,6 +58,7 @@ func readCompany(root strictyaml.Place) Company {
 		c.places[r.Handle] = i
 	}
 	c.Integrations = readIntegrations(fields, c.Roles)
+	c.Estate = readEstate(fields)
 	c.inheritTimezone()
 	if n, ok := fields.Get("hooks"); ok {
 		c.Hooks = readHooks(n, c)

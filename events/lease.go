@@ -74,6 +74,9 @@ type NodeFacts struct {
 	CompanyRevision uint64 `json:"company_revision,omitempty"`
 	// Posture is shed, stuck or isolated while a revision of the company fails to apply there.
 	Posture string `json:"posture,omitempty"`
+	// Estate is the state of its copy of the estate, if it keeps one. Lagging counts its other copies that are not current (P10).
+	Estate  string `json:"estate,omitempty"`
+	Lagging int    `json:"lagging,omitempty"`
 	// Answers says that its seats answer the questions of others. Earlier builds run a question as any
 	// other mail, and the seat that asked waits for ever.
 	Answers bool `json:"answers,omitempty"`
@@ -152,7 +155,8 @@ const (
 	ReasonRenewRefused  Reason = "renew_refused"
 	ReasonTTLGrace      Reason = "ttl_grace"
 	ReasonAcquireFailed Reason = "acquire_failed"
-	ReasonPosture       Reason = "posture" // the node cannot apply the company that its peers run
+	ReasonPosture       Reason = "posture"       // the node cannot apply the company that its peers run
+	ReasonUnserviceable Reason = "unserviceable" // the node cannot reach the estate
 	ReasonNotHeld       Reason = "not_held"
 	ReasonOlder         Reason = "older_protocol" // V1
 	ReasonRetirement    Reason = "retirement"     // the claim of a mailbox's retirement, R6

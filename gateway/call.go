@@ -140,7 +140,7 @@ func (t *Session) once(ctx context.Context, of tool.Tool, asked request) []byte 
 				t.mu.Unlock()
 				return shown(of, nil, errRepeated)
 			}
-			if of.Outside && len(t.made) < maxMade {
+			if of.Recorded() && len(t.made) < maxMade {
 				t.made[hash] = true
 			}
 			a := &answer{name: name, given: make(chan struct{})}
@@ -165,7 +165,7 @@ func (t *Session) once(ctx context.Context, of tool.Tool, asked request) []byte 
 func (t *Session) first(ctx context.Context, a *answer, of tool.Tool, asked request) []byte {
 	defer close(a.given)
 	result, err := t.call(ctx, of, asked)
-	if errors.Is(err, errNotMade) || ctx.Err() != nil && !of.Outside {
+	if errors.Is(err, errNotMade) || ctx.Err() != nil && !of.Recorded() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.answers = slices.DeleteFunc(t.answers, func(o *answer) bool { return o == a })

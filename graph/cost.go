@@ -95,6 +95,7 @@ func costs() generated.ComplexityRoot {
 	jobCosts(&c)
 	turnCosts(&c)
 	overviewCosts(&c)
+	estateCosts(&c)
 	memoryCosts(&c)
 	return c
 }

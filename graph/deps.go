@@ -34,8 +34,9 @@ type Deps struct {
 	Mailboxes   Mailboxes
 	Memories    Memories
 	Transcripts Transcripts
-	Jobs        Jobs        // nil in a replay
-	Usage       usageReader // nil: usage is not known here
+	Jobs        Jobs          // nil in a replay
+	Usage       usageReader   // nil: usage is not known here
+	Estate      estateService // nil in a replay
 
 	// Tokens returns the tokens that are valid now. Every path but /health and /ready asks for
 	// one.

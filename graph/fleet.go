@@ -94,6 +94,7 @@ func (r *reading) nodeOf(known roster, n projections.Node) *model.Node {
 		out.CompanyRevision = number(n.CompanyRevision)
 	}
 	out.Posture = text(postureOf(n, known.newest))
+	out.Copies, out.CopiesCurrent = copiesOf(n)
 	if out.Roles == nil {
 		out.Roles = []string{}
 	}

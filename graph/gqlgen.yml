@@ -42,6 +42,20 @@ models:
     model: github.com/seat-tenure/tenure/graph/model.JSON
   Refused:
     model: github.com/seat-tenure/tenure/graph/model.Refusal
+  Task:
+    model: github.com/seat-tenure/tenure/internal/records.Task
+  Page:
+    model: github.com/seat-tenure/tenure/internal/records.Page
+  File:
+    model: github.com/seat-tenure/tenure/internal/records.File
+  Path:
+    model: github.com/seat-tenure/tenure/internal/records.Path
+  SearchHit:
+    model: github.com/seat-tenure/tenure/internal/records.SearchHit
+  SearchResult:
+    model: github.com/seat-tenure/tenure/internal/records.Result
+  TaskNote:
+    model: github.com/seat-tenure/tenure/events.TaskNote
   CompanyRevision:
     fields:
       document: {resolver: true}

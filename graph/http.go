@@ -101,7 +101,7 @@ func (a *api) routes() http.Handler {
 			Code: model.NotFound, Message: "no such path; there are /graphql, /seats/HANDLE/mail, /seats/HANDLE/completions/ID, /query/fleet, /events, /transcript, /metrics, /health and /ready",
 		})
 	})
-	return a.guard(a.recovering(mux))
+	return a.guard(a.recovering(a.withFiles(mux)))
 }
 
 func (a *api) only(next http.HandlerFunc, methods ...string) http.HandlerFunc {

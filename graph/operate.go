@@ -113,13 +113,18 @@ func (m mutationResolver) operate(ctx context.Context, by Act, op Operation) (mo
 
 // perform is operate for an operation that needs no reason.
 func (m mutationResolver) perform(ctx context.Context, by Act, op Operation) (model.OperationResult, error) {
+	return m.carryOut(ctx, by, func(ctx context.Context, by Act) (Done, error) { return m.deps.Operator.Operate(ctx, by, op) })
+}
+
+// carryOut runs do within the limits of an operation, and turns its outcome into a result.
+func (m mutationResolver) carryOut(ctx context.Context, by Act, do func(context.Context, Act) (Done, error)) (model.OperationResult, error) {
 	ctx, end, err := m.begin(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer end()
 	by.Actor = actorOf(ctx)
-	done, err := m.deps.Operator.Operate(ctx, by, op)
+	done, err := do(ctx, by)
 	nothingDone := errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrBusy)
 	unknown := errors.Is(err, events.ErrUnknown) // also beside a refusal: part of it was done
 	switch told := refusal.Of(err); {

@@ -86,6 +86,7 @@ func (r reflecting) Agent(handle string) (turn.Agent, error) {
 // tools lists what the agent of a seat can call.
 func (n *Node) tools(ctx context.Context, handle string) []tool.Tool {
 	ours := append(n.memories.Tools(), tool.Send(n.meter.Guard(agents{n}.send)), tool.Ask(n.meter.Guard(agents{n}.ask)), tool.SeatStatus(agents{n}.seatStatus))
+	ours = append(ours, n.estate.Tools()...)
 	return append(ours, n.servers.Tools(ctx, handle)...)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
@@ -26,16 +27,23 @@ func (n *Node) handler() http.Handler {
 	deps := n.apiDeps()
 	mux := http.NewServeMux()
 	mux.Handle("/metrics", graph.Beside(deps, n.Metrics.Handler()))
-	mux.Handle("/", tracing.Handler(graph.New(deps)))
+	api := tracing.Handler(graph.New(deps))
+	mux.Handle("/", api)
 	mux.Handle("GET /{$}", web.Handler())
 	mux.Handle("GET /assets/", web.Handler())
-	return mux
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, "/files/") { // the mux would redirect a bad path to another file
+			api.ServeHTTP(w, r)
+		} else {
+			mux.ServeHTTP(w, r)
+		}
+	})
 }
 
 func (n *Node) apiDeps() graph.Deps {
 	a := answers{n}
 	return graph.Deps{
-		Posture: n.Posture, Integrations: n.integrations,
+		Estate: n.estate, Posture: n.Posture, Integrations: n.integrations,
 		Node: n.Config.Node.ID, Self: n.self, LeaseTTL: n.Store.LeaseTTL(), Subjects: n.Store.Subjects(), Level: n.fleetLevel,
 		Views: a, Leases: a, Company: a, Inboxes: a, Mailboxes: a, Completions: a, Events: a, Feed: n.feed, Jobs: n.jobAccess(), Usage: n.meter,
 		Mail: n.shell, Schedules: n.shell, Host: n.host, Operator: n.operator, Memories: n.asker, Transcripts: n.written, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,

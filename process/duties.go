@@ -20,7 +20,6 @@ const (
 	dutyRetention   = "retention"
 	dutyLearning    = "learning"
 
-	retentionEvery = 15 * time.Minute
 	// learningEvery is how often the duty looks for nodes that have not been told for a day.
 	learningEvery = time.Hour
 )
@@ -50,14 +49,14 @@ func (n *Node) wireDuties() error {
 	n.duties = duty.NewRunner(cfg, duty.Deps{
 		Leases: n.shell, Unseen: n.logClock.UnseenFor, Now: n.Now, Log: n.Log,
 		Watch: n.Watchdog.Watch, Renewed: n.Started.Renewed,
-	},
+	}, n.withEstateDuties(
 		n.integrationDuty(),
 		duty.Duty{Name: dutyMaintenance, Every: n.Config.Mailbox.Tick, Tick: n.retire.Tick},
 		n.waiterDuty(),
-		duty.Duty{Name: dutyRetention, Every: cmp.Or(n.Prune, retentionEvery), Tick: n.alsoPruneSchedules(renewals.Tick)},
+		duty.Duty{Name: dutyRetention, Every: cmp.Or(n.Prune, n.Config.Retention.Tick), Tick: n.alsoPruneSchedules(renewals.Tick)},
 		n.schedulerDuty(),
 		duty.Duty{Name: dutyLearning, Every: learningEvery, Tick: n.learning().Tick},
-	)
+	)...)
 	return nil
 }
 
@@ -68,6 +67,7 @@ func (n *Node) runDuties(ctx context.Context) error {
 		return context.Cause(ctx)
 	case <-n.Views.Ready():
 	}
+	n.estate.AwaitStart(ctx)
 	return n.integrations.Run(ctx, n.duties.Run)
 }
 

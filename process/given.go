@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/gateway"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/sandbox"
 	"github.com/seat-tenure/tenure/internal/tracing"
 	"github.com/seat-tenure/tenure/metrics"
@@ -67,6 +68,10 @@ type Given struct {
 
 	Sandboxes sandbox.Provider // replaces all providers in tests
 
+	// OpenEstate opens the rows of this node's copy of the estate; nil: they are kept in memory.
+	OpenEstate func(context.Context) (estate.Disk, error)
+	dialFiles  func(context.Context) (broker.Store, error)
+
 	// AcceptRevision, unless nil, may make a revision of the company fail to apply.
 	AcceptRevision func(revision uint64) error
 	// Integrate runs a pass of an integration; nil: the program that the company names.
@@ -74,7 +79,7 @@ type Given struct {
 
 	Parts  []part.Part                    // what each seat has besides its inbox
 	Runner func(company.Role) turn.Runner // runs a seat's turns; nil: the programs that the company names
-	Prune  time.Duration                  // between two prunings of renewals; 0: retentionEvery
+	Prune  time.Duration                  // between two prunings of renewals; 0: retention.tick
 
 	tracer tracing.Tracer
 }

@@ -183,6 +183,7 @@ func (m *machine) openLog(ctx context.Context) error {
 	m.closers = append(m.closers, func() { _ = store.Close() })
 	m.Watchdog = watchdog.New(store.LeaseTTL(), clock.System, os.Stderr, os.Exit)
 	m.Store, m.Bus = store, m.toBroker(m.Config.Node.ID+"-operators") // stopping the bus drains its connection
+	m.prepareEstate(store)
 	// Neither a flood of mail nor a caller that reads the whole log may cost the node its leases.
 	if m.Wakes, err = m.another(dialing, store, "-mail"); err != nil || m.API == nil {
 		return err

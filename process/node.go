@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/hook"
 	"github.com/seat-tenure/tenure/internal/integration"
 	"github.com/seat-tenure/tenure/internal/meter"
@@ -62,6 +63,7 @@ type Node struct {
 	cachedSecrets *hook.SecretCache // of hooks and Slack apps
 
 	posture      *posture.Monitor
+	estate       *estate.Service
 	integrations *integration.Service
 
 	// transcripts has what agents wrote here, and written what they wrote anywhere.
@@ -95,6 +97,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 	}
 	n.roster = n.newRoster()
 	n.posture = n.newPosture()
+	n.wireEstate()
 	if err := insist(ctx, func(ctx context.Context) error { return n.roster.Start(ctx, g.Company) }); err != nil {
 		return nil, err
 	}
@@ -158,6 +161,7 @@ func (n *Node) Run(ctx context.Context) error {
 		g.Go(func() error { return part(serving) })
 	}
 	g.Go(func() error {
+		n.estate.AwaitStart(hosting)
 		err := n.host.Run(hosting)
 		if n.Config.Clustered() {
 			upgrade.AwaitSuccessors(serving, n.Views, n.self)

@@ -71,14 +71,16 @@ func (n *Node) wireSeats(ctx context.Context) {
 			Presences: func(ctx context.Context) ([]events.Message, error) {
 				return broker.FactsOf(n.Store, events.StreamFleet).LastPerSubject(ctx, n.Store.Subjects().Families(events.KindNode))
 			},
-			Behind:    func() bool { return answers{n}.Copy(events.StreamFleet).State != projections.CopyCurrent },
+			Behind: func() bool {
+				return answers{n}.Copy(events.StreamFleet).State != projections.CopyCurrent || n.estate.CatchingUp()
+			},
 			Converged: n.roster.Converged,
 			Reached: func(ctx context.Context, position uint64) error {
 				return n.Views.AwaitPosition(ctx, events.StreamFleet, position)
 			},
 			Protocol: seat.Protocol,
 		},
-		Parts: n.seatParts(), ExtraStartTime: n.serversStartTime, Renewed: n.renewed, Twin: n.twin.found,
+		Parts: n.seatParts(), ExtraStartTime: n.serversStartTime, Renewed: n.renewed, Copies: n.copyReport, Twin: n.twin.found,
 		Watchdog: n.Watchdog, Observe: n.Metrics.Seats(), Now: n.Now, Log: n.Log,
 	})
 	worker.Admission, n.pauses.Turns = n.host, n.host
@@ -127,6 +129,7 @@ func (n *Node) newRoster() *roster.Keeper {
 					updater.Applied()
 				}
 			}
+			n.estate.Revised()
 			n.host.Applied(ctx, revision)
 		},
 		Now: n.Now, Log: n.Log,
@@ -146,6 +149,7 @@ func (n *Node) newOperator() (*operate.Operator, error) {
 	n.written = &transcript.Collector{Here: n.transcripts, Self: n.self, Bus: bus, View: n.view}
 	n.written.Serve()
 	n.sandboxRouter.Serve(bus, n.self)
+	n.estate.Serve(bus)
 	n.bus = bus
 	n.learns()
 	return operate.New(operate.Deps{
@@ -194,6 +198,7 @@ func (n *Node) parts() []func(context.Context) error {
 		n.Started.ReuseKeepers,
 		n.roster.Run,
 		n.posture.Run,
+		n.estate.Run,
 		n.operator.Run,
 	}
 	if slices.Contains(n.Config.Node.Roles, roleWorkers) {

@@ -136,6 +136,8 @@ type Node struct {
 	Cordoned  bool              `json:"cordoned,omitempty"`
 	Withdrawn bool              `json:"withdrawn,omitempty"`
 	Posture   string            `json:"posture,omitempty"`
+	Estate    string            `json:"estate,omitempty"`
+	Lagging   int               `json:"lagging,omitempty"`
 	// SeatsSaid is how many seats the node says it holds (P11); nil: it does
 	// not say.
 	SeatsSaid *int `json:"seats_said,omitempty"`
@@ -152,7 +154,7 @@ type Node struct {
 // Facts is what the node says of itself, as its newest claim or report has it.
 func (n Node) Facts() events.NodeFacts {
 	return events.NodeFacts{
-		Roles: n.Roles, Labels: n.Labels, Draining: n.Draining, Cordoned: n.Cordoned, Posture: n.Posture,
+		Roles: n.Roles, Labels: n.Labels, Draining: n.Draining, Cordoned: n.Cordoned, Posture: n.Posture, Estate: n.Estate, Lagging: n.Lagging,
 		Withdrawn: n.Withdrawn, SeatsHeld: n.SeatsSaid, CompanyRevision: n.CompanyRevision, Level: n.Level,
 	}
 }
@@ -160,6 +162,7 @@ func (n Node) Facts() events.NodeFacts {
 func (n *Node) said(f events.NodeFacts) {
 	n.Roles, n.Labels, n.SeatsSaid = f.Roles, f.Labels, f.SeatsHeld
 	n.Draining, n.Cordoned, n.Withdrawn, n.Posture = f.Draining, f.Cordoned, f.Withdrawn, f.Posture
+	n.Estate, n.Lagging = f.Estate, f.Lagging
 	n.CompanyRevision, n.Level, n.Answers = f.CompanyRevision, f.Level, f.Answers
 }
 

@@ -88,6 +88,8 @@ type Deps struct {
 	// Renewed is told, after every round, which seats were renewed: turns that were deferred may
 	// start now (A2). It must not block.
 	Renewed func(handles []string)
+	// Copies, unless nil, is asked by each sweep. It must not block.
+	Copies func() CopyReport
 	// Progress is told how a shutdown goes on; may be nil.
 	Progress Progress
 	// Twin is told that another process lives under this node's id; may be nil. It must not block.

@@ -84,6 +84,10 @@ func (h *Host) giveUp(ctx context.Context, handle string, epoch uint64, reason e
 // wantedAgain reports whether a later revision of the company puts back a seat that an earlier one made leave. It
 // returns false on a draining node.
 func (h *Host) wantedAgain(handle string, reason events.Reason) bool {
+	if reason == events.ReasonUnserviceable { // it may have recovered during the turn
+		f := h.presence.facts()
+		return !f.Withdrawn && !f.Draining
+	}
 	if reason != events.ReasonRoleGone && reason != events.ReasonMoved {
 		return false
 	}

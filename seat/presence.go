@@ -38,6 +38,7 @@ type presence struct {
 
 	posture   string // see Host.SetPosture
 	withdrawn bool
+	copies    CopyReport
 
 	rival aggregates.HeldError // the other process that had the presence at the last try; zero while that may be a dead predecessor
 }
@@ -62,7 +63,7 @@ func (p *presence) applied(revision uint64) {
 func (p *presence) closed() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.draining || p.cordoned || p.withdrawn
+	return p.draining || p.cordoned || p.withdrawn || p.copies.Unserviceable
 }
 
 // ready says why this node cannot take seats, or nil: its presence is its own.
@@ -161,7 +162,8 @@ func (p *presence) facts() events.NodeFacts {
 	f := p.cfg.Facts
 	f.Level = level.Max
 	f.Draining, f.Cordoned = p.draining || p.emptying, p.cordoned
-	f.CompanyRevision, f.Posture, f.Withdrawn = p.revision, p.posture, f.Withdrawn || p.withdrawn
+	f.Estate, f.Lagging = p.copies.Estate, p.copies.Lagging
+	f.CompanyRevision, f.Posture, f.Withdrawn = p.revision, p.posture, f.Withdrawn || p.withdrawn || p.copies.Unserviceable
 	return f
 }
 

@@ -65,6 +65,8 @@ type sweeper struct {
 	batch int            // how many seats the next batch of a pass acquires
 	late  []*acquisition // that outlasted their pass
 	slow  bool           // the newest batch had seats that outlasted it, and none that came up
+
+	lagging int // see checkCopies
 }
 
 // run runs a pass every interval, and early ones as P5 allows: one for a
@@ -115,6 +117,7 @@ func (w *sweeper) run(ctx context.Context) {
 // sweep runs one pass: presence, leases in its own name that it does not hold,
 // what placement wants given back, what it wants claimed.
 func (w *sweeper) sweep(ctx context.Context) Pass {
+	w.checkCopies(ctx)
 	if w.withdrawn.Load() {
 		w.shed(ctx)
 	}

@@ -29,6 +29,8 @@ type Tool struct {
 	// Outside: a call may have effects beyond this turn that a re-run would repeat, the
 	// open-world annotation of rule B2. A tool without it proves nothing.
 	Outside bool
+	// Journaled: calls are recorded as those of an Outside tool are, but a turn that breaks after one runs again.
+	Journaled bool
 	// Here: the effects stay on the machine, so they are not there for a re-run on another one.
 	Here bool
 	// Once: the same call again has no second effect, also by a re-run with the same Scope.

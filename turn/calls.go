@@ -60,7 +60,7 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		return nil, tool.Refuse(name, "nothing was done, because the arguments are not a JSON object: write them again")
 	}
 	t, found := c.tools.Find(name)
-	if !found || !t.Outside || c.memory == nil || t.Suspends(args) {
+	if !found || !t.Recorded() || c.memory == nil || t.Suspends(args) {
 		value, _, err := c.do(ctx, t, name, args)
 		return value, err
 	}

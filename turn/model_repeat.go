@@ -37,7 +37,7 @@ func guardRepeats(calls Calls, tools []tool.Tool) Calls {
 
 // Call implements Calls.
 func (g *repeatGuard) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
-	if !slices.ContainsFunc(g.tools, func(t tool.Tool) bool { return t.Name == name && t.Outside }) {
+	if !slices.ContainsFunc(g.tools, func(t tool.Tool) bool { return t.Name == name && t.Recorded() }) {
 		return g.Calls.Call(ctx, id, name, args)
 	}
 	same := tool.SameCall(name, args)

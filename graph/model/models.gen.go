@@ -8,6 +8,8 @@ import (
 	"io"
 	"strconv"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/records"
 )
 
 // What a row of memory says, by its kind.
@@ -291,6 +293,36 @@ type Episode struct {
 }
 
 func (Episode) IsMemoryContent() {}
+
+// The company's shared records. A figure is null while it is not known.
+type Estate struct {
+	// Rises with each reanchor; 0 until a data node has run.
+	Generation int `json:"generation"`
+	// Tasks, pages and files.
+	Records *int64 `json:"records,omitempty"`
+	// History and current files, as counted against estate.max_size.
+	Bytes *int64 `json:"bytes,omitempty"`
+	// Tasks and pages without a vector of their current text.
+	Unembedded *int64 `json:"unembedded,omitempty"`
+	// Files whose bytes were missing at the collector's last pass.
+	ObjectsMissing *int64 `json:"objectsMissing,omitempty"`
+	// Data nodes that are live or registered, by id.
+	Nodes []*EstateCopy `json:"nodes"`
+}
+
+// A node's copy of the estate.
+type EstateCopy struct {
+	// Id of the data node.
+	ID string `json:"id"`
+	// UNKNOWN if the node does not answer.
+	State CopyState `json:"state"`
+	// Why it is wrong: stopped, evicted, below_floor, wrong_stream, stalled or undecodable.
+	Reason *string `json:"reason,omitempty"`
+	// How far it has read ESTATE.
+	Position *Position `json:"position,omitempty"`
+	// Events that it lacks, if that is known.
+	Lag *int64 `json:"lag,omitempty"`
+}
 
 // One event of the fleet log. docs/reference/events.md lists the types.
 type Event struct {
@@ -742,6 +774,26 @@ type ParkedMailEdge struct {
 	Node *ParkedMail `json:"node"`
 }
 
+// A page of paths.
+type PathConnection struct {
+	// The paths of this page.
+	Edges []*PathEdge `json:"edges"`
+	// Whether the list goes on, and from where.
+	PageInfo *PageInfo `json:"pageInfo"`
+	// Length of the whole list, if this page holds all of it.
+	TotalCount *int `json:"totalCount,omitempty"`
+	// Events that the answering copy lacks; null if the log's leader does not answer.
+	Lag *int64 `json:"lag,omitempty"`
+}
+
+// A path in a list.
+type PathEdge struct {
+	// Where the list goes on after it.
+	Cursor string `json:"cursor"`
+	// The path.
+	Node *records.Path `json:"node"`
+}
+
 // A pause in force.
 type Pause struct {
 	// Who paused the seat.
@@ -838,6 +890,26 @@ type RecurringWork struct {
 	AsOf *MemoryAsOf `json:"asOf"`
 	// The kinds of work.
 	Works []*Work `json:"works"`
+}
+
+// The retention floor of one stream.
+type RetainedLog struct {
+	// Its name.
+	Stream string `json:"stream"`
+	// Versions that were replaced up to here may be purged.
+	Floor Position `json:"floor"`
+	// The lowest term: age, node, backup or hold. Null before the first pass.
+	HeldBy *string `json:"heldBy,omitempty"`
+	// The node that holds it, if one does.
+	Node *string `json:"node,omitempty"`
+	// Since when that term has been the lowest.
+	Since *time.Time `json:"since,omitempty"`
+}
+
+// What the duty retention has published.
+type Retention struct {
+	// The streams that have a floor.
+	Logs []*RetainedLog `json:"logs"`
 }
 
 // Something that takes several steps, each of them in the log.
@@ -1031,6 +1103,26 @@ type Skill struct {
 }
 
 func (Skill) IsMemoryContent() {}
+
+// A page of tasks.
+type TaskConnection struct {
+	// The tasks of this page.
+	Edges []*TaskEdge `json:"edges"`
+	// Whether the list goes on, and from where.
+	PageInfo *PageInfo `json:"pageInfo"`
+	// Length of the whole list, if this page holds all of it.
+	TotalCount *int `json:"totalCount,omitempty"`
+	// Events that the answering copy lacks; null if the log's leader does not answer.
+	Lag *int64 `json:"lag,omitempty"`
+}
+
+// A task in a list.
+type TaskEdge struct {
+	// Where the list goes on after it.
+	Cursor string `json:"cursor"`
+	// The task.
+	Node *records.Task `json:"node"`
+}
 
 // One claim of a seat and how it ended.
 type Tenure struct {

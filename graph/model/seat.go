@@ -29,6 +29,8 @@ type Node struct {
 
 	SeatsWithdrawn  bool
 	Posture         *string
+	Copies          *int
+	CopiesCurrent   *int
 	CompanyRevision *int
 	Silence         *Silence
 

@@ -15,10 +15,11 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/budget", "internal/job", "internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/records", "internal/budget", "internal/job", "internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
+	"internal/estate",
 	"internal/posture", "internal/integration",
 	"internal/upgrade",
 	"internal/sandbox", "internal/jobhost",
@@ -111,8 +112,12 @@ var folders = map[string]folderRule{
 		"a seat's memory is told about tenures; it may not reach into the host"},
 	"transcript": {[]string{"internal/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
 		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
-	"graph": {[]string{"internal/tracing", "internal/job", "internal/budget", "internal/posture", "internal/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
+	"graph": {[]string{"internal/records", "internal/tracing", "internal/job", "internal/budget", "internal/posture", "internal/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
 		"the API reads views and sends commands; broker, store and host come as interfaces"},
+	"internal/records": {[]string{"events", "refusal"},
+		"the rules of tasks, pages and files are pure, and the same for tools, API and command line"},
+	"internal/estate": {[]string{"events", "refusal", "projections", "company", "commands", "broker", "badgerstore", "tool", "recall", "openai", "knowledge", "plain", "internal/peer", "internal/records"},
+		"it keeps a copy of the shared records and routes calls; it knows no seat's lease or turn"},
 	"internal/posture": {[]string{"events"},
 		"a posture is decided from revision numbers alone"},
 	"internal/integration": {[]string{"events", "refusal", "aggregates", "company", "commands", "duty", "child", "plain", "internal/peer"},
@@ -124,7 +129,7 @@ var folders = map[string]folderRule{
 	"web": {[]string{"events", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "graph"},
 		"the console talks to the API and to nothing behind it"},
 	"cmd": {[]string{"internal/cli"}, "both import paths of the program are the same command line"},
-	"internal/cli": {[]string{"graph", "refusal", "internal/schedule", "internal/slack", "audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway"},
+	"internal/cli": {[]string{"internal/records", "graph", "refusal", "internal/schedule", "internal/slack", "audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway"},
 		"a command asks a node or starts one; what a seat, a lease or a broker is, it need not know"},
 	"cmd/node/client": {[]string{"graph/client", "process/statedir"}, "a deprecated import path only forwards"},
 	"cmd/node/demo":   {nil, "the demo's agents know what every program on a seat knows: the protocol"},
@@ -142,7 +147,7 @@ var folders = map[string]folderRule{
 		"every node registers its company's mailboxes, whatever runs there"},
 	"operate": {[]string{"internal/job", "internal/upgrade", "internal/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
 		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
-	"process": {[]string{"internal/tracing", "internal/job", "internal/jobhost", "internal/meter", "internal/posture", "internal/integration", "internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
+	"process": {[]string{"internal/estate", "internal/records", "internal/tracing", "internal/job", "internal/jobhost", "internal/meter", "internal/posture", "internal/integration", "internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
 		"lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir"},
 		"a node runs without a command line, and asks no other through its API"},
 	"bench":           {[]string{everything}, "measures whatever there is"},

@@ -110,6 +110,7 @@ func (c *cli) rootCommand() *cobra.Command {
 		withoutArgs(dev.Command(buildVersion())), runCommand(),
 		c.openCommand(), c.sendCommand(), c.scheduleCommand(), c.slackCommand(), c.fleetCommand(), c.usageCommand(), c.nodeCommand(), c.seatCommand(), c.companyCommand(), c.integrationCommand(),
 		c.sagaCommand(), c.inboxCommand(), c.mailboxCommand(), c.memoryCommand(), c.callCommand(), c.jobCommand(),
+		c.taskCommand(), c.pageCommand(), c.fileCommand(), c.searchCommand(), c.estateCommand(), c.retentionCommand(),
 		c.eventCommand(), c.auditCommand(), c.replayCommand(), group(configCommand()), c.mcpCommand(), c.versionCommand(),
 	)
 	root.AddCommand(demo.Commands()...)

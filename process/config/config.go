@@ -25,6 +25,8 @@ type Config struct {
 	Coordination CoordinationSection
 	Seat         SeatSection
 	Mailbox      MailboxSection
+	Estate       EstateSection
+	Retention    RetentionSection
 	API          APISection
 	Hooks        HooksSection
 	Slack        SlackSection
@@ -107,7 +109,8 @@ type EndpointSection struct {
 // EmbeddingsSection is the endpoint that says what texts mean, for searching memories.
 type EmbeddingsSection struct {
 	EndpointSection
-	Width int // of its vectors
+	Width int           // of its vectors
+	Tick  time.Duration // of the duty that embeds the estate
 }
 
 // SecretsSection is where the secrets of seats are: a file for each in Dir, or what Command prints when
@@ -146,6 +149,9 @@ func Default() Config {
 		Coordination: CoordinationSection{Type: CoordinationLocal, LeaseTTLSeconds: 45},
 		Seat:         SeatSection{Limits: "adaptive", SweepInterval: 5 * time.Second, ClaimLimitPerSweep: 4, ReleaseLimitPerSweep: 2},
 		Mailbox:      MailboxSection{Grace: 24 * time.Hour, Tick: 15 * time.Minute, RetireBudget: 30 * time.Second, ResumeAfter: 15 * time.Minute},
+		Estate:       defaultEstate,
+		Retention:    RetentionSection{Tick: 15 * time.Minute, Tombstones: 3 * time.Hour},
+		Embeddings:   EmbeddingsSection{Tick: time.Minute},
 		API:          APISection{Listen: "127.0.0.1:8420"},
 		Tracing:      TracingSection{Sample: 1},
 		Logging:      LoggingSection{Level: "info", Format: "text", Stderr: true},

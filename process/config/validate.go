@@ -48,6 +48,7 @@ func validate(c Config, sources Sources, bad map[string]bool) strictyaml.Problem
 	k.coordination()
 	k.seat()
 	k.mailbox()
+	k.estate()
 	k.api()
 	k.triggers()
 	k.embeddings()

@@ -1,0 +1,99 @@
+package estate
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+// maxChores bounds the tasks, and the tombstones, of one tick. They must fit one answer on the bus.
+const maxChores = 1000
+
+// Maintain is the estate's part of a tick of the duty maintenance.
+func (s *Service) Maintain(ctx context.Context) error {
+	if !s.On() {
+		return nil
+	}
+	res, err := s.route(ctx, records.Request{Method: records.Chores})
+	if err != nil {
+		return err
+	}
+	for _, q := range res.Chores {
+		_, err := s.route(ctx, q)
+		if err != nil && !refusal.Is(err, refusal.StaleVersion, refusal.TaskTaken, refusal.TaskClosed, refusal.UnknownRecord) {
+			return errors.Join(err, s.purgeDeleted(ctx, res))
+		}
+	}
+	return s.purgeDeleted(ctx, res)
+}
+
+// chores lists the mail that is due, the tasks of retired seats, and the tombstones that have expired.
+func (r *replica) chores(ctx context.Context) (res records.Result, err error) {
+	if err := r.Confirm(ctx); err != nil { // else a new seat could pass for a retired one
+		return res, err
+	}
+	c, orphans := r.Company(), map[string][]*records.Entry{}
+	r.view(func() {
+		for e := range r.catalog.All() {
+			if e.Task.Owner == "" || !records.Unclosed(e.Record) {
+				continue
+			}
+			if _, ok := c.Role(e.Task.Owner); !ok {
+				orphans[e.Task.Owner] = append(orphans[e.Task.Owner], e)
+			} else if len(res.Chores) < maxChores && r.mailIsDue(c, e) {
+				res.Chores = append(res.Chores, notification(e.ID))
+			}
+		}
+	})
+	for owner, tasks := range orphans {
+		if !r.Retired(owner) {
+			continue
+		}
+		for _, e := range tasks[:min(len(tasks), maxChores-len(res.Chores))] {
+			res.Chores = append(res.Chores, records.Request{
+				Method: records.Update, Kind: events.EstateTask, ID: e.ID, Version: e.Version, State: records.Open,
+				By: records.BySeat(owner), Op: records.OpID("retired", e.ID, strconv.Itoa(e.Version)),
+			})
+		}
+	}
+	res.Tombstones = r.expiredTombstones()
+	return res, nil
+}
+
+func (r *replica) expiredTombstones() (expired []records.Tombstone) {
+	r.view(func() {
+		for e := range r.catalog.Tombstones() {
+			if time.Since(e.At) < r.Tombstones || len(expired) == maxChores {
+				break
+			}
+			expired = append(expired, records.Tombstone{Key: records.KeyOf(e.Record), Position: e.Position})
+		}
+	})
+	return expired
+}
+
+// purgeDeleted purges deleted records through their tombstones, so that a record created there since stays.
+func (s *Service) purgeDeleted(ctx context.Context, chores records.Result) error {
+	if len(chores.Tombstones) == 0 {
+		return nil
+	}
+	a, err := s.readAnchor(ctx)
+	if err != nil || a.Generation != chores.Generation {
+		return err
+	}
+	terms := slices.DeleteFunc(s.readerTerms(ctx, a.Generation), func(t term) bool { return t.name == heldByBackup })
+	allowed := lowest(append(terms, term{position: chores.Position}))
+	below := map[string]uint64{}
+	for _, t := range chores.Tombstones {
+		if t.Position <= allowed.position {
+			below[s.subject(t.Key)] = t.Position + 1
+		}
+	}
+	return s.purge(ctx, a, below)
+}

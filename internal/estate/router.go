@@ -1,0 +1,215 @@
+package estate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+const (
+	attemptTimeout = 2 * time.Second
+	routeTimeout   = 10 * time.Second
+	retryDelay     = 50 * time.Millisecond
+	maxRetryDelay  = time.Second
+	claimsPerList  = 3 // after so many lost races, the candidates are too stale to be worth trying
+)
+
+// Do carries out a request on a sound copy. A refusal or events.ErrUnavailable means that nothing has changed.
+// After events.ErrUnknown, repeat the request with the same Op.
+func (s *Service) Do(ctx context.Context, q records.Request) (records.Result, error) {
+	if err := cmp.Or(s.requireOn(ctx), q.Validate()); err != nil {
+		return records.Result{}, err
+	}
+	if q.Method == records.Claim && q.ID == "" {
+		return s.claimNext(ctx, q)
+	}
+	res, err := s.route(ctx, q)
+	if err != nil || q.Method != records.Get || res.Task != nil || res.Page != nil || res.File != nil {
+		return res, err
+	}
+	what := q.Key().String()
+	if q.Version > 0 {
+		what = fmt.Sprintf("version %d of %s", q.Version, what)
+	}
+	switch {
+	case res.Lag == nil:
+		return res, fmt.Errorf("%w: no copy has %s, but none can tell whether it is current", events.ErrUnavailable, what)
+	case *res.Lag > 0:
+		what += fmt.Sprintf(" in the most advanced copy, whose lag is %d", *res.Lag)
+	}
+	return res, refusal.New(refusal.UnknownRecord, "there is no %s", what)
+}
+
+// claimNext claims any ready task. The asker picks the candidates, not the copy: a copy that timed out may still
+// claim its task, so the next one must try that same task.
+func (s *Service) claimNext(ctx context.Context, claim records.Request) (records.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, routeTimeout)
+	defer cancel()
+	list := claim
+	list.Method, claim.Picked = records.Candidates, true
+	for lost := false; ; {
+		res, err := s.route(ctx, list)
+		if err != nil || res.Task != nil {
+			return res, err
+		}
+		group := slices.IndexFunc(res.Candidates, func(ids []string) bool { return len(ids) > 0 })
+		if group < 0 {
+			return res, nil
+		}
+		ids := res.Candidates[group]
+		for range min(claimsPerList, len(ids)) {
+			i := 0
+			if lost { // spread out, or all losers meet again at the next task
+				i = pick(claim.Op+claim.ID, len(ids))
+			}
+			claim.ID = ids[i]
+			res, err := s.route(ctx, claim)
+			if !refusal.Is(err, refusal.TaskTaken, refusal.TaskClosed, refusal.TaskBlocked, refusal.UnknownRecord) {
+				return res, err
+			}
+			ids, lost = slices.Delete(ids, i, i+1), true
+		}
+	}
+}
+
+func pick(seed string, n int) int {
+	h := fnv.New32a()
+	_, _ = h.Write([]byte(seed))
+	return int(h.Sum32() % uint32(n))
+}
+
+// route asks the node's own copy, then its peers', until one settles the request.
+func (s *Service) route(ctx context.Context, q records.Request) (records.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, routeTimeout)
+	defer cancel()
+	s.mu.Lock()
+	call := routed{q, s.lastWrite}
+	s.mu.Unlock()
+	a := attempts{request: q, reasons: map[string]string{}}
+	for delay := retryDelay; ; delay = min(2*delay, maxRetryDelay) {
+		a.retry = false
+		for node := range s.servers() {
+			if ctx.Err() != nil {
+				a.unavailable = a.unavailable || len(a.reasons) == 0
+				break
+			}
+			asking, cancel := context.WithTimeout(ctx, attemptTimeout)
+			res, err := s.call.Call(asking, node, call)
+			cancel()
+			if !a.settledBy(node, res, err) {
+				continue
+			}
+			if q.Method.Writes() {
+				s.wrote(point{res.Generation, res.Position})
+			}
+			return res, err
+		}
+		if a.best != nil {
+			return *a.best, nil
+		}
+		if !a.retry || !sleep(ctx, delay) {
+			return records.Result{}, a.failure()
+		}
+	}
+}
+
+func (s *Service) wrote(p point) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.lastWrite.before(p) {
+		s.lastWrite = p
+	}
+}
+
+// servers yields the nodes to ask. Peers that do not report a serving copy come last: their presence may be a sweep
+// old, and otherwise they give their reason.
+func (s *Service) servers() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		if s.OpenDisk != nil && !yield(s.node) {
+			return
+		}
+		peers := s.peers()
+		for _, serving := range []bool{true, false} {
+			for i := range peers {
+				p := peers[(i+pick(s.node, len(peers)))%len(peers)] // askers spread over the peers
+				if serves(p.State) == serving && !yield(p.Node) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// peers returns the other data nodes, as last known.
+func (s *Service) peers() []records.CopyStatus {
+	peers, err := s.Peers()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err == nil {
+		s.lastPeers = peers
+	}
+	return s.lastPeers
+}
+
+// attempts collects the answers to one request.
+type attempts struct {
+	request     records.Request
+	reasons     map[string]string // by node
+	best        *records.Result   // of the copies that are behind
+	retry       bool              // another round may be answered
+	unavailable bool              // a copy that may be sound failed
+	unknown     bool              // the write may be stored
+}
+
+// settledBy takes in one node's answer, and reports whether it is final.
+func (a *attempts) settledBy(node string, res records.Result, err error) bool {
+	writes := a.request.Method.Writes()
+	switch {
+	case err == nil && (writes || res.Lag != nil && *res.Lag == 0):
+		return true
+	case err == nil && a.request.Method == records.Candidates: // a copy that is behind may lack the operation's claim
+		a.reasons[node], a.retry, a.unavailable = "its copy is not level with the log", true, true
+	case err == nil:
+		if a.best == nil || (point{a.best.Generation, a.best.Position}).before(point{res.Generation, res.Position}) {
+			a.best = &res
+		}
+	case refusal.Is(err, codeOutOfService, codeRebuilding, refusal.UnknownCommand):
+		a.reasons[node], a.retry = refusal.Of(err).Message, a.retry || refusal.Is(err, codeRebuilding)
+	case errors.Is(err, broker.ErrNoListener):
+		a.reasons[node], a.retry = "not running", true
+	case refusal.Of(err) != nil && !errors.Is(err, events.ErrUnknown) && !refusal.Is(err, refusal.Failed, refusal.Panicked, refusal.ReplyUnusable):
+		return true
+	default:
+		nothingDone := !errors.Is(err, events.ErrUnknown) && (errors.Is(err, events.ErrBusy) || errors.Is(err, events.ErrUnavailable))
+		a.reasons[node], a.retry, a.unavailable = err.Error(), true, true
+		a.unknown = a.unknown || writes && !a.request.DryRun && !nothingDone
+	}
+	return false
+}
+
+func (a *attempts) failure() error {
+	var each []string
+	for _, node := range slices.Sorted(maps.Keys(a.reasons)) {
+		each = append(each, node+": "+a.reasons[node])
+	}
+	switch reasons := strings.Join(each, "; "); {
+	case a.unknown:
+		return fmt.Errorf("%w (%s)", events.ErrUnknown, reasons)
+	case a.unavailable:
+		return fmt.Errorf("%w, and nothing was done (%s)", events.ErrUnavailable, cmp.Or(reasons, "timed out"))
+	default:
+		return refusal.New(refusal.EstateNotServed, "no copy of the estate is in service (%s); see tenure estate status", cmp.Or(reasons, "no live node has the role data"))
+	}
+}

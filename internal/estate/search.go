@@ -1,0 +1,245 @@
+package estate
+
+import (
+	"context"
+	"hash/maphash"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+	"unicode/utf8"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/recall"
+)
+
+const (
+	embeddedRunes = 1000
+	excerptRunes  = 240
+	excerptLead   = 60 // bytes before the match
+	// A search waits this long for its query's vector, so that words can still answer within the router's timeout.
+	queryTimeout = 900 * time.Millisecond
+	queryBackoff = 10 * time.Second
+)
+
+// searchIndex finds records by words and by meaning.
+type searchIndex struct {
+	mu        sync.Mutex
+	words     recall.Index
+	seed      maphash.Seed
+	documents map[records.Key]document
+	vectors   map[records.Key]vector
+	vectorsAt uint64 // position in VECTORS
+	deletions uint64
+
+	baseline []recall.Vector // of recall.Everyday
+	retryAt  time.Time       // after a failure of the endpoint
+}
+
+type document struct {
+	sum    uint64 // of the indexed text, which a claim leaves as it is
+	digest string // of the text to embed; "" for a file
+}
+
+type vector struct {
+	recall.Vector
+	digest string
+}
+
+func (x *searchIndex) reset() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.words, x.seed, x.vectorsAt = recall.Index{}, maphash.MakeSeed(), 0
+	x.documents, x.vectors = map[records.Key]document{}, map[records.Key]vector{}
+	x.deletions++
+}
+
+// content is the text of a record that people wrote.
+func content(r records.Record) string {
+	if r.Kind != events.EstateTask {
+		return r.Text
+	}
+	parts := []string{r.Task.Title, r.Text}
+	for _, n := range r.Task.Notes {
+		parts = append(parts, n.Text)
+	}
+	return strings.Join(parts, "\n")
+}
+
+func embeddedText(r records.Record) string {
+	heading := r.ID
+	if r.Kind == events.EstateTask {
+		heading = r.Task.Title
+	}
+	return strings.TrimSpace(firstRunes(heading+"\n"+firstRunes(r.Text, embeddedRunes), embeddedRunes))
+}
+
+func firstRunes(s string, n int) string {
+	for i := range s {
+		if n--; n < 0 {
+			return s[:i]
+		}
+	}
+	return s
+}
+
+var pathWords = strings.NewReplacer("/", " ", ".", " ", "_", " ", "-", " ")
+
+func (x *searchIndex) put(r records.Record) {
+	k := records.KeyOf(r)
+	if k.Kind == events.EstateNode {
+		return
+	}
+	text := content(r) + "\n" + strings.Join(r.Task.Labels, " ")
+	if k.Kind != events.EstateTask {
+		text += r.ID + " " + pathWords.Replace(r.ID)
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if r.Deleted {
+		x.words.Remove(k.String())
+		delete(x.documents, k)
+		delete(x.vectors, k)
+		x.deletions++
+		return
+	}
+	d := document{sum: maphash.String(x.seed, text)}
+	if k.Kind != events.EstateFile {
+		d.digest = events.Digest(embeddedText(r))
+	}
+	if x.documents[k] != d {
+		x.documents[k] = d
+		x.words.Put(recall.Document{ID: k.String(), Text: text})
+		x.attach(k)
+	}
+}
+
+// attach gives a document its vector, if that is of its current text. Either may arrive first.
+func (x *searchIndex) attach(k records.Key) {
+	if v, ok := x.vectors[k]; ok && v.digest == x.documents[k].digest {
+		x.words.PutVector(k.String(), v.Vector)
+	}
+}
+
+// embedded reports whether a document has a vector of its current text from this model, or from any if that is nil.
+func (x *searchIndex) embedded(k records.Key, model *openai.Embeddings) bool {
+	v, ok := x.vectors[k]
+	return ok && v.digest == x.documents[k].digest && (model == nil || v.Model == model.Model && len(v.Values) == model.Width)
+}
+
+// unembedded returns the digests of the texts that lack a vector.
+func (x *searchIndex) unembedded(model *openai.Embeddings) map[records.Key]string {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	pending := map[records.Key]string{}
+	for k, d := range x.documents {
+		if d.digest != "" && !x.embedded(k, model) {
+			pending[k] = d.digest
+		}
+	}
+	return pending
+}
+
+// followVectors reads VECTORS from its start. Whatever goes wrong there only costs search its vectors.
+func (r *replica) followVectors(ctx context.Context) {
+	x := &r.index
+	x.mu.Lock()
+	clear(x.vectors)
+	x.vectorsAt = 0
+	x.mu.Unlock()
+	_ = r.Store.Stream(events.StreamVectors).Follow(ctx, 1, nil, func(batch []events.Message, _ bool) error {
+		for _, m := range batch {
+			e, _, _ := decode[events.RecordEmbedded](r.Service, m, nil)
+			x.mu.Lock()
+			if k := (records.Key{Kind: e.Kind, ID: e.ID}); e.ID != "" {
+				x.vectors[k] = vector{recall.Vector{Model: e.Model, Values: e.Values}, e.Digest}
+				x.attach(k)
+			}
+			x.vectorsAt = m.Seq
+			x.mu.Unlock()
+		}
+		return nil
+	})
+}
+
+// queryVector returns the zero vector if there is nothing to compare it with, or if the endpoint fails.
+func (r *replica) queryVector(ctx context.Context, q records.Request) recall.Vector {
+	if r.Embeddings == nil {
+		return recall.Vector{}
+	}
+	x, useful := &r.index, false
+	x.mu.Lock()
+	for k := range x.vectors {
+		if useful = (q.Kind == "" || q.Kind == k.Kind) && x.embedded(k, r.Embeddings); useful {
+			break
+		}
+	}
+	texts, retryAt := []string{q.Query}, x.retryAt
+	if x.baseline == nil {
+		texts = append(texts, recall.Everyday...)
+	}
+	x.mu.Unlock()
+	if !useful || time.Now().Before(retryAt) {
+		return recall.Vector{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	vectors, err := r.Embeddings.Embed(ctx, texts)
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if err != nil {
+		x.retryAt = time.Now().Add(queryBackoff)
+		return recall.Vector{}
+	}
+	if len(vectors) > 1 {
+		x.baseline = vectors[1:]
+	}
+	return vectors[0].Among(x.baseline)
+}
+
+func (r *replica) search(ctx context.Context, q records.Request) (records.Result, error) {
+	meaning := r.queryVector(ctx, q)
+	r.index.mu.Lock()
+	hits := r.index.words.SearchWith(q.Query, meaning, q.PageSize(), func(id string) bool { return strings.HasPrefix(id, q.Kind) })
+	r.index.mu.Unlock()
+	res := records.Result{Hits: []records.SearchHit{}, Semantic: meaning.Values != nil}
+	for _, hit := range hits {
+		kind, id, _ := strings.Cut(hit.ID, " ")
+		w, err := r.stored(records.Key{Kind: kind, ID: id})
+		if err != nil {
+			return res, err
+		}
+		if records.Exists(w.Record) {
+			res.Hits = append(res.Hits, records.SearchHit{Kind: kind, ID: id, Excerpt: excerpt(content(w.Record), hit.Why), By: w.Record.By})
+		}
+	}
+	return res, nil
+}
+
+// excerpt returns one line of text, around the first of the words that occurs in it.
+func excerpt(text string, words []string) string {
+	text = strings.Join(strings.Fields(text), " ")
+	for _, word := range words[:min(len(words), 3)] {
+		pattern, err := regexp.Compile("(?i)" + regexp.QuoteMeta(word))
+		if err != nil {
+			continue
+		}
+		at := pattern.FindStringIndex(text)
+		if at == nil {
+			continue
+		}
+		if start := at[0] - excerptLead; at[1] > excerptRunes && start > 0 {
+			for start > 0 && !utf8.RuneStart(text[start]) {
+				start--
+			}
+			text = "…" + text[start:]
+		}
+		break
+	}
+	if short := firstRunes(text, excerptRunes); short != text {
+		return short + "…"
+	}
+	return text
+}
