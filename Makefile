@@ -75,12 +75,6 @@ install: ## the program, into Go's bin folder
 run: build ## build, then one node on this machine with its data in ./data
 	bin/tenure dev --data-dir ./data
 
-# A failed test is followed by its nodes' logs, thousands of lines: what failed is
-# listed again at the end, where one looks.
-TEST_SHOWS = awk '{print; fflush()} \
-	/^ *--- FAIL|^FAIL\t|^panic:|WARNING: DATA RACE|_test\.go:[0-9]+: / && !/: log of / && n < 60 {said[n++] = substr($$0, 1, 300)} \
-	END {if (n) print "\nwhat failed:"; for (i = 0; i < n; i++) print said[i]}'
-
 # Tests of fleets mostly wait for leases: more of them at once than there are processors.
 PARALLEL ?= 3
 
@@ -95,7 +89,7 @@ test: export GOGC := 200
 test: ## every test but the long runs, with the race detector (Go and gcc only); in CI, NO_CONFINE='reason' lets it pass where programs cannot be kept apart
 	$(if $(NO_CONFINE),@echo 'test: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test: compiling and testing with the race detector; with a cold cache the first result takes minutes'
-	@CGO_ENABLED=1 go test -race -vet=off -shuffle=on -p $(PARALLEL) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | $(TEST_SHOWS) | tools/progress
+	@CGO_ENABLED=1 go test -race -vet=off -shuffle=on -p $(PARALLEL) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
 # Without the race detector, under which 20 nodes in one process come to nothing on
 # two cores: `make test` plays the short forms with it.
