@@ -40,7 +40,7 @@ type folderRule struct {
 const everything = "*"
 
 // anywhere are the folders that every other may import: tables and parsers with no behaviour of their own.
-var anywhere = []string{"internal/units", "internal/level", "internal/streams"}
+var anywhere = []string{"internal/retry", "internal/units", "internal/level", "internal/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.
@@ -135,6 +135,7 @@ var folders = map[string]folderRule{
 	"cmd/node/demo":   {nil, "the demo's agents know what every program on a seat knows: the protocol"},
 	"cmd/node/dev": {[]string{"broker", "company", "examples", "lines", "graph/client", "process/config", "plain/exit", "plain", "roster", "process", "process/statedir"},
 		"a fleet on one machine is nodes that are started, and nothing that a user could not start"},
+	"internal/retry":   {nil, "every folder may import it, so that retries are paced in one way"},
 	"internal/units":   {nil, "every folder may import it, so that durations, sizes and times are parsed in one way"},
 	"plain/exit":       {nil, "all packages that end the program use the same exit codes"},
 	"plain":            {nil, "all packages make text fit to be shown in the same way"},

@@ -21,6 +21,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/retry"
 )
 
 const (
@@ -241,10 +242,8 @@ func (s *Receiver) store(ctx context.Context, m events.Mail) *refusal {
 		if err == nil {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, storeRetry) {
 			return unavailable(err)
-		case <-time.After(storeRetry):
 		}
 	}
 }

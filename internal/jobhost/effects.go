@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/retry"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -72,7 +73,7 @@ func (s *seat) spawn(fn func(context.Context)) {
 
 // insist repeats an effect until it is recorded as performed, is no longer owed, or the tenure ends.
 func (s *seat) insist(ctx context.Context, key string, e job.Effect) {
-	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
+	for pauses, first := retry.Backoff(minBackoff, maxBackoff), true; ; first = false {
 		j := s.get(key)
 		if !slices.Contains(job.Owed(j), e) {
 			return
@@ -84,21 +85,12 @@ func (s *seat) insist(ctx context.Context, key string, e job.Effect) {
 				return j, changed, nil
 			})
 		}
-		if err == nil || errors.Is(err, turn.ErrFenced) || !sleep(ctx, backoff) {
+		if err == nil || errors.Is(err, turn.ErrFenced) || !retry.Sleep(ctx, pauses.NextBackOff()) {
 			return
 		}
-		if backoff == minBackoff {
+		if first {
 			s.log(j).Warn("job_effect_delayed", "effect", e.Kind, "err", err)
 		}
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }
 
@@ -204,8 +196,8 @@ func (d *Deps) post(ctx context.Context, t commands.Tenure, j job.Record, e job.
 		return err
 	}
 	for {
-		retry, failed := d.Worker.Deliver(ctx, delivery)
-		if failed != nil || retry.IsZero() || !sleep(ctx, time.Until(retry)) {
+		again, failed := d.Worker.Deliver(ctx, delivery)
+		if failed != nil || again.IsZero() || !retry.Sleep(ctx, time.Until(again)) {
 			return context.Cause(ctx)
 		}
 	}

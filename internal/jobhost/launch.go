@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/retry"
 	"github.com/seat-tenure/tenure/internal/sandbox"
 )
 
@@ -93,7 +94,7 @@ func (s *seat) start(ctx context.Context, key string, in sandbox.Input) {
 		if err == nil {
 			return
 		}
-		if final || try == maxStarts || time.Since(began) > restartWithin || !sleep(ctx, minBackoff) {
+		if final || try == maxStarts || time.Since(began) > restartWithin || !retry.Sleep(ctx, minBackoff) {
 			s.log(j).Warn("sandbox_start_unknown", "launch", j.Sandbox.Launch, "err", err)
 			return
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/retry"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -138,7 +139,7 @@ func (a *Attempt) awaitCheck(ctx context.Context) error {
 	for began := time.Now(); ; {
 		var noRoom *NoRoomError
 		err := a.Check(ctx)
-		if !errors.As(err, &noRoom) || noRoom.Exhausted || time.Since(began) > electionTime || !sleep(ctx, retryPause) {
+		if !errors.As(err, &noRoom) || noRoom.Exhausted || time.Since(began) > electionTime || !retry.Sleep(ctx, retryPause) {
 			return err
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/retry"
 )
 
 const (
@@ -77,11 +78,12 @@ func (m *Meter) Run(ctx context.Context) error {
 	var writer sync.WaitGroup
 	defer writer.Wait()
 	writer.Go(func() { m.outbox.run(ctx) })
-	for pause := retryPause; ctx.Err() == nil; {
+	for pauses := retry.Backoff(retryPause, maxPause); ctx.Err() == nil; {
 		err := m.follow(ctx)
 		m.update(func(v *view) {
 			if v.current {
-				v.current, pause = false, retryPause
+				v.current = false
+				pauses.Reset()
 			}
 			if errors.As(err, new(*broker.IdentityError)) {
 				*v = view{}
@@ -93,8 +95,7 @@ func (m *Meter) Run(ctx context.Context) error {
 		if m.raise(alarm{name: "unreadable"}, time.Minute) {
 			m.log.Warn("usage_unreadable", "err", err, "do", "nothing if it passes; meanwhile seats under a cap wait")
 		}
-		sleep(ctx, pause)
-		pause = min(2*pause, maxPause)
+		retry.Sleep(ctx, pauses.NextBackOff())
 	}
 	return nil
 }
@@ -169,7 +170,7 @@ type reader func(l *budget.Ledger, c company.Company, now time.Time)
 
 // peek calls read if the view has reached position. Otherwise it returns a channel that is closed when that may have
 // changed. It asks the broker nothing.
-func (m *Meter) peek(position uint64, read reader) (retry <-chan struct{}) {
+func (m *Meter) peek(position uint64, read reader) (changed <-chan struct{}) {
 	c, _ := m.company()
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -186,9 +187,9 @@ func (m *Meter) peek(position uint64, read reader) (retry <-chan struct{}) {
 
 // await calls read once the view has reached position.
 func (m *Meter) await(ctx context.Context, position uint64, read reader) error {
-	for retry := m.peek(position, read); retry != nil; retry = m.peek(position, read) {
+	for changed := m.peek(position, read); changed != nil; changed = m.peek(position, read) {
 		select {
-		case <-retry:
+		case <-changed:
 		case <-ctx.Done():
 			return errBehind
 		}
@@ -213,14 +214,4 @@ func (m *Meter) sync(ctx context.Context, read reader) error {
 		info.Last = 0
 	}
 	return m.await(ctx, max(info.Last, stored), read)
-}
-
-// sleep waits for d, and reports false if ctx ended first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

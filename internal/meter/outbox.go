@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/retry"
 )
 
 const (
@@ -73,7 +74,7 @@ func (o *outbox) run(ctx context.Context) {
 		if err != nil && ctx.Err() == nil {
 			o.log.Warn("usage_write_failed", "err", err, "do", "nothing if it passes: the node retries, and meanwhile seats under a cap wait")
 		}
-		for pause := retryPause; err != nil && sleep(ctx, pause); pause = min(2*pause, maxPause) {
+		for pauses := retry.Backoff(retryPause, maxPause); err != nil && retry.Sleep(ctx, pauses.NextBackOff()); {
 			err = o.drain(ctx, 1) // a broker without room for batches still takes single writes
 		}
 		o.reportLoss(false)

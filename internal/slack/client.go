@@ -17,6 +17,8 @@ import (
 	"time"
 
 	slackgo "github.com/slack-go/slack"
+
+	"github.com/seat-tenure/tenure/internal/retry"
 )
 
 const (
@@ -116,7 +118,7 @@ func (b bot) read(ctx context.Context, at Address, oldest time.Time, fn func(m s
 	cursor := ""
 	for range maxPages {
 		page, more, next, err := b.page(ctx, at, oldest, cursor)
-		if wait := retryAfter(err); wait > 0 && hasTime(ctx, wait) && sleep(ctx, wait) {
+		if wait := retryAfter(err); wait > 0 && hasTime(ctx, wait) && retry.Sleep(ctx, wait) {
 			continue // starting over would meet the same limit
 		}
 		if err != nil {
@@ -227,14 +229,4 @@ func retryAfter(err error) time.Duration {
 func hasTime(ctx context.Context, d time.Duration) bool {
 	deadline, bounded := ctx.Deadline()
 	return !bounded || time.Until(deadline) > d
-}
-
-// sleep reports whether d passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/retry"
 )
 
 // Kinds of post. Only a reply has the agent's words, and only a reply counts for K2.
@@ -90,7 +91,7 @@ func (o *Outbox) Run(ctx context.Context) error {
 
 // Deliver sees to it that p is being posted, and returns when to ask again. Once the post has ended it returns the
 // zero time, and an error if it was given up.
-func (o *Outbox) Deliver(ctx context.Context, p Post) (retry time.Time, failed error) {
+func (o *Outbox) Deliver(ctx context.Context, p Post) (again time.Time, failed error) {
 	if ended, failed := o.ended(ctx, p); ended {
 		return time.Time{}, failed
 	}
@@ -154,7 +155,7 @@ func (o *Outbox) awaitChannel(ctx context.Context, p Post) bool {
 			o.nextPost[key] = time.Now().Add(postInterval)
 		}
 		o.mu.Unlock()
-		if wait <= 0 || !sleep(ctx, wait) {
+		if wait <= 0 || !retry.Sleep(ctx, wait) {
 			return wait <= 0
 		}
 	}

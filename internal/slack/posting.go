@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/retry"
 )
 
 const (
@@ -76,7 +77,7 @@ type posting struct {
 func (p *posting) run(ctx context.Context) {
 	p.since = p.began.UTC()
 	// A known outcome is recorded even if the seat has moved, which spares its next holder the search.
-	for backoff := firstBackoff; ctx.Err() == nil && (p.ended || p.Fence() == nil); {
+	for pauses := retry.Backoff(firstBackoff, maxBackoff); ctx.Err() == nil && (p.ended || p.Fence() == nil); {
 		switch done, err := p.advance(ctx); {
 		case done:
 			return
@@ -86,13 +87,13 @@ func (p *posting) run(ctx context.Context) {
 		case ctx.Err() != nil || p.Fence() != nil:
 			return
 		default:
-			wait := max(backoff, retryAfter(err))
-			p.lastErr, backoff = err, min(2*backoff, maxBackoff)
+			wait := max(pauses.NextBackOff(), retryAfter(err))
+			p.lastErr = err
 			p.outbox.log.Warn("chat_reply_delayed", "seat", p.Seat, "event", p.ID, "err", err)
 			if p.next(time.Now()) == actSettle {
 				wait -= settleTime // which follows
 			}
-			sleep(ctx, wait)
+			retry.Sleep(ctx, wait)
 		}
 	}
 }
@@ -117,7 +118,7 @@ func (p *posting) advance(ctx context.Context) (done bool, _ error) {
 			p.why += ": " + p.lastErr.Error()
 		}
 	case actSettle:
-		if sleep(ctx, settleTime) {
+		if retry.Sleep(ctx, settleTime) {
 			p.settled = p.attempts
 		}
 	case actSearch:
