@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/tracing"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/roster"
@@ -167,3 +168,6 @@ func OpenStreams(ctx context.Context, cfg config.Config, log *slog.Logger, serve
 	m := &machine{Given: Given{Config: cfg, Log: log}, server: server}
 	return m.openStreams(ctx, c)
 }
+
+// TraceWith has the node record its spans with tracer.
+func (g *Given) TraceWith(tracer tracing.Tracer) { g.tracer = tracer }

@@ -21,6 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/slack/slacktest"
+	"github.com/seat-tenure/tenure/internal/tracing"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/fleettest"
 	"github.com/seat-tenure/tenure/seat/seattest"
@@ -49,6 +50,8 @@ type frontDesk struct {
 	node  *hosted // the newest
 	boots int
 
+	tracer tracing.Tracer // of nodes that boot
+
 	mu    sync.Mutex
 	turns []turn.Request // of support
 }
@@ -75,6 +78,7 @@ func (d *frontDesk) boot(doc []byte, secrets ...string) {
 	}
 	d.boots++
 	d.node = boot(d.t, d.Fleet, fmt.Sprint("n", d.boots), doc, func(g *process.Given) {
+		g.TraceWith(d.tracer)
 		g.Hooks, g.Secrets.Dir, g.Config.Slack.URL, g.SlackTransport = newMemoryListener(), dir, slacktest.URL, d.slack
 		g.Runner, g.API.Tokens = func(company.Role) turn.Runner { return d }, func() *graph.Tokens { return tokens }
 	})

@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"time"
@@ -33,3 +34,8 @@ type (
 )
 
 var Next = next
+
+// Traced runs next in the span of an attempt.
+func (w *Worker) Traced(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) {
+	return w.trace(ctx, t, next)
+}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
@@ -12,9 +11,9 @@ import (
 	"github.com/seat-tenure/tenure/openai"
 )
 
-// Trace makes each attempt a span around the worker's other wrappers. agent names a seat's provider and model.
+// Trace makes each attempt a span that includes its approved call. agent names a seat's provider and model.
 func (w *Worker) Trace(tracer tracing.Tracer, agent func(handle string) (provider, model string)) {
-	w.Around = slices.Insert(w.Around, 0, func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) {
+	w.trace = func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) {
 		if tracer.Provider == nil && t.Baggage.TraceParent == "" && tracing.TraceParent(ctx) == "" {
 			return next(ctx)
 		}
@@ -30,7 +29,7 @@ func (w *Worker) Trace(tracer tracing.Tracer, agent func(handle string) (provide
 			span.SetUsage(t.Usage.Input, t.Usage.Output)
 		}
 		return reply, err
-	})
+	}
 }
 
 // describe returns what a span records of a turn. The first mail is its parent and the others are links. So is a

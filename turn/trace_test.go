@@ -36,7 +36,7 @@ func TestSpanParentsAndLinks(t *testing.T) {
 	} {
 		run := func(tracer tracing.Tracer) (forwarded string) {
 			attempt := &turn.Turn{Request: turn.Request{Seat: "writer", Events: c.batch, Baggage: c.batch[0].Baggage}}
-			tracedWorker(tracer).Around[0](t.Context(), attempt, func(context.Context) (turn.Reply, error) { return turn.Reply{}, errors.New("door code") })
+			tracedWorker(tracer).Traced(t.Context(), attempt, func(context.Context) (turn.Reply, error) { return turn.Reply{}, errors.New("door code") })
 			return attempt.Baggage.TraceParent
 		}
 		if got := run(tracing.Tracer{}); got != c.parent {
@@ -62,7 +62,7 @@ func TestSpanParentsAndLinks(t *testing.T) {
 
 // tracingOfATurn returns all that tracing adds to a turn with one model request and one tool call.
 func tracingOfATurn(ctx context.Context, tracer tracing.Tracer) func() {
-	around, attempt := tracedWorker(tracer).Around[0], &turn.Turn{}
+	around, attempt := tracedWorker(tracer).Traced, &turn.Turn{}
 	work := func(ctx context.Context) (turn.Reply, error) {
 		for _, start := range []func(context.Context, string) (context.Context, tracing.Span){tracing.StartChat, tracing.StartTool} {
 			ctx, span := start(ctx, "name")

@@ -133,17 +133,13 @@ func (w *Worker) work(ctx context.Context, a *attempt) {
 		}
 		a.final, a.next, a.suspended = nil, "", false
 	}()
-	run := func(ctx context.Context) (Reply, error) { return w.invoke(ctx, a) }
-	for _, around := range slices.Backward(w.Around) {
-		next := run
-		run = func(ctx context.Context) (Reply, error) { return around(ctx, a.turn, next) }
+	var reply Reply
+	if w.trace == nil {
+		reply, a.err = w.prepareAndInvoke(ctx, a)
+	} else {
+		reply, a.err = w.trace(ctx, a.turn, func(ctx context.Context) (Reply, error) { return w.prepareAndInvoke(ctx, a) })
 	}
-	if a.err = w.prepare(ctx, a); a.err == nil {
-		expect(ctx, stepFor+longest(a.agent.Runner))
-		var reply Reply
-		reply, a.err = run(ctx)
-		a.final, a.turn.Did = reply.JSON, reply.Did
-	}
+	a.final, a.turn.Did = reply.JSON, reply.Did
 	if a.suspended { // a fence or a stop before the job is stored creates none
 		if err := cmp.Or(w.fence(a.turn), context.Cause(ctx)); err != nil {
 			a.err, a.final, a.next, a.suspended = err, nil, "", false
@@ -158,6 +154,20 @@ func (w *Worker) work(ctx context.Context, a *attempt) {
 	case lost != nil && !errors.Is(lost, ErrStoppedByPerson) && a.ran: // its program ends with the lease, before the node notices
 		a.err = fmt.Errorf("%w: %w", lost, a.err)
 	}
+}
+
+// prepareAndInvoke runs the agent inside the worker's wrappers, which see the prepared turn.
+func (w *Worker) prepareAndInvoke(ctx context.Context, a *attempt) (Reply, error) {
+	if err := w.prepare(ctx, a); err != nil {
+		return Reply{}, err
+	}
+	expect(ctx, stepFor+longest(a.agent.Runner))
+	run := func(ctx context.Context) (Reply, error) { return w.invoke(ctx, a) }
+	for _, around := range slices.Backward(w.Around) {
+		next := run
+		run = func(ctx context.Context) (Reply, error) { return around(ctx, a.turn, next) }
+	}
+	return run(ctx)
 }
 
 // prepare gives the turn its tools, and what it resumes from.

@@ -105,6 +105,8 @@ type Worker struct {
 	// Deliver, if not nil, posts to the reply address of work that is over. Until it returns the zero time or fails
 	// for good, the mail stays open, its conversation waits, and Deliver is called again at retry.
 	Deliver func(ctx context.Context, d Delivery) (retry time.Time, failed error)
+
+	trace func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) // see Trace
 }
 
 // decode reads a message and completes its baggage.
