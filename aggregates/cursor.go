@@ -87,7 +87,7 @@ type SettleMail struct {
 	Seen  []uint64  // as in AttemptMail
 	Why   string    // of Nak; what is kept of it is bounded
 	At    time.Time // the same, for people
-	// Interrupted, with Free, says that the seat has to wait because of Why. With Cut, that is counted.
+	// Interrupted, with Free, says that the seat has to wait. With Cut that is counted, and with Why it is a failure.
 	Interrupted, Cut bool
 }
 
@@ -271,7 +271,7 @@ func decideSettle(body events.CursorBody, cmd SettleMail, ahead bool) ([]events.
 		body.Open[i].Running = false
 		if cmd.Free {
 			body.Open[i].Attempts--
-			if body.Open[i].Interrupted = cmd.Interrupted; cmd.Interrupted {
+			if body.Open[i].Interrupted = cmd.Interrupted; cmd.Interrupted && cmd.Why != "" {
 				failed = append(failed, seq)
 			}
 			if cmd.Cut {

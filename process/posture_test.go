@@ -3,6 +3,7 @@ package process_test
 import (
 	"context"
 	"errors"
+	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
@@ -58,6 +59,7 @@ func TestNodeThatCannotApplySheds(t *testing.T) {
 		var broken atomic.Bool
 		a := boot(t, f, "a", fleettest.Echoes(4, ""), func(g *process.Given) {
 			rejectWhile(&broken)(g)
+			g.Hooks = newMemoryListener()
 			g.Runner = func(company.Role) turn.Runner { return turn.Echo{Delay: time.Hour} }
 		})
 		b := boot(t, f, "b", nil, nil)
@@ -72,6 +74,11 @@ func TestNodeThatCannotApplySheds(t *testing.T) {
 		awaitShares(t, 20*time.Second, both, 0, 6)
 		a.wantAnswer(t, "/health", 200, `"posture":"shed"`)
 		a.wantAnswer(t, "/ready", 503, "posture is shed")
+		for _, line := range []string{"GET /ready", "POST /hooks/added-by-the-revision", "POST /slack/s000"} {
+			if got := a.Hooks.(*memoryListener).request(line, "", http.Header{}); !strings.HasPrefix(got, "503") {
+				t.Errorf("%s on the hooks listener: got %s, want 503", line, got)
+			}
+		}
 		if got := f.Reasons(busy); !slices.Contains(got, events.ReasonPosture) {
 			t.Errorf("the busy seat was released for %v", got)
 		}

@@ -187,3 +187,15 @@ func TestNodeWithoutTheSlackToken(t *testing.T) {
 		}
 	})
 }
+
+func TestSeatAtACapFailsOnlyOnceItsMailIsParked(t *testing.T) {
+	atFrontDesk(t, "", func(_ *testing.T, d *frontDesk) {
+		const failing = `{seats(filter: {failing: true}) {edges {node {handle}}}}`
+		thread := d.mention("U1", "C1", "", "overspend")
+		d.graphql(failing, `"edges":\[\]`)
+		d.expectPosts("C1", thread)
+		d.Advance(25 * time.Second)
+		d.graphql(failing, "support")
+		d.expectPosts("C1", thread, slackApology)
+	})
+}

@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/meter"
 	"github.com/seat-tenure/tenure/internal/slack/slacktest"
 	"github.com/seat-tenure/tenure/internal/tracing"
 	"github.com/seat-tenure/tenure/process"
@@ -108,6 +109,8 @@ func (d *frontDesk) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 		calls.Call(ctx, "1", "send", []byte(`{"to":"store","data":1}`))
 	case verb == "fail" && req.Epoch == 1:
 		return turn.Reply{}, errors.New("the agent fails")
+	case verb == "overspend":
+		return turn.Reply{}, &meter.NoRoomError{Why: "exhausted", Exhausted: true, Retry: 10 * time.Second}
 	case verb == "panic":
 		panic("the agent panics")
 	case verb == "slow":

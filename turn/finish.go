@@ -42,7 +42,11 @@ func (w *Worker) perform(ctx context.Context, a *attempt, o outcome, s step) dis
 		return w.record(ctx, m, commands.Settlement{Nak: seqs, Free: true}, nakked)
 	case stepInterrupt:
 		a.box.gate.waitFor(*a.wait)
-		return w.record(ctx, m, commands.Settlement{Nak: seqs, Free: true, Interrupted: true, Cut: a.wait.Limit > 0, Why: a.wait.Why}, held)
+		e := commands.Settlement{Nak: seqs, Free: true, Interrupted: true, Cut: a.wait.Limit > 0}
+		if !e.Cut || slices.Contains(o.Steps, stepAbandon) { // waiting at a cap is no failure
+			e.Why = a.wait.Why
+		}
+		return w.record(ctx, m, e, held)
 	case stepAbandon:
 		return w.abandon(ctx, a, cmp.Or(a.wait.Reason, a.wait.Why))
 	case stepLeave:
