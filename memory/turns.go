@@ -42,7 +42,11 @@ func (m *Memories) Open(t *turn.Turn) {
 
 // opening chooses what the turn's agent is told, and records in t and s that it was told.
 func (m *Memories) opening(s *seat, t *turn.Turn) (told json.RawMessage) {
-	a := knowledge.Asking{Text: asked(t, maxQuery), People: t.People(), Conversation: t.Conversation(), Now: t.Began}
+	mail := t.Events
+	if t.Resume != nil { // an answer such as "yes" does not say what the work is about
+		mail = slices.Concat(t.Resume.Events, mail)
+	}
+	a := knowledge.Asking{Text: asked(mail, maxQuery), People: t.People(), Conversation: t.Conversation(), Now: t.Began}
 	a.Vector = m.meanings.of(s.life, a.Text)
 	place, scope := m.place(t.Seat), m.turnScope(t.Caller())
 	s.search(func(k *knowledge.Seat) {
@@ -120,7 +124,7 @@ func (s *seat) recordLater(e events.EpisodeRecorded) error {
 // episode is what is remembered of a turn.
 func episode(t turn.Turn, c events.TurnCompleted) events.EpisodeRecorded {
 	e := events.EpisodeRecorded{
-		Asked: asked(&t, maxSaid), Answered: render(maxSaid, c.Reply), Account: clip(t.Did.Account, maxSaid),
+		Asked: asked(t.Events, maxSaid), Answered: render(maxSaid, c.Reply), Account: clip(t.Did.Account, maxSaid),
 		People: t.People(), Tools: both(t.Called, t.Did.Tools), Skills: t.Did.Skills,
 		Outcome: c.Outcome, Why: c.Why, Conversation: t.Conversation(),
 		Began: t.Began, Ended: time.Now(), EventIDs: c.EventIDs, Shown: t.Shown, Knew: t.Knew,
@@ -137,10 +141,10 @@ func both(a, b []string) []string {
 	return slices.Compact(all)
 }
 
-// asked returns what the turn's mail says, in at most limit characters.
-func asked(t *turn.Turn, limit int) string {
-	data := make([]json.RawMessage, len(t.Events))
-	for i, e := range t.Events {
+// asked returns what the mail says, in at most limit characters.
+func asked(mail []turn.TriggerEvent, limit int) string {
+	data := make([]json.RawMessage, len(mail))
+	for i, e := range mail {
 		data[i] = e.Data
 	}
 	return render(limit, data...)

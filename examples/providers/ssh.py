@@ -165,11 +165,12 @@ def poll(box: Path, launch: Path, request: Json) -> Json:
     if not (running or code) or time.time() >= deadline(box):
         return {"state": "missing"}
     extend(box, request["ttl_seconds"])
-    if not code:
-        return {"state": "running", "stderr": read(launch / "stderr")}
-    status: Json = {name: read(launch / name) for name in ("stdout", "stderr", "question")}
+    files = ("stdout", "stderr", "question") if code else ("stderr",)
+    status: Json = {name: read(launch / name) for name in files}
     with contextlib.suppress(ValueError):
         status["usage"] = json.loads(read(launch / "usage"), parse_constant=int)  # int refuses NaN
+    if not code:
+        return {"state": "running", **status}
     return {"state": "exited", "exit_code": int(code), **status}
 
 

@@ -19,6 +19,8 @@ const (
 	maxStops   = 4 // of one seat at a time; each may run a provider
 	minBackoff = 250 * time.Millisecond
 	maxBackoff = 15 * time.Second
+
+	lastPollTimeout = 3 * time.Second // by which a silent provider delays a stop
 )
 
 // reconcile starts the effects that a job owes. Each has its own goroutine, so that a provider that hangs
@@ -129,7 +131,21 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 	case job.Post:
 		return d.post(ctx, t, j, e)
 	default:
+		d.chargeCancelled(ctx, t, j, e.Sandbox)
 		return d.Sandboxes.Stop(ctx, Ref(j, e.Sandbox))
+	}
+}
+
+// chargeCancelled charges a launch that was running when its job ended, because no report on it will be recorded.
+func (d *Deps) chargeCancelled(ctx context.Context, t commands.Tenure, j job.Record, l events.JobLaunch) {
+	running := l.Launch == j.Sandbox.Launch && j.Outcome == "" && job.LastExchange(j).Launch < l.Launch
+	if d.Exited == nil || !running {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, lastPollTimeout)
+	defer cancel()
+	if status, err := d.Sandboxes.Poll(ctx, Ref(j, l), lastPollTimeout); err == nil {
+		d.Exited(ctx, t, j, status.Usage)
 	}
 }
 

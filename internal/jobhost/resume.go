@@ -51,6 +51,11 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 	if !known { // without the role, nothing would need approval
 		return fmt.Errorf("the company has no seat %q any more", a.handle())
 	}
+	// Before the resume, which would spend an approval on a tool that is missing.
+	if err := unmatched(role, a.turn.Tools); err != nil { // a revision or a server has changed since the seat came up
+		a.Worker.GiveBack(a.handle())
+		return &turn.WaitError{Until: time.Now().Add(maxBackoff), Why: err.Error()}
+	}
 	if a.due != nil {
 		err = a.resume(ctx, call)
 	} else if a.continues = continuationOf(a.jobs(), a.turn.Events[0].ID); a.continues != nil && a.continues.Baggage.Scope == a.turn.Baggage.Scope {
@@ -60,10 +65,6 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 	}
 	if err != nil {
 		return err
-	}
-	if err := unmatched(role, a.turn.Tools); err != nil { // a revision or a server has changed since the seat came up
-		a.Worker.GiveBack(a.handle())
-		return &turn.WaitError{Until: time.Now().Add(maxBackoff), Why: err.Error()}
 	}
 	a.turn.Tools = a.tools(c, role)
 	return nil

@@ -89,6 +89,13 @@ func alive(pid string) bool {
 
 // testProvider checks what every provider must do, for sandboxes on this machine.
 func testProvider(t *testing.T, p sandbox.Provider, shell func(string) sandbox.Ref) {
+	t.Run("usage while running", func(t *testing.T) {
+		ref := shell(`echo '{"usd":2}' >"$JOB_USAGE_FILE"; echo spent >&2; sleep 600`)
+		start(t, p, ref, sandbox.Input{})
+		if s := pollUntil(t, p, ref, logged); s.State != sandbox.Running || !strings.Contains(string(s.Usage), "usd") {
+			t.Errorf("got %+v", s)
+		}
+	})
 	t.Run("question and answer", func(t *testing.T) {
 		ref := shell(`ls -A; echo run >>runs; cat runs -; echo "$JOB_ID $JOB_SEAT $JOB_LAUNCH ${JOB_ANSWER-unset} $TOKEN"; echo "log $TOKEN" >&2
 			[ $JOB_LAUNCH = 2 ] && exit 3; echo "Which one?" >"$JOB_QUESTION_FILE"; echo '{"usd": 2}' >"$JOB_USAGE_FILE"`)

@@ -202,7 +202,9 @@ func (k *keeper) handle(conn net.Conn) {
 		k.expiry.Reset(req.TTL)
 	}
 	k.mu.Unlock()
-	_ = json.NewEncoder(conn).Encode(k.sanitize(Status{State: Running, Stderr: k.wholeLines(k.stderr.String())}))
+	// With the usage so far, because a launch that times out or is cancelled has no later status.
+	s := Status{State: Running, Stderr: k.wholeLines(k.stderr.String()), Usage: []byte(k.readFile(usageFile))}
+	_ = json.NewEncoder(conn).Encode(k.sanitize(s))
 }
 
 // askKeeper sends a request to the keeper that serves dir. running is false if there is none any more.
