@@ -191,11 +191,11 @@ func (t *Session) call(ctx context.Context, of tool.Tool, asked request) (result
 	select {
 	case t.slots <- struct{}{}:
 		defer func() { <-t.slots }()
-		if err = context.Cause(until); t.ctx.Err() != nil { // until hears of that a little later
-			err = errOver
-		}
 	case <-until.Done():
-		err = context.Cause(until)
+	}
+	err = context.Cause(until) //nolint:contextcheck // until ends with ctx
+	if t.ctx.Err() != nil {    // until hears of that a little later
+		err = errOver
 	}
 	switch {
 	case errors.Is(err, errGivenUp):

@@ -16,7 +16,7 @@ import (
 var ErrNever = errors.New("it never fires")
 
 // parser combines day of month and weekday as crontab does: either may match. Leap days can be eight years apart.
-var parser = gocron.NewParser(gocron.Minute | gocron.Hour | gocron.Dom | gocron.Month | gocron.Dow | gocron.DowOrDom).WithMaxSearchYears(9)
+var parser = gocron.MustNewParser(gocron.Minute | gocron.Hour | gocron.Dom | gocron.Month | gocron.Dow | gocron.DowOrDom).WithMaxSearchYears(9)
 
 // A Timetable is an endless sequence of due times.
 type Timetable struct {

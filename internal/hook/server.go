@@ -119,7 +119,9 @@ func (s *Receiver) Serve(ctx context.Context, l net.Listener) error {
 	grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
 	_ = server.Shutdown(grace) // Close cuts off the rest
-	<-failed
+	if err := <-failed; !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
+		return fmt.Errorf("hooks.listen: %w", err)
+	}
 	return nil
 }
 

@@ -32,13 +32,14 @@ var defaultTransport = sync.OnceValue(func() http.RoundTripper {
 
 // RoundTrip implements http.RoundTripper. Credentials do not follow a redirect to another host, or from https to http.
 func (e Endpoint) RoundTrip(r *http.Request) (*http.Response, error) {
-	r = r.Clone(r.Context())
+	ctx := r.Context()
+	r = r.Clone(ctx)
 	var token string
 	if at, err := url.Parse(e.URL); err == nil && r.URL.Host == at.Host && (r.URL.Scheme == at.Scheme || r.URL.Scheme == "https") {
 		for name, value := range e.Headers {
 			r.Header.Set(name, value)
 		}
-		if token, err = e.Tokens.get(r.Context()); err != nil {
+		if token, err = e.Tokens.get(ctx); err != nil {
 			if r.Method == http.MethodPost { // a GET asks for the result of a request that was sent
 				err = &RefusedError{Err: err}
 			}

@@ -78,8 +78,8 @@ func (p *Proxy) nextFault(key [2]string) (next Fault) {
 
 // ServeHTTP implements http.Handler.
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	method := path.Base(r.URL.Path)
-	pass := func() []byte { return paged(p.Call(r.Context(), method, r.Form), r.Form) }
+	ctx, method := r.Context(), path.Base(r.URL.Path)
+	pass := func() []byte { return paged(p.Call(ctx, method, r.Form), r.Form) }
 	w.Header().Set("Content-Type", "application/json")
 	if fault := p.nextFault([2]string{method, r.FormValue("channel")}); fault != nil {
 		fault(w, r, pass)
