@@ -75,6 +75,7 @@ type ClaimLease struct {
 	Level     int    // the highest feature level that the claimant supports
 	Local     string // this process's data directory under local coordination, else ""
 	Node      *events.NodeFacts
+	Floor     uint64 // the lowest epoch that may be claimed, after a restore (L2)
 
 	// Unseen is how long ago the log clock passed the state's Last. Known
 	// is false while no sample covers it: unknown, hence not lapsed.
@@ -232,7 +233,7 @@ func (s Lease) renewable(owner events.Incarnation, epoch uint64) bool {
 // dead predecessor's under local coordination (design §3).
 func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 	claim := events.LeaseClaimed{
-		Lease: cmd.Lease, Epoch: s.Epoch + 1, Owner: cmd.Owner, Preferred: cmd.Preferred,
+		Lease: cmd.Lease, Epoch: max(s.Epoch+1, cmd.Floor), Owner: cmd.Owner, Preferred: cmd.Preferred,
 		TTL: events.MillisOf(cmd.TTL), Protocol: cmd.Protocol, Local: cmd.Local, Node: cmd.Node, Level: cmd.Level,
 	}
 	if cmd.Saga != "" && !s.reservedTo(cmd.Owner, cmd.Saga) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/streams"
 	"github.com/seat-tenure/tenure/sagas"
 )
 
@@ -82,7 +83,7 @@ func (a *Auditor) AddLine(line int, m events.Message) {
 	if memory, is := a.takesOver(m.Subject); is {
 		memory.takeovers++
 	}
-	if a.passed(m) {
+	if m.Stream == streams.Files || a.passed(m) {
 		return
 	}
 	if m.Stream == events.StreamMail && kind != events.NameStreamMarked {
@@ -162,7 +163,7 @@ func (a *Auditor) judge(rec events.Recorded) {
 	case events.MemoryEvent:
 		a.remembered(rec, e)
 	case events.SeatPaused, events.SeatResumed, events.ParkedEvent: // an operator's, at any time and on no tenure (H3)
-	case events.MailboxRetiring, events.MailboxRetired, events.StreamMarked: // no rule is about them
+	case events.MailboxRetiring, events.MailboxRetired, events.BackupTaken, events.StreamMarked: // no rule is about them
 	case events.UsageCharged, events.ChainExtended: // they count whoever held the seat
 	case events.EstateRecord, events.RecordEmbedded, events.EstateAnchored, events.ObjectsCollected: // they rest on no tenure
 	default:

@@ -131,6 +131,7 @@ type ExportHeader struct {
 	FormatVersion int            `json:"format_version"`
 	Prefix        string         `json:"prefix"`
 	Streams       []StreamHeader `json:"streams"` // in the order of the lines
+	Backup        *BackupHeader  `json:"backup,omitempty"`
 }
 
 // Whole returns an error if the export leaves out FLEET or the beginning of a stream. Such a part looks
@@ -165,7 +166,7 @@ func parseHeader(line []byte) (ExportHeader, error) {
 }
 
 // order is the order of streams in an export.
-var order = streams.All()
+var order = append(streams.All(), streams.Files)
 
 func (h ExportHeader) ordered() error {
 	last := -1

@@ -15,6 +15,8 @@ type Config struct {
 	Servers  int           // of the embedded cluster, 0 where another one decides; see ErrFewCopies
 	LeaseTTL time.Duration // written when FLEET is created; after that the stored one counts (L7)
 	Timeout  time.Duration // of one request; DefaultTimeout when 0
+
+	MustExist bool // Open founds no fleet, and fails with events.ErrNotFound instead
 }
 
 // DefaultTimeout bounds one request to the broker. A leader's fail-over takes

@@ -55,17 +55,18 @@ func (k Marker) Mark(ctx context.Context) (map[events.Stream]events.StreamIdenti
 	return identities, nil
 }
 
-// Run marks the streams every MarkEvery until ctx ends. One that fails is
+// Run marks the streams that have changed, every MarkEvery until ctx ends. A failure is
 // reported to failed and made up for by the next.
 func (k Marker) Run(ctx context.Context, failed func(error)) error {
 	tick := time.NewTicker(MarkEvery)
 	defer tick.Stop()
+	firsts := map[events.Stream]uint64{}
 	for {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-tick.C:
-			if _, err := k.Mark(ctx); err != nil && ctx.Err() == nil {
+			if err := k.markChanged(ctx, firsts); err != nil && ctx.Err() == nil {
 				failed(err)
 			}
 		}

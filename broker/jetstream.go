@@ -92,6 +92,9 @@ func (s *jsStream) message(w events.Write) *nats.Msg {
 func (s *jsStream) request(ctx context.Context, m *nats.Msg, check *events.Check) (uint64, error) {
 	ctx, cancel := s.js.conn.bound(ctx, settleFor)
 	defer cancel()
+	if err := s.writable(ctx); err != nil {
+		return 0, err
+	}
 	answer, err := s.js.conn.nc.RequestMsgWithContext(ctx, m)
 	if err != nil {
 		return 0, sendError(err)

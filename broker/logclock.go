@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"errors"
 	"sort"
 	"sync"
 	"time"
@@ -68,8 +69,11 @@ func NewLogClock(stream Stream, now clock.Source, ttl time.Duration) *LogClock {
 
 // Run reads the stream's head from its leader until ctx ends, and returns its
 // cause. A head that cannot be read is no sample; UnseenFor then tells ages by
-// the older ones, so nothing lapses for want of answers alone.
+// the older ones, so nothing lapses for want of answers alone. It returns
+// ErrRestored once the log has been replaced by a backup.
 func (c *LogClock) Run(ctx context.Context) error {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
 	tick := time.NewTicker(min(sampleEvery, c.ttl/samplePart))
 	defer tick.Stop()
 	var asking sync.WaitGroup
@@ -80,7 +84,9 @@ func (c *LogClock) Run(ctx context.Context) error {
 				case <-ctx.Done():
 					return
 				case <-tick.C:
-					_ = c.Sample(ctx)
+					if errors.Is(c.Sample(ctx), ErrRestored) {
+						stop(ErrRestored)
+					}
 				}
 			}
 		})

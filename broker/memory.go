@@ -47,6 +47,8 @@ type memoryHub struct {
 
 	listeners []*memoryListener // of buses; whose turn it is comes first
 
+	restored Restoration
+
 	skew  time.Duration // of the broker's wall clock
 	lives time.Duration // nanoseconds that tell streams made at the same moment apart
 }

@@ -33,6 +33,7 @@ type JetStream struct {
 	ttl      time.Duration
 	replicas int
 	known    floors
+	guard    restoreGuard
 	// clustered is whether several servers carry the log, or could: an operator may copy it to them at any time.
 	clustered bool
 }
@@ -46,20 +47,24 @@ var _ Store = (*JetStream)(nil)
 // The lease TTL is in FLEET's metadata: the node that creates the fleet chooses it,
 // and all others adopt it, see LeaseTTL (L7).
 func Open(ctx context.Context, conn *Conn, cfg Config) (*JetStream, error) {
-	subjects, err := cfg.validate()
+	j, err := newJetStream(conn, cfg)
+	if err == nil {
+		err = j.open(ctx, cfg)
+	}
 	if err != nil {
 		conn.Close()
 		return nil, err
 	}
+	return j, nil
+}
+
+func newJetStream(conn *Conn, cfg Config) (*JetStream, error) {
+	subjects, err := cfg.validate()
 	j := &JetStream{conn: conn, subjects: subjects, streams: map[events.Stream]*jsStream{}, timeout: cfg.Timeout, replicas: cfg.Replicas}
 	if j.timeout <= 0 {
 		j.timeout = DefaultTimeout
 	}
-	if err := j.open(ctx, cfg); err != nil {
-		conn.Close()
-		return nil, err
-	}
-	return j, nil
+	return j, err
 }
 
 func (j *JetStream) open(ctx context.Context, cfg Config) error {
@@ -71,6 +76,9 @@ func (j *JetStream) open(ctx context.Context, cfg Config) error {
 	}
 	all := allSettings(cfg.Prefix)
 	if err := j.preflight(ctx, js, all, cfg.Replicas); err != nil {
+		return err
+	}
+	if err := j.checkRestored(ctx, js, all[0].name, cfg); err != nil {
 		return err
 	}
 	if err := j.mayFound(ctx, js, all[0].name, cfg); err != nil {
@@ -100,6 +108,7 @@ func (j *JetStream) open(ctx context.Context, cfg Config) error {
 // broker may cut their connection, or that other requests should not wait for.
 func (j *JetStream) Over(conn *Conn) *JetStream {
 	o := &JetStream{conn: conn, subjects: j.subjects, streams: map[events.Stream]*jsStream{}, timeout: j.timeout, ttl: j.ttl, replicas: j.replicas, clustered: j.clustered}
+	o.guard.opened = j.guard.opened
 	for st, s := range j.streams {
 		o.streams[st] = &jsStream{settings: s.settings, js: o, queue: s.queue}
 	}

@@ -161,12 +161,15 @@ func (s *jsStream) info(ctx context.Context, req any) (streamInfo, error) {
 // Info implements Stream.
 func (s *jsStream) Info(ctx context.Context) (StreamInfo, error) {
 	i, err := s.info(ctx, struct{}{})
+	if err == nil && s.stream == events.StreamFleet {
+		err = s.js.guard.observe(i.Config.Metadata)
+	}
 	if err != nil {
 		return StreamInfo{}, err
 	}
 	s.heads.note(i.State.Last)
 	info := StreamInfo{
-		Stream: s.stream, CreatedAt: i.Created.UTC(), First: i.State.First, Last: i.State.Last,
+		Stream: s.stream, CreatedAt: i.createdAt(), First: i.State.First, Last: i.State.Last,
 		Messages: i.State.Messages, Bytes: i.State.Bytes, Metadata: i.Config.Metadata, Missing: i.missing(), Now: i.Now,
 	}
 	if info.Messages == 0 {

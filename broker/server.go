@@ -64,6 +64,8 @@ type ServerConfig struct {
 	// Cluster is nil for a single server.
 	Cluster *ClusterConfig
 	Log     *slog.Logger
+	// NoSync leaves it to the caller to flush the store's files after Shutdown. It is for bulk loads.
+	NoSync bool
 
 	maxStore int64 // bytes that the log may take; 0 for three quarters of what is free at the start
 }
@@ -159,7 +161,7 @@ func (c ServerConfig) options() (*server.Options, error) {
 		JetStream:              true,
 		StoreDir:               c.StoreDir,
 		JetStreamMaxStore:      c.maxStore,
-		SyncAlways:             true,
+		SyncAlways:             !c.NoSync,
 		NoSigs:                 true, // or it takes the node's signals
 		DisableJetStreamBanner: true,
 		MaxPayload:             maxMessage,

@@ -124,6 +124,8 @@ type Store interface {
 	// floors is what this process has seen of the streams, for Log. A wrapper has it
 	// from the store that it embeds.
 	floors() *floors
+	// restoration is for RestorationOf.
+	restoration() Restoration
 
 	// create creates a stream, or verifies the one that exists.
 	create(context.Context, settings) error

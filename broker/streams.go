@@ -166,7 +166,7 @@ func mismatch(have, want jetstream.StreamConfig) error {
 		{"mirror", have.Mirror != nil, want.Mirror != nil},
 		{"sources", len(have.Sources), len(want.Sources)},
 		{"subject_transform", have.SubjectTransform != nil, want.SubjectTransform != nil},
-		{"format", have.Metadata[metaFormat], want.Metadata[metaFormat]},
+		{"format", formatOf(have), want.Metadata[metaFormat]},
 	} {
 		if f.have != f.want {
 			errs = append(errs, &MismatchError{Stream: want.Name, Field: f.name, Have: fmt.Sprint(f.have), Want: fmt.Sprint(f.want)})

@@ -74,7 +74,7 @@ func (s *Shell) Claim(ctx context.Context, l events.Lease, c Claim, unseen Unsee
 func (s *Shell) decideClaim(l events.Lease, c Claim, now aggregates.Lease, unseen Unseen) (events.Event, error) {
 	cmd := aggregates.ClaimLease{
 		Lease: l, Owner: s.self, Preferred: c.Preferred, TTL: c.TTL, Protocol: c.Protocol, Level: level.Max,
-		Local: c.Local, Node: c.Node, DeadLocal: c.DeadLocal, Saga: c.Saga,
+		Local: c.Local, Node: c.Node, DeadLocal: c.DeadLocal, Saga: c.Saga, Floor: s.floor,
 	}
 	cmd.Unseen, cmd.Known = unseen(now.Last)
 	decided, err := aggregates.DecideLease(now, cmd)

@@ -35,11 +35,15 @@ type Shell struct {
 	subjects events.Subjects
 	self     events.Incarnation
 	known    *knownLevel
+	floor    uint64 // of epochs
 }
 
-// New returns a shell that writes as self.
+// New returns a shell that writes as self. If log has a method EpochFloor, no claim takes a lower epoch.
 func New(log Log, subjects events.Subjects, self events.Incarnation) *Shell {
 	s := &Shell{subjects: subjects, self: self, known: &knownLevel{level: level.Base, raised: make(chan struct{})}}
+	if restored, ok := log.(interface{ EpochFloor() uint64 }); ok {
+		s.floor = restored.EpochFloor()
+	}
 	s.log = leveledLog{dryLog{log}, s}
 	return s
 }

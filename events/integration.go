@@ -1,6 +1,9 @@
 package events
 
-import "errors"
+import (
+	"errors"
+	"strings"
+)
 
 // IntegrationState is the result of an integration's pass.
 type IntegrationState string
@@ -42,10 +45,17 @@ const atIntegration = "fleet.integration.{Kind}"
 // Integration is the subject of an integration's results.
 func (s Subjects) Integration(kind string) string { return s.at(atIntegration, kind) }
 
+const provisionPrefix = "setup-provision-"
+
+// OfPass reports whether subject belongs to a ProvisionLease. Unlike those of other leases, its old events are pruned.
+func OfPass(subject string) bool {
+	return strings.Contains(subject, ".fleet.lease.worker."+provisionPrefix)
+}
+
 // ProvisionLease is the lease that each pass of an integration holds. A name
 // that would be too long ends in a digest.
 func ProvisionLease(kind string) Lease {
-	id := "setup-provision-" + kind
+	id := provisionPrefix + kind
 	if len(id) > maxToken {
 		id = id[:maxToken-16] + Digest(kind)[:16]
 	}

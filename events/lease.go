@@ -24,7 +24,7 @@ func MillisOf(d time.Duration) Millis { return Millis(d.Milliseconds()) }
 // Duration is the same as a time.Duration.
 func (m Millis) Duration() time.Duration { return time.Duration(m) * time.Millisecond }
 
-// LeaseClaimed begins a tenure: Epoch is the family's last epoch plus one (L2).
+// LeaseClaimed begins a tenure: Epoch is the family's last epoch plus one, or the floor of a restore (L2).
 type LeaseClaimed struct {
 	Lease     Lease       `json:"-"`
 	Epoch     uint64      `json:"epoch"`

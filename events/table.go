@@ -75,6 +75,7 @@ var table = []row{
 
 	{"company-applied", level.Max, StreamFleet, atCompany, CompanyApplied{}},
 	{"integration-judged", 1, StreamFleet, atIntegration, IntegrationJudged{}},
+	{"backup-taken", 1, StreamFleet, atBackup, BackupTaken{}},
 	{"mail-replayed", 1, StreamFleet, atParked, MailReplayed{}},
 	{"mail-returned", 1, StreamFleet, atParked, MailReturned{}},
 	{"mail-dropped", 1, StreamFleet, atParked, MailDropped{}},

@@ -2,6 +2,7 @@ package graph
 
 import (
 	"context"
+	"io"
 	"log/slog"
 	"time"
 
@@ -46,6 +47,8 @@ type Deps struct {
 	// Posture returns the config posture of this node. It and Integrations are nil if no node runs.
 	Posture      func() string
 	Integrations Integrations
+	// Backup writes a backup of the fleet; nil if no node runs.
+	Backup func(ctx context.Context, w io.Writer, actor string) error
 	// ReadOnly says why nothing can be changed here; "" if tokens decide.
 	ReadOnly string
 	// SpoolDir is where exports are collected before they are sent; "" is the

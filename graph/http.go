@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/spool"
 )
 
 // api is the handler's state.
@@ -50,7 +51,7 @@ func newAPI(deps Deps) *api {
 		running: newGate(maxRunning), costly: newGate(maxCostly),
 		exports: newQuota("exports", maxExports), followers: newQuota("followers", maxFollowers), sockets: newQuota("clients with subscriptions", maxSockets), subscribers: newQuota("subscriptions", maxSubscribers),
 		unread: newQuota("bytes of unread answers", maxUnread), asked: newQuota("bytes of requests under way", maxAsked),
-		spoolRoom: spoolRoom, anonymous: newQuota("sockets without a token", maxAnonymous),
+		spoolRoom: spool.Room, anonymous: newQuota("sockets without a token", maxAnonymous),
 	}
 	a.resolver = &resolver{
 		deps: a.deps, code: code, documents: &documents{busy: newGate(1)}, shown: newShownEvents(),
@@ -91,6 +92,7 @@ func (a *api) routes() http.Handler {
 	mux.HandleFunc("/seats/{handle}/completions/{id...}", a.only(a.authorize(a.getCompletion), http.MethodGet))
 	mux.HandleFunc("/query/fleet", a.only(a.authorize(a.queryFleet), http.MethodGet))
 	mux.HandleFunc("/events", a.only(a.authorize(a.events), http.MethodGet))
+	mux.HandleFunc("/backup", a.only(a.authorize(a.backup), http.MethodPost))
 	mux.HandleFunc("/transcript", a.only(a.authorize(a.transcript), http.MethodGet))
 	// Supervisors and load balancers have no token. These two tell them what they
 	// need, and say what runs here only to callers with a token.
@@ -98,7 +100,7 @@ func (a *api) routes() http.Handler {
 	mux.HandleFunc("/ready", a.only(a.ready, http.MethodGet, http.MethodHead))
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		a.refuse(w, http.StatusNotFound, &model.Error{
-			Code: model.NotFound, Message: "no such path; there are /graphql, /seats/HANDLE/mail, /seats/HANDLE/completions/ID, /query/fleet, /events, /transcript, /metrics, /health and /ready",
+			Code: model.NotFound, Message: "no such path; there are /graphql, /seats/HANDLE/mail, /seats/HANDLE/completions/ID, /query/fleet, /events, /backup, /transcript, /metrics, /health and /ready",
 		})
 	})
 	return a.guard(a.recovering(a.withFiles(mux)))

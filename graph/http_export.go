@@ -1,100 +1,27 @@
 package graph
 
 import (
-	"bufio"
-	"cmp"
 	"context"
-	"encoding/gob"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"net/http"
-	"os"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/spool"
 	"github.com/seat-tenure/tenure/internal/streams"
 )
 
-// spool is the messages of one stream on disk. The header of an export comes
-// first and counts its lines, and a live log loses messages while it is read,
-// so all of them are collected before anything is sent.
-type spool struct {
-	file *os.File
-	out  *bufio.Writer
-	enc  *gob.Encoder
-	room *room
-}
-
-// room is how much disk a whole export may take.
-type room struct{ most, taken int64 }
-
-// spoolRoom is the share of dir's disk that one export may take. Even if all of them begin
-// at once they leave a quarter of what is free: a log that cannot write stops until its node is restarted.
-func spoolRoom(dir string) (int64, error) {
-	var disk syscall.Statfs_t
-	if err := syscall.Statfs(cmp.Or(dir, os.TempDir()), &disk); err != nil {
-		return 0, fmt.Errorf("ask for the free space of the folder for exports: %w", err)
-	}
-	return min(maxSpool, int64(disk.Bavail/(maxExports+1))*disk.Bsize), nil
-}
-
-func newSpool(dir string, room *room) (*spool, error) {
-	file, err := os.CreateTemp(dir, "tenure-export-*")
-	if err != nil {
-		return nil, err
-	}
-	s := &spool{file: file, out: bufio.NewWriterSize(file, 64<<10), room: room}
-	s.enc = gob.NewEncoder(s)
-	// Without a name, so that nothing is left when this process is killed.
-	if err := os.Remove(file.Name()); err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	return s, nil
-}
-
-// Write keeps what the encoder writes.
-func (s *spool) Write(b []byte) (int, error) {
-	if s.room.taken += int64(len(b)); s.room.taken > s.room.most {
-		return 0, model.Unavailablef("this node's disk has room for %d MiB of an export, and this export is larger; free space on the disk, ask another node, or export fewer streams (an audit or a replay needs all of FLEET)", s.room.most>>20)
-	}
-	return s.out.Write(b)
-}
-
-// replay hands over the messages in their order.
-func (s *spool) replay(fn func(events.Message) error) error {
-	if err := s.out.Flush(); err != nil {
-		return err
-	}
-	if _, err := s.file.Seek(0, io.SeekStart); err != nil {
-		return err
-	}
-	dec := gob.NewDecoder(bufio.NewReaderSize(s.file, 64<<10))
-	for {
-		var m events.Message
-		if err := dec.Decode(&m); err != nil {
-			if errors.Is(err, io.EOF) {
-				return nil
-			}
-			return err
-		}
-		if err := fn(m); err != nil {
-			return err
-		}
-	}
-}
-
 // export collects the streams, then sends them.
 func (a *api) export(ctx context.Context, w http.ResponseWriter, r *http.Request, want wanted) {
-	spools := map[events.Stream]*spool{}
+	spools := map[events.Stream]*spool.File{}
 	defer func() {
 		for _, s := range spools {
-			_ = s.file.Close() // read to its end, and gone
+			s.Close()
 		}
 	}()
 	most, err := a.spoolRoom(a.deps.SpoolDir)
@@ -102,18 +29,21 @@ func (a *api) export(ctx context.Context, w http.ResponseWriter, r *http.Request
 		a.fail(w, r, err)
 		return
 	}
-	room := &room{most: most}
+	room := &spool.Limit{Bytes: most}
 	tally := audit.NewTally(a.deps.Subjects)
 	created := map[events.Stream]string{}
 	// FLEET last: what the others rest on was then read after them.
 	for _, st := range slices.Backward(want.streams) {
-		s, err := newSpool(a.deps.SpoolDir, room)
+		s, err := spool.New(a.deps.SpoolDir, room)
 		if err == nil {
 			spools[st] = s
 			created[st], err = a.collect(ctx, st, want.after, func(m events.Message) error {
 				tally.Add(m)
-				return s.enc.Encode(m)
+				return s.Add(m)
 			})
+		}
+		if errors.Is(err, spool.ErrFull) {
+			err = model.Unavailablef("this node's disk has room for %d MiB of an export, and this export is larger; free space on the disk, ask another node, or export fewer streams (an audit or a replay needs all of FLEET)", most>>20)
 		}
 		if err != nil {
 			a.fail(w, r, fmt.Errorf("export %s: %w", st, err))
@@ -127,7 +57,7 @@ func (a *api) export(ctx context.Context, w http.ResponseWriter, r *http.Request
 	out, err := newLines(w, header)
 	for _, st := range want.streams {
 		if err == nil {
-			err = spools[st].replay(out.Add)
+			err = spools[st].Replay(out.Add)
 		}
 	}
 	if err == nil {

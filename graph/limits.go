@@ -39,8 +39,7 @@ const (
 	maxKept         = 2048     // newest events that subscribers may be behind, at least
 	maxEventData    = 16 << 10 // bytes of an event that the API shows
 	maxShown        = 1000     // events that were shown lately and are kept
-	maxExports      = 3        // exports that are collected or sent at once; one token has at most 2
-	maxSpool        = 8 << 30
+	maxExports      = 3        // exports and backups at once, which spool.Room assumes; one token has at most 2
 	queryTimeout    = 30 * time.Second
 	sendTimeout     = 30 * time.Second
 	readTimeout     = 30 * time.Second // for a request to arrive with its body

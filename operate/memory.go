@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/backup"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -41,6 +42,9 @@ func (o *Operator) forgetMemory(ctx context.Context, by graph.Act, op graph.Forg
 
 func (o *Operator) forget(ctx context.Context, by graph.Act, a busArgs) (graph.Done, error) {
 	position, copies, err := o.Memories.Forget(ctx, actOn(by, a), a.Row)
+	if err == nil {
+		copies = append(copies, backup.Copies(ctx, o.Store)...)
+	}
 	return graph.Done{Position: position, Copies: copies}, err
 }
 

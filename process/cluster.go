@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 )
@@ -40,8 +41,12 @@ func clusterServer(k config.ClusterSection) *broker.ClusterConfig {
 func (m *machine) openStreams(ctx context.Context, c *broker.Conn) (*broker.JetStream, error) {
 	s := m.Config.Stream
 	servers := len(s.Cluster.Routes)
-	store, err := broker.Open(ctx, c, broker.Config{Prefix: s.Prefix, Replicas: s.Replicas, Servers: servers, LeaseTTL: m.Config.TTL()})
+	store, err := broker.Open(ctx, c, broker.Config{Prefix: s.Prefix, Replicas: s.Replicas, Servers: servers, LeaseTTL: m.Config.TTL(), MustExist: m.restoring()})
 	switch {
+	case errors.Is(err, broker.ErrRestoring) && !m.embedded():
+		return nil, err // a restart helps once another machine has finished
+	case errors.Is(err, broker.ErrRestoring), errors.Is(err, events.ErrNotFound) && m.restoring():
+		return nil, errUnfinishedRestore
 	case errors.Is(err, broker.ErrFewCopies):
 		return nil, &exit.Error{Code: exit.BadConfig, Err: err}
 	case err != nil:

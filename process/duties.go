@@ -6,7 +6,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
@@ -35,7 +34,7 @@ func (n *Node) wireDuties() error {
 		return err
 	}
 	cfg := duty.Config{NodeID: n.Config.Node.ID, TTL: n.Store.LeaseTTL(), Protocol: seat.Protocol, Local: n.local()}
-	shell := commands.New(broker.NewLog(n.Store), n.Store.Subjects(), self)
+	shell := commands.New(n.gate.Log(n.Store), n.Store.Subjects(), self)
 	n.retire = duty.NewMailboxes(cfg, n.timings(), duty.MailboxesDeps{
 		Self: self, Leases: shell, Steps: shell, Boxes: n.cursorsOf(shell), Mail: n.mail, Fleet: n.sight(), EndJobs: n.wireJobRetirement(shell),
 		Unseen: n.logClock.UnseenFor, Watched: n.logClock.Watched, Now: n.Now, Log: n.Log,

@@ -81,7 +81,8 @@ type Given struct {
 	Runner func(company.Role) turn.Runner // runs a seat's turns; nil: the programs that the company names
 	Prune  time.Duration                  // between two prunings of renewals; 0: retention.tick
 
-	tracer tracing.Tracer
+	tracer   tracing.Tracer
+	spoolDir string // for backups
 }
 
 // API is where a node serves its API, and for whom.

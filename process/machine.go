@@ -42,7 +42,7 @@ type machine struct {
 func open(ctx context.Context, cfg config.Config, log *slog.Logger) (*machine, error) {
 	mint := func() (events.Incarnation, error) { return mintIncarnation(cfg.Node.ID) }
 	m := &machine{Given: Given{Config: cfg, Mint: mint, Log: log, Now: clock.System, Secrets: secret.Vault(cfg.Secrets)}, up: func() {}}
-	for _, step := range []func(context.Context) error{m.openDir, m.listen, m.listenForHooks, m.openGateway, m.openModels, m.openTracing, m.openLog, m.openViews} {
+	for _, step := range []func(context.Context) error{m.openDir, m.refuseUnfinished, m.listen, m.listenForHooks, m.openGateway, m.openModels, m.openTracing, m.openLog, m.adoptRestore, m.openViews} {
 		if err := step(ctx); err != nil {
 			m.close()
 			return nil, err
@@ -64,7 +64,7 @@ func (m *machine) openDir(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	m.DataDir = dir.ID
+	m.DataDir, m.spoolDir = dir.ID, spoolDirOf(m.Config.DataDir)
 	m.closers = append(m.closers, dir.release)
 	if err := MakePrivate(m.Config.DataDir, m.Log); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/backup"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/hook"
 	"github.com/seat-tenure/tenure/internal/integration"
@@ -66,6 +67,9 @@ type Node struct {
 	estate       *estate.Service
 	integrations *integration.Service
 
+	gate    backup.Gate
+	backups *backup.Service
+
 	// transcripts has what agents wrote here, and written what they wrote anywhere.
 	transcripts *transcript.Transcripts
 	written     *transcript.Collector
@@ -81,7 +85,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 	if err := n.markLog(ctx); err != nil {
 		return nil, err
 	}
-	n.shell = commands.New(broker.NewLog(n.Store), n.Store.Subjects(), n.self)
+	n.shell = commands.New(n.gate.Log(n.Store), n.Store.Subjects(), n.self)
 	n.fencer = upgrade.NewFencer(&upgrade.Fleet{Store: n.Store, Shell: n.shell, Views: n.Views, Unseen: n.logClock.UnseenFor}, n.Log)
 	n.feed = graph.NewFeed(n.Store.Subjects())
 	n.mail = broker.NewMailboxes(n.Store)
@@ -111,6 +115,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		return nil, err
 	}
 	n.wireIntegrations()
+	n.wireBackups()
 	return n, insist(ctx, func(ctx context.Context) error { return n.host.OpenHandoffs(ctx, n.Store) })
 }
 

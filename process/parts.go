@@ -180,7 +180,7 @@ func (n *Node) view(fn func(projections.Reader) error) error {
 // parts lists what runs beside the host.
 func (n *Node) parts() []func(context.Context) error {
 	parts := []func(context.Context) error{
-		n.logClock.Run,
+		n.runLogClock,
 		n.fencer.Run,
 		func(ctx context.Context) error {
 			return n.marks().Run(ctx, func(err error) { n.Log.Warn("stream_mark_failed", "err", err) })

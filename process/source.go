@@ -27,8 +27,8 @@ type viewSource struct {
 // broker. After it the watchdog takes the loop for stuck.
 const workFor = 5 * time.Minute
 
-// floorEach is how often, at most, a view drops what its stream has dropped by age. Each stream gets a
-// marker every hour, so a quiet one has occasion, too.
+// floorEach is how often, at most, a view drops what its stream has dropped by age. A stream gets a
+// marker within an hour of that, so a quiet one has occasion, too.
 const floorEach = time.Minute
 
 // How long the node reads on without its view before the view is tried again. An event of a newer build

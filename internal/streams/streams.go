@@ -32,6 +32,9 @@ var table = []Traits{
 	{Name: events.StreamVectors, Level: level.Two, Compacted: true},
 }
 
+// Files is no stream of the broker. It names the last lines of a backup, which hold the bytes of the estate's files.
+const Files events.Stream = "FILES"
+
 // Of returns the row of a stream, or the zero Traits if there is no such stream.
 func Of(name events.Stream) Traits {
 	if i := slices.IndexFunc(table, func(r Traits) bool { return r.Name == name }); i >= 0 {

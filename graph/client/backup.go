@@ -1,0 +1,45 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+// Backup opens a backup of the node's fleet. The caller closes it.
+func (cl *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	alarm := time.AfterFunc(max(exportPatience, cl.timeout), func() { cancel(errNoAnswer) })
+	resp, err := cl.send(ctx, http.MethodPost, "/backup", nil, nil)
+	if err == nil && resp.StatusCode == http.StatusOK {
+		// The node records the backup before it ends the answer, which may take an election.
+		return &guarded{cl: cl.WithExtraTime(time.Minute), ctx: ctx, body: resp.Body, alarm: alarm, cancel: cancel}, nil
+	}
+	defer cancel(nil)
+	defer alarm.Stop()
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxComplaint)) // what can be read of it
+	var answer struct {
+		Errors [1]struct {
+			Message    string
+			Extensions struct{ Refusal refusal.Code }
+		}
+	}
+	_ = json.Unmarshal(body, &answer) // any other answer is explained below
+	switch e := answer.Errors[0]; {
+	case e.Extensions.Refusal != "":
+		return nil, refusal.New(e.Extensions.Refusal, "%s", plain.Text(e.Message))
+	case resp.StatusCode == http.StatusNotFound && e.Message != "":
+		return nil, fmt.Errorf("the node at %s is too old to take a backup; upgrade it, or stop it and use --config", cl.base)
+	}
+	return nil, cl.refused(resp, body)
+}

@@ -1,0 +1,112 @@
+package backup
+
+import (
+	"io"
+	"maps"
+	"math"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+// erasures are the memory rows that tombstones erase.
+type erasures struct {
+	subjects events.Subjects
+	below    map[string]uint64 // by subject: the versions below this position are erased
+}
+
+// allVersions erases every version of a row.
+const allVersions = math.MaxUint64
+
+func newErasures(s events.Subjects) erasures { return erasures{s, map[string]uint64{}} }
+
+// note erases the rows that m names, if it is a tombstone.
+func (e erasures) note(m events.Message, below uint64) {
+	if gone, ok := decode[events.RowForgotten](e.subjects, m); ok {
+		for _, id := range gone.Rows() {
+			subject := e.subjects.MemoryRow(gone.Handle, id)
+			e.below[subject] = max(e.below[subject], below)
+		}
+	}
+}
+
+// filter passes m on, unless it is erased. A pack of vectors loses those of erased rows.
+func (e erasures) filter(m events.Message, next func(events.Message) error) error {
+	if m.Stream != events.StreamMemories || len(e.below) == 0 {
+		return next(m)
+	}
+	siblings := m.Subject[:strings.LastIndexByte(m.Subject, '.')+1] + "*" // the parts of a job
+	if m.Seq < max(e.below[m.Subject], e.below[siblings]) {
+		return nil
+	}
+	pack, _ := decode[events.VectorsKept](e.subjects, m)
+	before := len(pack.Vectors)
+	maps.DeleteFunc(pack.Vectors, func(id events.RowID, v events.RowVector) bool {
+		return v.Of < e.below[e.subjects.MemoryRow(pack.Handle, id)]
+	})
+	if len(pack.Vectors) == before {
+		return next(m)
+	}
+	return rewrite(e.subjects, m, pack, next)
+}
+
+// ForgetFrom makes a restore omit the rows that a later export or backup shows to have been forgotten since.
+// It reads the backup again, to find the jobs of forgotten turns.
+func (f *File) ForgetFrom(export, backup io.Reader) error {
+	in, err := newReader(export)
+	if err != nil {
+		return err
+	}
+	ours, theirs := streamOf(f.Header, events.StreamMemories), streamOf(in.Header(), events.StreamMemories)
+	switch {
+	case in.Header().Prefix != f.Header.Prefix:
+		return refusal.New(refusal.OtherPrefix, "it has the stream prefix %q, and the backup has %q", in.Header().Prefix, f.Header.Prefix)
+	case theirs.CreatedAt != ours.CreatedAt || theirs.After > ours.Last:
+		return bad("it does not have the memories of the backup's fleet; name a whole export or a later backup of that fleet")
+	}
+	if err := in.all(func(m events.Message) error {
+		// Positions tell what is later, unless the export is of a fleet that was itself restored.
+		if m.Stream == events.StreamMemories && (m.Seq > ours.Last || m.At.After(f.Header.Backup.TakenAt)) {
+			f.erased.note(m, allVersions)
+		}
+		return nil
+	}); err != nil || len(f.erased.below) == 0 {
+		return err
+	}
+	return f.forgetJobs(backup)
+}
+
+// forgetJobs erases the ended jobs of forgotten turns, as `memory forget` did.
+func (f *File) forgetJobs(backup io.Reader) error {
+	in, err := newReader(backup)
+	if err != nil {
+		return err
+	}
+	mail, jobs := map[string][]string{}, map[string][]*job.Record{} // by seat
+	err = in.all(func(m events.Message) error {
+		if m.Stream != events.StreamMemories {
+			return nil
+		}
+		switch r, _ := events.Decode(f.subjects, m); e := r.Event.(type) {
+		case events.EpisodeRecorded:
+			if f.erased.below[m.Subject] > 0 {
+				mail[e.Handle] = append(mail[e.Handle], e.EventIDs...)
+			}
+		case job.Record:
+			if e.State == events.JobEnded && len(job.Owed(e)) == 0 {
+				jobs[e.Handle] = append(jobs[e.Handle], &job.Record{Key: e.Key, Mail: e.Mail})
+			}
+		default:
+		}
+		return nil
+	})
+	for handle, ids := range mail {
+		for _, j := range job.OfMail(jobs[handle], ids) {
+			f.erased.below[f.subjects.Job(handle, j.Key)] = allVersions
+			f.erased.below[f.subjects.JobPart(handle, j.Key, "*")] = allVersions
+		}
+	}
+	return err
+}

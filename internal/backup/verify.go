@@ -1,0 +1,117 @@
+package backup
+
+import (
+	"errors"
+	"hash/maphash"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/aggregates"
+	"github.com/seat-tenure/tenure/audit"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/slack"
+	"github.com/seat-tenure/tenure/internal/streams"
+)
+
+// File is a backup that was found intact, with what a restore must know before it reads the file again.
+type File struct {
+	Header audit.ExportHeader
+	// Audit may have violations. They were in the fleet's log, so they do not make the backup unusable.
+	Audit audit.Report
+
+	subjects  events.Subjects
+	highest   uint64 // epoch
+	leases    map[events.Lease]aggregates.Lease
+	approvals map[string]uint64 // the position of each approval's newest record, by subject
+	// mail has the ledger keys of the mail in the file. Hashes save memory, and a collision only keeps a completion longer.
+	mail   map[uint64]struct{}
+	erased erasures
+}
+
+var mailSeed = maphash.MakeSeed()
+
+func mailKey(handle, id string) uint64 { return maphash.String(mailSeed, handle+" "+id) }
+
+// Verify reads and audits a backup. It refuses one that is damaged or too new with BAD_BACKUP.
+func Verify(r io.Reader) (*File, error) {
+	in, err := newReader(r)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkHeader(in.Header()); err != nil {
+		return nil, err
+	}
+	subjects, _ := events.NewSubjects(in.Header().Prefix) // the reader has checked it
+	f := &File{
+		Header: in.Header(), subjects: subjects, highest: in.Header().Backup.Floor, erased: newErasures(subjects),
+		leases: map[events.Lease]aggregates.Lease{}, approvals: map[string]uint64{}, mail: map[uint64]struct{}{},
+	}
+	auditor := audit.New(subjects)
+	if err := in.all(func(m events.Message) error {
+		auditor.AddLine(in.line, m)
+		return f.note(m)
+	}); err != nil {
+		return nil, err
+	}
+	f.Audit = auditor.Finish()
+	f.Audit.Chain = in.Chain()
+	return f, nil
+}
+
+func checkHeader(h audit.ExportHeader) error {
+	switch {
+	case h.Backup == nil:
+		return bad("the file is an export, which has no mail and cannot be restored; backups come from `tenure backup create`")
+	case h.Backup.Level > level.Max:
+		return bad("the backup has feature level %d, and this build supports %d; use a newer build", h.Backup.Level, level.Max)
+	}
+	var whole []events.Stream
+	for _, s := range h.Streams {
+		if _, err := time.Parse(time.RFC3339Nano, s.CreatedAt); s.Stream != streams.Files && (err != nil || s.After > 0 || s.Count == 0) {
+			return bad("the file does not have all of %s", s.Stream)
+		} else if s.Stream != streams.Files {
+			whole = append(whole, s.Stream)
+		}
+	}
+	if len(whole) == 0 || !slices.Equal(whole, streams.At(h.Backup.Level)) {
+		return bad("the file has the streams %v, which are not those of feature level %d", whole, h.Backup.Level)
+	}
+	return nil
+}
+
+func (f *File) note(m events.Message) error {
+	if m.Stream == events.StreamMail {
+		mail, _ := events.DecodeMail(f.subjects, m) // unreadable mail never runs
+		f.mail[mailKey(mail.Handle, mail.ID)] = struct{}{}
+		f.mail[mailKey(mail.Handle, slack.ChatKey(mail.ID))] = struct{}{}
+		return nil
+	}
+	r, err := events.Decode(f.subjects, m)
+	if errors.As(err, new(*events.UnknownError)) && streams.Of(m.Stream).Projected {
+		return bad("the backup comes from a newer build: %v", err)
+	}
+	f.highest = max(f.highest, r.Meta.Epoch)
+	if j, ok := r.Event.(events.JobRecorded); ok && j.Kind == events.JobApproval {
+		f.approvals[m.Subject] = m.Seq
+	}
+	if lease, ok := tenureOf(r.Event); ok {
+		f.leases[lease] = aggregates.EvolveLease(f.leases[lease], m.Seq, r.Event)
+	}
+	return nil
+}
+
+// tenureOf returns the lease whose tenure e begins or ends.
+func tenureOf(e events.Event) (events.Lease, bool) {
+	switch e := e.(type) {
+	case events.LeaseClaimed:
+		return e.Lease, true
+	case events.LeaseReleased:
+		return e.Lease, true
+	case events.LeaseFenced:
+		return e.Lease, true
+	default:
+		return events.Lease{}, false
+	}
+}

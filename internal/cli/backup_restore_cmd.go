@@ -1,0 +1,159 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/internal/backup"
+	"github.com/seat-tenure/tenure/plain/exit"
+	"github.com/seat-tenure/tenure/process"
+	"github.com/seat-tenure/tenure/process/config"
+)
+
+type restoreFlags struct {
+	act
+	file, forgetFrom string
+	epochFloor       uint64
+	join             bool
+}
+
+func (c *cli) backupRestoreCommand() *cobra.Command {
+	var r restoreFlags
+	cmd := &cobra.Command{
+		Use:   "restore",
+		Short: "restore a backup onto empty servers",
+		Long: `Stop all nodes first. Run this with --file on one server, and with --join on the other servers
+of a cluster. All exit when the restore has finished; then start the nodes as usual. The
+command reads the node's configuration as "tenure run" does. It overwrites nothing but an
+unfinished restore, which no node serves.
+
+Mail accepted after the backup is lost, and work done after it may repeat. All new epochs
+are at or above the printed floor. Nothing stops a fleet that still runs elsewhere.`,
+		Example: `  tenure backup restore --config node.yaml --file fleet.backup --reason 'the disks are lost'
+  tenure backup restore --config node.yaml --join`,
+		Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return withRefusalCode(c.restore(cmd, &r)) },
+	}
+	flags := cmd.Flags()
+	addLogFlags(flags)
+	r.add(cmd)
+	flags.StringVarP(&r.file, "file", "f", "", "the backup")
+	flags.BoolVar(&r.join, "join", false, "host a replica for the server that has the file")
+	flags.StringVar(&r.forgetFrom, "forget-from", "", "omit the memories that this later export or backup shows as forgotten")
+	flags.Uint64Var(&r.epochFloor, "epoch-floor", 0, "issue no epoch below this, even if the time in milliseconds is lower")
+	for _, other := range []string{"file", "forget-from", "epoch-floor", "dry-run"} {
+		cmd.MarkFlagsMutuallyExclusive("join", other)
+	}
+	return cmd
+}
+
+func (r *restoreFlags) validate(cfg config.Config) error {
+	switch info, err := os.Stat(r.file); {
+	case r.join && !cfg.Clustered():
+		return exit.Usagef("--join is for the servers of an embedded cluster; other nodes need no restore of their own")
+	case r.join:
+		return nil
+	case r.file == "":
+		return exit.Usagef("name the backup with --file on one server, and use --join on the others")
+	case r.file == "-" || err == nil && !info.Mode().IsRegular():
+		return exit.Usagef("--file: name a regular file; it is read twice")
+	case r.epochFloor > backup.MaxEpochFloor:
+		return exit.Usagef("--epoch-floor: write at most %d, so that epochs stay exact in JSON", uint64(backup.MaxEpochFloor))
+	}
+	return r.check()
+}
+
+func (c *cli) restore(cmd *cobra.Command, r *restoreFlags) error {
+	cfg, _, err := configFromFlags(cmd.Flags())
+	if err != nil {
+		return err
+	}
+	if err := r.validate(cfg); err != nil {
+		return err
+	}
+	if err := process.CheckRestore(cfg); err != nil {
+		return err
+	}
+	if r.join {
+		return c.runRestore(cmd, cfg, nil, nil)
+	}
+	plan, err := c.planRestore(cmd, r, cfg.Stream.Prefix)
+	if err != nil {
+		return err
+	}
+	if r.dryRun {
+		fmt.Fprintln(cmd.ErrOrStderr(), "dry run: nothing was restored")
+		return c.printRestore(cmd, plan.TakenAt, plan.EpochFloor)
+	}
+	if err := c.confirm(cmd, &r.act, "are all nodes of the old fleet stopped"); err != nil {
+		return err
+	}
+	file, err := os.Open(r.file)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return c.runRestore(cmd, cfg, plan, file)
+}
+
+func (c *cli) planRestore(cmd *cobra.Command, r *restoreFlags, prefix string) (*backup.Plan, error) {
+	f, err := c.verifyBackup(cmd, r.file)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := f.Plan(prefix, r.reason, r.epochFloor, c.now())
+	if err != nil {
+		return nil, err
+	}
+	stderr := cmd.ErrOrStderr()
+	warnAboutBackup(stderr, f)
+	if plan.FloorFromFile() {
+		fmt.Fprintln(stderr, "warning: the backup's epochs are ahead of the clock, so those issued after it may repeat; name a higher --epoch-floor")
+	}
+	if r.forgetFrom == "" {
+		fmt.Fprintln(stderr, "warning: memories that were forgotten after the backup return; --forget-from omits them")
+		return plan, nil
+	}
+	var files [2]io.ReadCloser
+	for i, name := range []string{r.forgetFrom, r.file} {
+		if files[i], _, err = c.history(cmd, name); err != nil {
+			return nil, err
+		}
+		defer files[i].Close()
+	}
+	if err := f.ForgetFrom(files[0], files[1]); err != nil {
+		return nil, fmt.Errorf("--forget-from %s: %w", r.forgetFrom, err)
+	}
+	return plan, nil
+}
+
+func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Plan, file *os.File) error {
+	stderr, endLine := cmd.ErrOrStderr(), func() {}
+	begin := sync.OnceValue(func() func(int64) {
+		report, done := progress(stderr, "restore"+sizeOf(file.Name()), "")
+		endLine = sync.OnceFunc(done)
+		return report
+	})
+	done, err := process.Restore(cmd.Context(), cfg, plan, &counted{Reader: file, report: func(n int64) { begin()(n) }}, func(what string) {
+		endLine()
+		fmt.Fprintln(stderr, "waiting "+what)
+	})
+	if endLine(); err != nil {
+		return err
+	}
+	return c.printRestore(cmd, done.TakenAt, done.EpochFloor)
+}
+
+func (c *cli) printRestore(cmd *cobra.Command, takenAt time.Time, floor uint64) error {
+	out := c.output(cmd)
+	if out.format != formatText {
+		return out.json(map[string]any{"takenAt": takenAt, "epochFloor": floor})
+	}
+	return out.table(nil, [][]string{{"taken at", takenAt.Format(time.RFC3339)}, {"epoch floor", strconv.FormatUint(floor, 10)}})
+}

@@ -1,0 +1,62 @@
+package process
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/internal/backup"
+	"github.com/seat-tenure/tenure/plain/exit"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+func (n *Node) wireBackups() {
+	source := backup.Source{Store: n.Store, Self: n.self, Dir: n.spoolDir}
+	if n.API != nil && n.API.Log != nil {
+		source.Store = n.API.Log
+	}
+	n.backups = backup.NewService(source, &n.gate, n.bus, n.unlapsedNodes)
+}
+
+// spoolDirOf prefers the data directory, because the system's temporary directory is often in memory.
+func spoolDirOf(dataDir string) string { return cmp.Or(os.Getenv("TMPDIR"), dataDir) }
+
+func (n *Node) unlapsedNodes() (ids []string, err error) {
+	var fleet projections.Fleet
+	err = n.view(func(r projections.Reader) (err error) {
+		fleet, err = r.Fleet()
+		return err
+	})
+	for _, node := range fleet.Nodes {
+		if node.Holder != nil && !(answers{n}).lapsed(node.Holder.Owner) {
+			ids = append(ids, node.ID)
+		}
+	}
+	return ids, err
+}
+
+// Backup writes a backup of the whole fleet to w, on behalf of actor.
+func (n *Node) Backup(ctx context.Context, w io.Writer, actor string) error {
+	began := time.Now()
+	if err := n.backups.Create(ctx, w, actor); err != nil {
+		n.Log.Warn("backup_failed", "actor", actor, "err", err)
+		return err
+	}
+	n.Log.Info("backup_taken", "actor", actor, "took", time.Since(began))
+	return nil
+}
+
+// runLogClock ends the node, and its turns at once, when a sample shows that the log was restored.
+func (n *Node) runLogClock(ctx context.Context) error {
+	err := n.logClock.Run(ctx)
+	if !errors.Is(err, broker.ErrRestored) {
+		return err
+	}
+	n.inboxes.Hurry()
+	n.host.Hurry(ctx)
+	return &exit.Error{Code: exit.Wedged, Err: broker.ErrRestored}
+}
