@@ -71,6 +71,17 @@ build: ## the program, into bin/tenure
 install: ## the program, into Go's bin folder
 	CGO_ENABLED=0 go install -buildvcs=false -ldflags '-X main.version=$(VERSION)' ./cmd/tenure
 
+ARCHES ?= amd64 arm64
+
+.PHONY: dist
+dist: ## static binaries, Debian packages and SHA256SUMS, into dist/ (Debian: dpkg); ARCHES=amd64 for one
+	tools/dist dist '$(VERSION)' $(ARCHES)
+
+.PHONY: package-test
+package-test: ## as root, on a machine without Tenure: installs the package, uses it and removes every trace (Debian: systemd)
+	tools/dist .cache/dist '$(VERSION)' "$$(dpkg --print-architecture)"
+	tools/deb/test .cache/dist
+
 .PHONY: run
 run: build ## build, then one node on this machine with its data in ./data
 	bin/tenure dev --data-dir ./data
@@ -235,7 +246,7 @@ ci: ## all that must pass before a change lands, in less than 45 minutes
 
 .PHONY: clean
 clean: ## remove what was built, tools and lint cache too; ./data stays
-	rm -rf bin .cache
+	rm -rf bin dist .cache
 
 $(LINT): $(TOOLMOD)
 	cd tools && CGO_ENABLED=0 GOBIN=$(BIN) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint

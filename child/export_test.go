@@ -47,3 +47,10 @@ func Living(table []Row, program Row, known []Row, hidden int) []int {
 func Wrap(c Confinement, path string, command ...string) (wrapped string, args []string, err error) {
 	return c.wrap(path, command)
 }
+
+type Cgroup = cgroup
+
+var (
+	ChooseCgroup  = chooseCgroup
+	PrepareCgroup = cgroup.prepare
+)

@@ -4,12 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
-
-	"golang.org/x/sys/unix"
 )
 
 // Limits bound what a program and all that it starts may use together; 0: as much as there is.
@@ -19,27 +18,10 @@ type Limits struct {
 	Processes int     // with their threads
 }
 
-// groups is where the kernel has control groups, and ours below them. They are not below the node's own,
-// which has processes and so cannot share its resources out.
-const groups = "/sys/fs/cgroup"
-
-var ourGroups = filepath.Join(groups, "tenure")
-
-// CanLimit returns why this process cannot hold programs to all limits, nil if it can.
+// CanLimit returns why this process cannot hold programs to all limits, nil if it can. It changes nothing.
 func CanLimit() error {
-	var at unix.Statfs_t
-	if err := unix.Statfs(groups, &at); err != nil || at.Type != unix.CGROUP2_SUPER_MAGIC {
-		return errors.New("there is no cgroup v2 at " + groups)
-	}
-	if err := os.Mkdir(ourGroups, 0o755); err != nil && !errors.Is(err, os.ErrExist) {
-		return err
-	}
-	for _, dir := range []string{groups, ourGroups} {
-		if err := os.WriteFile(filepath.Join(dir, "cgroup.subtree_control"), []byte("+memory +cpu +pids"), 0); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err := ownCgroup()
+	return err
 }
 
 // together reports whether this machine can hold all processes of a program to the limits together. If it cannot,
@@ -50,7 +32,7 @@ func (l Limits) together() (bool, error) {
 	}
 	err := CanLimit()
 	if err != nil && (l.CPU > 0 || l.Processes > 0) {
-		return false, fmt.Errorf("this node cannot limit cpu and processes: %w; run the node as root on a machine with cgroup v2, or remove these limits from the role", err)
+		return false, fmt.Errorf("this node cannot limit cpu and processes: %w; run the node as root on a machine with cgroup v2 or in a systemd unit with Delegate=yes, or remove these limits from the role", err)
 	}
 	return err == nil, nil
 }
@@ -63,7 +45,14 @@ func (p Program) bound(mark string, t *terms) error {
 		t.Memory = uint64(l.Memory)
 		return err
 	}
-	t.Group = filepath.Join(ourGroups, strings.ReplaceAll(strings.Trim(mark, "/"), "/", "."))
+	parent, err := ownCgroup()
+	if err == nil {
+		parent, err = parent.prepare(cgroup.write)
+	}
+	if err != nil {
+		return fmt.Errorf("prepare a control group: %w", err)
+	}
+	t.Group = parent.path(strings.ReplaceAll(strings.Trim(mark, "/"), "/", "."))
 	if err := os.Mkdir(t.Group, 0o755); err != nil {
 		return err
 	}
@@ -97,8 +86,13 @@ func outOfMemory(group string) bool {
 
 // removeGroups removes what a node that was killed left of its groups. Those with a process stay.
 func removeGroups(dataDirID string) {
-	left, _ := filepath.Glob(filepath.Join(ourGroups, dataDirID+".*"))
+	own, err := ownCgroup()
+	if err != nil {
+		return
+	}
+	parent := own.path(programsGroup)
+	left, _ := fs.Glob(os.DirFS(parent), dataDirID+".*") // a unit's name may have backslashes
 	for _, group := range left {
-		_ = os.Remove(group)
+		_ = os.Remove(filepath.Join(parent, group))
 	}
 }
