@@ -2,6 +2,7 @@ package aggregates
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -27,7 +28,7 @@ type Lease struct {
 	Owner  events.Incarnation
 	Status LeaseStatus
 	Former events.Incarnation // who held the tenure that a release ended
-	Local  string             // data directory of a holder under local coordination
+	Local  string             // the lock of the holder's data directory
 
 	// The released lease is reserved for Successor until the log has gone on for
 	// ReservedFor after the release; Saga names the handoff that did it.
@@ -73,7 +74,7 @@ type ClaimLease struct {
 	TTL       time.Duration // the fleet's, in force for every lease (L7)
 	Protocol  int
 	Level     int    // the highest feature level that the claimant supports
-	Local     string // this process's data directory under local coordination, else ""
+	Local     string // see events.LeaseClaimed
 	Node      *events.NodeFacts
 	Floor     uint64 // the lowest epoch that may be claimed, after a restore (L2)
 
@@ -84,6 +85,8 @@ type ClaimLease struct {
 	// DeadLocal names the data directory whose exclusive lock the claimant
 	// took at this boot: a tenure that names it has no living holder.
 	DeadLocal string
+	// DeadOwners, unless nil, limits DeadLocal to the tenures of these processes.
+	DeadOwners *[]events.Incarnation
 	// Saga names the handoff whose reservation for Owner the claim uses, or
 	// nothing. Such a claim counts in no pass (P2), so it fails if the
 	// reservation is over.
@@ -228,9 +231,15 @@ func (s Lease) renewable(owner events.Incarnation, epoch uint64) bool {
 	return s.Status == LeaseHeld && s.Owner == owner && s.Epoch == epoch
 }
 
+// provesDead reports whether the claimant holds the lock that the lease's holder would hold if it lived.
+func (c ClaimLease) provesDead(s Lease) bool {
+	return c.DeadLocal != "" && s.Local == c.DeadLocal && s.Owner != c.Owner &&
+		(c.DeadOwners == nil || slices.Contains(*c.DeadOwners, s.Owner))
+}
+
 // decideClaim mints the next epoch, also for the same owner (L3): over a free
 // lease, over a lapsed one with the evidence for it (L6), or at boot over a
-// dead predecessor's under local coordination (design §3).
+// dead predecessor's (design §3).
 func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 	claim := events.LeaseClaimed{
 		Lease: cmd.Lease, Epoch: max(s.Epoch+1, cmd.Floor), Owner: cmd.Owner, Preferred: cmd.Preferred,
@@ -244,7 +253,7 @@ func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 	}
 	over := &events.Over{Epoch: s.Epoch, Owner: s.Owner, LastSeq: s.Last}
 	switch {
-	case cmd.DeadLocal != "" && s.Local == cmd.DeadLocal && s.Owner != cmd.Owner:
+	case cmd.provesDead(s):
 		over.Local = true
 	case events.Judge(cmd.TTL, cmd.Unseen, cmd.Known) == events.Lapsed:
 		over.Unseen = events.MillisOf(cmd.Unseen)

@@ -98,6 +98,9 @@ func holder(file *os.File) int {
 	return pid
 }
 
+// Stat describes the locked file, even if another has taken its name.
+func (l *Lock) Stat() (os.FileInfo, error) { return l.file.Stat() }
+
 // Release gives the directory up. The file stays: removing it would let two
 // successors lock two different files of that name.
 func (l *Lock) Release() error { return l.file.Close() }

@@ -85,6 +85,8 @@ type Server struct {
 	log    *serverLog
 	secret string
 	scheme string // of clients' URLs
+
+	systemSecret string // "" for a single server
 }
 
 // StartServer starts a server and waits until it takes connections. It does not
@@ -100,13 +102,19 @@ func StartServer(ctx context.Context, cfg ServerConfig) (*Server, error) {
 	if err := cfg.claimStore(); err != nil {
 		return nil, err
 	}
+	var systemSecret string
+	if cfg.Cluster != nil {
+		if systemSecret, err = addSystemUser(opts); err != nil {
+			return nil, err
+		}
+	}
 	ns, err := server.NewServer(opts)
 	if err != nil {
 		return nil, fmt.Errorf("start the embedded broker: %w", err)
 	}
 	log := &serverLog{log: cfg.Log, failed: make(chan struct{}), conns: rate.NewLimiter(connLines, connLinesAtOnce)}
 	ns.SetLoggerV2(log, false, false, false)
-	s := &Server{ns: ns, log: log, secret: opts.Users[0].Password, scheme: "nats://"}
+	s := &Server{ns: ns, log: log, secret: opts.Users[0].Password, scheme: "nats://", systemSecret: systemSecret}
 	if opts.TLSConfig != nil {
 		s.scheme = "tls://"
 	}

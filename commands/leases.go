@@ -19,7 +19,7 @@ type Tenure struct {
 	Epoch   uint64
 	Claimed uint64 // position of the claim: the tenure's own name in the log
 	Last    uint64 // position of the family's newest event
-	Local   string // data directory under local coordination, carried on every renewal
+	Local   string // as the claim has it, carried on every renewal
 }
 
 // Claim is what the claimant brings to a lease, whichever it is.
@@ -27,10 +27,12 @@ type Claim struct {
 	Preferred string
 	TTL       time.Duration // the fleet's (L7)
 	Protocol  int
-	Local     string // data directory under local coordination, else ""
+	Local     string // see events.LeaseClaimed
 	Node      *events.NodeFacts
 	DeadLocal string // data directory whose lock this boot took, else ""
 	Saga      string // handoff whose reservation the claim uses, else ""
+	// DeadOwners, unless nil, limits DeadLocal to the tenures of these processes.
+	DeadOwners *[]events.Incarnation
 	// Seen, unless nil, is the lease as the caller's reader of the log has it: a
 	// hint, which the append checks. Of a lease that is free it spares the read.
 	Seen *aggregates.Lease
@@ -74,7 +76,7 @@ func (s *Shell) Claim(ctx context.Context, l events.Lease, c Claim, unseen Unsee
 func (s *Shell) decideClaim(l events.Lease, c Claim, now aggregates.Lease, unseen Unseen) (events.Event, error) {
 	cmd := aggregates.ClaimLease{
 		Lease: l, Owner: s.self, Preferred: c.Preferred, TTL: c.TTL, Protocol: c.Protocol, Level: level.Max,
-		Local: c.Local, Node: c.Node, DeadLocal: c.DeadLocal, Saga: c.Saga, Floor: s.floor,
+		Local: c.Local, Node: c.Node, DeadLocal: c.DeadLocal, DeadOwners: c.DeadOwners, Saga: c.Saga, Floor: s.floor,
 	}
 	cmd.Unseen, cmd.Known = unseen(now.Last)
 	decided, err := aggregates.DecideLease(now, cmd)

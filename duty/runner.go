@@ -19,7 +19,9 @@ type Config struct {
 	NodeID   string
 	TTL      time.Duration // the fleet's, in force (L7)
 	Protocol int
-	Local    string // data directory's id under local coordination, else ""
+	Local    string // see events.LeaseClaimed
+
+	DeadOwners *[]events.Incarnation // see commands.Claim
 }
 
 // Duty is something that one node of the fleet does every so often.
@@ -181,7 +183,7 @@ func (r *Runner) claim(ctx context.Context, name string) (*term, error) {
 	sent := r.deps.Now()
 	lease := events.Lease{Kind: events.KindWorker, ID: name}
 	tenure, err := r.deps.Leases.Claim(claiming, lease, commands.Claim{
-		Preferred: r.cfg.NodeID, TTL: r.cfg.TTL, Protocol: r.cfg.Protocol, Local: r.cfg.Local, DeadLocal: r.cfg.Local,
+		Preferred: r.cfg.NodeID, TTL: r.cfg.TTL, Protocol: r.cfg.Protocol, Local: r.cfg.Local, DeadLocal: r.cfg.Local, DeadOwners: r.cfg.DeadOwners,
 	}, r.deps.Unseen)
 	if err != nil {
 		return nil, err

@@ -32,8 +32,8 @@ type LeaseClaimed struct {
 	Preferred string      `json:"preferred,omitempty"` // node id, a placement hint
 	TTL       Millis      `json:"ttl_ms"`
 	Protocol  int         `json:"protocol"`
-	// Local is the id of the claimant's data directory when its coordination is
-	// local; only such a tenure may be taken over at boot without waiting.
+	// Local names the lock that the claimant holds while it lives: the id of its data directory under local
+	// coordination, and in a fleet a digest that also covers the running kernel. "" if there is none.
 	Local string `json:"local,omitempty"`
 	// Over is the evidence for taking a tenure that was never released.
 	Over *Over `json:"over,omitempty"`

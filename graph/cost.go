@@ -46,6 +46,8 @@ func costs() generated.ComplexityRoot {
 	c.Fleet.Nodes = func(child int) int { return times(child, costNodes) }
 	c.Fleet.Unplaceable = func(int) int { return costMail }
 	usageCosts(&c)
+	c.Query.LogServers = func(child int) int { return child + costDocument }
+	c.Fleet.LogReplicas = c.Query.LogServers
 	c.Query.Integrations = func(child int) int { return child + costDocument }
 	c.Mutation.RunIntegration = func(child int, _ string) int { return child + costMail }
 	c.Seat.ExpiresAt = func(int) int { return costLogRead }

@@ -49,6 +49,8 @@ type Deps struct {
 	Integrations Integrations
 	// Backup writes a backup of the fleet; nil if no node runs.
 	Backup func(ctx context.Context, w io.Writer, actor string) error
+	// LogServers is nil if no node runs.
+	LogServers logServers
 	// ReadOnly says why nothing can be changed here; "" if tokens decide.
 	ReadOnly string
 	// SpoolDir is where exports are collected before they are sent; "" is the

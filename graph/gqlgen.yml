@@ -63,6 +63,7 @@ models:
     fields:
       nodes: {resolver: true}
       unplaceable: {resolver: true}
+      logReplicas: {resolver: true}
       limitsReached: {resolver: true}
   Node:
     fields:

@@ -68,6 +68,8 @@ var needs = map[string]TokenRole{
 	"runIntegration": RoleAdmin,
 	"applyCompany":   RoleAdmin,
 	"retireMailbox":  RoleAdmin,
+
+	"removeLogServer": RoleAdmin,
 }
 
 // Needs returns the role that a mutation asks for. decided is false for a mutation that

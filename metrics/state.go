@@ -44,6 +44,8 @@ type State struct {
 	// StoreStopped says whether the server that the node carries refuses writes until it is
 	// restarted; nil: it carries none.
 	StoreStopped func() bool
+	// MissingReplicas, unless nil, counts the replicas of the event log that are not current.
+	MissingReplicas func() (n int, known bool)
 }
 
 // Read makes scrapes look at st.
@@ -54,7 +56,7 @@ type state struct {
 	of State
 
 	running, unproven, unprovenAge, silent, silentLapse, ready, connected, storeStopped, head *prometheus.Desc
-	position, lag, copyState, foreign                                                         *prometheus.Desc
+	position, lag, copyState, foreign, missingReplicas                                        *prometheus.Desc
 }
 
 func newState(of State) *state {
@@ -76,6 +78,8 @@ func newState(of State) *state {
 		connected: desc("tenure_broker_connected", "1 while the broker answers."),
 		storeStopped: desc("tenure_broker_store_stopped",
 			"1 once the broker in this node refuses writes to the log, which lasts until the node is restarted. Only nodes that carry the log have this series."),
+		missingReplicas: desc("tenure_log_replicas_missing",
+			"Replicas of the event log that are offline or behind, of the stream that has the fewest. There is no such series without replication, or while a stream has no leader."),
 		head: desc("tenure_log_clock_head",
 			"The highest position of the log of tenures that this node's log clock has seen."),
 		position: desc("tenure_projection_position", "Up to which position of the stream the read model has applied it.", "stream"),
@@ -97,7 +101,7 @@ var copyStates = []projections.CopyState{
 // Describe implements prometheus.Collector.
 func (s *state) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		s.running, s.unproven, s.unprovenAge, s.silent, s.silentLapse, s.ready, s.connected, s.storeStopped, s.head, s.position, s.lag, s.copyState, s.foreign,
+		s.running, s.unproven, s.unprovenAge, s.silent, s.silentLapse, s.ready, s.connected, s.storeStopped, s.head, s.position, s.lag, s.copyState, s.foreign, s.missingReplicas,
 	} {
 		to <- d
 	}
@@ -125,6 +129,11 @@ func (s *state) Collect(to chan<- prometheus.Metric) {
 	send(s.connected, truth(s.of.Connected()))
 	if s.of.StoreStopped != nil {
 		send(s.storeStopped, truth(s.of.StoreStopped()))
+	}
+	if s.of.MissingReplicas != nil {
+		if n, known := s.of.MissingReplicas(); known {
+			send(s.missingReplicas, float64(n))
+		}
 	}
 	send(s.head, float64(s.of.LogClock.Head()))
 	for _, st := range s.of.Streams {

@@ -51,6 +51,8 @@ type Deps struct {
 	Jobs     jobs
 	Now      clock.Source
 	Log      *slog.Logger
+
+	LogServers *LogServers
 }
 
 // Operator carries out operators' commands, from any goroutine while Run runs. It implements
@@ -238,6 +240,8 @@ func (o *Operator) act(ctx context.Context, by graph.Act, op graph.Operation) (g
 	switch op := op.(type) {
 	case graph.RetireMailbox:
 		return o.retireMailbox(ctx, op, by)
+	case graph.RemoveLogServer:
+		return graph.Done{Position: o.Copy(events.StreamFleet).Position}, o.removeLogServer(ctx, by, op.ID)
 	case graph.UpgradeFleet:
 		return o.here(ctx, "fleet-upgrade", o.upgradeFleet, by, busArgs{})
 	case graph.DrainNode:

@@ -21,7 +21,7 @@ import (
 func (n *Node) handler() http.Handler {
 	n.Metrics.Read(metrics.State{
 		Host: n.host, Copies: answers{n}, Streams: followed, Foreign: n.foreign.Count, LogClock: n.logClock,
-		Connected: n.answered, StoreStopped: n.StoreStopped, NotReady: n.NotReady,
+		Connected: n.answered, StoreStopped: n.StoreStopped, NotReady: n.NotReady, MissingReplicas: n.operator.LogServers.Missing,
 	})
 	n.Metrics.ReadBudgets(n.meter.Overview)
 	deps := n.apiDeps()
@@ -43,7 +43,7 @@ func (n *Node) handler() http.Handler {
 func (n *Node) apiDeps() graph.Deps {
 	a := answers{n}
 	return graph.Deps{
-		Estate: n.estate, Posture: n.Posture, Integrations: n.integrations, Backup: n.Backup,
+		Estate: n.estate, Posture: n.Posture, Integrations: n.integrations, Backup: n.Backup, LogServers: n.operator.LogServers,
 		Node: n.Config.Node.ID, Self: n.self, LeaseTTL: n.Store.LeaseTTL(), Subjects: n.Store.Subjects(), Level: n.fleetLevel,
 		Views: a, Leases: a, Company: a, Inboxes: a, Mailboxes: a, Completions: a, Events: a, Feed: n.feed, Jobs: n.jobAccess(), Usage: n.meter,
 		Mail: n.shell, Schedules: n.shell, Host: n.host, Operator: n.operator, Memories: n.asker, Transcripts: n.written, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,

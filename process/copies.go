@@ -34,7 +34,7 @@ func watchCopies(ctx context.Context, store broker.Store, nodes func() []string,
 		for _, server := range now {
 			if slices.Contains(before, server) {
 				log.Error("log_copy_missing", "server", nodeOf(server, nodes()), "do",
-					"start it again; if its machine or disk is lost, start a new one with the same node.id and an empty data_dir. Until then the loss of another server may stop the log")
+					"start it again; if its machine or disk is lost, start a new one with the same node.id and an empty data_dir, or see `tenure server remove --help`. Until then the loss of another server may stop the log")
 			}
 		}
 		before = now

@@ -33,7 +33,7 @@ func (n *Node) wireDuties() error {
 	if err != nil {
 		return err
 	}
-	cfg := duty.Config{NodeID: n.Config.Node.ID, TTL: n.Store.LeaseTTL(), Protocol: seat.Protocol, Local: n.local()}
+	cfg := duty.Config{NodeID: n.Config.Node.ID, TTL: n.Store.LeaseTTL(), Protocol: seat.Protocol, Local: n.local(), DeadOwners: n.deadOwners()}
 	shell := commands.New(n.gate.Log(n.Store), n.Store.Subjects(), self)
 	n.retire = duty.NewMailboxes(cfg, n.timings(), duty.MailboxesDeps{
 		Self: self, Leases: shell, Steps: shell, Boxes: n.cursorsOf(shell), Mail: n.mail, Fleet: n.sight(), EndJobs: n.wireJobRetirement(shell),

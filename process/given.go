@@ -81,6 +81,12 @@ type Given struct {
 	Runner func(company.Role) turn.Runner // runs a seat's turns; nil: the programs that the company names
 	Prune  time.Duration                  // between two prunings of renewals; 0: retention.tick
 
+	// LockDigest identifies the data directory's lock, "" if nothing does. Predecessors are the dead processes that
+	// held that lock, and whose leases may be taken at once.
+	LockDigest   string
+	Predecessors []events.Incarnation
+
+	server *broker.Server // nil on an external broker
 	tracer   tracing.Tracer
 	spoolDir string // for backups
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/clock"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/gateway"
+	"github.com/seat-tenure/tenure/internal/restart"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
@@ -31,10 +32,10 @@ const lockWait = 10 * time.Second
 // and the views.
 type machine struct {
 	Given
-	server  *broker.Server // nil on an external broker
-	closers []func()       // in the order in which they were opened
-	renew   []func()       // each reads a file again that may have been renewed
-	up      func()         // leaves the API's port to the node
+	runs    restart.Record
+	closers []func() // in the order in which they were opened
+	renew   []func() // each reads a file again that may have been renewed
+	up      func()   // leaves the API's port to the node
 }
 
 // open opens everything, or leaves nothing behind. The directory's lock comes before any store, and
@@ -73,6 +74,7 @@ func (m *machine) openDir(ctx context.Context) error {
 		return fmt.Errorf("data_dir %s: %w", m.Config.DataDir, plain.PathError(err))
 	}
 	ended, err := child.SweepLeftovers(ctx, m.Started, dir.ID)
+	m.findPredecessors(dir, err == nil)
 	if ended > 0 {
 		m.Log.Warn("leftover_children_ended", "processes", ended)
 	}

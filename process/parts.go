@@ -15,7 +15,6 @@ import (
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/plain"
-	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/seat"
@@ -36,7 +35,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 			Claim: n.Config.Seat.ClaimLimitPerSweep, Release: n.Config.Seat.ReleaseLimitPerSweep,
 			Adaptive: n.Config.Seat.Limits == "adaptive",
 		},
-		RunsSeats: slices.Contains(n.Config.Node.Roles, events.RoleSeats), Protocol: seat.Protocol, Local: n.local(),
+		RunsSeats: slices.Contains(n.Config.Node.Roles, events.RoleSeats), Protocol: seat.Protocol, Local: n.local(), DeadOwners: n.deadOwners(),
 	}
 	rows := broker.NewMemories(n.Store)
 	rows.Foreign = n.foreign.passed
@@ -108,14 +107,6 @@ func (n *Node) lasts(owner string) (left time.Duration, known bool) {
 	return n.host.Lasts(handle)
 }
 
-// local is the data directory's id under local coordination, else "".
-func (n *Node) local() string {
-	if n.Config.Coordination.Type == config.CoordinationLocal {
-		return n.DataDir
-	}
-	return ""
-}
-
 // newRoster makes what keeps this node on the company's newest revision.
 func (n *Node) newRoster() *roster.Keeper {
 	return roster.New(roster.Deps{
@@ -153,6 +144,8 @@ func (n *Node) newOperator() (*operate.Operator, error) {
 	n.bus = bus
 	n.learns()
 	return operate.New(operate.Deps{
+		LogServers: n.newLogServers(),
+
 		Self: n.self, Bus: bus, Host: n.host, Store: n.Store, Shell: n.shell, Views: n.Views,
 		Copy: answers{n}.Copy, Company: n.roster.Current, Lapsed: answers{n}.lapsed, Unseen: n.logClock.UnseenFor, Retire: n.retire.Retire,
 		Progress: n.progress, Mail: answers{n}, Memories: n.memories, Pauses: n.pauses, Jobs: n.jobAccess(), Now: n.Now, Log: n.Log,
@@ -206,6 +199,9 @@ func (n *Node) parts() []func(context.Context) error {
 	}
 	if n.Config.Clustered() {
 		parts = append(parts, n.twin.await, func(ctx context.Context) error { return watchCopies(ctx, n.Store, n.nodeIDs, n.Log) })
+	}
+	if n.Metrics != nil && n.operator.LogServers.Wanted > 1 {
+		parts = append(parts, n.operator.LogServers.Run)
 	}
 	if n.Hooks != nil {
 		parts = append(parts, n.serveHooks)

@@ -74,7 +74,9 @@ func Run(ctx context.Context, s Start) error {
 	}
 	defer hurryOnSignals(ctx, n, log)()
 	defer renewOnHangup(m, hangups)()
+	m.recordRun(n.self, false)
 	err = n.Run(ctx)
+	m.recordRun(n.self, err == nil)
 	m.close()
 	if err != nil {
 		log.Info("node_stopped", "node", cfg.Node.ID, "err", err)

@@ -288,7 +288,7 @@ func (h *Host) leavingOrHolds(handle string) bool {
 func (c Config) claim() commands.Claim {
 	return commands.Claim{
 		Preferred: c.NodeID, TTL: c.TTL, Protocol: c.Protocol,
-		Local: c.Local, DeadLocal: c.Local, // this boot has the directory's lock
+		Local: c.Local, DeadLocal: c.Local, DeadOwners: c.DeadOwners, // this boot has the directory's lock
 	}
 }
 

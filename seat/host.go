@@ -23,9 +23,11 @@ type Config struct {
 	TTL           time.Duration // the fleet's, in force (L7)
 	SweepInterval time.Duration // P5
 	Limits        Limits
-	Local         string // data directory's id under local coordination, else ""
+	Local         string // see events.LeaseClaimed
 	RunsSeats     bool   // the node has the role "seats"
 	Protocol      int    // of its leases: Protocol, but for tests of mixed fleets (V1)
+
+	DeadOwners *[]events.Incarnation // see commands.Claim
 }
 
 // Heartbeat is how often a holder renews at the latest (L7).

@@ -103,6 +103,9 @@ func (d drawing) machine(s *Step, uncounted bool) {
 	switch d.r.IntN(10) {
 	case 0, 1, 2:
 		s.Do, s.For = Crash, d.ms(1, 30_000)
+		if s.For.Milliseconds()%2 == 0 {
+			s.How, s.For = "in-place", s.For/10
+		}
 	case 3, 4, 5, 6:
 		s.Do, s.For = Stop, d.ms(1, 40_000)
 		if uncounted && d.r.IntN(2) == 0 {

@@ -74,6 +74,7 @@ func (w *world) befall(p *process, s sim.Step) {
 	faults := p.Conn.Faults
 	switch s.Do {
 	case sim.Crash:
+		p.crashedInPlace = s.How == "in-place"
 		p.kill()
 		w.after(s.For, func() { w.revive(s.Node) })
 	case sim.Leave:

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/restart"
 	"github.com/seat-tenure/tenure/part"
 	node "github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/nodetest"
@@ -37,6 +38,8 @@ type process struct {
 	// For the driver's goroutine alone.
 	stopped, uncounted bool
 	cuts, stales       int
+	runs               restart.Record
+	crashedInPlace     bool
 }
 
 // trouble is how something is to go wrong.
@@ -59,6 +62,7 @@ func (w *world) boot(id string) {
 		p.wire = &wire{Store: n.Conn, p: p, turns: writes{attempts: map[tenureOf]map[uint64]int{}, admitted: map[tenureOf][]uint64{}}}
 		p.log = &ears{Handler: g.Log.Handler(), p: p, heard: &heard{reran: map[string]int{}}}
 		g.Log, g.Store, g.Prune = slog.New(p.log), p.wire, pruneEvery
+		p.inherit(w.nodes[id], g)
 		p.connectSlack(g)
 		g.Sandboxes = &w.boxes
 		if p.old {

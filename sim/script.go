@@ -43,7 +43,7 @@ type Verb string
 // Verbs. What has a length ends by itself, so that a step can be left out of a
 // script without another one losing its meaning.
 const (
-	Crash   Verb = "crash"   // node is killed, and started anew after for
+	Crash   Verb = "crash"   // node is killed, and started anew after for; how=in-place: without a reboot
 	Stop    Verb = "stop"    // node stands still for that long; how=uncounted: and no clock of it shows
 	Cut     Verb = "cut"     // node is cut off from the broker for that long
 	Slow    Verb = "slow"    // each request of node takes for longer, times seconds long; how=answer: each answer to it

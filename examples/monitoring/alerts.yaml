@@ -25,6 +25,13 @@ groups:
         annotations:
           summary: 'The broker does not answer node {{ $labels.instance }}. Its seats move after a lease TTL.'
 
+      - alert: TenureLogReplicaMissing
+        expr: max(tenure_log_replicas_missing) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The event log lacks a replica, and may not survive the next loss. See `tenure server ls`.'
+
       - alert: TenureBrokerStoreStopped
         expr: tenure_broker_store_stopped == 1
         labels: {severity: critical}

@@ -256,6 +256,7 @@ type ComplexityRoot struct {
 		LeaseTTL      func(childComplexity int) int
 		Level         func(childComplexity int) int
 		LimitsReached func(childComplexity int) int
+		LogReplicas   func(childComplexity int) int
 		Nodes         func(childComplexity int) int
 		SeatCount     func(childComplexity int) int
 		Unplaceable   func(childComplexity int) int
@@ -349,6 +350,17 @@ type ComplexityRoot struct {
 		Why   func(childComplexity int) int
 	}
 
+	LogReplicas struct {
+		Current func(childComplexity int) int
+		Wanted  func(childComplexity int) int
+	}
+
+	LogServer struct {
+		Current func(childComplexity int) int
+		ID      func(childComplexity int) int
+		Online  func(childComplexity int) int
+	}
+
 	Mailbox struct {
 		AbsentSince    func(childComplexity int) int
 		AgentID        func(childComplexity int) int
@@ -438,41 +450,42 @@ type ComplexityRoot struct {
 	}
 
 	Mutation struct {
-		AddTask        func(childComplexity int, title string, text *string, owner *string, priority *int, labels []string, needs []string, op *string) int
-		AnswerJob      func(childComplexity int, id string, text string, launch *int, reason *string, dryRun *bool) int
-		ApplyCompany   func(childComplexity int, document string, expectedRevision *int, dryRun *bool, reason string) int
-		ApproveJob     func(childComplexity int, id string, reason *string, dryRun *bool) int
-		CancelJob      func(childComplexity int, id string, reason *string, dryRun *bool) int
-		ClaimTask      func(childComplexity int, as string, id *string, label *string, op *string) int
-		CordonNode     func(childComplexity int, id string, dryRun *bool, reason string) int
-		DeleteRecord   func(childComplexity int, kind string, id string, op *string, dryRun *bool, reason string) int
-		DenyJob        func(childComplexity int, id string, reason *string, dryRun *bool) int
-		DraftSkill     func(childComplexity int, name string, like []string) int
-		DrainNode      func(childComplexity int, id string, deadline *time.Duration, dryRun *bool, reason string) int
-		DropParked     func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		DropWaiting    func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		EvictNode      func(childComplexity int, id string, dryRun *bool, reason string) int
-		FenceSeat      func(childComplexity int, handle string, dryRun *bool, reason string) int
-		ForgetMemory   func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
-		MoveSeat       func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
-		PauseSeat      func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
-		PinSkill       func(childComplexity int, handle string, name string, pinned *bool, dryRun *bool, reason string) int
-		ReadmitNode    func(childComplexity int, id string, dryRun *bool, reason string) int
-		Reanchor       func(childComplexity int, from *string, fromLog *bool, dryRun *bool, reason string) int
-		ReleaseSeat    func(childComplexity int, handle string, dryRun *bool, reason string) int
-		ReplayParked   func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		RestoreSkill   func(childComplexity int, handle string, name string, dryRun *bool, reason string) int
-		ResumeSeat     func(childComplexity int, handle string, dryRun *bool, reason string) int
-		RetireMailbox  func(childComplexity int, handle string, now *bool, dryRun *bool, reason string) int
-		RetryJob       func(childComplexity int, id string, reason *string, dryRun *bool) int
-		RunIntegration func(childComplexity int, kind string) int
-		RunSchedule    func(childComplexity int, handle string, name string, id *string) int
-		SendMessage    func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) int
-		TeachSkill     func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
-		UncordonNode   func(childComplexity int, id string, dryRun *bool, reason string) int
-		UpdateTask     func(childComplexity int, id string, state *string, owner *string, priority *int, labels []string, title *string, text *string, note *string, version *int, op *string) int
-		UpgradeFleet   func(childComplexity int, dryRun *bool, reason *string) int
-		WritePage      func(childComplexity int, path string, text string, version *int, op *string) int
+		AddTask         func(childComplexity int, title string, text *string, owner *string, priority *int, labels []string, needs []string, op *string) int
+		AnswerJob       func(childComplexity int, id string, text string, launch *int, reason *string, dryRun *bool) int
+		ApplyCompany    func(childComplexity int, document string, expectedRevision *int, dryRun *bool, reason string) int
+		ApproveJob      func(childComplexity int, id string, reason *string, dryRun *bool) int
+		CancelJob       func(childComplexity int, id string, reason *string, dryRun *bool) int
+		ClaimTask       func(childComplexity int, as string, id *string, label *string, op *string) int
+		CordonNode      func(childComplexity int, id string, dryRun *bool, reason string) int
+		DeleteRecord    func(childComplexity int, kind string, id string, op *string, dryRun *bool, reason string) int
+		DenyJob         func(childComplexity int, id string, reason *string, dryRun *bool) int
+		DraftSkill      func(childComplexity int, name string, like []string) int
+		DrainNode       func(childComplexity int, id string, deadline *time.Duration, dryRun *bool, reason string) int
+		DropParked      func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		DropWaiting     func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		EvictNode       func(childComplexity int, id string, dryRun *bool, reason string) int
+		FenceSeat       func(childComplexity int, handle string, dryRun *bool, reason string) int
+		ForgetMemory    func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
+		MoveSeat        func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
+		PauseSeat       func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
+		PinSkill        func(childComplexity int, handle string, name string, pinned *bool, dryRun *bool, reason string) int
+		ReadmitNode     func(childComplexity int, id string, dryRun *bool, reason string) int
+		Reanchor        func(childComplexity int, from *string, fromLog *bool, dryRun *bool, reason string) int
+		ReleaseSeat     func(childComplexity int, handle string, dryRun *bool, reason string) int
+		RemoveLogServer func(childComplexity int, id string, dryRun *bool, reason string) int
+		ReplayParked    func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		RestoreSkill    func(childComplexity int, handle string, name string, dryRun *bool, reason string) int
+		ResumeSeat      func(childComplexity int, handle string, dryRun *bool, reason string) int
+		RetireMailbox   func(childComplexity int, handle string, now *bool, dryRun *bool, reason string) int
+		RetryJob        func(childComplexity int, id string, reason *string, dryRun *bool) int
+		RunIntegration  func(childComplexity int, kind string) int
+		RunSchedule     func(childComplexity int, handle string, name string, id *string) int
+		SendMessage     func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) int
+		TeachSkill      func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
+		UncordonNode    func(childComplexity int, id string, dryRun *bool, reason string) int
+		UpdateTask      func(childComplexity int, id string, state *string, owner *string, priority *int, labels []string, title *string, text *string, note *string, version *int, op *string) int
+		UpgradeFleet    func(childComplexity int, dryRun *bool, reason *string) int
+		WritePage       func(childComplexity int, path string, text string, version *int, op *string) int
 	}
 
 	Node struct {
@@ -633,6 +646,7 @@ type ComplexityRoot struct {
 		JobLog           func(childComplexity int, id string) int
 		Jobs             func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
 		LastCompletion   func(childComplexity int, handle string, eventID string) int
+		LogServers       func(childComplexity int) int
 		Mailbox          func(childComplexity int, handle string) int
 		Mailboxes        func(childComplexity int, filter *model.MailboxFilter, first *int, after *string) int
 		Memory           func(childComplexity int, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) int
@@ -1009,6 +1023,7 @@ type FleetResolver interface {
 
 	Unplaceable(ctx context.Context, obj *model.Fleet) ([]string, error)
 	LimitsReached(ctx context.Context, obj *model.Fleet) ([]*model.LimitReached, error)
+	LogReplicas(ctx context.Context, obj *model.Fleet) (*model.LogReplicas, error)
 }
 type MutationResolver interface {
 	RunIntegration(ctx context.Context, kind string) (*model.Integration, error)
@@ -1021,6 +1036,7 @@ type MutationResolver interface {
 	ReleaseSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error)
 	FenceSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error)
 	PauseSeat(ctx context.Context, handle string, stopTurn *bool, dryRun *bool, reason string) (model.OperationResult, error)
+	RemoveLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
 	UpgradeFleet(ctx context.Context, dryRun *bool, reason *string) (model.OperationResult, error)
 	ApplyCompany(ctx context.Context, document string, expectedRevision *int, dryRun *bool, reason string) (*model.ApplyResult, error)
 	RetireMailbox(ctx context.Context, handle string, now *bool, dryRun *bool, reason string) (model.OperationResult, error)
@@ -1076,6 +1092,7 @@ type QueryResolver interface {
 	PausedTurn(ctx context.Context, handle string, position model.Position) (*model.PausedTurn, error)
 	Company(ctx context.Context, revision *int) (*model.CompanyRevision, error)
 	Integrations(ctx context.Context) ([]*model.Integration, error)
+	LogServers(ctx context.Context) ([]*model.LogServer, error)
 	CompanyRevisions(ctx context.Context, first *int, after *string) (*model.CompanyRevisionConnection, error)
 	ExplainPlacement(ctx context.Context, handle string, without []string) (*model.PlacementExplanation, error)
 	Memory(ctx context.Context, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) (*model.MemoryConnection, error)
@@ -2013,6 +2030,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Fleet.LimitsReached(childComplexity), true
+	case "Fleet.logReplicas":
+		if e.ComplexityRoot.Fleet.LogReplicas == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Fleet.LogReplicas(childComplexity), true
 	case "Fleet.nodes":
 		if e.ComplexityRoot.Fleet.Nodes == nil {
 			break
@@ -2389,6 +2412,38 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.LimitReached.Why(childComplexity), true
+
+	case "LogReplicas.current":
+		if e.ComplexityRoot.LogReplicas.Current == nil {
+			break
+		}
+
+		return e.ComplexityRoot.LogReplicas.Current(childComplexity), true
+	case "LogReplicas.wanted":
+		if e.ComplexityRoot.LogReplicas.Wanted == nil {
+			break
+		}
+
+		return e.ComplexityRoot.LogReplicas.Wanted(childComplexity), true
+
+	case "LogServer.current":
+		if e.ComplexityRoot.LogServer.Current == nil {
+			break
+		}
+
+		return e.ComplexityRoot.LogServer.Current(childComplexity), true
+	case "LogServer.id":
+		if e.ComplexityRoot.LogServer.ID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.LogServer.ID(childComplexity), true
+	case "LogServer.online":
+		if e.ComplexityRoot.LogServer.Online == nil {
+			break
+		}
+
+		return e.ComplexityRoot.LogServer.Online(childComplexity), true
 
 	case "Mailbox.absentSince":
 		if e.ComplexityRoot.Mailbox.AbsentSince == nil {
@@ -2973,6 +3028,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.ReleaseSeat(childComplexity, args["handle"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.removeLogServer":
+		if e.ComplexityRoot.Mutation.RemoveLogServer == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_removeLogServer_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.RemoveLogServer(childComplexity, args["id"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
 	case "Mutation.replayParked":
 		if e.ComplexityRoot.Mutation.ReplayParked == nil {
 			break
@@ -3863,6 +3929,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.LastCompletion(childComplexity, args["handle"].(string), args["eventId"].(string)), true
+	case "Query.logServers":
+		if e.ComplexityRoot.Query.LogServers == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Query.LogServers(childComplexity), true
 	case "Query.mailbox":
 		if e.ComplexityRoot.Query.Mailbox == nil {
 			break
@@ -5784,6 +5856,8 @@ type Query {
   ): CompanyRevision
   "The company's integrations, by kind. Their results are read from the log's leader."
   integrations: [Integration!]
+  "The embedded servers of the event log, by id. It needs no quorum. Refused with NOT_EMBEDDED by a node that hosts none."
+  logServers: [LogServer!]
   "Revisions of the company, newest first."
   companyRevisions(
     "How many at most, 1 to 500."
@@ -6189,6 +6263,15 @@ type Mutation {
     "Judge it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
+    reason: String!
+  ): OperationResult!
+  "Removes a dead server from the embedded cluster, and moves its replicas to the replacement. Refused with UNKNOWN_SERVER, SERVER_ONLINE, TOO_FEW_SERVERS, NO_QUORUM or NOT_EMBEDDED."
+  removeLogServer(
+    "Id of the server."
+    id: ID!
+    "Say what it would do, and change nothing."
+    dryRun: Boolean = false
+    "The reason, which the node logs: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
   "Raises the fleet's feature level to the highest that this node supports. It cannot be undone; repeating it changes nothing. Refused with OLDER_NODE while an older build has a live presence or seat, and with NO_COMPANY before the first revision."
@@ -6691,10 +6774,30 @@ type Fleet {
   unplaceable: [ID!]!
   "Up to 10 caps that are exhausted, and up to 10 mail loops that were stopped in the last 24 hours. Always as of now; null while that is not known."
   limitsReached: [LimitReached!]
+  "Whether the event log has all its replicas. Always as of now; null if it is not replicated."
+  logReplicas: LogReplicas
   "How long a lease lasts without a renewal."
   leaseTtl: Duration!
   "The fleet's feature level. Features above it are refused with NEEDS_UPGRADE; upgradeFleet raises it."
   level: Int!
+}
+
+"An embedded server of the event log."
+type LogServer {
+  "The id of its node, or NATS' hash of that id if the name is not known."
+  id: ID!
+  "Whether it answered this node within two seconds."
+  online: Boolean!
+  "Whether it keeps up with every stream; null while a stream has no leader."
+  current: Boolean
+}
+
+"The replicas of the event log."
+type LogReplicas {
+  "How many each stream should have."
+  wanted: Int!
+  "How many keep up, of the stream that has the fewest; null while a stream has no leader."
+  current: Int
 }
 
 "A cap that is exhausted, or a mail loop that was stopped."
@@ -8609,6 +8712,8 @@ func (ec *executionContext) childFields_Fleet(ctx context.Context, field graphql
 		return ec.fieldContext_Fleet_unplaceable(ctx, field)
 	case "limitsReached":
 		return ec.fieldContext_Fleet_limitsReached(ctx, field)
+	case "logReplicas":
+		return ec.fieldContext_Fleet_logReplicas(ctx, field)
 	case "leaseTtl":
 		return ec.fieldContext_Fleet_leaseTtl(ctx, field)
 	case "level":
@@ -8765,6 +8870,28 @@ func (ec *executionContext) childFields_LimitReached(ctx context.Context, field 
 		return ec.fieldContext_LimitReached_why(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type LimitReached", field.Name)
+}
+
+func (ec *executionContext) childFields_LogReplicas(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "wanted":
+		return ec.fieldContext_LogReplicas_wanted(ctx, field)
+	case "current":
+		return ec.fieldContext_LogReplicas_current(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type LogReplicas", field.Name)
+}
+
+func (ec *executionContext) childFields_LogServer(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "id":
+		return ec.fieldContext_LogServer_id(ctx, field)
+	case "online":
+		return ec.fieldContext_LogServer_online(ctx, field)
+	case "current":
+		return ec.fieldContext_LogServer_current(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type LogServer", field.Name)
 }
 
 func (ec *executionContext) childFields_Mailbox(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -10736,6 +10863,36 @@ func (ec *executionContext) field_Mutation_releaseSeat_args(ctx context.Context,
 		return nil, err
 	}
 	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["dryRun"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "reason",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["reason"] = arg2
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_removeLogServer_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg0
 	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
 		func(ctx context.Context, v any) (*bool, error) {
 			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
@@ -16071,6 +16228,38 @@ func (ec *executionContext) fieldContext_Fleet_limitsReached(_ context.Context, 
 	return fc, nil
 }
 
+func (ec *executionContext) _Fleet_logReplicas(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Fleet_logReplicas(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Fleet().LogReplicas(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.LogReplicas) graphql.Marshaler {
+			return ec.marshalOLogReplicas2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLogReplicas(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Fleet_logReplicas(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Fleet",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_LogReplicas(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Fleet_leaseTtl(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -17485,6 +17674,121 @@ func (ec *executionContext) _LimitReached_why(ctx context.Context, field graphql
 }
 func (ec *executionContext) fieldContext_LimitReached_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("LimitReached", field, false, false, "String")
+}
+
+func (ec *executionContext) _LogReplicas_wanted(ctx context.Context, field graphql.CollectedField, obj *model.LogReplicas) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_LogReplicas_wanted(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Wanted, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_LogReplicas_wanted(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("LogReplicas", field, false, false, "Int")
+}
+
+func (ec *executionContext) _LogReplicas_current(ctx context.Context, field graphql.CollectedField, obj *model.LogReplicas) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_LogReplicas_current(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Current, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int) graphql.Marshaler {
+			return ec.marshalOInt2ᚖint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_LogReplicas_current(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("LogReplicas", field, false, false, "Int")
+}
+
+func (ec *executionContext) _LogServer_id(ctx context.Context, field graphql.CollectedField, obj *model.LogServer) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_LogServer_id(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_LogServer_id(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("LogServer", field, false, false, "ID")
+}
+
+func (ec *executionContext) _LogServer_online(ctx context.Context, field graphql.CollectedField, obj *model.LogServer) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_LogServer_online(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Online, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_LogServer_online(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("LogServer", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _LogServer_current(ctx context.Context, field graphql.CollectedField, obj *model.LogServer) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_LogServer_current(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Current, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *bool) graphql.Marshaler {
+			return ec.marshalOBoolean2ᚖbool(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_LogServer_current(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("LogServer", field, false, false, "Boolean")
 }
 
 func (ec *executionContext) _Mailbox_handle(ctx context.Context, field graphql.CollectedField, obj *model.Mailbox) (ret graphql.Marshaler) {
@@ -19312,6 +19616,50 @@ func (ec *executionContext) fieldContext_Mutation_pauseSeat(ctx context.Context,
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Mutation_pauseSeat_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_removeLogServer(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_removeLogServer(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().RemoveLogServer(ctx, fc.Args["id"].(string), fc.Args["dryRun"].(*bool), fc.Args["reason"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.OperationResult) graphql.Marshaler {
+			return ec.marshalNOperationResult2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐOperationResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_removeLogServer(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type OperationResult does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_removeLogServer_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -23602,6 +23950,38 @@ func (ec *executionContext) fieldContext_Query_integrations(_ context.Context, f
 		IsResolver: true,
 		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 			return ec.childFields_Integration(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_logServers(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_logServers(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Query().LogServers(ctx)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.LogServer) graphql.Marshaler {
+			return ec.marshalOLogServer2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLogServerᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Query_logServers(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_LogServer(ctx, field)
 		},
 	}
 	return fc, nil
@@ -32804,6 +33184,12 @@ func (ec *executionContext) _Fleet(ctx context.Context, sel ast.SelectionSet, ob
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Fleet_limitsReached(ctx, field, obj)
 				})
+		case "logReplicas":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Fleet_logReplicas(ctx, field, obj)
+				})
 		case "leaseTtl":
 			out.Values[i] = ec._Fleet_leaseTtl(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
@@ -33382,6 +33768,87 @@ func (ec *executionContext) _LimitReached(ctx context.Context, sel ast.Selection
 		case "why":
 			out.Values[i] = ec._LimitReached_why(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var logReplicasImplementors = []string{"LogReplicas"}
+
+func (ec *executionContext) _LogReplicas(ctx context.Context, sel ast.SelectionSet, obj *model.LogReplicas) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, logReplicasImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("LogReplicas")
+		case "wanted":
+			out.Values[i] = ec._LogReplicas_wanted(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "current":
+			out.Values[i] = ec._LogReplicas_current(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var logServerImplementors = []string{"LogServer"}
+
+func (ec *executionContext) _LogServer(ctx context.Context, sel ast.SelectionSet, obj *model.LogServer) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, logServerImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("LogServer")
+		case "id":
+			out.Values[i] = ec._LogServer_id(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "online":
+			out.Values[i] = ec._LogServer_online(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "current":
+			out.Values[i] = ec._LogServer_current(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:
@@ -34069,6 +34536,13 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 		case "pauseSeat":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_pauseSeat(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "removeLogServer":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_removeLogServer(ctx, field)
 			})
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
@@ -35326,6 +35800,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, false,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_integrations(ctx, field)
+				})
+		case "logServers":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_logServers(ctx, field)
 				})
 		case "companyRevisions":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
@@ -38615,6 +39095,14 @@ func (ec *executionContext) marshalNLimitReached2ᚖgithubᚗcomᚋseatᚑtenure
 	return ec._LimitReached(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNLogServer2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLogServer(ctx context.Context, sel ast.SelectionSet, v *model.LogServer) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "LogServer!")
+		return graphql.Null
+	}
+	return ec._LogServer(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNMailbox2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMailbox(ctx context.Context, sel ast.SelectionSet, v *model.Mailbox) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "Mailbox!")
@@ -40119,6 +40607,32 @@ func (ec *executionContext) marshalOLimitReached2ᚕᚖgithubᚗcomᚋseatᚑten
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
 		return ec.marshalNLimitReached2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLimitReached(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalOLogReplicas2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLogReplicas(ctx context.Context, sel ast.SelectionSet, v *model.LogReplicas) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._LogReplicas(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalOLogServer2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLogServerᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.LogServer) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNLogServer2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLogServer(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {

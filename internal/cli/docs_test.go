@@ -276,6 +276,9 @@ func TestDocsAreTrue(t *testing.T) {
 			for _, b := range bad {
 				t.Errorf("%s: %s", page, b)
 			}
+			if page == threeServersPage {
+				continue // TestThreeServers follows it
+			}
 			t.Run(filepath.Base(page), func(t *testing.T) {
 				t.Parallel()
 				r := newDocsRun(t)

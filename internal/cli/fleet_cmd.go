@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -26,11 +28,13 @@ type apiFleet struct {
 	Unplaceable []string `json:"unplaceable"`
 	// Failing are the first seats whose newest turn failed; nil while nobody can tell.
 	Failing []apiSeat `json:"failing"`
+	// LogReplicas is nil if the event log is not replicated.
+	LogReplicas *model.LogReplicas `json:"logReplicas,omitempty"`
 	// LimitsReached are exhausted caps and stopped loops.
 	LimitsReached []limitReached `json:"limitsReached,omitempty"`
 }
 
-const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` } limitsReached { seats why } seatCount heldCount leaseTtl level } }`
+const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` } limitsReached { seats why } logReplicas { wanted current } seatCount heldCount leaseTtl level } }`
 
 // Asked alone: while one node may be alive or not, this part cannot be seen, and
 // must not take the rest of the fleet with it.
@@ -163,7 +167,7 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 		{"failing", failing},
 		{"unplaceable", unplaceable},
 		{"lease", ttl},
-	}, append(f.levelRows(), limitRows(f.LimitsReached)...)...))
+	}, slices.Concat(replicaRows(f.LogReplicas), f.levelRows(), limitRows(f.LimitsReached))...))
 	if err != nil || len(f.Nodes) == 0 {
 		return err
 	}

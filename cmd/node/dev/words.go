@@ -117,7 +117,7 @@ func (r *fleetRun) obituary(c *child) string {
 		}
 		how := c.cmd.ProcessState.String()
 		return fmt.Sprintf("%s has ended (%s) and is not restarted; the others take its seats while two of %s run. To bring it back, in another terminal:\n\n  %s run --config %s\n\n"+
-			"It claims seats once the lease of its dead run is over, and logs node_id_in_use until then. It is yours to stop: Ctrl-C here does not end it.\n\n",
+			"It takes its share of the seats again. It is yours to stop: Ctrl-C here does not end it.\n\n",
 			n.id, how, r.carriers(), shellQuote(os.Args[0]), shellQuote(n.file))
 	}
 	return ""

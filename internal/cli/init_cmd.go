@@ -1,0 +1,117 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/examples"
+	"github.com/seat-tenure/tenure/internal/setup"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+	"github.com/seat-tenure/tenure/roster"
+)
+
+type initFlags struct {
+	servers               []string
+	company, add, replace string
+}
+
+func (c *cli) initCommand() *cobra.Command {
+	var f initFlags
+	cmd := &cobra.Command{
+		Use:        "init DIR",
+		SuggestFor: []string{"setup", "bootstrap"},
+		Short:      "write the files of a new fleet, with tokens and certificates",
+		Long: `Writes a directory DIR/ID for each of three or five servers. Copy each to its machine, and
+run the node in it. Without --server it writes node-0, on loopback and without TLS.
+
+PORT, 8420 by default, is the API's. Clients of the event log use PORT+1, and the servers
+reach each other on PORT+2. Whoever reaches PORT+1 can send mail to seats.
+
+DIR must be new or empty. Keep it: it has admin.token, and the authority (ca.pem, ca.key)
+that --add needs to issue a replacement server. Certificates are valid for five years.`,
+		Example: "  tenure init laptop\n" +
+			"  tenure init fleet --server a=10.0.0.1 --server b=10.0.0.2 --server c=10.0.0.3\n" +
+			"  tenure init fleet --add d=10.0.0.4 --replace c",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 1 {
+				return exit.Usagef("expected one directory, got %d; usage: %s", len(args), usage(cmd))
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			write := c.initFleet
+			if cmd.Flags().Changed("add") {
+				write = c.initReplacement
+			}
+			result, err := write(args[0], f)
+			if err != nil {
+				return err
+			}
+			return c.printInit(cmd, result, f.replace)
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringSliceVar(&f.servers, "server", nil, "a server, as `ID=HOST[:PORT]`; repeat it for each")
+	flags.StringVar(&f.company, "company", "", "company `file` to give each node, in place of six seats that echo their mail")
+	flags.StringVar(&f.add, "add", "", "a replacement server for the fleet in DIR, as `ID=HOST[:PORT]`")
+	flags.StringVar(&f.replace, "replace", "", "the `id` of the server that it replaces")
+	cmd.MarkFlagsRequiredTogether("add", "replace")
+	cmd.MarkFlagsMutuallyExclusive("add", "server")
+	cmd.MarkFlagsMutuallyExclusive("add", "company")
+	return cmd
+}
+
+func (c *cli) initFleet(dir string, f initFlags) (_ setup.Result, err error) {
+	servers := make([]setup.Server, len(f.servers))
+	for i, text := range f.servers {
+		if servers[i], err = setup.ParseServer(text); err != nil {
+			return setup.Result{}, err
+		}
+	}
+	if f.company == "" {
+		return setup.Init(dir, servers, examples.FleetCompany, c.now())
+	}
+	doc, err := roster.ReadDocument(f.company)
+	if err != nil {
+		return setup.Result{}, err
+	}
+	if _, _, err := roster.Pack(doc.Name, doc.Text); err != nil {
+		return setup.Result{}, &exit.Error{Code: exit.BadConfig, Err: err}
+	}
+	return setup.Init(dir, servers, doc.Text, c.now())
+}
+
+func (c *cli) initReplacement(dir string, f initFlags) (setup.Result, error) {
+	added, err := setup.ParseServer(f.add)
+	if err != nil {
+		return setup.Result{}, err
+	}
+	return setup.Replace(dir, f.replace, added, c.now())
+}
+
+func (c *cli) printInit(cmd *cobra.Command, r setup.Result, replaced string) error {
+	out := c.output(cmd)
+	if out.format != formatText {
+		return out.json(r)
+	}
+	var rows [][]string
+	for _, n := range r.Nodes {
+		rows = append(rows, []string{n.ID, plain.Text(n.Config), n.API})
+	}
+	if err := out.table([]string{"NODE", "CONFIG", "API"}, rows); err != nil {
+		return err
+	}
+	w := cmd.ErrOrStderr()
+	fmt.Fprint(w, "\nStart each node in its directory:\n  tenure run --config node.yaml --company company.yaml\n")
+	if replaced != "" {
+		fmt.Fprintf(w, "Then run `tenure server remove %s`, and give the other servers their updated node.yaml.\n", replaced)
+		return nil
+	}
+	fmt.Fprintf(w, "For commands, set:\n  TENURE_ADDR=%s\n  TENURE_TOKEN_FILE=%s\n", r.Nodes[0].API, plain.Text(r.TokenFile))
+	if r.CAFile != nil {
+		fmt.Fprintf(w, "  SSL_CERT_FILE=%s\nOpen the two ports after the API's to the fleet only: the first takes mail without a token.\n", plain.Text(*r.CAFile))
+	}
+	return nil
+}

@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/plain"
+)
+
+func (c *cli) serverCommand() *cobra.Command {
+	var a act
+	remove := &cobra.Command{
+		Use:   "remove ID",
+		Short: "remove a dead server from the event log's cluster",
+		Long: `Takes a dead server's vote away and moves its replicas to the replacement, which must be
+running. Afterwards update stream.cluster.routes on the other servers, and wipe the old disk:
+a server started from it could rejoin. It needs a token with the role admin.
+
+Refusals: UNKNOWN_SERVER, SERVER_ONLINE, TOO_FEW_SERVERS (start the replacement first),
+NO_QUORUM (restore a backup instead), NOT_EMBEDDED (ask a node that hosts a server).`,
+		Example: "  tenure server remove node-3 --dry-run\n  tenure server remove node-3 --reason 'disk failed'",
+		Args:    oneNode,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.operate(cmd, &a, "remove server "+plain.Text(args[0]), "removeLogServer", map[string]any{"id": args[0]})
+		},
+	}
+	a.add(remove)
+	return group(&cobra.Command{
+		Use:     "server",
+		Short:   "the embedded servers that host the event log",
+		Long:    "Three or five nodes of a fleet each host a server with a replica of the event log. A server\nhas the id of its node.",
+		Example: "  tenure server ls",
+	}, &cobra.Command{
+		Use:   "ls",
+		Short: "list the servers, and whether each is online and current",
+		Long: `A server is online if it answers the node that you ask within two seconds, and current if it
+keeps up with every stream. That is unknown while a stream has no leader.`,
+		Example: "  tenure server ls\n  tenure server ls -o json",
+		Args:    noArgs,
+		RunE:    c.listServers,
+	}, remove)
+}
+
+func (c *cli) listServers(cmd *cobra.Command, _ []string) error {
+	cl, err := c.client(cmd)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	got, err := client.Ask[struct {
+		Servers []model.LogServer `json:"servers"`
+	}](cmd.Context(), cl, `query { servers: logServers { id online current } }`, nil)
+	if err != nil {
+		return err
+	}
+	out := c.output(cmd)
+	if out.format != formatText {
+		return listing[model.LogServer]{whole: got, items: got.Servers}.write(out)
+	}
+	words := map[bool]string{true: "yes", false: "no"}
+	var rows [][]string
+	for _, s := range got.Servers {
+		current := unknown
+		if s.Current != nil {
+			current = words[*s.Current]
+		}
+		rows = append(rows, []string{plain.Text(s.ID), words[s.Online], current})
+	}
+	return out.table([]string{"SERVER", "ONLINE", "CURRENT"}, rows)
+}
+
+// replicaRows returns the row of `tenure fleet` about a replicated event log.
+func replicaRows(r *model.LogReplicas) [][]string {
+	if r == nil {
+		return nil
+	}
+	text := fmt.Sprintf("%s of %d current", known(r.Current), r.Wanted)
+	if r.Current == nil || *r.Current < r.Wanted {
+		text += "; see `tenure server ls`"
+	}
+	return [][]string{{"replicas", text}}
+}

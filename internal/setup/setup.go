@@ -1,0 +1,191 @@
+// Package setup writes the files of a new fleet: node files, tokens, and certificates from an authority of its own.
+// It checks everything before it writes, and removes what it wrote if it fails.
+package setup
+
+import (
+	"bytes"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+	"github.com/seat-tenure/tenure/process/config"
+)
+
+const (
+	caFile      = "ca.pem"
+	caKeyFile   = "ca.key"
+	adminFile   = "admin.token"
+	serversFile = "servers.txt" // ID=HOST:PORT a line: routes do not say which server they lead to
+
+	nodeFile    = "node.yaml"
+	companyFile = "company.yaml"
+	tokensFile  = "tokens"
+	certFile    = "node.pem"
+	keyFile     = "node.key"
+)
+
+// Result says where the files are.
+type Result struct {
+	Nodes     []Node  `json:"nodes"`
+	TokenFile string  `json:"tokenFile"`
+	CAFile    *string `json:"caFile"` // nil without TLS
+}
+
+// Node is a node whose directory was written.
+type Node struct {
+	ID     string `json:"id"`
+	Config string `json:"config"`
+	API    string `json:"api"`
+}
+
+// fleet is what all nodes have in common.
+type fleet struct {
+	servers         []Server // none for a single node
+	base            config.Config
+	secret          *url.Userinfo
+	authority       keyPair
+	company, tokens []byte
+}
+
+// files holds contents by relative path.
+type files map[string][]byte
+
+// Init writes a fleet into dir, which must be empty or missing. Without servers it is one node on loopback.
+func Init(dir string, servers []Server, company []byte, now time.Time) (Result, error) {
+	if n := len(servers); n != 0 && n != 3 && n != 5 {
+		return Result{}, exit.Usagef("got %s; name 3 or 5, or none for a single node", plain.Count(n, "server"))
+	}
+	if err := errors.Join(checkDistinct(servers), checkEmpty(dir)); err != nil {
+		return Result{}, err
+	}
+	token := rand.Text()
+	f := fleet{servers: servers, base: config.Default(), company: company, tokens: []byte("admin:" + token + " admin\n")}
+	f.base.API.Tokens = tokensFile
+	out := files{adminFile: []byte(token + "\n")}
+	if len(servers) == 0 {
+		return f.write(dir, out, now, Server{ID: f.base.Node.ID, Host: "127.0.0.1", Port: defaultPort})
+	}
+	var err error
+	if f.authority, err = newAuthority(now); err != nil {
+		return Result{}, err
+	}
+	f.secret = url.UserPassword("node", rand.Text())
+	f.base.Stream.Cluster.Name, f.base.Stream.Replicas = "tenure", len(servers)
+	f.base.Coordination.Type = config.CoordinationEmbeddedKV
+	out[caFile], out[caKeyFile], out[serversFile] = f.authority.cert, f.authority.key, f.list()
+	return f.write(dir, out, now, servers...)
+}
+
+func checkEmpty(dir string) error {
+	switch entries, err := os.ReadDir(dir); {
+	case dir == "":
+		return exit.Usagef("the directory's name is empty")
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return exit.Usagef("%s: %w; name a new or empty directory", dir, plain.PathError(err))
+	case len(entries) > 0:
+		return exit.Usagef("%s is not empty, and nothing in it is overwritten; choose another name", dir)
+	}
+	return nil
+}
+
+func (f fleet) list() (text []byte) {
+	for _, s := range f.servers {
+		text = fmt.Appendln(text, s)
+	}
+	return text
+}
+
+func (f fleet) route(s Server) string {
+	return (&url.URL{Scheme: "nats-route", User: f.secret, Host: s.addr(routePort)}).String()
+}
+
+func (f fleet) config(s Server) config.Config {
+	c := f.base
+	c.Node.ID, c.API.Listen = s.ID, s.listen(apiPort)
+	if len(f.servers) == 0 {
+		return c
+	}
+	c.API.TLS = config.TLSSection{Cert: certFile, Key: keyFile}
+	c.Stream.TLS = config.StreamTLSSection{Cert: certFile, Key: keyFile, CA: caFile}
+	c.Stream.Listen, c.Stream.Cluster.Listen, c.Stream.Cluster.Routes = s.listen(clientPort), s.listen(routePort), nil
+	for _, peer := range f.servers {
+		c.Stream.Cluster.Routes = append(c.Stream.Cluster.Routes, f.route(peer))
+	}
+	return c
+}
+
+// render returns a node file with the main keys and all that differ from their defaults.
+func render(c config.Config) []byte {
+	yaml := func(c config.Config, paths ...string) []byte {
+		var b bytes.Buffer
+		_ = config.Write(&b, c, paths, map[string]string{ // a buffer does not fail
+			"node.id":       "never change it",
+			"data_dir":      "paths are relative to the working directory: run the node in this one",
+			"stream.listen": "whoever reaches this port can send mail to seats",
+		})
+		return b.Bytes()
+	}
+	changed := slices.DeleteFunc(config.Paths(), func(path string) bool { return bytes.Equal(yaml(c, path), yaml(config.Default(), path)) })
+	return yaml(c, append(changed, "node.id", "data_dir", "api.listen")...)
+}
+
+// write adds the nodes' directories to out, and writes it.
+func (f fleet) write(dir string, out files, now time.Time, nodes ...Server) (Result, error) {
+	result := Result{TokenFile: filepath.Join(dir, adminFile)}
+	for _, s := range nodes {
+		own, scheme := files{nodeFile: render(f.config(s)), companyFile: f.company, tokensFile: f.tokens}, "http://"
+		if len(f.servers) > 0 {
+			pair, err := issue(f.authority, s, now)
+			if err != nil {
+				return Result{}, err
+			}
+			own[caFile], own[certFile], own[keyFile] = f.authority.cert, pair.cert, pair.key
+			scheme, result.CAFile = "https://", new(filepath.Join(dir, caFile))
+		}
+		for name, content := range own {
+			out[filepath.Join(s.ID, name)] = content
+		}
+		result.Nodes = append(result.Nodes, Node{ID: s.ID, Config: filepath.Join(dir, s.ID, nodeFile), API: scheme + s.addr(apiPort)})
+	}
+	return result, out.create(dir)
+}
+
+// create writes all files or none, and overwrites none.
+func (all files) create(dir string) (err error) {
+	var created []string
+	defer func() {
+		if err == nil {
+			return
+		}
+		for _, name := range created {
+			for ; name != "."; name = filepath.Dir(name) {
+				_ = os.Remove(filepath.Join(dir, name)) // a directory goes with its last file
+			}
+		}
+	}()
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			return err
+		}
+		file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return err
+		}
+		created = append(created, name)
+		_, err = file.Write(all[name])
+		if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
