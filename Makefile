@@ -82,6 +82,11 @@ package-test: ## as root, on a machine without Tenure: installs the package, use
 	tools/dist .cache/dist '$(VERSION)' "$$(dpkg --print-architecture)"
 	tools/deb/test .cache/dist
 
+.PHONY: portable
+portable: ## compiles for macOS, and tests its process handling here
+	CGO_ENABLED=0 GOOS=darwin GOARCH=arm64 go build -buildvcs=false -o /dev/null ./cmd/tenure
+	CGO_ENABLED=0 go test -tags tenure_portable -timeout 2m -v -run Portable ./child | tools/expect '^--- PASS: TestPortableEnds'
+
 .PHONY: run
 run: build ## build, then one node on this machine with its data in ./data
 	bin/tenure dev --data-dir ./data
@@ -242,7 +247,7 @@ ci: ## all that must pass before a change lands, in less than 45 minutes
 	@$(STAGE) robust $(CI_ROBUST) $(MAKE) --no-print-directory robust-budget
 	@$(STAGE) agents $(CI_AGENTS) $(MAKE) --no-print-directory agents
 	@$(STAGE) web $(CI_WEB) $(MAKE) --no-print-directory web-test
-	@$(STAGE) compat $(CI_COMPAT) $(MAKE) --no-print-directory compat
+	@$(STAGE) compat $(CI_COMPAT) $(MAKE) --no-print-directory compat portable
 
 .PHONY: clean
 clean: ## remove what was built, tools and lint cache too; ./data stays

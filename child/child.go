@@ -4,7 +4,7 @@
 // when the node dies. Started remembers every program until nothing of it runs any more. What cannot be
 // ended is reported as ErrAlive, never guessed.
 //
-// The package needs Linux: parent-death signals, child subreapers, pidfds. A program that changes its
+// Its guarantees need Linux: parent-death signals, child subreapers, pidfds. A program that changes its
 // user id may be beyond this process's right to signal it, which ends as ErrAlive.
 package child
 
@@ -26,6 +26,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/platform"
 )
 
 const (
@@ -222,10 +224,15 @@ func notFound(program string, err error) error {
 	return fmt.Errorf("%w; %s, or correct the company document", err, do)
 }
 
-// path returns where the program is on this machine.
+var errNeedsLinux = errors.New("`user`, `limits` and `confine` need Linux; remove them from the role")
+
+// path returns where the program is on this machine, if it can run here.
 func (p Program) path() (string, error) {
 	if len(p.Command) == 0 || p.Command[0] == "" {
 		return "", errors.New("no program is named")
+	}
+	if platform.Portable && (p.User != nil || p.Confined != nil || p.Limits != Limits{}) {
+		return "", errNeedsLinux
 	}
 	path, err := find(p.Command[0])
 	if err != nil {

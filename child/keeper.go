@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/seat-tenure/tenure/internal/platform"
 )
 
 // A keeper is a small process between the node and one program at a time. It is this same
@@ -90,7 +92,8 @@ func KeepIfAsked() {
 // so a child's pid stays the child's while it is looked at.
 type keeper struct {
 	status  *os.File
-	program int // pid, 0 once it was reaped
+	program int     // pid, 0 once it was reaped
+	leader  process // the program, also after that
 	lease   leaseEnd
 	killing bool
 	empty   bool // the kernel says there is no child left
@@ -112,7 +115,7 @@ func serve() {
 
 func receivePipes() ([]int, error) {
 	rights := make([]byte, unix.CmsgSpace(4*keeperPipes))
-	_, n, _, _, err := unix.Recvmsg(keeperSocket, make([]byte, 1), rights, unix.MSG_CMSG_CLOEXEC)
+	_, n, _, _, err := unix.Recvmsg(keeperSocket, make([]byte, 1), rights, recvFlags)
 	if err != nil {
 		return nil, err
 	}
@@ -120,13 +123,19 @@ func receivePipes() ([]int, error) {
 	if err != nil || len(messages) == 0 {
 		return nil, err
 	}
-	return unix.ParseUnixRights(&messages[0])
+	fds, err := unix.ParseUnixRights(&messages[0])
+	if platform.Portable {
+		for _, fd := range fds {
+			unix.CloseOnExec(fd)
+		}
+	}
+	return fds, err
 }
 
 // keep starts a program, unless the keeper is unfit, and returns when nothing of it is left.
 func keep(t terms, fds []int, changed <-chan os.Signal, unfit error) {
 	lease, err := newLeaseEnd()
-	defer lease.file.Close()
+	defer lease.close()
 	k := &keeper{status: os.NewFile(uintptr(fds[keeperStatus]), "status"), lease: lease}
 	defer k.status.Close()
 	if err = errors.Join(unfit, err, unix.SetNonblock(fds[keeperControl], true)); err == nil {
@@ -146,6 +155,7 @@ func keep(t terms, fds []int, changed <-chan os.Signal, unfit error) {
 		return
 	}
 	p, _ := readProcess(k.program) // hidden where it became another user's already
+	k.leader = process{pid: k.program, start: p.start}
 	k.say(statusUp, k.program, p.start)
 	done := make(chan struct{})
 	defer close(done)
@@ -157,12 +167,8 @@ func prepare() (changed <-chan os.Signal, err error) {
 	// The program must not inherit the socket of the keeper, nor files that were open
 	// when the node was started.
 	unix.CloseOnExec(keeperSocket)
-	err = unix.CloseRange(keeperSocket+1, ^uint(0)>>1, unix.CLOSE_RANGE_CLOEXEC)
-	if err != nil && !errors.Is(err, unix.ENOSYS) && !errors.Is(err, unix.EINVAL) {
-		return nil, fmt.Errorf("close what was inherited: %w", err)
-	}
-	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
-		return nil, fmt.Errorf("become a child subreaper: %w", err)
+	if err := isolateKeeper(); err != nil {
+		return nil, err
 	}
 	// A stop meant for the whole service must reach the program, not take the
 	// keeper away first. Caught instead of ignored: a program would inherit the
@@ -225,6 +231,7 @@ func (k *keeper) run(changed <-chan os.Signal, orders <-chan order) {
 			k.say(statusAlive)
 			pause = KillLimit
 		case <-again:
+			k.reap()
 		}
 		if k.empty {
 			k.say(statusClean)
@@ -251,6 +258,10 @@ func (k *keeper) reap() {
 			continue
 		case errors.Is(err, unix.ECHILD):
 			k.empty = true
+			if platform.Portable { // orphans are not the keeper's children
+				left, err := k.remaining()
+				k.empty = err == nil && len(left) == 0
+			}
 			return
 		case err != nil || pid == 0:
 			return
@@ -274,13 +285,19 @@ func (k *keeper) kill() {
 		// The whole group at one instant: a fork bomb gets no turn in between.
 		_ = unix.Kill(-k.program, unix.SIGKILL)
 	}
-	table, err := processTable()
-	if err != nil {
-		return
-	}
-	for _, p := range descendants(table, os.Getpid()) {
+	left, _ := k.remaining()
+	for _, p := range left {
 		signalProcess(p, unix.SIGKILL)
 	}
+}
+
+// remaining lists what is below the keeper or, without a subreaper, in the program's session and below that.
+func (k *keeper) remaining() ([]process, error) {
+	table, err := processTable()
+	if platform.Portable {
+		return living(table, k.leader, nil, hidden), err
+	}
+	return descendants(table, os.Getpid()), err
 }
 
 // say reports to the node. A node that is gone reads nothing, and that is fine.

@@ -2,7 +2,6 @@ package child
 
 import (
 	"encoding/binary"
-	"fmt"
 	"os"
 	"sync"
 	"time"
@@ -95,33 +94,6 @@ func (o order) until() time.Duration { return time.Duration(binary.LittleEndian.
 // sinceBoot is a clock that the node and its keepers share. It also runs while the machine is suspended.
 func sinceBoot() time.Duration {
 	var t unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t) // every Linux has it
+	_ = unix.ClockGettime(bootClock, &t) // every supported kernel has it
 	return time.Duration(t.Nano())
-}
-
-// leaseEnd tells a keeper that the lease is over. It is a timer of the kernel, because Go's timers
-// stop while the machine is suspended: the program would work on beside its successor.
-type leaseEnd struct {
-	timer int
-	file  *os.File        // of timer
-	over  <-chan struct{} // gets one value
-}
-
-func newLeaseEnd() (leaseEnd, error) {
-	timer, err := unix.TimerfdCreate(unix.CLOCK_BOOTTIME, unix.TFD_CLOEXEC|unix.TFD_NONBLOCK)
-	if err != nil {
-		return leaseEnd{}, fmt.Errorf("create a timer for the lease: %w", err)
-	}
-	file, over := os.NewFile(uintptr(timer), "lease"), make(chan struct{}, 1)
-	go func() { // until the file is closed
-		_, _ = file.Read(make([]byte, 8))
-		over <- struct{}{}
-	}()
-	return leaseEnd{timer, file, over}, nil
-}
-
-// set replaces the end of the lease. until is of sinceBoot.
-func (l leaseEnd) set(until time.Duration) {
-	at := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(max(until, 1)))} // zero would stop it
-	_ = unix.TimerfdSettime(l.timer, unix.TFD_TIMER_ABSTIME, &at, nil)      // fails for a wrong argument only
 }

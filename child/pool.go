@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/seat-tenure/tenure/internal/platform"
 )
 
 const (
@@ -34,7 +36,7 @@ type keeperProcess struct {
 
 // startKeeper starts a keeper that has no program yet. title is shown in the process list.
 func startKeeper(env, title []string) (*keeperProcess, error) {
-	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	fds, err := socketPair()
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +50,7 @@ func startKeeper(env, title []string) (*keeperProcess, error) {
 	// argv[0] makes it a keeper; /proc/self/exe is this very binary, also after a
 	// newer one was put in its place.
 	cmd := &exec.Cmd{
-		Path: "/proc/self/exe", Args: append([]string{keeperName}, title...), Env: env,
+		Path: platform.Executable("/proc/self/exe"), Args: append([]string{keeperName}, title...), Env: env,
 		ExtraFiles: []*os.File{keeperSocket - 3: theirs}, SysProcAttr: &syscall.SysProcAttr{Setsid: true},
 	}
 	if err := cmd.Start(); err != nil {

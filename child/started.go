@@ -80,14 +80,6 @@ func OpenStarted(dir string) (*Started, error) {
 	return s, nil
 }
 
-// thisBoot names this start of the machine, and the container: in another one the same
-// id is another process.
-func thisBoot() string {
-	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	space, _ := os.Readlink("/proc/self/ns/pid")
-	return strings.TrimSpace(string(boot)) + " " + space
-}
-
 func (s *Started) add(r *run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,12 +1,10 @@
 package child
 
 import (
-	"bytes"
 	"context"
 	"maps"
 	"os"
 	"slices"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -154,33 +152,6 @@ func living(table map[int]process, program process, known []process, hidden func
 		found[p.pid] = p
 	}
 	return slices.SortedFunc(maps.Values(found), func(a, b process) int { return a.pid - b.pid })
-}
-
-// markOf reads a process's mark, "" when it has none, belongs to another user, or
-// cannot be read. Root reads those of all users, because it runs programs as them.
-func markOf(pid int) string {
-	info, err := os.Stat(procFile(pid, ""))
-	if err != nil {
-		return ""
-	}
-	if owner, ok := info.Sys().(*syscall.Stat_t); !ok || int(owner.Uid) != os.Geteuid() && os.Geteuid() != 0 {
-		return ""
-	}
-	env, err := os.ReadFile(procFile(pid, "environ"))
-	if err != nil {
-		return ""
-	}
-	for entry := range bytes.SplitSeq(env, []byte{0}) {
-		if mark, ok := bytes.CutPrefix(entry, []byte(markName+"=")); ok {
-			return string(mark)
-		}
-	}
-	return ""
-}
-
-func isKeeper(p process) bool {
-	line, err := os.ReadFile(procFile(p.pid, "cmdline"))
-	return err == nil && bytes.HasPrefix(line, []byte(keeperName+"\x00"))
 }
 
 // earlier is the sooner of ctx's deadline and t; a ctx that ended already is now.

@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/seat-tenure/tenure/internal/platform"
 )
 
 // terms tell a keeper what to start, and how.
@@ -32,7 +34,7 @@ func (t terms) start(stdio []int) (pid int, err error) {
 		Files: []uintptr{uintptr(stdio[0]), uintptr(stdio[1]), uintptr(stdio[2])},
 		// A session is a process group too, and one that no terminal's Ctrl-C
 		// reaches: the node decides when a turn ends.
-		Sys: &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL},
+		Sys: platform.KillWithParent(&syscall.SysProcAttr{Setsid: true}),
 	}
 	if t.Group != "" {
 		group, err := os.Open(t.Group)
@@ -40,7 +42,7 @@ func (t terms) start(stdio []int) (pid int, err error) {
 			return 0, err
 		}
 		defer group.Close()
-		attr.Sys.UseCgroupFD, attr.Sys.CgroupFD = true, int(group.Fd())
+		startInGroup(attr.Sys, group)
 	}
 	if u := t.User; u != nil {
 		for _, fd := range stdio { // else the program could not open /dev/stderr
@@ -64,7 +66,7 @@ func (t terms) start(stdio []int) (pid int, err error) {
 	}
 	// A limit of the address space would be too strict: programs such as Node.js reserve far more of it than
 	// they use. What the program starts from now on has the same limit.
-	if err := unix.Prlimit(pid, unix.RLIMIT_DATA, &unix.Rlimit{Cur: t.Memory, Max: t.Memory}, nil); err != nil {
+	if err := limitData(pid, t.Memory); err != nil {
 		_ = unix.Kill(pid, unix.SIGKILL)
 		_, _ = unix.Wait4(pid, nil, 0, nil)
 		return 0, fmt.Errorf("this node cannot limit its memory: %w", err)

@@ -4,8 +4,6 @@ import (
 	"context"
 	"net"
 	"syscall"
-
-	"golang.org/x/sys/unix"
 )
 
 type connKey struct{}
@@ -14,10 +12,6 @@ type connKey struct{}
 func withConn(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, conn)
 }
-
-// established is the state of a connection that neither side has closed, as Linux counts
-// TCP's states.
-const established = 1
 
 // callerLeft says whether the caller has closed the connection. It asks the kernel: net/http
 // takes a while to notice, and the request may have waited for a process that was paused. Of
@@ -34,10 +28,7 @@ func callerLeft(ctx context.Context) bool {
 	left := false
 	raw, err := tcp.SyscallConn()
 	if err == nil {
-		err = raw.Control(func(fd uintptr) {
-			info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
-			left = err == nil && info.State != established
-		})
+		err = raw.Control(func(fd uintptr) { left = closing(int(fd)) })
 	}
 	return left || err != nil // an error: this side has closed it
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/internal/platform"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -53,7 +54,7 @@ func openDataDir(ctx context.Context, dir string, wait time.Duration, log *slog.
 		_ = lock.Release()
 		return dataDir{}, fmt.Errorf("data_dir %s: %w", dir, err)
 	}
-	name, err := holdName(ctx, "@tenure-"+id, wait)
+	name, err := holdName(ctx, "tenure-"+id, wait)
 	if err != nil {
 		_ = lock.Release()
 		return dataDir{}, fmt.Errorf("data_dir %s: %w", dir, err)
@@ -61,13 +62,13 @@ func openDataDir(ctx context.Context, dir string, wait time.Duration, log *slog.
 	return dataDir{id, lock, name}, nil
 }
 
-// holdName binds a socket name that the kernel frees when the process ends. The name of a killed
+// holdName takes a name that the kernel frees when the process ends. The name of a killed
 // predecessor may become free a moment after its lock.
 func holdName(ctx context.Context, name string, wait time.Duration) (io.Closer, error) {
 	over := time.After(wait)
 	for {
-		l, err := new(net.ListenConfig).Listen(context.WithoutCancel(ctx), "unix", name)
-		if !errors.Is(err, syscall.EADDRINUSE) {
+		l, err := takeName(context.WithoutCancel(ctx), name)
+		if !errors.Is(err, syscall.EADDRINUSE) && !errors.Is(err, syscall.EWOULDBLOCK) {
 			return l, err
 		}
 		select {
@@ -78,6 +79,21 @@ func holdName(ctx context.Context, name string, wait time.Duration) (io.Closer, 
 		}
 		return nil, errors.New("it is a copy of a directory that another node is using; delete ID and started/ in the copy, or stop that node")
 	}
+}
+
+// takeName binds an abstract socket or, where there are none, locks a temporary file.
+func takeName(ctx context.Context, name string) (io.Closer, error) {
+	if !platform.Portable {
+		return new(net.ListenConfig).Listen(ctx, "unix", "@"+name)
+	}
+	file, err := os.OpenFile(filepath.Join(os.TempDir(), name), os.O_RDONLY|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
 }
 
 // dataDirID reads the directory's id, or mints it. Earlier builds could leave an empty file after a power cut.

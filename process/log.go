@@ -6,9 +6,9 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"syscall"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/platform"
 	"github.com/seat-tenure/tenure/lines"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/process/config"
@@ -67,7 +67,7 @@ func reopenLogFile(file *os.File, log *slog.Logger) {
 	next, err := openLogFile(file.Name())
 	if err == nil {
 		defer next.Close()
-		err = syscall.Dup3(int(next.Fd()), int(file.Fd()), syscall.O_CLOEXEC) // no line is lost between the two
+		err = platform.Redirect(file, next) // no line is lost between the two
 	}
 	if err != nil {
 		log.Warn("log_file_kept", "err", err, "do", "correct what err names, then send SIGHUP again; until then the node logs to the file that it had")

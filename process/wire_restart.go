@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/platform"
 	"github.com/seat-tenure/tenure/internal/restart"
 	"github.com/seat-tenure/tenure/process/config"
 )
@@ -16,7 +17,7 @@ const runsFile = "RUNS"
 
 // findPredecessors works out whose leases this process may take at once. Any failure only means waiting for the TTL.
 func (m *machine) findPredecessors(dir dataDir, swept bool) {
-	if m.Config.Coordination.Type == config.CoordinationLocal {
+	if m.Config.Coordination.Type == config.CoordinationLocal || platform.Portable { // there, a sweep proves too little
 		return
 	}
 	lock, err := dir.lock.Stat()

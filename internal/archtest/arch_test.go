@@ -22,7 +22,7 @@ var shell = []string{
 	"internal/estate",
 	"internal/posture", "internal/integration",
 	"internal/upgrade", "internal/backup",
-	"internal/sandbox", "internal/jobhost",
+	"internal/sandbox", "internal/jobhost", "internal/platform",
 	"internal/hook", "internal/schedule", "internal/slack",
 	"openai", "internal/meter", "internal/retry",
 	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
@@ -40,7 +40,7 @@ type folderRule struct {
 const everything = "*"
 
 // anywhere are the folders that every other may import: tables and parsers with no behaviour of their own.
-var anywhere = []string{"internal/retry", "internal/units", "internal/level", "internal/streams"}
+var anywhere = []string{"internal/platform", "internal/retry", "internal/units", "internal/level", "internal/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.
@@ -134,6 +134,8 @@ var folders = map[string]folderRule{
 	"cmd": {[]string{"internal/cli"}, "both import paths of the program are the same command line"},
 	"internal/cli": {[]string{"internal/backup", "internal/records", "graph", "refusal", "internal/schedule", "internal/slack", "audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway", "examples", "internal/setup"},
 		"a command asks a node or starts one; what a seat, a lease or a broker is, it need not know"},
+	"internal/platform": {nil,
+		"every folder may import it, so that systems are told apart in one way"},
 	"internal/restart": {[]string{"events"},
 		"whether a predecessor is dead is decided from its data directory alone"},
 	"internal/setup": {[]string{"events", "plain", "plain/exit", "process/config"},

@@ -1,10 +1,16 @@
 package cli
 
 import (
+	"context"
+	"errors"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/platform"
+	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/roster"
@@ -47,7 +53,10 @@ func runCommand() *cobra.Command {
 			}
 			start := process.Start{Config: cfg, Company: doc, Version: buildVersion(), Stderr: cmd.ErrOrStderr()}
 			if supervised {
-				start.Stay = func() { _, _ = io.Copy(io.Discard, cmd.InOrStdin()) }
+				return runSupervised(cmd, start)
+			}
+			if platform.Portable && slices.Contains(cfg.Node.Roles, events.RoleSeats) {
+				return &exit.Error{Code: exit.BadConfig, Err: errSeatsNeedLinux}
 			}
 			return process.Run(cmd.Context(), start)
 		},
@@ -60,4 +69,22 @@ func runCommand() *cobra.Command {
 		_ = cmd.Flags().MarkHidden(ours) // for a supervisor; it fails only for a flag that does not exist
 	}
 	return cmd
+}
+
+var errSeatsNeedLinux = errors.New("node.roles: on macOS only `tenure dev` runs seats, because an agent's programs can outlive its lease; remove the role seats, or use Linux")
+
+// runSupervised runs a node whose stdin is a pipe from its supervisor.
+func runSupervised(cmd *cobra.Command, start process.Start) error {
+	ctx, stop := context.WithCancel(cmd.Context())
+	defer stop()
+	closed := make(chan struct{})
+	go func() { // ends with the supervisor or with this process
+		_, _ = io.Copy(io.Discard, cmd.InOrStdin())
+		close(closed)
+		if platform.Portable { // in place of a parent-death signal
+			stop()
+		}
+	}()
+	start.Stay = func() { <-closed }
+	return process.Run(ctx, start)
 }

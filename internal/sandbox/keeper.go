@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/platform"
 )
 
 // A keeper is a detached copy of this binary that supervises one launch of a local sandbox. It reads a launchPlan
@@ -230,6 +232,17 @@ func askKeeper(ctx context.Context, dir string, req keeperRequest) (s Status, ru
 
 // withSocket calls use with a path to the socket in dir that fits the kernel's limit of 108 bytes.
 func withSocket[T any](dir string, use func(path string) (T, error)) (result T, err error) {
+	if platform.Portable {
+		if dir, err = filepath.Abs(dir); err != nil {
+			return result, err
+		}
+		link := "/tmp/tenure-" + rand.Text() // TMPDIR may be too long itself
+		if err := os.Symlink(dir, link); err != nil {
+			return result, err
+		}
+		defer os.Remove(link)
+		return use(filepath.Join(link, socketFile))
+	}
 	f, err := os.Open(dir)
 	if err != nil {
 		return result, err

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/platform"
 )
 
 const (
@@ -111,7 +113,7 @@ func run(ctx context.Context, provider []string, verb string, env map[string]str
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(append(stdin, '\n')), stdout, stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if verb != "start" { // a start that outlives its node saves the job
-		cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
+		platform.KillWithParent(cmd.SysProcAttr)
 		runtime.LockOSThread() // the signal is tied to the thread
 		defer runtime.UnlockOSThread()
 	}

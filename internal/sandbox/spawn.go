@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/platform"
 )
 
 func limits(spec events.SandboxSpec) child.Limits {
@@ -80,7 +81,7 @@ func spawn(ctx context.Context, dir string, plan launchPlan) (*os.Process, error
 		return nil, err
 	}
 	// This path names the running binary even after an upgrade has replaced the file.
-	args := append(scope(ctx), fmt.Sprintf("/proc/%d/exe", os.Getpid()), keeperArg, dir)
+	args := append(scope(ctx), platform.Executable(fmt.Sprintf("/proc/%d/exe", os.Getpid())), keeperArg, dir)
 	cmd := &exec.Cmd{Path: args[0], Args: args, Env: inheritedEnv(), Stdin: bytes.NewReader(input), SysProcAttr: &syscall.SysProcAttr{Setsid: true}}
 	stdout, err := cmd.StdoutPipe()
 	if err == nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/examples"
+	"github.com/seat-tenure/tenure/internal/platform"
 	"github.com/seat-tenure/tenure/lines"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process"
@@ -78,6 +79,9 @@ func Command(version string) *cobra.Command {
 			doc, err := f.company()
 			if err != nil {
 				return err
+			}
+			if platform.Portable {
+				fmt.Fprintln(cmd.ErrOrStderr(), "warning: on macOS, programs that an agent starts can outlive its seat's lease; run real fleets on Linux")
 			}
 			ctx, stop := untilHangup(cmd.Context())
 			defer stop()

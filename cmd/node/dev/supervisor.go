@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/platform"
 	"github.com/seat-tenure/tenure/lines"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/process"
@@ -86,7 +87,7 @@ func (s *supervisor) start(c *child, env []string, args ...string) error {
 	// Bound to no context: a process that is to end is asked first, see stop.
 	c.cmd = &exec.Cmd{
 		Path: program, Args: append([]string{program}, args...), Env: env, Stdout: w, Stderr: w,
-		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},
+		SysProcAttr: platform.KillWithParent(&syscall.SysProcAttr{Setpgid: true}),
 	}
 	if c.hold, err = c.cmd.StdinPipe(); err == nil {
 		err = c.cmd.Start()
