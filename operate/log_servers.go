@@ -34,7 +34,7 @@ type LogServers struct {
 
 func (l *LogServers) members(ctx context.Context) ([]broker.Member, error) {
 	if l == nil || l.Server == nil {
-		return nil, refusal.New(refusal.NotEmbedded, "this node hosts no server of the event log; ask one that does, or manage an external NATS cluster with its own tools")
+		return nil, refusal.New(refusal.NotEmbedded, "this node hosts no server of the event log; ask one that does, or manage an external NATS cluster with its own tools (%s)", refusal.NotEmbedded)
 	}
 	return l.Server.Members(ctx)
 }
