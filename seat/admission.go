@@ -21,7 +21,7 @@ func (e *NotHeldError) Error() string {
 	return fmt.Sprintf("seat %q is not owned here at epoch %d", e.Handle, e.Epoch)
 }
 
-// StaleError: this node holds the seat, but its last renewal is too old to start a turn (A1).
+// StaleError: this node holds the seat, but its last renewal failed (A2) or is too old to start a turn (A1).
 // The next renewal that succeeds ends this.
 type StaleError struct {
 	Handle string
@@ -61,7 +61,7 @@ func (x *holdings) mayStart(handle string) (uint64, error) {
 		return 0, &NotHeldError{Handle: handle}
 	}
 	age := clock.HolderElapsed(s.good, x.deps.Now())
-	if age <= x.cfg.Heartbeat() {
+	if age <= x.cfg.Heartbeat() && !s.unrenewed {
 		return s.tenure.Epoch, nil
 	}
 	if !s.stale {

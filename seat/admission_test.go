@@ -148,6 +148,25 @@ func TestBlipClosesAndReopensAdmission(t *testing.T) {
 	})
 }
 
+// TestFirstFailedRenewalStopsTurns fails renewals at once, while the last good one is still fresh (A2).
+func TestFirstFailedRenewalStopsTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := seattest.New(t, ttl)
+		a := holding(t, f, seattest.Config{ID: "a"})
+		f.Advance(time.Minute)
+		a.Conn.Faults.Refuse(events.StreamFleet, f.Subjects.Family(events.SeatLease("dev")), 3, errors.New("the disk is full"))
+		f.Until(func() bool { return !admitted(a, "dev") })
+		var stale *seat.StaleError
+		if _, err := a.Host.MayStart("dev"); !errors.As(err, &stale) || stale.Age >= heartbeat || fenced(a, "dev", 1) {
+			t.Errorf("got %v, want a StaleError within a heartbeat, and the fence open", err)
+		}
+		f.Until(func() bool { return admitted(a, "dev") })
+		if got := f.Tenures("dev"); len(got) != 1 {
+			t.Errorf("the failure cost the seat: %d tenures", len(got))
+		}
+	})
+}
+
 // TestRenewRefused proves that a holder whose tenure moved stops at the refusal:
 // nothing admitted, everything fenced, parts down fenced, and nothing released
 // that is another's (L8, H5).
@@ -265,8 +284,8 @@ func TestSchedule5UncountedPause(t *testing.T) {
 		b := f.Start(seattest.Config{ID: "b"})
 		holds(f, []*seattest.Node{b}, 1)
 		zombie.Conn.Faults.CutOff(false)
-		epoch, err := zombie.Host.MayStart("dev")
-		if err != nil || epoch != 1 {
+		// Not MayStart: unlike a paused process, this one has seen its renewals fail.
+		if err := zombie.Host.Fence("dev", 1); err != nil {
 			t.Fatalf("the zombie knows better already (%v): the schedule did not happen", err)
 		}
 		seq, err := f.Op.Send(t.Context(), events.Mail{Handle: "dev", Mailbox: events.Inbox, ID: "e1", Type: events.TaskAssigned, Time: time.Now(), Data: []byte("1")})

@@ -81,6 +81,7 @@ func (h *Host) beat(ctx context.Context) bool {
 			// It says nothing of ownership, so the seat is kept (A2), until the time
 			// that it bought is over (A3).
 			answered = false
+			h.renewalFailed(r.Tenure)
 			h.log.Warn(logRenewUnknown, "lease", r.Tenure.Lease.String(), keyEpoch, r.Tenure.Epoch, keyErr, r.Err)
 		}
 	}

@@ -110,13 +110,22 @@ func (x *holdings) renewed(t commands.Tenure, sent clock.Instant) bool {
 	if !ok || s.tenure.Epoch != t.Epoch {
 		return false
 	}
-	s.tenure.Last, s.good = t.Last, sent
+	s.tenure.Last, s.good, s.unrenewed = t.Last, sent, false
 	// A renewal whose answer was held up by an outage proves the past, not the present.
 	if s.stale && clock.HolderElapsed(sent, x.deps.Now()) <= x.cfg.Heartbeat() {
 		s.stale = false
 		x.log.Info(logAdmissionBack, keySeat, t.Lease.ID, keyEpoch, t.Epoch)
 	}
 	return true
+}
+
+// renewalFailed stops new turns until a renewal succeeds (A2).
+func (x *holdings) renewalFailed(t commands.Tenure) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if s, ok := x.held[t.Lease.ID]; ok && s.tenure.Lease == t.Lease && s.tenure.Epoch == t.Epoch {
+		s.unrenewed = true
+	}
 }
 
 // startLeaving stops new turns at once, before the teardown begins. It returns the epoch of the tenure

@@ -48,14 +48,15 @@ type holding struct {
 	established chan struct{}
 	// good was read before the newest write that proved the tenure was sent:
 	// exclusivity is bought from there to good + TTL (A1, A3).
-	good    clock.Instant
-	over    bool // the tenure has ended, or its bought time has: fence closed for good
-	refused bool // the log has ended the tenure: not renewed
-	stopped bool // a person stopped its turns (F4)
-	moving  bool // an operator, a drain or a sweep is moving it away
-	stale   bool // admission was refused since; the edge is logged once
-	untold  bool // the log does not know yet that the seat is established
-	up      int  // how many parts are up
+	good      clock.Instant
+	over      bool // the tenure has ended, or its bought time has: fence closed for good
+	refused   bool // the log has ended the tenure: not renewed
+	stopped   bool // a person stopped its turns (F4)
+	moving    bool // an operator, a drain or a sweep is moving it away
+	stale     bool // admission was refused since; the edge is logged once
+	unrenewed bool // the last renewal got no answer (A2)
+	untold    bool // the log does not know yet that the seat is established
+	up        int  // how many parts are up
 
 	mode     part.Mode // of the teardown under way
 	reason   events.Reason
