@@ -3,6 +3,7 @@ package sandbox
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -26,11 +27,16 @@ type Router struct {
 	start peer.Method[startArgs, *StartError]
 	poll  peer.Method[pollArgs, Status]
 	stop  peer.Method[Ref, struct{}]
+	chunk peer.Method[chunkArgs, []byte]
+
+	offered sync.Map // the large inputs of starts under way, by remoteInput.Key
 }
 
 type startArgs struct {
 	Ref   Ref   `json:"ref"`
 	Input Input `json:"input"`
+	// Remote, unless nil, stands for Input.
+	Remote *remoteInput `json:"remote,omitempty"`
 }
 
 type pollArgs struct {
@@ -42,7 +48,11 @@ type pollArgs struct {
 func (r *Router) Serve(bus peer.Bus, self events.Incarnation) {
 	r.start = peer.Method[startArgs, *StartError]{Name: "sandbox-start", Bus: bus, Self: self,
 		Handle: func(ctx context.Context, a startArgs) (failed *StartError, err error) {
-			if err = r.provider(a.Ref).Start(ctx, a.Ref, a.Input); errors.As(err, &failed) {
+			in, err := r.fetchInput(ctx, a)
+			if err != nil {
+				return nil, err
+			}
+			if err = r.provider(a.Ref).Start(ctx, a.Ref, in); errors.As(err, &failed) {
 				return failed, nil // as a reply, because the bus drops an error's type
 			}
 			return nil, err
@@ -55,6 +65,8 @@ func (r *Router) Serve(bus peer.Bus, self events.Incarnation) {
 		Handle: func(ctx context.Context, ref Ref) (struct{}, error) {
 			return struct{}{}, r.provider(ref).Stop(ctx, ref)
 		}}
+	r.chunk = peer.Method[chunkArgs, []byte]{Name: "sandbox-input", Bus: bus, Self: self, Handle: r.serveChunk}
+	r.chunk.Serve()
 	r.start.Serve()
 	r.poll.Serve()
 	r.stop.Serve()
@@ -78,7 +90,9 @@ func (r *Router) node(ref Ref) string {
 // Start implements Provider.
 func (r *Router) Start(ctx context.Context, ref Ref, in Input) error {
 	ref.Spec.LostAfter = events.MillisOf(LostAfter(ref.Spec, r.LeaseTTL))
-	failed, err := r.start.Call(ctx, r.node(ref), startArgs{ref, in})
+	args, withdraw := r.offerInput(ref, in)
+	defer withdraw()
+	failed, err := r.start.Call(ctx, r.node(ref), args)
 	if failed != nil {
 		return failed
 	}
