@@ -5,9 +5,12 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 // ErrFewCopies is what Open returns if it would found a fleet whose log has fewer copies than there are servers.
@@ -47,12 +50,33 @@ func ServerID(name string) string {
 	return string(id)
 }
 
-// CopyCommand returns the shell command that gives each stream of a fleet so many copies, over a server's url.
+// CopyCommand returns the shell command that gives each stream of a fleet at feature level 1 so many copies, over a
+// server's url.
 func CopyCommand(url, prefix string, copies int) string {
 	var names []string
-	for _, s := range allSettings(prefix) {
+	for _, s := range settingsAt(prefix, level.Base) {
 		names = append(names, s.name)
 	}
+	return copyCommand(url, names, copies)
+}
+
+// CopyCommand is like the function of that name, for the streams that this fleet has, including that of its files.
+func (j *JetStream) CopyCommand(ctx context.Context, url string, copies int) string {
+	var names []string
+	for _, s := range allSettings(j.subjects.Prefix()) {
+		names = append(names, s.name)
+	}
+	names = append(names, "OBJ_"+j.subjects.StreamName("FILES"))
+	if js, err := jetstream.New(j.conn.nc); err == nil {
+		names = slices.DeleteFunc(names, func(name string) bool {
+			_, err := js.Stream(ctx, name)
+			return errors.Is(err, jetstream.ErrStreamNotFound) // if in doubt, name it
+		})
+	}
+	return copyCommand(url, names, copies)
+}
+
+func copyCommand(url string, names []string, copies int) string {
 	return fmt.Sprintf("for s in %s; do nats --server %s --user %s --password SECRET stream edit $s --replicas %d --force; done",
 		strings.Join(names, " "), url, NodeUser, copies)
 }

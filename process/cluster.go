@@ -52,16 +52,16 @@ func (m *machine) openStreams(ctx context.Context, c *broker.Conn) (*broker.JetS
 	case err != nil:
 		return nil, m.withoutQuorum(err)
 	case s.Replicas < servers:
-		m.warnFewCopies(servers, store.LeaseTTL())
+		m.warnFewCopies(store.CopyCommand(ctx, m.server.ClientURL(), servers), servers, store.LeaseTTL())
 	}
 	return store, nil
 }
 
 // warnFewCopies says how to copy the log to the other servers, and what that means for a lease TTL
 // which only a log with one copy may have.
-func (m *machine) warnFewCopies(servers int, ttl time.Duration) {
+func (m *machine) warnFewCopies(command string, servers int, ttl time.Duration) {
 	do := fmt.Sprintf("run `%s` with the cluster's secret, then write stream.replicas: %d on each node and restart it; until then the fleet stops if it loses %d of the servers that have a copy",
-		broker.CopyCommand(m.server.ClientURL(), m.Config.Stream.Prefix, servers), servers, m.Config.Stream.Replicas/2+1)
+		command, servers, m.Config.Stream.Replicas/2+1)
 	if least := config.MinReplicatedTTLSeconds * time.Second; ttl < least {
 		do += fmt.Sprintf("; this fleet's lease TTL is %v, and a log with copies needs %v: nodes may lose their seats whenever it changes its leader, and only a new fleet can have another TTL", ttl, least)
 	}

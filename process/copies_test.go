@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level/leveltest"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/config"
@@ -42,6 +43,15 @@ func TestClusterWithOneCopy(t *testing.T) {
 		if !strings.Contains(log.String(), part) {
 			t.Errorf("the log does not say %q:\n%s", part, &log)
 		}
+	}
+	for _, command := range []string{log.String(), broker.CopyCommand("url", "crewlet", 3)} {
+		if !strings.Contains(command, "CREWLET_DEAD; do") {
+			t.Errorf("at level 1 it names other streams than the fleet has: %s", command)
+		}
+	}
+	leveltest.Raise(t, b.Store(0))
+	if err := open(); err != nil || !strings.Contains(log.String(), "CREWLET_USAGE") {
+		t.Errorf("at level 2 it leaves out a stream (%v):\n%s", err, &log)
 	}
 }
 
