@@ -165,7 +165,7 @@ func (a *api) findCompletion(r *http.Request) (c projections.Completion, found b
 		return c, false, err
 	}
 	err = a.deps.Views.View(ctx, func(reader projections.Reader) (err error) {
-		c, found, err = followWork(id, q.follow, func(id string) (projections.Completion, bool, error) { return reader.Completion(handle, id) })
+		c, found, err = readWork(reader, handle, id, q.follow)
 		return err
 	})
 	if found { // also of a seat that has since been removed
@@ -191,10 +191,7 @@ func (a *api) awaitCompletion(ctx context.Context, handle, id string, q mailQuer
 	defer done()
 	ctx, cancel := untilStopping(ctx)
 	defer cancel()
-	c, found, err := followWork(id, q.follow, func(id string) (projections.Completion, bool, error) {
-		c, err := a.deps.Completions.Await(ctx, handle, id)
-		return c, err == nil, err
-	})
+	c, found, err := a.deps.awaitWork(ctx, handle, id, q.follow)
 	switch cause := context.Cause(ctx); {
 	case found, errors.Is(cause, errWaitedOut):
 		err = nil
