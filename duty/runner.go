@@ -83,6 +83,7 @@ type term struct {
 	good   clock.Instant // read before the newest write that proved it was sent
 	lapse  *time.Timer   // fires when good is a TTL ago: another node may have the duty soon after
 	end    context.CancelCauseFunc
+	last   PassResult
 	ctx    context.Context //nolint:containedctx // it is the term's end, which ticks wait on
 }
 
@@ -157,7 +158,9 @@ func (r *Runner) tick(ctx context.Context, d Duty) {
 	ticking, cancel := context.WithTimeoutCause(t.ctx, tickTimeout, errors.New("a tick took too long"))
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
-	if err := d.Tick(ticking); err != nil && ctx.Err() == nil { //nolint:contextcheck // the term outlives the wish to stop, by one tick
+	err := d.Tick(ticking) //nolint:contextcheck // the term outlives the wish to stop, by one tick
+	r.recordPass(t, err)
+	if err != nil && ctx.Err() == nil {
 		r.log.Warn(logTickFailed, keyDuty, d.Name, keyErr, err)
 	}
 }

@@ -160,6 +160,7 @@ const (
 	ReasonNotHeld       Reason = "not_held"
 	ReasonOlder         Reason = "older_protocol" // V1
 	ReasonRetirement    Reason = "retirement"     // the claim of a mailbox's retirement, R6
+	ReasonAskTimeout    Reason = "ask_timeout"    // maintenance claimed the seat to fail overdue questions
 )
 
 func (e LeaseClaimed) validate() error {

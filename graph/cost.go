@@ -46,6 +46,7 @@ func costs() generated.ComplexityRoot {
 	c.Fleet.Nodes = func(child int) int { return times(child, costNodes) }
 	c.Fleet.Unplaceable = func(int) int { return costMail }
 	usageCosts(&c)
+	c.Query.Duties = func(child int) int { return child + costDocument }
 	c.Query.LogServers = func(child int) int { return child + costDocument }
 	c.Fleet.LogReplicas = c.Query.LogServers
 	c.Query.Integrations = func(child int) int { return child + costDocument }

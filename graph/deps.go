@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/placement"
 	"github.com/seat-tenure/tenure/projections"
@@ -39,6 +40,8 @@ type Deps struct {
 	Usage       usageReader   // nil: usage is not known here
 	Estate      estateService // nil in a replay
 
+	// Duties lists the fleet's duties; nil if no node runs.
+	Duties func(context.Context) ([]*model.Duty, error)
 	// Tokens returns the tokens that are valid now. Every path but /health and /ready asks for
 	// one.
 	Tokens func() *Tokens

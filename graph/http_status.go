@@ -23,13 +23,15 @@ func (a *api) health(w http.ResponseWriter, r *http.Request) {
 		Posture  string           `json:"posture,omitempty"`
 		Seats    *[]string        `json:"seats,omitempty"` // left out where it may not be seen
 		Unproven map[string]int64 `json:"unproven_seconds,omitempty"`
+		// Oldest lets a probe without a token alert, and names no seat.
+		Oldest int64 `json:"unproven_oldest_seconds,omitempty"`
 	}
 	out := health{Status: "ok", Node: a.deps.Node, Owner: string(a.deps.Self)}
+	unproven := a.deps.Host.Unproven()
 	if a.admits(r) {
 		if a.deps.Posture != nil {
 			out.Posture = a.deps.Posture()
 		}
-		unproven := a.deps.Host.Unproven()
 		seats := slices.DeleteFunc(slices.Sorted(slices.Values(a.deps.Host.Held())), func(handle string) bool {
 			_, stranded := unproven[handle]
 			return stranded
@@ -40,6 +42,10 @@ func (a *api) health(w http.ResponseWriter, r *http.Request) {
 		out.Seats, out.Unproven = &seats, map[string]int64{}
 		for handle, since := range unproven {
 			out.Unproven[handle] = int64(since.Seconds())
+		}
+	} else {
+		for _, since := range unproven {
+			out.Oldest = max(out.Oldest, int64(since.Seconds()))
 		}
 	}
 	a.sendLarge(w, r, http.StatusOK, mediaJSON, encoded(out))

@@ -29,11 +29,10 @@ func TestHealth(t *testing.T) {
 		`{"status":"ok","node":"node-a","owner":"node-a:0000000a","seats":["ada","bob"],"unproven_seconds":{"cat":61}}`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	// A caller without a token learns only that the process answers; that
-	// there are no seats is not what it reads.
+	// A caller without a token learns enough to alert, and no handle.
 	stranger := httptest.NewRecorder()
 	graph.New(w.deps(t)).ServeHTTP(stranger, httptest.NewRequest(http.MethodGet, "/health", nil))
-	if got, want := strings.TrimSpace(stranger.Body.String()), `{"status":"ok","node":"node-a","owner":"node-a:0000000a"}`; got != want {
+	if got, want := strings.TrimSpace(stranger.Body.String()), `{"status":"ok","node":"node-a","owner":"node-a:0000000a","unproven_oldest_seconds":61}`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

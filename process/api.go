@@ -43,7 +43,7 @@ func (n *Node) handler() http.Handler {
 func (n *Node) apiDeps() graph.Deps {
 	a := answers{n}
 	return graph.Deps{
-		Estate: n.estate, Posture: n.Posture, Integrations: n.integrations, Backup: n.Backup, LogServers: n.operator.LogServers,
+		Estate: n.estate, Posture: n.Posture, Integrations: n.integrations, Duties: n.listDuties, Backup: n.Backup, LogServers: n.operator.LogServers,
 		Node: n.Config.Node.ID, Self: n.self, LeaseTTL: n.Store.LeaseTTL(), Subjects: n.Store.Subjects(), Level: n.fleetLevel,
 		Views: a, Leases: a, Company: a, Inboxes: a, Mailboxes: a, Completions: a, Events: a, Feed: n.feed, Jobs: n.jobAccess(), Usage: n.meter,
 		Mail: n.shell, Schedules: n.shell, Host: n.host, Operator: n.operator, Memories: n.asker, Transcripts: n.written, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,

@@ -50,7 +50,7 @@ func (n *Node) wireDuties() error {
 		Watch: n.Watchdog.Watch, Renewed: n.Started.Renewed,
 	}, n.withEstateDuties(
 		n.integrationDuty(),
-		duty.Duty{Name: dutyMaintenance, Every: n.Config.Mailbox.Tick, Tick: n.retire.Tick},
+		duty.Duty{Name: dutyMaintenance, Every: n.Config.Mailbox.Tick, Tick: n.alsoExpireAsks(n.retire.Tick)},
 		n.waiterDuty(),
 		duty.Duty{Name: dutyRetention, Every: cmp.Or(n.Prune, n.Config.Retention.Tick), Tick: n.alsoPruneSchedules(renewals.Tick)},
 		n.schedulerDuty(),

@@ -143,6 +143,9 @@ func (n *Node) newOperator() (*operate.Operator, error) {
 	n.estate.Serve(bus)
 	n.bus = bus
 	n.learns()
+	n.lastPass().Serve()
+	n.seatBlocked().Serve()
+	n.expireOnHolder().Serve()
 	return operate.New(operate.Deps{
 		LogServers: n.newLogServers(),
 

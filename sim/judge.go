@@ -50,7 +50,8 @@ func (d Deed) String() string {
 //   - a turn that was begun before, and of which nobody knows how it ended, is
 //     reported when it is run again;
 //   - mail that was acknowledged ends in the ledger after a turn was given it, or parked
-//     with a reason; mail that can run a turn is parked only after all its attempts, or by an operator;
+//     with a reason; mail that can run a turn is parked only after all its attempts, by an operator,
+//     or as a question that timed out;
 //   - each question of a seat gets one answer;
 //   - a turn begins with all that its seat was told is stored, on whichever node, and
 //     with nothing that was forgotten; each piece of work is remembered once.
@@ -96,6 +97,7 @@ type Tally struct {
 	Mails, Turns, Deeds, Tenures int
 	Jobs                         int
 	Questions, Reflections       int
+	AskTimeouts                  int
 	Posts                        int // to Slack
 	Edges                        int // events of FLEET but renewals
 	Reruns                       int // turns that were reported as run again

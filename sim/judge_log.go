@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -44,7 +45,9 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 		if e.Reason == "" {
 			j.fault("%s on %s was parked without a reason", e.EventID, e.Handle)
 		}
-		if _, dropped := j.drops[e.MailSeq]; !dropped && events.Ledgered(e.Header.Get(events.HeaderType)) && e.Attempts < budget {
+		if j.questions[letter{e.Handle, e.EventID}] != nil && strings.HasPrefix(e.Reason, string(events.ReasonAskTimeout)) {
+			j.tally.AskTimeouts++
+		} else if _, dropped := j.drops[e.MailSeq]; !dropped && events.Ledgered(e.Header.Get(events.HeaderType)) && e.Attempts < budget {
 			j.fault("%s on %s was parked after %d attempts of %d: %s", e.EventID, e.Handle, e.Attempts, budget, e.Reason)
 		}
 		j.parked[letter{e.Handle, e.EventID}] = e.Reason

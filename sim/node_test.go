@@ -65,6 +65,9 @@ func (w *world) boot(id string) {
 		p.inherit(w.nodes[id], g)
 		p.connectSlack(g)
 		g.Sandboxes = &w.boxes
+		if w.script.Seed%3 == 1 { // so short that timeouts race with turns, moves and crashes
+			g.Config.Mailbox.AskTimeout, g.Config.Mailbox.Tick = time.Second, 2*time.Second
+		}
 		if p.old {
 			g.Store = leveltest.Older(g.Store)
 		}

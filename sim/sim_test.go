@@ -168,6 +168,7 @@ func (s *sum) add(o outcome) {
 	s.tally.Posts += o.tally.Posts
 	s.tally.Questions += o.tally.Questions
 	s.tally.Reflections += o.tally.Reflections
+	s.tally.AskTimeouts += o.tally.AskTimeouts
 	s.tally.Jobs += o.tally.Jobs
 	s.tally.Turns += o.tally.Turns
 	s.tally.Deeds += o.tally.Deeds
@@ -179,6 +180,6 @@ func (s *sum) add(o outcome) {
 func (s *sum) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return fmt.Sprintf("%d seeds: %d mails, %d questions, %d jobs, %d reflections, %d turns with %d deeds, %d tenures, %d turns run again and reported, %d deeds duplicated by uncounted pauses; nodes accepted %v; at rest after %v at the latest",
-		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.Jobs, s.tally.Reflections, s.tally.Turns, s.tally.Deeds-s.tally.Turns, s.tally.Tenures, s.tally.Reruns, s.tally.Duplicated, s.granted, s.longest.Round(time.Millisecond))
+	return fmt.Sprintf("%d seeds: %d mails, %d questions (%d timed out), %d jobs, %d reflections, %d turns with %d deeds, %d tenures, %d turns run again and reported, %d deeds duplicated by uncounted pauses; nodes accepted %v; at rest after %v at the latest",
+		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.AskTimeouts, s.tally.Jobs, s.tally.Reflections, s.tally.Turns, s.tally.Deeds-s.tally.Turns, s.tally.Tenures, s.tally.Reruns, s.tally.Duplicated, s.granted, s.longest.Round(time.Millisecond))
 }

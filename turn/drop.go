@@ -22,6 +22,7 @@ type drop struct {
 	ctx    context.Context
 	seqs   []uint64 // ascending
 	reason string
+	expire bool         // see Inboxes.Expire
 	done   chan dropped // one slot
 }
 
@@ -34,11 +35,16 @@ type dropped struct {
 // on it, and returns the records of it in DEAD. A refusal changes nothing. With any other error,
 // Drop also returns the mail that it had set aside by then.
 func (x *Inboxes) Drop(ctx context.Context, handle string, epoch uint64, seqs []uint64, reason string) ([]events.MailParked, error) {
+	return x.submitDrop(ctx, handle, epoch, drop{seqs: seqs, reason: reason})
+}
+
+// submitDrop hands a request to the seat's loop, and waits for the result.
+func (x *Inboxes) submitDrop(ctx context.Context, handle string, epoch uint64, w drop) ([]events.MailParked, error) {
 	b := x.of(handle)
 	if b == nil || b.main.m.Tenure.Epoch != epoch {
 		return nil, refusal.New(refusal.NotHeld, "the node does not hold seat %q at epoch %d any more; try again", handle, epoch)
 	}
-	w := drop{ctx, slices.Compact(slices.Sorted(slices.Values(seqs))), reason, make(chan dropped, 1)}
+	w.ctx, w.seqs, w.done = ctx, slices.Compact(slices.Sorted(slices.Values(w.seqs))), make(chan dropped, 1)
 	late := time.NewTimer(dropFor)
 	defer late.Stop()
 	select {
@@ -73,6 +79,9 @@ func (b *mailbox) drop(w drop) (mail []events.MailParked, err error) {
 		b.reschedule(batch{}, acked)
 		b.gate.leave()
 	}()
+	if w.expire {
+		return nil, b.expire(w.ctx, w.seqs, w.reason)
+	}
 	msgs := make([]events.Message, len(w.seqs))
 	for i, seq := range w.seqs {
 		if msgs[i], err = b.waiting(w.ctx, seq); err != nil {
@@ -105,21 +114,30 @@ func (b *mailbox) waiting(ctx context.Context, seq uint64) (events.Message, erro
 	return msg, err
 }
 
-// setAside parks one message and settles it. What was not read yet and lies before it stays open.
-func (b *mailbox) setAside(ctx context.Context, msg events.Message, reason string) (p events.MailParked, err error) {
+// unreadBefore lists the unread mail before a position, if the cursor has room for it.
+func (b *mailbox) unreadBefore(ctx context.Context, seq uint64) ([]uint64, error) {
 	var seen []uint64
-	for from := b.cursor().Read + 1; from < msg.Seq; {
+	for from := b.cursor().Read + 1; from < seq; {
 		before, err := b.mail.Next(ctx, b.seat(), b.m.Box, from)
 		if err != nil {
-			return p, err
+			return nil, err
 		}
-		if before.Seq >= msg.Seq {
+		if before.Seq >= seq {
 			break
 		}
 		if seen = append(seen, before.Seq); len(seen)+len(b.cursor().Open) >= aggregates.MaxOpenMail {
-			return p, &aggregates.FullError{Handle: b.seat(), Open: len(b.cursor().Open)}
+			return nil, &aggregates.FullError{Handle: b.seat(), Open: len(b.cursor().Open)}
 		}
 		from = before.Seq + 1
+	}
+	return seen, nil
+}
+
+// setAside parks one message and settles it. What was not read yet and lies before it stays open.
+func (b *mailbox) setAside(ctx context.Context, msg events.Message, reason string) (p events.MailParked, err error) {
+	seen, err := b.unreadBefore(ctx, msg.Seq)
+	if err != nil {
+		return p, err
 	}
 	mail, _ := events.DecodeMail(b.worker.Subjects, msg) // what cannot be read is set aside without an id
 	p, v := b.worker.setAside(ctx, b.m, msg, mail, reason)

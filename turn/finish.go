@@ -108,6 +108,9 @@ func (a *attempt) logEnding(how Ending) {
 		} else {
 			a.log.Error(logPanicked, "panic", p.value, "stack", string(p.stack))
 		}
+		if a.ran { // in addition, because alerts match the other names
+			a.log.Error(logPhasePanicked, "panic", p.value, "stack", string(p.stack))
+		}
 		a.log.Error(logGuardBreach, "kind", "unhandled_exception", keyErr, a.err)
 	case EndBroke:
 		a.log.Error(logTurnBroke, keyErr, a.err)

@@ -15,6 +15,7 @@ const (
 	logResumePanicked      = "sandbox_resume_panicked"
 	logTurnBroke           = "turn_broke_after_acting"
 	logPanicked            = "dispatch_panicked"
+	logPhasePanicked       = "turn_phase_panicked"
 	logGuardBreach         = "turn.guard_breach"
 	logUnanswered          = "question_not_answered"
 	logTriggerSkipped      = "turn_trigger_skipped"

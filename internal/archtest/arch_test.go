@@ -20,7 +20,7 @@ var pure = []string{"internal/records", "internal/budget", "internal/job", "inte
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
 	"internal/estate",
-	"internal/posture", "internal/integration",
+	"internal/posture", "internal/integration", "internal/asktimeout",
 	"internal/upgrade", "internal/backup",
 	"internal/sandbox", "internal/jobhost", "internal/platform",
 	"internal/hook", "internal/schedule", "internal/slack",
@@ -123,6 +123,7 @@ var folders = map[string]folderRule{
 		"it keeps a copy of the shared records and routes calls; it knows no seat's lease or turn"},
 	"internal/posture": {[]string{"events"},
 		"a posture is decided from revision numbers alone"},
+	"internal/asktimeout": {[]string{"events", "aggregates", "turn"}, "it finds overdue questions; whoever holds the seat's lease parks them"},
 	"internal/integration": {[]string{"events", "refusal", "aggregates", "company", "commands", "duty", "child", "plain", "internal/peer"},
 		"a pass holds a worker lease and runs a program; it runs no seats"},
 	"replay": {[]string{"events", "placement", "projections", "audit", "company", "badgerstore", "knowledge", "graph", "roster", "web"},
@@ -158,7 +159,7 @@ var folders = map[string]folderRule{
 	"operate": {[]string{"internal/backup", "internal/job", "internal/upgrade", "internal/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
 		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
 	"process": {[]string{"internal/backup", "internal/estate", "internal/records", "internal/tracing", "internal/job", "internal/jobhost", "internal/meter", "internal/posture", "internal/integration", "internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
-		"internal/restart", "lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir"},
+		"internal/restart", "internal/asktimeout", "internal/peer", "lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir"},
 		"a node runs without a command line, and asks no other through its API"},
 	"bench":           {[]string{everything}, "measures whatever there is"},
 	"sim":             {[]string{everything}, "drives whatever there is"},

@@ -108,7 +108,7 @@ func (c *cli) rootCommand() *cobra.Command {
 	c.addGlobalFlags(root.PersistentFlags())
 	root.AddCommand(
 		withoutArgs(dev.Command(buildVersion())), runCommand(),
-		c.openCommand(), c.sendCommand(), c.scheduleCommand(), c.slackCommand(), c.fleetCommand(), c.usageCommand(), c.nodeCommand(), c.seatCommand(), c.companyCommand(), c.integrationCommand(),
+		c.openCommand(), c.sendCommand(), c.scheduleCommand(), c.slackCommand(), c.fleetCommand(), c.usageCommand(), c.nodeCommand(), c.seatCommand(), c.companyCommand(), c.integrationCommand(), c.dutyCommand(),
 		c.sagaCommand(), c.inboxCommand(), c.mailboxCommand(), c.memoryCommand(), c.callCommand(), c.jobCommand(),
 		c.taskCommand(), c.pageCommand(), c.fileCommand(), c.searchCommand(), c.estateCommand(), c.retentionCommand(),
 		c.eventCommand(), c.auditCommand(), c.backupCommand(), c.replayCommand(), group(configCommand()), c.mcpCommand(), c.versionCommand(),

@@ -81,12 +81,13 @@ type SeatSection struct {
 	ReleaseLimitPerSweep int
 }
 
-// MailboxSection times the retirement of removed seats' mailboxes (R1, R4, R8).
+// MailboxSection times the retirement of removed seats' mailboxes (R1, R4, R8), and questions between seats.
 type MailboxSection struct {
 	Grace        time.Duration // how long a seat must have been seen missing
 	Tick         time.Duration // between two sweeps
 	RetireBudget time.Duration // of one retirement; half the lease TTL where that is less
 	ResumeAfter  time.Duration // a mark that has not moved for so long was left
+	AskTimeout   time.Duration // how long a question may wait in an inbox
 }
 
 // APISection is where people and programs reach this node.
@@ -148,7 +149,7 @@ func Default() Config {
 		Stream:       StreamSection{Type: StreamEmbedded, Prefix: "crewlet", Replicas: 1},
 		Coordination: CoordinationSection{Type: CoordinationLocal, LeaseTTLSeconds: 45},
 		Seat:         SeatSection{Limits: "adaptive", SweepInterval: 5 * time.Second, ClaimLimitPerSweep: 4, ReleaseLimitPerSweep: 2},
-		Mailbox:      MailboxSection{Grace: 24 * time.Hour, Tick: 15 * time.Minute, RetireBudget: 30 * time.Second, ResumeAfter: 15 * time.Minute},
+		Mailbox:      MailboxSection{Grace: 24 * time.Hour, Tick: 15 * time.Minute, RetireBudget: 30 * time.Second, ResumeAfter: 15 * time.Minute, AskTimeout: 24 * time.Hour},
 		Estate:       defaultEstate,
 		Retention:    RetentionSection{Tick: 15 * time.Minute, Tombstones: 3 * time.Hour},
 		Embeddings:   EmbeddingsSection{Tick: time.Minute},

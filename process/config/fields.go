@@ -49,6 +49,7 @@ var everyField = []field{
 	{path: "mailbox.tick", at: func(c *Config) any { return &c.Mailbox.Tick }, usage: "time between two sweeps for removed seats"},
 	{path: "mailbox.retire_budget", at: func(c *Config) any { return &c.Mailbox.RetireBudget }, usage: "time that one retirement may take"},
 	{path: "mailbox.resume_after", at: func(c *Config) any { return &c.Mailbox.ResumeAfter }, usage: "age from which a stalled retirement is resumed"},
+	{path: "mailbox.ask_timeout", at: func(c *Config) any { return &c.Mailbox.AskTimeout }, usage: "how long a seat's question waits for another seat before it fails"},
 	{path: "estate.stall_after", at: func(c *Config) any { return &c.Estate.StallAfter }, usage: "time without progress after which a copy is out of service"},
 	{path: "estate.deferral_grace", at: func(c *Config) any { return &c.Estate.DeferralGrace }, usage: "how long a copy serves while it waits at an event of a newer build"},
 	{path: "estate.view_bound", at: func(c *Config) any { return &c.Estate.ViewBound }, usage: "how long a node without a sound copy keeps its seats while it cannot see the fleet"},

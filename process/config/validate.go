@@ -155,6 +155,7 @@ func (k *check) mailbox() {
 		fix       string
 	}{
 		{"mailbox.grace", k.c.Mailbox.Grace, time.Second, maxMailboxGrace, "write 24h"},
+		{"mailbox.ask_timeout", k.c.Mailbox.AskTimeout, time.Second, maxMailboxGrace, "write 24h"},
 		{"mailbox.tick", k.c.Mailbox.Tick, minMailboxTick, time.Hour, "write 15m"},
 		{"mailbox.retire_budget", k.c.Mailbox.RetireBudget, 100 * time.Millisecond, 10 * time.Minute, "write 30s"},
 		{"mailbox.resume_after", k.c.Mailbox.ResumeAfter, time.Second, 24 * time.Hour, "write 15m"},

@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+)
+
+func (c *cli) dutyCommand() *cobra.Command {
+	return group(&cobra.Command{
+		Use:   "duty",
+		Short: "periodic work that one node does for the fleet",
+		Long: `A duty, such as firing schedules or trimming the log, runs on one node with the role workers
+at a time. Another node takes it over when that one stops.`,
+		Example: "  tenure duty ls",
+	}, &cobra.Command{
+		Use:   "ls",
+		Short: "list the duties, with holder, last pass and result",
+		Long: `Lists each duty with the node that holds it and that node's last pass. RESULT is ok or failed;
+pending before the holder's first pass has ended; unknown if the holder does not answer; and
+idle if no node holds the duty, because it has nothing to do, no node is able to do it, or its
+next pass on another node is not due yet.`,
+		Example: "  tenure duty ls\n  tenure duty ls -o jsonl",
+		Args:    noArgs,
+		RunE:    c.connected(c.listDuties),
+	})
+}
+
+type dutyRow struct {
+	Name     string     `json:"name"`
+	Holder   *string    `json:"holder"`
+	Epoch    *string    `json:"epoch"`
+	LastPass *time.Time `json:"lastPass"`
+	Result   string     `json:"result"`
+	Why      *string    `json:"why"`
+}
+
+func (c *cli) listDuties(cmd *cobra.Command, cl *client.Client, _ []string) error {
+	got, err := client.Ask[struct {
+		Duties []dutyRow `json:"duties"`
+	}](cmd.Context(), cl, `query { duties { name holder epoch lastPass result why } }`, nil)
+	if err != nil {
+		return err
+	}
+	out := c.output(cmd)
+	if out.format != formatText {
+		return listing[dutyRow]{whole: got, items: got.Duties}.write(out)
+	}
+	var rows [][]string
+	for _, d := range got.Duties {
+		result := d.Result
+		if d.Why != nil {
+			result += ": " + *d.Why
+		}
+		rows = append(rows, []string{plain.Text(d.Name), given(d.Holder), ago(d.LastPass, c.now()), plain.Line(result)})
+	}
+	return out.table([]string{"DUTY", "HOLDER", "LAST PASS", "RESULT"}, rows)
+}

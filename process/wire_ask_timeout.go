@@ -1,0 +1,151 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/asktimeout"
+	"github.com/seat-tenure/tenure/internal/peer"
+	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/seat"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// alsoExpireAsks adds the timeout of questions between seats to a duty's tick.
+func (n *Node) alsoExpireAsks(tick func(context.Context) error) func(context.Context) error {
+	if n.Config.Mailbox.AskTimeout == 0 { // a Config that was not made from the defaults
+		return tick
+	}
+	s := &asktimeout.Sweeper{
+		Timeout: n.Config.Mailbox.AskTimeout, Interval: n.Config.Mailbox.Tick, Subjects: n.Store.Subjects(), Mail: n.mail,
+		Seat: n.askedSeat, Expire: n.expireAsks,
+		Cursor: func(ctx context.Context, handle string) (events.CursorSnapshot, bool, error) {
+			c, found, err := answers{n}.inboxCursor(ctx, handle)
+			return c.CursorSnapshot, found && !c.Lost, err
+		},
+	}
+	return func(ctx context.Context) error { return errors.Join(tick(ctx), s.Tick(ctx)) }
+}
+
+// seatBlocked asks a holder whether a seat waits for a job, a cap or a usage limit.
+func (n *Node) seatBlocked() peer.Method[string, bool] {
+	return peer.Method[string, bool]{
+		Name: "seat-blocked", Bus: n.bus, Self: n.self,
+		Handle: func(ctx context.Context, handle string) (bool, error) {
+			return n.jobs.Holding(handle) != "" || n.inboxes.Waiting(handle) != nil || n.meter.Admit(ctx, handle) != nil, nil
+		},
+	}
+}
+
+type expireArgs struct {
+	Handle string   `json:"handle"`
+	Epoch  uint64   `json:"epoch"`
+	Mail   []uint64 `json:"mail"`
+	Reason string   `json:"reason"`
+}
+
+func (n *Node) expireOnHolder() peer.Method[expireArgs, struct{}] {
+	return peer.Method[expireArgs, struct{}]{
+		Name: "expire-asks", Bus: n.bus, Self: n.self,
+		Handle: func(ctx context.Context, a expireArgs) (struct{}, error) {
+			return struct{}{}, n.inboxes.Expire(ctx, a.Handle, a.Epoch, a.Mail, a.Reason)
+		},
+	}
+}
+
+func (n *Node) askedSeat(ctx context.Context, handle string) (asktimeout.Seat, error) {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	s := asktimeout.Seat{Handle: handle}
+	lease, held, err := n.liveLease(ctx, events.SeatLease(handle))
+	if err != nil {
+		return s, err
+	}
+	if !held {
+		last, err := broker.FactsOf(n.Store, events.StreamFleet).Last(ctx, n.Store.Subjects().Family(events.SeatLease(handle)))
+		if s.Stopped = last.At; errors.Is(err, events.ErrNotFound) { // it never had a holder
+			s.Stopped, err = time.Unix(0, 0), nil
+		}
+		return s, err
+	}
+	s.Node, s.Epoch = lease.Owner.NodeID(), lease.Epoch
+	if s.Blocked, err = n.seatBlocked().Call(ctx, s.Node, handle); refusal.Is(err, refusal.UnknownCommand) {
+		s.Blocked = true // an older build could not expire them either
+	} else if err != nil {
+		return s, err
+	}
+	err = n.view(func(r projections.Reader) error {
+		row, _, err := r.Seat(handle)
+		if row.Paused != nil {
+			s.Stopped = row.Paused.Since
+		}
+		return err
+	})
+	return s, err
+}
+
+func (n *Node) expireAsks(ctx context.Context, s asktimeout.Seat, seqs []uint64) error {
+	ctx, cancel := context.WithTimeout(ctx, broker.MaxAsk)
+	defer cancel()
+	reason := fmt.Sprintf("ask_timeout: %s did not answer within %v", s.Handle, n.Config.Mailbox.AskTimeout)
+	if s.Node == "" {
+		return n.expireUnheld(ctx, s.Handle, seqs, reason)
+	}
+	_, err := n.expireOnHolder().Call(ctx, s.Node, expireArgs{s.Handle, s.Epoch, seqs, reason})
+	if refusal.Is(err, refusal.TurnRunning, refusal.NotHeld) { // it may yet answer
+		return nil
+	}
+	return err
+}
+
+// expireUnheld borrows the lease of a seat that no node runs, because only a holder can settle mail (D4). Like a
+// retirement, it claims under an incarnation of its own, checks the protocol gate twice, and takes half a TTL at most.
+func (n *Node) expireUnheld(ctx context.Context, handle string, seqs []uint64, reason string) (err error) {
+	if older, err := n.older(ctx, 0); err != nil || older != "" {
+		return err
+	}
+	self, err := n.Mint()
+	if err != nil {
+		return err
+	}
+	ttl, shell := n.Store.LeaseTTL(), commands.New(broker.NewLog(n.Store), n.Store.Subjects(), self)
+	ctx, cancel := context.WithTimeout(ctx, ttl/2)
+	defer cancel()
+	t, err := shell.Claim(ctx, events.SeatLease(handle), commands.Claim{TTL: ttl, Protocol: seat.Protocol}, n.logClock.UnseenFor)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ttl/4)
+		defer cancel()
+		err = errors.Join(err, shell.Release(ctx, t, events.ReasonAskTimeout, ""))
+	}()
+	if older, err := n.older(ctx, t.Claimed); err != nil || older != "" {
+		return err
+	}
+	cursors := n.cursorsOf(shell)
+	boxes, err := cursors.TakeOver(ctx, t)
+	if err != nil {
+		return err
+	}
+	worker := &turn.Worker{
+		Subjects: n.Store.Subjects(), Admission: borrowedLease{t.Epoch, ctx.Err}, Cursors: cursors, Ledger: shell,
+		Send: agents{n}.send, Observe: n.Metrics.Turns(), Log: n.Log,
+	}
+	return worker.Expire(ctx, n.mail, boxes[events.Inbox], seqs, reason)
+}
+
+// borrowedLease implements turn.Admission for a lease that is never renewed.
+type borrowedLease struct {
+	epoch   uint64
+	expired func() error
+}
+
+func (b borrowedLease) MayStart(string) (uint64, error) { return b.epoch, b.expired() }
+func (b borrowedLease) Fence(string, uint64) error      { return b.expired() }
