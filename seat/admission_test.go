@@ -154,7 +154,7 @@ func TestFirstFailedRenewalStopsTurns(t *testing.T) {
 		f := seattest.New(t, ttl)
 		a := holding(t, f, seattest.Config{ID: "a"})
 		f.Advance(time.Minute)
-		a.Conn.Faults.Refuse(events.StreamFleet, f.Subjects.Family(events.SeatLease("dev")), 3, errors.New("the disk is full"))
+		a.Conn.Faults.Refuse(events.StreamFleet, f.Subjects.Renewals(), 3, &broker.RefusedError{Why: "the disk is full"})
 		f.Until(func() bool { return !admitted(a, "dev") })
 		var stale *seat.StaleError
 		if _, err := a.Host.MayStart("dev"); !errors.As(err, &stale) || stale.Age >= heartbeat || fenced(a, "dev", 1) {

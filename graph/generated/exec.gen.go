@@ -177,6 +177,15 @@ type ComplexityRoot struct {
 		Would func(childComplexity int) int
 	}
 
+	Duty struct {
+		Epoch    func(childComplexity int) int
+		Holder   func(childComplexity int) int
+		LastPass func(childComplexity int) int
+		Name     func(childComplexity int) int
+		Result   func(childComplexity int) int
+		Why      func(childComplexity int) int
+	}
+
 	Episode struct {
 		Account      func(childComplexity int) int
 		Answered     func(childComplexity int) int
@@ -635,6 +644,7 @@ type ComplexityRoot struct {
 		CompanyRevisions func(childComplexity int, first *int, after *string) int
 		Completion       func(childComplexity int, handle string, eventID string) int
 		Conversations    func(childComplexity int, handle string, first *int, after *string) int
+		Duties           func(childComplexity int) int
 		Estate           func(childComplexity int) int
 		Events           func(childComplexity int, filter *model.EventFilter, first *int, after *string, last *int, before *string) int
 		ExplainPlacement func(childComplexity int, handle string, without []string) int
@@ -1092,6 +1102,7 @@ type QueryResolver interface {
 	PausedTurn(ctx context.Context, handle string, position model.Position) (*model.PausedTurn, error)
 	Company(ctx context.Context, revision *int) (*model.CompanyRevision, error)
 	Integrations(ctx context.Context) ([]*model.Integration, error)
+	Duties(ctx context.Context) ([]*model.Duty, error)
 	LogServers(ctx context.Context) ([]*model.LogServer, error)
 	CompanyRevisions(ctx context.Context, first *int, after *string) (*model.CompanyRevisionConnection, error)
 	ExplainPlacement(ctx context.Context, handle string, without []string) (*model.PlacementExplanation, error)
@@ -1680,6 +1691,43 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.DryRun.Would(childComplexity), true
+
+	case "Duty.epoch":
+		if e.ComplexityRoot.Duty.Epoch == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Duty.Epoch(childComplexity), true
+	case "Duty.holder":
+		if e.ComplexityRoot.Duty.Holder == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Duty.Holder(childComplexity), true
+	case "Duty.lastPass":
+		if e.ComplexityRoot.Duty.LastPass == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Duty.LastPass(childComplexity), true
+	case "Duty.name":
+		if e.ComplexityRoot.Duty.Name == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Duty.Name(childComplexity), true
+	case "Duty.result":
+		if e.ComplexityRoot.Duty.Result == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Duty.Result(childComplexity), true
+	case "Duty.why":
+		if e.ComplexityRoot.Duty.Why == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Duty.Why(childComplexity), true
 
 	case "Episode.account":
 		if e.ComplexityRoot.Episode.Account == nil {
@@ -3817,6 +3865,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Conversations(childComplexity, args["handle"].(string), args["first"].(*int), args["after"].(*string)), true
+	case "Query.duties":
+		if e.ComplexityRoot.Query.Duties == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Query.Duties(childComplexity), true
 	case "Query.estate":
 		if e.ComplexityRoot.Query.Estate == nil {
 			break
@@ -5756,7 +5810,7 @@ type Query {
     "Id of the event that caused it."
     eventId: ID!
   ): Completion
-  "The completion that ends the work on a mail, after any jobs and questions to other seats; null while the work goes on."
+  "The completion that ends the work on a mail, after any jobs and questions to other seats; null while the work goes on. While the mail that would continue the work is parked, its outcome is failed."
   lastCompletion(
     "Handle of the seat."
     handle: ID!
@@ -5856,6 +5910,8 @@ type Query {
   ): CompanyRevision
   "The company's integrations, by kind. Their results are read from the log's leader."
   integrations: [Integration!]
+  "The fleet's duties, by name. Their leases are read from the log's leader, and their holders have two seconds to answer."
+  duties: [Duty!]
   "The embedded servers of the event log, by id. It needs no quorum. Refused with NOT_EMBEDDED by a node that hosts none."
   logServers: [LogServer!]
   "Revisions of the company, newest first."
@@ -6137,6 +6193,22 @@ type Event {
   reason: String
   "What it says; null when that takes more than 16 KiB."
   data: JSON
+}
+
+"Periodic work that one node does for the fleet."
+type Duty {
+  "Such as scheduler or maintenance."
+  name: ID!
+  "The node that holds its lease; null if none does."
+  holder: ID
+  "Fencing token of that lease."
+  epoch: Epoch
+  "When the holder's last pass ended; null unless result is ok or failed."
+  lastPass: Time
+  "One of ok, failed, pending (the holder has not finished a pass yet), idle (no holder) and unknown (the holder did not answer)."
+  result: String!
+  "Why the result is failed or unknown."
+  why: String
 }
 
 "The newest result of an integration."
@@ -8586,6 +8658,24 @@ func (ec *executionContext) childFields_DryRun(ctx context.Context, field graphq
 		return ec.fieldContext_DryRun_asOf(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type DryRun", field.Name)
+}
+
+func (ec *executionContext) childFields_Duty(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "name":
+		return ec.fieldContext_Duty_name(ctx, field)
+	case "holder":
+		return ec.fieldContext_Duty_holder(ctx, field)
+	case "epoch":
+		return ec.fieldContext_Duty_epoch(ctx, field)
+	case "lastPass":
+		return ec.fieldContext_Duty_lastPass(ctx, field)
+	case "result":
+		return ec.fieldContext_Duty_result(ctx, field)
+	case "why":
+		return ec.fieldContext_Duty_why(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Duty", field.Name)
 }
 
 func (ec *executionContext) childFields_Estate(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -14820,6 +14910,144 @@ func (ec *executionContext) fieldContext_DryRun_asOf(_ context.Context, field gr
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _Duty_name(ctx context.Context, field graphql.CollectedField, obj *model.Duty) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Duty_name(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Name, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Duty_name(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Duty", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Duty_holder(ctx context.Context, field graphql.CollectedField, obj *model.Duty) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Duty_holder(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Holder, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Duty_holder(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Duty", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Duty_epoch(ctx context.Context, field graphql.CollectedField, obj *model.Duty) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Duty_epoch(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Epoch, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Epoch) graphql.Marshaler {
+			return ec.marshalOEpoch2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐEpoch(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Duty_epoch(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Duty", field, false, false, "Epoch")
+}
+
+func (ec *executionContext) _Duty_lastPass(ctx context.Context, field graphql.CollectedField, obj *model.Duty) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Duty_lastPass(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.LastPass, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Duty_lastPass(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Duty", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Duty_result(ctx context.Context, field graphql.CollectedField, obj *model.Duty) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Duty_result(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Result, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Duty_result(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Duty", field, false, false, "String")
+}
+
+func (ec *executionContext) _Duty_why(ctx context.Context, field graphql.CollectedField, obj *model.Duty) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Duty_why(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Why, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Duty_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Duty", field, false, false, "String")
 }
 
 func (ec *executionContext) _Episode_asked(ctx context.Context, field graphql.CollectedField, obj *model.Episode) (ret graphql.Marshaler) {
@@ -23955,6 +24183,38 @@ func (ec *executionContext) fieldContext_Query_integrations(_ context.Context, f
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_duties(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_duties(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Query().Duties(ctx)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Duty) graphql.Marshaler {
+			return ec.marshalODuty2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDutyᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Query_duties(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Duty(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_logServers(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -32684,6 +32944,64 @@ func (ec *executionContext) _DryRun(ctx context.Context, sel ast.SelectionSet, o
 	return out
 }
 
+var dutyImplementors = []string{"Duty"}
+
+func (ec *executionContext) _Duty(ctx context.Context, sel ast.SelectionSet, obj *model.Duty) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, dutyImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Duty")
+		case "name":
+			out.Values[i] = ec._Duty_name(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "holder":
+			out.Values[i] = ec._Duty_holder(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "epoch":
+			out.Values[i] = ec._Duty_epoch(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "lastPass":
+			out.Values[i] = ec._Duty_lastPass(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "result":
+			out.Values[i] = ec._Duty_result(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "why":
+			out.Values[i] = ec._Duty_why(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var episodeImplementors = []string{"Episode", "MemoryContent"}
 
 func (ec *executionContext) _Episode(ctx context.Context, sel ast.SelectionSet, obj *model.Episode) graphql.Marshaler {
@@ -35801,6 +36119,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_integrations(ctx, field)
 				})
+		case "duties":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_duties(ctx, field)
+				})
 		case "logServers":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
 				true, false,
@@ -38786,6 +39110,14 @@ func (ec *executionContext) marshalNDuration2timeᚐDuration(ctx context.Context
 	return res
 }
 
+func (ec *executionContext) marshalNDuty2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDuty(ctx context.Context, sel ast.SelectionSet, v *model.Duty) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Duty!")
+		return graphql.Null
+	}
+	return ec._Duty(ctx, sel, v)
+}
+
 func (ec *executionContext) unmarshalNEpoch2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐEpoch(ctx context.Context, v any) (model.Epoch, error) {
 	var res model.Epoch
 	err := res.UnmarshalGQL(v)
@@ -40345,6 +40677,25 @@ func (ec *executionContext) marshalODuration2ᚖtimeᚐDuration(ctx context.Cont
 	_ = ctx
 	res := model.MarshalDuration(*v)
 	return res
+}
+
+func (ec *executionContext) marshalODuty2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDutyᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Duty) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNDuty2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDuty(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
 }
 
 func (ec *executionContext) unmarshalOEpoch2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐEpoch(ctx context.Context, v any) (*model.Epoch, error) {

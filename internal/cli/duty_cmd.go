@@ -51,11 +51,14 @@ func (c *cli) listDuties(cmd *cobra.Command, cl *client.Client, _ []string) erro
 	}
 	var rows [][]string
 	for _, d := range got.Duties {
-		result := d.Result
+		result, last := d.Result, none
+		if d.LastPass != nil || result == "unknown" {
+			last = ago(d.LastPass, c.now())
+		}
 		if d.Why != nil {
 			result += ": " + *d.Why
 		}
-		rows = append(rows, []string{plain.Text(d.Name), given(d.Holder), ago(d.LastPass, c.now()), plain.Line(result)})
+		rows = append(rows, []string{plain.Text(d.Name), given(d.Holder), last, plain.Line(result)})
 	}
 	return out.table([]string{"DUTY", "HOLDER", "LAST PASS", "RESULT"}, rows)
 }
