@@ -3,7 +3,7 @@ import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ask } from './api'
-import { caller, ended } from './fleet'
+import { caller, ended, pause, turned } from './fleet'
 import type { Role } from './schema'
 
 export interface Act {
@@ -73,8 +73,17 @@ function Form({ act }: { act: Act }) {
   }, [])
   useEffect(() => {
     let asked = true
+    const preview = async () => { // until it is accepted: the seat may be between two holders
+      while (asked) {
+        const result = await operate(act, option, 'preview', true).catch((e: Error): Result => ({ __typename: 'Refused', message: e.message }))
+        if (asked) foresee(result)
+        if (result.dryRun) return
+        await pause(2000)
+        if (document.hidden) await turned()
+      }
+    }
     foresee(null)
-    if (!act.choice || option) operate(act, option, 'preview', true).then((r) => asked && foresee(r), (e) => asked && fail(e.message))
+    if (!act.choice || option) void preview()
     return () => void (asked = false)
   }, [option])
   const go = async (e: SubmitEvent) => {

@@ -7,6 +7,8 @@ export interface Answer<T> {
   got: T | null
   /** Why it cannot be seen now. What was seen before is still there, and old. */
   why: string | null
+  /** The code of the refusal that why describes, if it is one. */
+  refusal?: unknown
   again: () => void
 }
 
@@ -22,7 +24,7 @@ export const pauseAfter = (why: unknown, pause: number, usual: number) => why in
  */
 export function useAnswer<T>(query: string, variables: object, every = 0, about?: string): Answer<T> {
   const key = query + JSON.stringify(variables)
-  const [seen, see] = useState<{ key: string; got: T | null; why: string | null }>({ key, got: null, why: null })
+  const [seen, see] = useState<Omit<Answer<T>, 'again'> & { key: string }>({ key, got: null, why: null })
   const [asked, again] = useState(0)
   useEffect(() => {
     const stop = new AbortController()
@@ -43,7 +45,7 @@ export function useAnswer<T>(query: string, variables: object, every = 0, about?
       } catch (e) {
         over = e instanceof Refused
         wait = pauseAfter(e, wait, every || 3000)
-        if (!stop.signal.aborted) see((was) => ({ key, got: was.key === key ? was.got : null, why: (e as Error).message }))
+        if (!stop.signal.aborted) see((was) => ({ key, got: was.key === key ? was.got : null, why: (e as Error).message, refusal: (e as Error).cause }))
       }
       busy = false
       if (!over && !stop.signal.aborted) timer = setTimeout(look, wait)
@@ -58,5 +60,5 @@ export function useAnswer<T>(query: string, variables: object, every = 0, about?
     }
   }, [key, every, about, asked])
   const shown = seen.key === key ? seen : { got: null, why: null }
-  return { got: shown.got, why: shown.why, again: () => again((n) => n + 1) }
+  return { ...shown, again: () => again((n) => n + 1) }
 }

@@ -49,7 +49,7 @@ export async function ask<T>(query: string, variables?: object, stop?: AbortSign
   const { data, errors } = await answer.json().catch(failed)
   if (!data || (errors && Object.values(data).every((field) => field === null))) {
     const why = errors?.[0]
-    throw new (final.includes(why?.extensions?.code) ? Refused : Error)(why?.message ?? answer.statusText)
+    throw new (final.includes(why?.extensions?.code) ? Refused : Error)(why?.message ?? answer.statusText, { cause: why?.extensions?.refusal })
   }
   for (const { path } of errors ?? []) if (path && data[path[0]] === null) delete data[path[0]]
   return data

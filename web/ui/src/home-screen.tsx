@@ -7,14 +7,14 @@ import { Badge, SeatLink, type Status } from './badge'
 import { Filter, param } from './filters'
 import { seats } from './fleet'
 import { Needs } from './fleet-screen'
-import { JobList } from './job'
+import { JobList, JobSummary } from './job'
 import { List, said, Unseen } from './list'
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
 import type { Job, Seat, SeatSchedule, SeatState, Turn, WaitingMail } from './schema'
 import { Caps, Totals, useSpending } from './spending'
-import { jobOf, mailOf, questionOf, statusOf, useTurns } from './turn'
-import { clock, count, span } from './words'
+import { jobOf, questionOf, statusOf } from './turn'
+import { clock, count, excerpt, span } from './words'
 
 const seatsPerPage = 10
 
@@ -25,6 +25,7 @@ const seatPage = gql`query($prefix: String, $first: Int, $after: String) {
 }`
 const openJobs = gql`query { jobs(states: [RUNNING, WAITING, RESUMING, STUCK], first: 100) { edges { node { handle state to } } pageInfo { hasNextPage } } }`
 const inbox = gql`query($handle: ID!) { waitingMail(handle: $handle, first: 4) { edges { node { state data } } } }`
+const latest = gql`query { turns(first: 10) { edges { node { position chains tokens next completion { handle at outcome reply why } } } } }`
 const schedules = gql`query { nextSchedules(first: 5) { handle name next lastOutcome } }`
 
 export function HomeScreen({ now }: { now: number }): JSX.Element {
@@ -47,28 +48,25 @@ function Panel({ title, got, why, children }: { title: string; got: unknown; why
   return <section aria-label={title}><h2>{title}</h2><Unseen why={why} old={!!got} />{got ? children : !why && <p class="soft">Loading</p>}</section>
 }
 
-/** excerpt is the start of a text for a one-line summary, without the commonest Markdown. */
-const excerpt = (text: string): string => text.slice(0, 240).replace(/\*\*|`|^#+ /gm, '')
-
-function summaryOf(t: Turn): string {
-  const question = questionOf(t)
-  if (question) return `Asked ${question.to}: ${question.text}`
-  if (jobOf(t)) return t.type !== 'job_finished' && mailOf(t) ? `Started a job for: ${mailOf(t)}` : 'Started a job'
-  return t.completion.why ?? (said(t.completion.reply) || 'Completed')
+function summaryOf(t: Turn): ComponentChildren {
+  const [job, question] = [jobOf(t), questionOf(t)]
+  if (job) return <JobSummary id={job} />
+  return excerpt(question ? `Asked ${question.to}: ${question.text}` : t.completion.why ?? said(t.completion.reply)).trim() || 'Completed'
 }
 
 function LatestTurns(): JSX.Element {
-  const { got, why, turns } = useTurns({ first: 10 })
+  const { got, why } = useAnswer<{ turns: Page<Turn> }>(latest, {}, 1500)
+  const turns = nodesOf(got?.turns)
   return (
     <Panel title="Latest turns" got={got} why={why}>
       {turns.length === 0 ? <p class="soft">No turn in the last seven days. Choose a seat to write to it.</p> : (
         <ul class="entries">
-          {turns.toReversed().map((t) => {
+          {turns.map((t) => {
             const [{ handle, at }, status] = [t.completion, statusOf(t)]
             return (
               <li key={t.position} class="entry brief">
                 <SeatLink handle={handle} />
-                <a class="ellipsis" href={t.chains.length ? link('thread', { chain: t.chains[0], handle }) : link('seat', { handle })}>{excerpt(summaryOf(t)).trim() || 'Completed'}</a>
+                <a class="ellipsis" href={t.chains.length ? link('thread', { chain: t.chains[0], handle }) : link('seat', { handle })}>{summaryOf(t)}</a>
                 <span class="meta">{status && <Badge status={status} />}{t.tokens !== null && <span class="roomy">{count(t.tokens, 'token')}</span>}<time>{clock(at, {})}</time></span>
               </li>
             )
@@ -103,7 +101,7 @@ function activityOf(seat: Seat, jobs?: Page<Job>): Status {
 }
 
 function Seats(): JSX.Element {
-  const { got, why } = useAnswer<{ jobs: Page<Job> }>(openJobs, {}, 3000)
+  const { got, why } = useAnswer<{ jobs: Page<Job> }>(openJobs, {}, 2000)
   const prefix = param('find')
   return (
     <div>

@@ -8,13 +8,14 @@ import { Arguments } from './arguments'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
 import { List, More, Unseen } from './list'
 import type { Job, JobOutcome, JobState } from './schema'
-import { clock, took } from './words'
+import { clock, excerpt, took } from './words'
 
 const fields = `id handle kind state outcome end why to by brief question answer tool argumentsText exitCode launch node chain created ended`
 const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
   jobs(handle: $handle, states: $states, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
 const one = gql`query($id: ID!) { job(id: $id) { ${fields} } }`
+const about = gql`query($id: ID!) { job(id: $id) { kind to tool brief question } }`
 const result = gql`query($id: ID!) { job(id: $id) { result } }`
 const log = gql`query($id: ID!) { jobLog(id: $id) }`
 
@@ -23,7 +24,7 @@ interface ListProps { title: string; none: string; first: number; states?: JobSt
 export function JobList({ title, none, ...variables }: ListProps): JSX.Element {
   return (
     <List<Job> title={title} none={none} query={listing} variables={variables} every={2000}>
-      {(job, refresh) => <li key={job.id} class="entry"><JobCard job={job} refresh={refresh} thread /></li>}
+      {(job, refresh) => <li key={job.id} class="entry"><JobCard job={job} refresh={refresh} standalone /></li>}
     </List>
   )
 }
@@ -34,11 +35,18 @@ export function JobById({ id }: { id: string }): JSX.Element {
   const { got, why, again } = useAnswer<{ job: Job | null }>(one, { id }, over ? 0 : 1500)
   if (got && !over && (!got.job || got.job.state === 'ENDED')) setOver(true)
   return (
-    <div class="card">
+    <div>
       <Unseen why={why} old={!!got} />
       {got?.job ? <JobCard job={got.job} refresh={again} /> : !why && <p class="soft">{got ? 'The record of this job has expired.' : 'Loading'}</p>}
     </div>
   )
+}
+
+/** JobSummary says in one line why a turn suspended. */
+export function JobSummary({ id }: { id: string }): JSX.Element {
+  const job = useAnswer<{ job: Job | null }>(about, { id }).got?.job
+  const summary = job && { APPROVAL: `Asked for approval to call ${job.tool}`, QUESTION: `Asked ${job.to}: ${job.question}`, SANDBOX: `Started a job: ${job.brief}` }[job.kind]
+  return <bdi>{excerpt(summary ?? 'Started a job')}</bdi>
 }
 
 const outcomes: Record<JobOutcome, Status> = {
@@ -58,12 +66,12 @@ function statusOf(job: Job): Status {
   return job.end === 'COMPLETED' && job.outcome ? outcomes[job.outcome] : ['plain', job.end === 'SEAT_REMOVED' ? 'seat removed' : 'cancelled']
 }
 
-function JobCard({ job, refresh, thread }: { job: Job; refresh: () => void; thread?: boolean }): JSX.Element {
+function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; standalone?: boolean }): JSX.Element {
   const what = { APPROVAL: <>asks to call <code>{job.tool}</code></>, QUESTION: 'has a question', SANDBOX: 'started a sandbox job' }[job.kind]
   const running = job.state === 'RUNNING'
   return (
     <div class="job">
-      <div class="line"><span><SeatLink handle={job.handle} /> {what}</span><Badge status={statusOf(job)} /></div>
+      <div class="line"><span>{standalone ? <SeatLink handle={job.handle} /> : 'It'} {what}</span><Badge status={statusOf(job)} /></div>
       {job.brief && <p class="verbatim">{job.brief}</p>}
       {job.argumentsText && <Arguments json={job.argumentsText} />}
       {job.question && <blockquote class="verbatim">{job.question}</blockquote>}
@@ -74,12 +82,12 @@ function JobCard({ job, refresh, thread }: { job: Job; refresh: () => void; thre
       {(job.exitCode !== null || job.outcome === 'MADE') && <More title="Result">{() => <Result id={job.id} />}</More>}
       <Decisions key={job.launch} job={job} refresh={refresh}>
         <p class="meta">
-          <time>{clock(job.created)}</time>
+          {standalone && <time>{clock(job.created)}</time>}
           {job.ended && <span>took {took(Date.parse(job.ended) - Date.parse(job.created))}</span>}
           {job.node && <span>on {job.node}</span>}
           {job.exitCode !== null && <span>exit code {job.exitCode}</span>}
           {job.by && <span>decided by {job.by}</span>}
-          {thread && <ThreadLink chain={job.chain} handle={job.handle} />}
+          {standalone && <ThreadLink chain={job.chain} handle={job.handle} />}
         </p>
       </Decisions>
     </div>
@@ -101,7 +109,7 @@ function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; 
       <div class="line">
         {children}
         <div class="acts">
-          {!approves && job.state !== 'ENDED' && job.state !== 'RESUMING' && <Button act={act('Cancel job', 'cancelJob', { look: 'danger' })} />}
+          {!approves && job.state !== 'ENDED' && job.state !== 'RESUMING' && <Button act={act('Cancel job', 'cancelJob')} />}
           {approves && <><Button act={act('Deny', 'denyJob')} /><Button act={act('Approve', 'approveJob', { look: 'do' })} /></>}
           {answers && <Button off={!text.trim()} act={act('Answer', 'answerJob', { ...answer, look: 'do' })} />}
           {job.state === 'STUCK' && <Button act={act('Retry job', 'retryJob', { look: 'do' })} />}

@@ -10,8 +10,10 @@ import { FleetScreen } from './fleet-screen'
 import { HomeScreen } from './home-screen'
 import { JobsScreen } from './jobs-screen'
 import { MailScreen } from './mail-screen'
+import { PagesScreen } from './pages-screen'
 import { link, place, type Screen } from './place'
 import { SeatScreen } from './seat-screen'
+import { TasksScreen } from './tasks-screen'
 import { ThreadScreen } from './thread-screen'
 import { Timeline } from './timeline'
 import { UsageScreen } from './usage-screen'
@@ -21,11 +23,11 @@ const now = signal(Date.now())
 setInterval(() => (now.value = Date.now()), 1000)
 
 const screens: Record<Screen, [title: string, screen: ComponentType<{ now: number }>]> = {
-  home: ['Home', HomeScreen], jobs: ['Jobs', JobsScreen], usage: ['Usage', UsageScreen],
+  home: ['Home', HomeScreen], jobs: ['Jobs', JobsScreen], tasks: ['Tasks', TasksScreen], pages: ['Pages', PagesScreen], usage: ['Usage', UsageScreen],
   fleet: ['Fleet', FleetScreen], timeline: ['Timeline', Timeline], mail: ['Mail', MailScreen], events: ['Events', EventsScreen], company: ['Company', CompanyScreen],
   seat: ['Seat', SeatScreen], thread: ['Thread', ThreadScreen],
 }
-const workMenu: Screen[] = ['home', 'jobs', 'usage']
+const workMenu: Screen[] = ['home', 'jobs', 'tasks', 'pages', 'usage']
 const fleetMenu: Screen[] = ['fleet', 'timeline', 'mail', 'events', 'company']
 
 // A replay has no jobs, usage or schedules, so it opens on the fleet.

@@ -45,6 +45,7 @@ export function SeatScreen({ now }: { now: number }) {
   if (!seat) return <p class="calm">The log has never named a seat “{handle}”.</p>
   const chosen = Object.keys(parts).find((id) => id === query.get('part')) ?? 'chat'
   const [, Part] = parts[chosen]
+  const working = seat.working && <Working handle={handle} now={now} /> // below the chat, which it would push around
   return (
     <article class="seat">
       <header class="title">
@@ -56,13 +57,14 @@ export function SeatScreen({ now }: { now: number }) {
       <Unseen why={why} old />
       <State seat={seat} placed={placed} />
       {got.sagas?.edges.map(({ node: m }) => seat.since && m.endedAt && Date.parse(m.endedAt) >= Date.parse(seat.since) && !seat.handoff && <LastMove move={m} at={clock(m.endedAt)} />)}
-      {seat.working && <Working handle={handle} now={now} />}
+      {chosen !== 'chat' && working}
       {seat.budgetWait && <p class="warn">It starts no turn: {seat.budgetWait}.</p>}
       <LastError e={seat.lastError} now={now} />
       <nav class="parts" aria-label="About this seat">
         {Object.entries(parts).map(([id, [title]]) => <a href={link('seat', { handle, part: id })} aria-current={id === chosen ? 'true' : undefined}>{title}</a>)}
       </nav>
       <Part key={handle} handle={handle} now={now} />
+      {chosen === 'chat' && working}
     </article>
   )
 }

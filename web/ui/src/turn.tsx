@@ -70,7 +70,7 @@ function Body({ data }: { data: unknown }): JSX.Element {
 }
 
 /** mailOf returns what a turn's mail said, without the envelope of a question or an answer between seats. */
-export function mailOf({ type, memory }: Turn): string {
+function mailOf({ type, memory }: Turn): string {
   const text = memory?.mail ?? ''
   if (type === 'a2a_request') return text.replace(/^question: /, '')
   return type === 'a2a_message' ? text.replace(/^question: .*\nreply(\.text)?: /, '') : text
@@ -107,6 +107,7 @@ function Tools({ memory: { calls, tools } }: { memory: TurnMemory }): ComponentC
 export function TurnView({ turn, inThread, quiet }: { turn: Turn; inThread?: boolean; quiet?: boolean }): JSX.Element {
   const c = turn.completion
   const [job, question, status] = [jobOf(turn), questionOf(turn), statusOf(turn)]
+  const onlyPaused = turn.next && turn.memory?.tools.length === 1 && turn.memory.calls.every((call) => call.tool === 'ask')
   return (
     <li class="turn">
       {turn.type !== 'job_finished' && !quiet && <Incoming turn={turn} />}
@@ -123,7 +124,7 @@ export function TurnView({ turn, inThread, quiet }: { turn: Turn; inThread?: boo
         </p>
         {job ? <JobById id={job} /> : question ? <Markdown text={question.text} /> : c.reply !== null ? <Body data={c.reply} />
           : <p class="soft verbatim">{c.why ?? (c.replyBytes && c.replyBytes > 'null'.length ? 'The reply is too long to show here.' : 'It gave no reply.')}</p>}
-        {turn.memory && <Tools memory={turn.memory} />}
+        {turn.memory && !onlyPaused && <Tools memory={turn.memory} />}
       </div>
     </li>
   )

@@ -1,4 +1,5 @@
 import type { JSX } from 'preact'
+import { useEffect } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Choice, chosen, Filter, param } from './filters'
@@ -21,6 +22,8 @@ export function UsageScreen(): JSX.Element {
   const series = useAnswer<{ usageByDay: Usage[] }>(byDay, { handle }, 5000)
   const days = series.got?.usageByDay
   const month = got?.month[0]
+  const unpriced = !!month?.unpricedTokens && !month.usd
+  useEffect(() => { if (unpriced && !param('unit')) note('unit', 'tokens') }, [unpriced])
   return (
     <div class="sheet wide stack">
       <div class="toolbar"><h2>Usage of {handle ?? 'the company'}</h2><Choice name="unit" label="Unit" options={units} /><Filter name="handle" label="Seat" /></div>
@@ -43,7 +46,7 @@ export function UsageScreen(): JSX.Element {
       ))}
       {month && (
         <p class="meta">
-          Costs are estimates, and days are in {month.timezone}.
+          Costs are estimates, and days are in {month.timezone}. A program without a cap is counted only when it reports usage.
           {month.unpricedTokens > 0 && ` Without a price this month: ${count(month.unpricedTokens, 'token')}.`}
           {month.unreported > 0 && ` Without final figures: ${count(month.unreported, 'attempt')}.`}
         </p>
@@ -66,7 +69,7 @@ function Chart({ title, days, unit, cap, running }: { title: string; days: Usage
         {[0, top / 2, top].map((n) => <div class="rule" style={{ bottom: percent(n) }}><span>{amount(n, unit)}</span></div>)}
         {days.map((d, i) => {
           const label = `${dayOf(d)}: ${amount(values[i], unit)}`
-          return <button aria-label={label} title={label} disabled={!d.turns || !!d.handle} onClick={() => note('day', d.from)}><i class={toneOf(values[i], cap)} style={{ height: values[i] ? `max(2px, ${percent(values[i])})` : 0 }} /></button>
+          return <button aria-label={label} title={label} disabled={!(d.turns || d.tokens) || !!d.handle} onClick={() => note('day', d.from)}><i class={toneOf(values[i], cap)} style={{ height: values[i] ? `max(2px, ${percent(values[i])})` : 0 }} /></button>
         })}
         {cap !== null && <div class="rule limit" style={{ bottom: percent(cap) }}><span>Cap {amount(cap, unit)}</span></div>}
       </div>

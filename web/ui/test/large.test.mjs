@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { after, before, test } from 'node:test'
-import { patience, start } from './fleet.mjs'
+import { go, patience, start } from './fleet.mjs'
 
 const seats = 1000
 const dir = mkdtempSync(tmpdir() + '/tenure-company-')
@@ -28,6 +28,20 @@ test('mail is looked through though another answer never comes', async () => {
   await page.getByText('No mail is set aside').waitFor()
   await page.getByRole('link', { name: 'Fleet', exact: true }).click()
   await page.getByText('Still looking for turns that fail.').waitFor()
+  await page.close()
+})
+
+test('Home shows a page of seats, and finds the others', async () => {
+  const page = await fleet.open()
+  await go(page, 'home')
+  const rows = page.getByRole('region', { name: 'Seats' }).getByRole('listitem')
+  await rows.getByText('agent-1000').waitFor()
+  assert.equal(await rows.count(), 10)
+  await page.getByLabel('Find a seat').fill('agent-1999')
+  await page.keyboard.press('Enter')
+  await rows.getByText('agent-1999').waitFor()
+  await go(page, 'tasks')
+  await page.getByText('To let the seats share tasks and pages').waitFor()
   await page.close()
 })
 

@@ -10,6 +10,7 @@ const path = (relative) => new URL(relative, import.meta.url).pathname
 const runner = { exec: [process.execPath, path('agent.mjs')] }
 const company = {
   company: { name: 'Northwind', budget: { usd: { day: 5, month: 50 } } },
+  estate: {},
   servers: { shop: { command: [path('../../../examples/refund/shop.sh')] } },
   roles: [
     { handle: 'ada', title: 'Owner', kind: 'human' },
@@ -21,11 +22,11 @@ const company = {
     { handle: 'report', title: 'Analyst', runner, schedules: [{ name: 'daily-report', cron: `0 ${(new Date().getUTCHours() + 4) % 24} * * *` }] },
   ],
 }
-let fleet, page, thread
+let fleet, page, thread, task
 
 before(async () => {
   writeFileSync(dir + '/log', 'Cloning the repository\n')
-  writeFileSync(dir + '/company.yaml', JSON.stringify(company))
+  writeFileSync(dir + '/company.yaml', JSON.stringify(company, null, 2))
   fleet = await start('--company', dir + '/company.yaml')
   fleet.screen = ''
   page = await fleet.open({ bypassCSP: true }) // the page must be safe without its policy, too
@@ -62,7 +63,7 @@ test('a refund is approved on Home, and its thread shows all that the message ca
   fleet.tenure('seat', 'release', 'support', '--reason', 'maintenance')
   fleet.tenure('send', 'report', '--data', '{}', '--wait')
   await go(page, 'seat?handle=support')
-  await see(/in epoch 2.*No turn runs/)
+  await see('in epoch 2')
   await go(page, 'home')
   await decide(region('Waiting for you'), 'Approve', (dialog) => see('"order": "A-17"', dialog))
   await region('Latest turns').getByRole('link', { name: 'Booked under' }).click()
@@ -90,14 +91,43 @@ test('the log of a running job grows', async () => {
   await see('42 tests passed')
 })
 
+test('tasks are listed by state and owner, and pages are found and read', async () => {
+  const add = (...args) => JSON.parse(fleet.tenure('task', 'add', ...args, '-o', 'json')).task.id
+  task = add('Find a second supplier', '--text', 'We need **50** teapots by March.', '--label', 'stock', '--priority', '1')
+  add('Announce the spring range', '--needs', task)
+  fleet.tenure('task', 'claim', task, '--as', 'buyer')
+  fleet.tenure('task', 'update', task, '--note', 'Ask for samples first.')
+  writeFileSync(dir + '/page', '# Refunds\n\nOffer a replacement first.\n\n| Case | Refund |\n|---|---|\n| Broken | in full |\n| Late | shipping |')
+  fleet.tenure('page', 'put', 'policy/refunds.md', '--file', dir + '/page')
+  await go(page, 'tasks')
+  await see('blocked', region('Open'))
+  await page.getByLabel('Owner').fill(' Buyer')
+  await page.keyboard.press('Enter')
+  await see('None', region('Open'))
+  await region('Doing').getByRole('link', { name: 'second supplier' }).click()
+  await see('Ask for samples first.')
+  await go(page, 'pages')
+  await see('policy/refunds.md')
+  await page.getByRole('searchbox').fill('replacement')
+  await page.keyboard.press('Enter')
+  await region('Search results').getByRole('link').click()
+  await page.getByRole('cell', { name: 'in full' }).waitFor()
+})
+
 test('every screen fits, and axe finds nothing, light and dark, wide and narrow', async () => {
   send('buyer', { text: 'Our supplier has no teapots until March. Shall I order 50 elsewhere, at 8% more?' }, '--wait')
   send('support', { text: 'Order A-23 has a crack in the lid.' }, '--from', 'chat:noah', '--conversation', 'ticket-23')
+  await go(page, 'jobs')
+  await see('"A-23"')
   const screens = {
-    home: ['home', '"A-23"', 'daily-report', 'of $50.00', 'running a job', 'No alarms', 'Booked under'],
+    home: ['home', '"A-23"', 'daily-report', 'of $50.00', 'running a job', 'No alarms', 'Asked for approval', 'Started a job: Fix'],
     chat: ['seat?handle=support&conversation=ticket-17', 'approved and made', 'ticket-23'],
     thread: [thread, 'approved and made', 'restarted'],
     jobs: ['jobs', '42 tests'],
+    tasks: ['tasks', 'blocked', 'second supplier'],
+    task: [`tasks?id=${task}`, 'samples'],
+    pages: ['pages?page=policy/refunds.md', 'in full'],
+    search: ['pages?search=refunds+teapots', 'We need'],
     usage: ['usage', 'Cap $5.00', 'Cap $50.00', 'of 100K'],
     fleet: ['fleet', 'No alarms'],
     timeline: ['timeline', 'tenures checked'],
@@ -133,7 +163,7 @@ const hostile = [
 
 test('hostile mail, replies and arguments run nothing, load nothing and hide nothing', async () => {
   const requests = []
-  page.on('request', (r) => r.url().endsWith('/graphql') || requests.push(r.url()))
+  page.on('request', (r) => /\/(graphql|assets\/icon-.*)$/.test(r.url()) || requests.push(r.url()))
   const inert = async () => {
     assert.equal(await page.locator('main :is(script, img, iframe, style, svg), .markdown :is(button, h1, h2)').count(), 0)
     assert.doesNotMatch(await page.locator('body').textContent(), /[\u202a-\u202e\u2066-\u2069]/)
