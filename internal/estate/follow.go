@@ -11,14 +11,17 @@ import (
 	"github.com/seat-tenure/tenure/internal/records"
 )
 
+// resumeAfter is a silence in which the stream may have been restored.
+const resumeAfter = time.Second
+
 var errGap = errors.New("ESTATE has dropped events that this copy had not read")
 
 // follower applies ESTATE to a copy.
 type follower struct {
 	*replica
-	anchor  anchor
-	at      checkpoint
-	started bool
+	anchor anchor
+	at     checkpoint
+	heard  time.Time // when the last batch came
 	// A rebuild is complete when it has reached the position at which it compared its rows with the stream's
 	// subjects. Each gap resets this to 0: a purge may have taken the tombstone of a row that was read before.
 	comparedAt uint64
@@ -40,7 +43,7 @@ func (r *replica) follow(ctx context.Context) {
 		case errors.Is(err, errGap):
 			h.gap, r.damaged = true, true
 			signal(r.recheck)
-		case errors.Is(err, events.ErrSwapped):
+		case errors.Is(err, events.ErrSwapped), errors.Is(err, errWrongStream):
 			signal(r.recheck)
 		case errors.As(err, new(*events.UnknownError)):
 			h.undecodable = cmp.Or(h.undecodable, time.Now())
@@ -51,11 +54,8 @@ func (r *replica) follow(ctx context.Context) {
 }
 
 func (f *follower) apply(ctx context.Context, batch []events.Message, caughtUp bool) error {
-	if !f.started { // from here on, Follow notices a recreated stream itself
-		if _, err := f.verifyStream(ctx, f.anchor); err != nil {
-			return err
-		}
-		f.started = true
+	if err := f.verifyResumed(ctx, len(batch) == 0); err != nil {
+		return err
 	}
 	before := f.at
 	rows, stopped := f.fold(batch)
@@ -77,6 +77,20 @@ func (f *follower) apply(ctx context.Context, batch []events.Message, caughtUp b
 	}
 	f.at.Complete = true
 	return f.commit(nil, f.at)
+}
+
+// verifyResumed checks the last event applied before reading on after a silence, or after a reconnect, which begins
+// with an empty batch. A stream that was restored and has grown since would otherwise move the checkpoint past
+// the evidence.
+func (f *follower) verifyResumed(ctx context.Context, empty bool) (err error) {
+	if f.heard.IsZero() { // from here on, Follow notices a recreated stream itself
+		_, err = f.verifyStream(ctx, f.anchor)
+	}
+	if err == nil && (empty || time.Since(f.heard) >= resumeAfter) {
+		err = f.verifyEvent(ctx, f.at.Position, f.at.EventID, true)
+	}
+	f.heard = time.Now()
+	return err
 }
 
 // fold advances the checkpoint up to the first event that cannot be applied, and returns the rows to store.

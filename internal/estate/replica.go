@@ -34,10 +34,10 @@ type replica struct {
 	embedder  embedderState
 
 	// These belong to run.
-	follower, vectors     worker
-	reported              projections.CopyState
-	reason                string
-	behindSince, lastWarn time.Time
+	follower, vectors, baseline worker
+	reported                    projections.CopyState
+	reason                      string
+	behindSince, lastWarn       time.Time
 
 	applying sync.Mutex // held while rows change; taken before mu
 
@@ -115,6 +115,7 @@ func (r *replica) run(ctx context.Context) {
 		}
 	}
 	waker.stop()
+	r.baseline.stop()
 	r.follower.stop()
 	r.vectors.stop()
 	r.update(func() { r.health.verified = false })
@@ -182,6 +183,7 @@ func (r *replica) check(ctx context.Context) {
 	r.follower.ensure(ctx, r.follow)
 	if complete {
 		r.vectors.ensure(ctx, r.followVectors)
+		r.baseline.ensure(ctx, r.fetchBaseline)
 	}
 	r.tidy(ctx, stuck)
 }

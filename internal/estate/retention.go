@@ -44,7 +44,7 @@ func lowest(terms []term) term {
 func copyTerms(copies []records.CopyStatus, generation uint64) (terms []term) {
 	for _, c := range copies {
 		switch {
-		case c.State == string(projections.CopyRebuilding):
+		case c.State == string(projections.CopyRebuilding), c.Generation == generation && !c.Complete:
 			terms = append(terms, term{heldByHold, c.Node, 0})
 		case c.Generation != generation || c.Reason == reasonWrongStream:
 			terms = append(terms, term{heldByNode, c.Node, 0})

@@ -199,6 +199,22 @@ func (r *replica) queryVector(ctx context.Context, q records.Request) recall.Vec
 	return vectors[0].Among(x.baseline)
 }
 
+// fetchBaseline gets the baseline after a search failed to: a slow endpoint may manage one text in time, but not nine.
+func (r *replica) fetchBaseline(ctx context.Context) {
+	x := &r.index
+	x.mu.Lock()
+	needed := x.baseline == nil && time.Now().Before(x.retryAt)
+	x.mu.Unlock()
+	if !needed {
+		return
+	}
+	if vectors, err := r.Embeddings.Embed(ctx, recall.Everyday); err == nil {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		x.baseline = vectors
+	}
+}
+
 func (r *replica) search(ctx context.Context, q records.Request) (records.Result, error) {
 	meaning := r.queryVector(ctx, q)
 	r.index.mu.Lock()

@@ -102,7 +102,9 @@ func (r *replica) catchUp(ctx context.Context, lastWrite point) broker.StreamInf
 	if lastWrite.Generation == cp.Generation {
 		info.Last = max(info.Last, lastWrite.Position)
 	}
-	r.await(ctx, info.Last)
+	if !r.await(ctx, info.Last) {
+		signal(r.recheck) // the follower may need a restart
+	}
 	return info
 }
 

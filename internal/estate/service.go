@@ -38,6 +38,12 @@ type Disk interface {
 	Close() error
 }
 
+// Bus carries calls between nodes; *broker.Bus implements it.
+type Bus interface {
+	peer.Bus
+	Running() <-chan struct{}
+}
+
 // Deps is what a Service works with.
 type Deps struct {
 	Timings
@@ -71,6 +77,7 @@ type Service struct {
 	revised chan struct{}
 	replica atomic.Pointer[replica] // nil while the node keeps no copy
 
+	bus      Bus
 	call     peer.Method[routed, records.Result]
 	status   peer.Method[struct{}, records.CopyStatus]
 	reanchor peer.Method[reanchoring, reanchored]
@@ -91,7 +98,8 @@ func New(deps Deps) *Service {
 }
 
 // Serve registers the handlers for other nodes. Call it before the bus runs.
-func (s *Service) Serve(bus peer.Bus) {
+func (s *Service) Serve(bus Bus) {
+	s.bus = bus
 	self := s.Shell.Self()
 	s.call = peer.Method[routed, records.Result]{Name: broker.EstateQuestion, Bus: bus, Self: self, Handle: s.handleCall}
 	s.status = peer.Method[struct{}, records.CopyStatus]{Name: "estate-status", Bus: bus, Self: self, Handle: s.handleStatus}
@@ -164,10 +172,17 @@ func (s *Service) CatchingUp() bool {
 	return state == projections.CopyBehind || state == projections.CopyRebuilding
 }
 
-// AwaitStart gives a starting copy a moment to catch up, so that the node's first sweep and ticks are not wasted.
+// AwaitStart gives the bus and the copy a moment to start, so that the node's first sweep and ticks are not wasted.
 func (s *Service) AwaitStart(ctx context.Context) {
+	if !s.On() {
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
+	select {
+	case <-s.bus.Running():
+	case <-ctx.Done():
+	}
 	for s.CatchingUp() && sleep(ctx, retryDelay) {
 		continue
 	}

@@ -98,57 +98,61 @@ func (s *Service) Tools() []tool.Tool {
 	const task, page = events.EstateTask, events.EstatePage
 	long := func(text *string) *records.LongText { return (*records.LongText)(text) }
 	return []tool.Tool{
-		requestTool(s, "add_task", records.Add, "Adds a task to the company's shared list.", func(a addTaskArgs) request {
+		writer(tool.New("add_task", "Adds a task to the company's shared list.", false, requesting(s, records.Add, func(a addTaskArgs) request {
 			return request{Kind: task, Title: &a.Title, Text: long(a.Text), Owner: a.Owner, Priority: a.Priority, Labels: a.Labels, Needs: a.Needs}
-		}),
-		requestTool(s, "get_task", records.Get, "Reads a task with its text and notes.", func(a getTaskArgs) request {
+		}))),
+		reader(tool.New("get_task", "Reads a task with its text and notes.", false, requesting(s, records.Get, func(a getTaskArgs) request {
 			return request{Kind: task, ID: a.ID}
-		}),
-		requestTool(s, "update_task", records.Update, "Changes a task that is yours or nobody's, or adds a note to any task. Set state to done when you have finished one.", func(a updateTaskArgs) request {
+		}))),
+		writer(tool.New("update_task", "Changes a task that is yours or nobody's, or adds a note to any task. Set state to done when you have finished one.", false, requesting(s, records.Update, func(a updateTaskArgs) request {
 			return request{
 				Kind: task, ID: a.ID, State: a.State, Owner: a.Owner, Priority: a.Priority, Labels: a.Labels, Title: a.Title, Text: long(a.Text), Note: long(a.Note), Version: a.Version,
 			}
-		}),
-		requestTool(s, "claim_task", records.Claim, "Takes a ready task, so that nobody else works on it. Claim a task before you start; it stays yours until you close or reopen it. task is null if none is ready.", func(a claimTaskArgs) request {
+		}))),
+		writer(tool.New("claim_task", "Takes a ready task, so that nobody else works on it. Claim a task before you start; it stays yours until you close or reopen it. task is null if none is ready.", false, requesting(s, records.Claim, func(a claimTaskArgs) request {
 			return request{Kind: task, ID: a.ID, Label: a.Label}
-		}),
-		requestTool(s, "list_tasks", records.ListTasks, "Lists the company's tasks, oldest first, without texts and notes.", func(a listTasksArgs) request {
+		}))),
+		reader(tool.New("list_tasks", "Lists the company's tasks, oldest first, without texts and notes.", false, requesting(s, records.ListTasks, func(a listTasksArgs) request {
 			return request{State: a.State, Owner: a.Owner, Label: a.Label, Ready: a.Ready, Limit: a.Limit, After: a.After}
-		}),
-		requestTool(s, "read_page", records.Get, "Reads one of the company's shared pages.", func(a readPageArgs) request {
+		}))),
+		reader(tool.New("read_page", "Reads one of the company's shared pages.", false, requesting(s, records.Get, func(a readPageArgs) request {
 			return request{Kind: page, ID: a.Path, Version: a.Version}
-		}),
-		requestTool(s, "write_page", records.Put, "Creates or replaces a page that the whole company can read. If it changed since you read it, the write is refused: read it again.", func(a writePageArgs) request {
+		}))),
+		writer(tool.New("write_page", "Creates or replaces a page that the whole company can read. If it changed since you read it, the write is refused: read it again.", false, requesting(s, records.Put, func(a writePageArgs) request {
 			return request{Kind: page, ID: a.Path, Text: long(a.Text), Version: a.Version}
-		}),
-		requestTool(s, "list_paths", records.ListPaths, "Lists the company's shared pages and files.", func(a listPathsArgs) request {
+		}))),
+		reader(tool.New("list_paths", "Lists the company's shared pages and files.", false, requesting(s, records.ListPaths, func(a listPathsArgs) request {
 			return request{Prefix: a.Prefix, Limit: a.Limit, After: a.After}
-		}),
-		requestTool(s, "search", records.Search, "Searches the company's shared tasks and pages, and the paths of its files.", func(a searchArgs) request {
+		}))),
+		reader(tool.New("search", "Searches the company's shared tasks and pages, and the paths of its files.", false, requesting(s, records.Search, func(a searchArgs) request {
 			return request{Query: a.Query, Kind: a.Kind, Limit: a.Limit}
-		}),
-		newTool("put_file", true, "Creates or replaces a file of at most 256 KiB that the whole company can read.", s.putFileTool),
-		newTool("get_file", false, "Reads up to 256 KiB of a shared file, as text or else as base64.", s.getFileTool),
+		}))),
+		writer(tool.New("put_file", "Creates or replaces a file of at most 256 KiB that the whole company can read.", false, s.putFileTool)),
+		reader(tool.New("get_file", "Reads up to 256 KiB of a shared file, as text or else as base64.", false, s.getFileTool)),
 	}
 }
 
-func newTool[A any](name string, writes bool, does string, call func(context.Context, tool.Call, A) (any, error)) tool.Tool {
-	t := tool.New(name, does+untrusted, false, call)
-	t.Journaled, t.Once = writes, writes
+func reader(t tool.Tool) tool.Tool {
+	t.Does += untrusted
 	return tool.WithCodes(t)
 }
 
-// requestTool returns a tool that makes one request.
-func requestTool[A any](s *Service, name string, method records.Method, does string, request func(A) records.Request) tool.Tool {
-	return newTool(name, method.Writes(), does, func(ctx context.Context, c tool.Call, args A) (any, error) {
+func writer(t tool.Tool) tool.Tool {
+	t.Journaled, t.Once = true, true
+	return reader(t)
+}
+
+// requesting returns the function of a tool that makes one request.
+func requesting[A any](s *Service, method records.Method, request func(A) records.Request) func(context.Context, tool.Call, A) (any, error) {
+	return func(ctx context.Context, c tool.Call, args A) (any, error) {
 		q := request(args)
-		q.Method, q.By, q.Op = method, records.BySeat(c.Seat), records.OpID(name, c.Scope(), c.Key)
+		q.Method, q.By, q.Op = method, records.BySeat(c.Seat), records.OpID(string(method), c.Scope(), c.Key)
 		if method == records.Claim {
 			q.Owner = &c.Seat
 		}
 		res, err := s.Do(ctx, q)
 		return res.Document(method), err
-	})
+	}
 }
 
 func (s *Service) putFileTool(ctx context.Context, c tool.Call, a putFileArgs) (_ any, err error) {

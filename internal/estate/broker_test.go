@@ -1,0 +1,307 @@
+package estate
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/seat-tenure/tenure/badgerstore"
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/seat/seattest"
+)
+
+// These tests use a real broker and real disks. Whole nodes and routing are in package sim.
+
+const seats = 64
+
+type noBus struct{ *broker.Bus }
+
+func (noBus) Answer(string, broker.CommandHandler) {}
+
+func check(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
+}
+
+func eventually(tb testing.TB, what string, ok func() bool) {
+	tb.Helper()
+	ctx, cancel := context.WithTimeout(tb.Context(), 5*time.Minute)
+	defer cancel()
+	for !ok() {
+		if !sleep(ctx, 20*time.Millisecond) {
+			tb.Fatalf("it never happened that %s", what)
+		}
+	}
+}
+
+// start runs a data node's service, which has no peers, until stop or the end of the test.
+func start(tb testing.TB, store broker.Store, id, dir string, log *slog.Logger) (s *Service, stop func()) {
+	check(tb, broker.CreateStreams(tb.Context(), store, level.Two))
+	shell := commands.New(broker.NewLog(store), store.Subjects(), events.Incarnation(id+":00000001"))
+	shell.Observe(events.CompanyApplied{Level: level.Two})
+	document := "company: {name: Acme}\nestate: {}\nroles:\n"
+	for i := range seats {
+		document += fmt.Sprintf("  - {handle: s%d, kind: human}\n", i)
+	}
+	c, err := company.Parse("company.yaml", []byte(document))
+	check(tb, err)
+	s = New(Deps{
+		Timings: Timings{Sweep: time.Second, Heartbeat: time.Minute, StallAfter: time.Minute, ObjectGrace: time.Hour},
+		Store:   store, Shell: shell, Log: log, Changed: func() {}, Company: func() company.Company { return c },
+		Peers: func() ([]records.CopyStatus, error) { return nil, nil },
+		OpenDisk: func(ctx context.Context) (Disk, error) {
+			s, err := badgerstore.Open(ctx, dir, badgerstore.Options{Streams: []events.Stream{}})
+			return badgerstore.NewTable(s), err
+		},
+	})
+	s.Serve(noBus{})
+	var w worker
+	w.ensure(tb.Context(), func(ctx context.Context) { _ = s.Run(ctx) })
+	tb.Cleanup(w.stop)
+	eventually(tb, "the copy has started", func() bool { return !s.CatchingUp() })
+	return s, w.stop
+}
+
+var quiet = slog.New(slog.DiscardHandler)
+
+// fill starts a service on each server, and appends n tasks with texts of so many words.
+func fill(tb testing.TB, brokers *natstest.Brokers, n, words int) (nodes []*Service) {
+	for i := range brokers.Len() {
+		s, _ := start(tb, brokers.Store(i), fmt.Sprint("n", i), tb.TempDir(), quiet)
+		nodes = append(nodes, s)
+	}
+	zipf := rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.1, 2, 50_000)
+	tasks := make([]events.Event, n)
+	for i := range tasks {
+		var text strings.Builder
+		for range words {
+			text.WriteString(word(zipf.Uint64()))
+		}
+		tasks[i] = records.Record{
+			Kind: events.EstateTask, ID: "t-" + records.OpID(fmt.Sprint(i))[:16], Generation: 1, Version: 1, Text: text.String(),
+			Task: events.TaskFields{Title: "Task", State: records.Open, Order: uint64(i)},
+		}
+	}
+	check(tb, nodes[0].Shell.AppendEstate(tb.Context(), events.StreamEstate, tasks...))
+	for _, s := range nodes {
+		eventually(tb, "the copy has all tasks", func() bool { return s.replica.Load().describe().Records == int64(n) })
+	}
+	return nodes
+}
+
+func word(rank uint64) string {
+	letters := []byte("      ")
+	for i, n := 0, (rank+1)*2654435761; i < 5; i, n = i+1, n/26 {
+		letters[i] = 'a' + byte(n%26)
+	}
+	return string(letters)
+}
+
+// claimAll has every seat claim until nothing is ready. A call is repeated until it is answered.
+func claimAll(tb testing.TB, nodes []*Service, claimed func(seat string, task *records.Task)) {
+	var wg sync.WaitGroup
+	for i := range seats {
+		wg.Go(func() {
+			seat := fmt.Sprint("s", i)
+			for call, failures := 0, 0; ; {
+				res, err := nodes[(i+failures)%len(nodes)].Do(tb.Context(), records.Request{Method: records.Claim, Kind: events.EstateTask, Owner: &seat, Op: records.OpID(seat, fmt.Sprint(call))})
+				switch {
+				case err != nil && failures < 20:
+					failures++
+				case err != nil:
+					tb.Error(err)
+					return
+				case res.Task == nil:
+					return
+				default:
+					claimed(seat, res.Task)
+					call++
+				}
+			}
+		})
+	}
+	wg.Wait()
+}
+
+func TestClaimsWhileLeadersDie(t *testing.T) {
+	tasks, deaths := 150, 1
+	if os.Getenv("TENURE_CASES") == "full" {
+		tasks, deaths = 1000, 3
+	}
+	brokers := natstest.R3(t)
+	nodes := fill(t, brokers, tasks, 0)
+	var owners sync.Map
+	var claims atomic.Int64
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		claimAll(t, nodes, func(seat string, task *records.Task) {
+			if other, twice := owners.LoadOrStore(task.ID, seat); twice || *task.Owner != seat || task.Version != 2 {
+				t.Errorf("%s got %+v, which %s has", seat, task, other)
+			}
+			claims.Add(1)
+		})
+	})
+	for i := range deaths {
+		leader := brokers.Leader(t, events.StreamEstate)
+		eventually(t, "claims go on", func() bool { return claims.Load() > int64(i*tasks/deaths) })
+		brokers.Stop(leader)
+		brokers.Start(leader)
+	}
+	if wg.Wait(); claims.Load() != int64(tasks) { // a call that took two tasks reports only one
+		t.Errorf("calls got %d of %d tasks", claims.Load(), tasks)
+	}
+}
+
+func admin(t *testing.T, brokers *natstest.Brokers) jetstream.JetStream {
+	nc, err := nats.Connect(brokers.Server(0).NodeURL())
+	check(t, err)
+	t.Cleanup(nc.Close)
+	js, err := jetstream.New(nc)
+	check(t, err)
+	return js
+}
+
+func TestDeletedStreamIsRecoveredFromDisk(t *testing.T) {
+	brokers, dir, ctx := natstest.R1(t), t.TempDir(), t.Context()
+	s, stop := start(t, brokers.Store(0), "a", dir, quiet)
+	text := records.LongText(strings.Repeat("\x01", records.MaxText))
+	put := records.Request{Method: records.Put, Kind: events.EstatePage, ID: "p", Text: &text, Op: records.OpID("1")}
+	get := records.Request{Method: records.Get, Kind: events.EstatePage, ID: "p"}
+	_, err := s.Do(ctx, put)
+	check(t, err)
+	eventually(t, "the copy has the page", func() bool { _, err := s.Do(ctx, get); return err == nil })
+	check(t, admin(t, brokers).DeleteStream(ctx, "CREWLET_ESTATE"))
+	eventually(t, "reads are refused", func() bool { _, err := s.Do(ctx, get); return refusal.Is(err, refusal.EstateNotServed) })
+	stop()
+	s, _ = start(t, s.Store, "a", dir, quiet)
+	_, _, err = s.Reanchor(ctx, records.Act{}, "a")
+	check(t, err)
+	eventually(t, "the copy serves", s.Level)
+	if res, err := s.Do(ctx, get); err != nil || res.Page.Text != string(text) || res.Generation != 2 {
+		t.Fatalf("generation %d: %v", res.Generation, err)
+	}
+	put.Version, put.Op = 1, records.OpID("2")
+	_, err = s.Do(ctx, put)
+	check(t, err)
+}
+
+func TestTwoCollectors(t *testing.T) {
+	brokers, log, ctx := natstest.R1(t), &seattest.Records{}, t.Context()
+	a, _ := start(t, brokers.Store(0), "a", t.TempDir(), log.Logger())
+	b, _ := start(t, brokers.Store(0), "b", t.TempDir(), log.Logger())
+	collect := func(objects int) {
+		t.Helper()
+		var wg sync.WaitGroup
+		for _, s := range []*Service{a, b} {
+			wg.Go(func() {
+				eventually(t, "the copy is level", func() bool {
+					err := s.Collect(ctx)
+					if err != nil && !errors.Is(err, events.ErrConflict) && !errors.Is(err, errNotLevel) {
+						t.Error(err)
+					}
+					return !errors.Is(err, errNotLevel)
+				})
+			})
+		}
+		wg.Wait()
+		if left, err := broker.ObjectsOf(a.Store).List(ctx); err != nil || len(left) != objects {
+			t.Fatalf("got %+v, %v; want %d objects", left, err, objects)
+		}
+	}
+	collect(0)
+	data := bytes.Repeat([]byte{0xff, 1, 2}, 50_000)
+	for _, q := range []records.Request{{ID: "damaged"}, {ID: "kept"}, {ID: "kept", Version: 1}, {ID: "kept", Version: 1}} { // the last is a repeat
+		q.Op = records.OpID(fmt.Sprint(q.Version))
+		_, err := a.PutFile(ctx, q, data)
+		check(t, err)
+	}
+	collect(3)
+	collect(3) // the replaced one is within its grace
+
+	js := admin(t, brokers)
+	_, err := js.Publish(ctx, "$O.CREWLET_FILES.C.killed", data)
+	check(t, err)
+	for _, s := range []*Service{a, b} {
+		s.replica.Load().update(func() { s.ObjectGrace = 0 })
+	}
+	collect(3) // the killed upload was seen only once
+	collect(2)
+
+	bucket, err := js.Stream(ctx, "OBJ_CREWLET_FILES")
+	check(t, err)
+	if log.Count("objects_missing") > 0 {
+		t.Error("a false alarm")
+	}
+	check(t, bucket.DeleteMsg(ctx, 1))
+	collect(2)
+	status, _, err := a.lastCollection(ctx)
+	check(t, err)
+	if _, _, err := b.GetFile(ctx, "damaged", 0); !refusal.Is(err, refusal.ObjectMissing) || status.Missing != 1 || log.Count("objects_missing") == 0 {
+		t.Errorf("a file without a chunk: %v, with %d counted as missing", err, status.Missing)
+	}
+	if _, got, err := b.GetFile(ctx, "kept", 0); !bytes.Equal(got, data) {
+		t.Errorf("the named file has %d bytes: %v", len(got), err)
+	}
+}
+
+// BenchmarkClaims has 64 seats on three copies claim from a stream with three replicas. It leaves out the turns
+// and their journal.
+func BenchmarkClaims(b *testing.B) {
+	nodes := fill(b, natstest.R3(b), b.N, 20)
+	b.ResetTimer()
+	claimAll(b, nodes, func(string, *records.Task) {})
+	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "claims/s")
+}
+
+// BenchmarkReads uses tasks of 900 bytes. heap-MB is the live heap that they add, including the broker's.
+func BenchmarkReads(b *testing.B) {
+	heap := func() float64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.GC() // empties the pools
+		runtime.ReadMemStats(&m)
+		return float64(m.HeapAlloc) / 1e6
+	}
+	for _, n := range []int{10_000, 100_000} {
+		b.Run(fmt.Sprint("records=", n), func(b *testing.B) {
+			brokers, before := natstest.R1(b), heap()
+			s := fill(b, brokers, n, 150)[0]
+			grown := heap() - before
+			for name, q := range map[string]records.Request{
+				"list":          {Method: records.ListTasks},
+				"list-no-match": {Method: records.ListTasks, Label: "none"},
+				"search":        {Method: records.Search, Query: word(3) + word(100) + word(5000)},
+			} {
+				b.Run(name, func(b *testing.B) {
+					for b.Loop() {
+						_, err := s.Do(b.Context(), q)
+						check(b, err)
+					}
+					b.ReportMetric(grown, "heap-MB")
+				})
+			}
+		})
+	}
+}
