@@ -1,4 +1,4 @@
-package estate
+package estate_test
 
 import (
 	"bytes"
@@ -15,15 +15,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/nats-io/nats.go"
-	"github.com/nats-io/nats.go/jetstream"
-
 	"github.com/seat-tenure/tenure/badgerstore"
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/internal/records"
 	"github.com/seat-tenure/tenure/refusal"
@@ -38,6 +36,8 @@ type noBus struct{ *broker.Bus }
 
 func (noBus) Answer(string, broker.CommandHandler) {}
 
+func (noBus) Inquire(context.Context, string, string, any, any) error { return broker.ErrNoListener }
+
 func check(tb testing.TB, err error) {
 	tb.Helper()
 	if err != nil {
@@ -50,14 +50,16 @@ func eventually(tb testing.TB, what string, ok func() bool) {
 	ctx, cancel := context.WithTimeout(tb.Context(), 5*time.Minute)
 	defer cancel()
 	for !ok() {
-		if !sleep(ctx, 20*time.Millisecond) {
+		select {
+		case <-time.After(20 * time.Millisecond):
+		case <-ctx.Done():
 			tb.Fatalf("it never happened that %s", what)
 		}
 	}
 }
 
 // start runs a data node's service, which has no peers, until stop or the end of the test.
-func start(tb testing.TB, store broker.Store, id, dir string, log *slog.Logger) (s *Service, stop func()) {
+func start(tb testing.TB, store broker.Store, id, dir string, log *slog.Logger) (s *estate.Service, stop func()) {
 	check(tb, broker.CreateStreams(tb.Context(), store, level.Two))
 	shell := commands.New(broker.NewLog(store), store.Subjects(), events.Incarnation(id+":00000001"))
 	shell.Observe(events.CompanyApplied{Level: level.Two})
@@ -67,27 +69,29 @@ func start(tb testing.TB, store broker.Store, id, dir string, log *slog.Logger) 
 	}
 	c, err := company.Parse("company.yaml", []byte(document))
 	check(tb, err)
-	s = New(Deps{
-		Timings: Timings{Sweep: time.Second, Heartbeat: time.Minute, StallAfter: time.Minute, ObjectGrace: time.Hour},
+	s = estate.New(estate.Deps{
+		Timings: estate.Timings{Sweep: time.Second, Heartbeat: time.Minute, StallAfter: time.Minute, ObjectGrace: time.Hour},
 		Store:   store, Shell: shell, Log: log, Changed: func() {}, Company: func() company.Company { return c },
 		Peers: func() ([]records.CopyStatus, error) { return nil, nil },
-		OpenDisk: func(ctx context.Context) (Disk, error) {
+		OpenDisk: func(ctx context.Context) (estate.Disk, error) {
 			s, err := badgerstore.Open(ctx, dir, badgerstore.Options{Streams: []events.Stream{}})
 			return badgerstore.NewTable(s), err
 		},
 	})
 	s.Serve(noBus{})
-	var w worker
-	w.ensure(tb.Context(), func(ctx context.Context) { _ = s.Run(ctx) })
-	tb.Cleanup(w.stop)
+	var wg sync.WaitGroup
+	ctx, cancel := context.WithCancel(tb.Context())
+	wg.Go(func() { _ = s.Run(ctx) })
+	stop = func() { cancel(); wg.Wait() }
+	tb.Cleanup(stop)
 	eventually(tb, "the copy has started", func() bool { return !s.CatchingUp() })
-	return s, w.stop
+	return s, stop
 }
 
 var quiet = slog.New(slog.DiscardHandler)
 
 // fill starts a service on each server, and appends n tasks with texts of so many words.
-func fill(tb testing.TB, brokers *natstest.Brokers, n, words int) (nodes []*Service) {
+func fill(tb testing.TB, brokers *natstest.Brokers, n, words int) (nodes []*estate.Service) {
 	for i := range brokers.Len() {
 		s, _ := start(tb, brokers.Store(i), fmt.Sprint("n", i), tb.TempDir(), quiet)
 		nodes = append(nodes, s)
@@ -106,7 +110,10 @@ func fill(tb testing.TB, brokers *natstest.Brokers, n, words int) (nodes []*Serv
 	}
 	check(tb, nodes[0].Shell.AppendEstate(tb.Context(), events.StreamEstate, tasks...))
 	for _, s := range nodes {
-		eventually(tb, "the copy has all tasks", func() bool { return s.replica.Load().describe().Records == int64(n) })
+		eventually(tb, "the copy has all tasks", func() bool {
+			o, _ := s.Overview(tb.Context())
+			return o.Records != nil && *o.Records == int64(n)
+		})
 	}
 	return nodes
 }
@@ -120,7 +127,7 @@ func word(rank uint64) string {
 }
 
 // claimAll has every seat claim until nothing is ready. A call is repeated until it is answered.
-func claimAll(tb testing.TB, nodes []*Service, claimed func(seat string, task *records.Task)) {
+func claimAll(tb testing.TB, nodes []*estate.Service, claimed func(seat string, task *records.Task)) {
 	var wg sync.WaitGroup
 	for i := range seats {
 		wg.Go(func() {
@@ -174,15 +181,6 @@ func TestClaimsWhileLeadersDie(t *testing.T) {
 	}
 }
 
-func admin(t *testing.T, brokers *natstest.Brokers) jetstream.JetStream {
-	nc, err := nats.Connect(brokers.Server(0).NodeURL())
-	check(t, err)
-	t.Cleanup(nc.Close)
-	js, err := jetstream.New(nc)
-	check(t, err)
-	return js
-}
-
 func TestDeletedStreamIsRecoveredFromDisk(t *testing.T) {
 	brokers, dir, ctx := natstest.R1(t), t.TempDir(), t.Context()
 	s, stop := start(t, brokers.Store(0), "a", dir, quiet)
@@ -192,7 +190,7 @@ func TestDeletedStreamIsRecoveredFromDisk(t *testing.T) {
 	_, err := s.Do(ctx, put)
 	check(t, err)
 	eventually(t, "the copy has the page", func() bool { _, err := s.Do(ctx, get); return err == nil })
-	check(t, admin(t, brokers).DeleteStream(ctx, "CREWLET_ESTATE"))
+	brokers.DeleteStream(t, "CREWLET_ESTATE")
 	eventually(t, "reads are refused", func() bool { _, err := s.Do(ctx, get); return refusal.Is(err, refusal.EstateNotServed) })
 	stop()
 	s, _ = start(t, s.Store, "a", dir, quiet)
@@ -214,14 +212,14 @@ func TestTwoCollectors(t *testing.T) {
 	collect := func(objects int) {
 		t.Helper()
 		var wg sync.WaitGroup
-		for _, s := range []*Service{a, b} {
+		for _, s := range []*estate.Service{a, b} {
 			wg.Go(func() {
 				eventually(t, "the copy is level", func() bool {
 					err := s.Collect(ctx)
-					if err != nil && !errors.Is(err, events.ErrConflict) && !errors.Is(err, errNotLevel) {
+					if err != nil && !errors.Is(err, events.ErrConflict) && !errors.Is(err, estate.ErrNotLevel) {
 						t.Error(err)
 					}
-					return !errors.Is(err, errNotLevel)
+					return !errors.Is(err, estate.ErrNotLevel)
 				})
 			})
 		}
@@ -240,26 +238,21 @@ func TestTwoCollectors(t *testing.T) {
 	collect(3)
 	collect(3) // the replaced one is within its grace
 
-	js := admin(t, brokers)
-	_, err := js.Publish(ctx, "$O.CREWLET_FILES.C.killed", data)
-	check(t, err)
-	for _, s := range []*Service{a, b} {
-		s.replica.Load().update(func() { s.ObjectGrace = 0 })
-	}
+	brokers.Publish(t, "$O.CREWLET_FILES.C.killed", data)
+	a.EndObjectGrace()
+	b.EndObjectGrace()
 	collect(3) // the killed upload was seen only once
 	collect(2)
 
-	bucket, err := js.Stream(ctx, "OBJ_CREWLET_FILES")
-	check(t, err)
 	if log.Count("objects_missing") > 0 {
 		t.Error("a false alarm")
 	}
-	check(t, bucket.DeleteMsg(ctx, 1))
+	brokers.DeleteMessage(t, "OBJ_CREWLET_FILES", 1)
 	collect(2)
-	status, _, err := a.lastCollection(ctx)
+	status, err := a.Overview(ctx)
 	check(t, err)
-	if _, _, err := b.GetFile(ctx, "damaged", 0); !refusal.Is(err, refusal.ObjectMissing) || status.Missing != 1 || log.Count("objects_missing") == 0 {
-		t.Errorf("a file without a chunk: %v, with %d counted as missing", err, status.Missing)
+	if _, _, err := b.GetFile(ctx, "damaged", 0); !refusal.Is(err, refusal.ObjectMissing) || *status.ObjectsMissing != 1 || log.Count("objects_missing") == 0 {
+		t.Errorf("a file without a chunk: %v, with %d counted as missing", err, *status.ObjectsMissing)
 	}
 	if _, got, err := b.GetFile(ctx, "kept", 0); !bytes.Equal(got, data) {
 		t.Errorf("the named file has %d bytes: %v", len(got), err)

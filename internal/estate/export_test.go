@@ -1,0 +1,18 @@
+package estate
+
+import (
+	"fmt"
+
+	"github.com/seat-tenure/tenure/internal/records"
+)
+
+var ErrNotLevel = errNotLevel
+
+// EndObjectGrace lets the collector take objects of any age.
+func (s *Service) EndObjectGrace() { s.replica.Load().update(func() { s.ObjectGrace = 0 }) }
+
+// Floor describes the lower of the age term and a copy's term.
+func Floor(age, generation uint64, c records.CopyStatus) string {
+	t := lowest(append([]term{{name: heldByAge, position: age}}, copyTerms([]records.CopyStatus{c}, generation)...))
+	return fmt.Sprint(t.name, " ", t.position)
+}
