@@ -4,12 +4,16 @@
 #   tenure run --company company.yaml     make it the fleet's newest revision
 #
 # Acme makes posters. Mail to any seat is passed on until the poster is delivered: from the
-# lead to the writer, the reviewer (who asks the lead), ops and support.
+# lead to the writer, the reviewer (who asks the lead), ops and support. Support also checks
+# for complaints, keeps a task for each, and asks the owner to approve a reprint.
 
 company:
   # Part of every agent's identity. Renaming the company makes every agent
   # another one.
   name: Acme
+
+# Tasks, pages and files that all seats share.
+estate: {}
 
 # MCP servers, whose tools some of the seats can call. A server runs where its seat is.
 servers:
@@ -27,6 +31,8 @@ roles:
     # the node's own: its agents follow a script, and need neither a key nor a network.
     # A turn that takes longer than the timeout is ended (10m unless it says so).
     runner: {exec: [tenure, demo-agent, lead], timeout: 1m}
+    # Dollars per million tokens. The scripts report made-up tokens, and cost nothing.
+    price: {input: 2, output: 10}
     # Your own agent instead:
     #   runner: {exec: [python3, lead.py, --draft], timeout: 5m}
     #   runner: {agent: claude-code, prompt: You lead a print shop.}
@@ -35,6 +41,7 @@ roles:
     title: Writer
     kind: agent
     runner: {exec: [tenure, demo-agent, writer], timeout: 1m}
+    price: {input: 2, output: 10}
     # Only on nodes that carry these labels:
     #   placement: {labels: {zone: a}}
 
@@ -42,6 +49,7 @@ roles:
     title: Reviewer
     kind: agent
     runner: {exec: [tenure, demo-agent, reviewer], timeout: 1m}
+    price: {input: 2, output: 10}
     # Answers with what it was sent, without a program:
     #   runner: {echo: {}}
 
@@ -50,6 +58,7 @@ roles:
     kind: agent
     servers: [press]
     runner: {exec: [tenure, demo-agent, ops], timeout: 1m}
+    price: {input: 2, output: 10}
     # Only on this one node:
     #   placement: {node: node-0}
 
@@ -57,8 +66,15 @@ roles:
     title: Customer support
     kind: agent
     runner: {exec: [tenure, demo-agent, support], timeout: 1m}
+    price: {input: 2, output: 10}
     # What one customer says is never shown in the turn of another.
     memory: {scope: sender}
+    budget: {usd: {day: 20}}
+    schedules:
+      - {name: complaints, every: 30s, data: {chore: complaints}}
+    # Its mail to other seats waits until the owner approves it.
+    supervisor: owner
+    approve: [send]
 
   # A person: known by name, never run, never placed.
   - handle: owner

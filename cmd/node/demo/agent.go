@@ -31,11 +31,20 @@ func run(script script, in io.Reader, out, log io.Writer) error {
 	a := &agent{in: json.NewDecoder(in), out: json.NewEncoder(out), log: log}
 	var turn struct {
 		Events []event `json:"events"`
+		Resume struct {
+			State any `json:"state"`
+		} `json:"resume"`
 	}
 	if err := a.in.Decode(&turn); err != nil {
 		return fmt.Errorf("read the turn: %w", err)
 	}
-	reply, err := script(a, jobOf(turn.Events))
+	j := jobOf(turn.Events)
+	if j.outcome != "" {
+		j.task, _ = turn.Resume.State.(string)
+	}
+	// The tokens are made up, so that there is usage to look at. A fleet at feature level 1 refuses the call.
+	_, _ = a.call("charge", map[string]int{"input_tokens": 400 + len(j.text), "output_tokens": 50})
+	reply, err := script(a, j)
 	if err != nil {
 		return a.out.Encode(map[string]string{"type": "failed", "why": err.Error()})
 	}
@@ -75,8 +84,11 @@ func (a *agent) say(format string, args ...any) { fmt.Fprintf(a.log, format+"\n"
 // job is what a turn is to do.
 type job struct {
 	text     string
-	question bool // another seat asks
-	answer   bool // to a question of this seat
+	question bool   // another seat asks
+	answer   bool   // to a question of this seat
+	chore    string // what a schedule asks for
+	task     string // the id of the task that the turn is about
+	outcome  string // of the approval that the turn waited for
 }
 
 // maxText is how long the text of a poster may be, in characters.
@@ -90,10 +102,20 @@ func jobOf(events []event) (j job) {
 			Text     string          `json:"text"`
 			Question string          `json:"question"`
 			Reply    json.RawMessage `json:"reply"`
+			Chore    string          `json:"chore"`
+			Task     string          `json:"task"`
+			Title    string          `json:"title"`
+			Outcome  string          `json:"outcome"`
 		}
 		_ = json.Unmarshal(e.Data, &data) // other data is a text as it is
 		text := data.Text
 		switch {
+		case e.Type == "job_finished":
+			j.outcome = data.Outcome
+		case data.Chore != "":
+			j.chore, text = data.Chore, data.Chore
+		case strings.HasPrefix(data.Task, "t-"):
+			j.task, text = data.Task, data.Title
 		case e.Type == "a2a_request":
 			j.question = true
 			_, text, _ = strings.Cut(data.Question, ": ")

@@ -63,8 +63,16 @@ func ops(a *agent, j job) (string, error) {
 	return "printed", a.send("support", j.text)
 }
 
-// support delivers the posters, which ends the work.
+// support delivers the posters, which ends the work, and handles complaints about them.
 func support(a *agent, j job) (string, error) {
+	switch {
+	case j.chore == "complaints":
+		return checkComplaints(a)
+	case j.outcome != "":
+		return closeComplaint(a, j.task, j.outcome)
+	case j.task != "":
+		return requestReprint(a, j.task)
+	}
 	a.say("delivers the poster: %s", j.text)
 	_, err := a.call("remember", map[string]any{"text": "I delivered the poster " + j.text, "days": 30})
 	return "delivered: " + j.text, err

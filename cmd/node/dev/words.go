@@ -28,9 +28,9 @@ Four things to try in another terminal:
   %[4]s event tail --type turn-completed --after 0
   %[4]s audit
 
-Ctrl-C gives the seats back and stops.
+%[6]sCtrl-C gives the seats back and stops.
 
-`, companyWords(c), url, kept(f.dataDir, f.ephemeral), asking(url), aSeat(c))
+`, companyWords(c), url, kept(f.dataDir, f.ephemeral), asking(url), aSeat(c), demoHint(c))
 }
 
 // banner says where the nodes are and what to try.
@@ -53,15 +53,25 @@ Four things to try in another terminal:
   %[2]s node ls
   %[2]s audit
 
-Then kill a node, and see the others take its seats once its leases lapse:
+%[6]sThen kill a node, and see the others take its seats once its leases lapse:
 
   kill -9 $(cat %[4]s)
 
 The log works while two of %[5]s run. A killed node stays down; how to bring it
 back is said here. Ctrl-C gives the seats back and stops all.
 
-`, kept(r.dir, f.ephemeral), asking(r.nodes[0].at), aSeat(c), shellQuote(filepath.Join(r.nodes[1].dir, "pid")), r.carriers())
+`, kept(r.dir, f.ephemeral), asking(r.nodes[0].at), aSeat(c), shellQuote(filepath.Join(r.nodes[1].dir, "pid")), r.carriers(), demoHint(c))
 	return b.String()
+}
+
+// demoHint announces what the demo company does by itself. The demo in an older data directory does nothing.
+func demoHint(c company.Company) string {
+	for _, seat := range c.AgentSeats() {
+		if len(seat.Schedules) > 0 && len(seat.Approve) > 0 && slices.Contains(seat.Runner.Exec.Program, "demo-agent") {
+			return "Within a minute, " + seat.Handle + " adds a task and asks for your approval in the console.\n\n"
+		}
+	}
+	return ""
 }
 
 // carriers names the nodes that carry the log.
