@@ -55,6 +55,14 @@ func TestCompanyFileReference(t *testing.T) {
 	var rows []string
 	for _, row := range regexp.MustCompile("(?m)^\\| `([^`]+)` \\| .+ \\| .* \\| .+ \\|$").FindAllStringSubmatch(string(page), -1) {
 		rows = append(rows, row[1])
+		if _, like, ok := strings.Cut(row[0], "with the keys of `"); ok {
+			like, _, _ = strings.Cut(like, "`")
+			for _, earlier := range rows {
+				if key, ok := strings.CutPrefix(earlier, like+"."); ok {
+					rows = append(rows, row[1]+"."+key)
+				}
+			}
+		}
 	}
 	keys := allKeys(t, "", "%")
 	if len(keys) < 30 {

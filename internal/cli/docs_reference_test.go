@@ -128,11 +128,23 @@ func payloadFields(of reflect.Type) (fields []string) {
 	return fields
 }
 
+// expandPayloads replaces "as above" in the page's tables with the payload of the previous row.
+func expandPayloads(page string) string {
+	lines, previous := strings.Split(page, "\n"), ""
+	for i, line := range lines {
+		if cells := strings.Split(line, " | "); len(cells) == 5 {
+			cells[3] = strings.Replace(cells[3], "as above", previous, 1)
+			lines[i], previous = strings.Join(cells, " | "), cells[3]
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
 // TestEventsReference proves that the page has every event that there is a
 // fixture of, with its version, the subject it stands under and its fields, and
 // no other. Each name has fixtures (events: TestFixturesOfEveryName).
 func TestEventsReference(t *testing.T) {
-	rows := tableRows(read(t, "../../docs/reference/events.md"))
+	rows := tableRows(expandPayloads(read(t, "../../docs/reference/events.md")))
 	for name := range rows {
 		if strings.Contains(name, "`") || strings.HasPrefix(name, "ce-") || slices.Contains([]string{
 			events.HeaderVersion, events.HeaderCommand, events.HeaderEpoch, events.HeaderFleetSeq, events.HeaderForeign,
