@@ -165,7 +165,7 @@ var Expiry = expiry
 
 // OpenStreams opens a fleet's streams as a starting node does, over a connection to server.
 func OpenStreams(ctx context.Context, cfg config.Config, log *slog.Logger, server *broker.Server, c *broker.Conn) (*broker.JetStream, error) {
-	m := &machine{Given: Given{Config: cfg, Log: log}, server: server}
+	m := &machine{Given: Given{Config: cfg, Log: log, server: server}}
 	return m.openStreams(ctx, c)
 }
 
