@@ -43,15 +43,19 @@ export const lookForNeeds = (stop: AbortSignal) => Promise.all([
   search(mailSearch, lookForMail, stop),
 ])
 
-/** search runs fn again and again, once at a time and for a fiftieth of the time at most, unless it fails. */
+/** search runs fn repeatedly, for about a fiftieth of the time; more often while it fails, or shows an alarm that may be over. */
 async function search(how: typeof turnSearch, fn: (stop: AbortSignal) => Promise<void>, stop: AbortSignal) {
+  let before = 0
   while (!stop.aborted) {
     const began = Date.now()
     const why = await fn(stop).then(() => null, (e: Error) => e.message)
     if (stop.aborted) return
     how.value = { ...how.value, ended: how.value.ended || !why, why }
     const took = Date.now() - began
-    await new Promise((done) => setTimeout(done, Math.max(4000, (why ? 2 : 50) * took)))
+    const alarmed = (how === turnSearch ? failing.value.length + limits.value.length : questions.value.length) > 0
+    const slow = Math.min(took, before) // one slow search, as while the page loads, must not delay the next
+    before = took
+    await new Promise((done) => setTimeout(done, Math.max(4000, 2 * took, why ? 0 : (alarmed ? 10 : 50) * slow)))
   }
 }
 

@@ -31,4 +31,4 @@ export const took = (ms: number) => (ms < 1000 ? `${Math.round(ms)} ms` : span(m
 export const dollars = (n: number): string => (n > 0 && n < 0.005 ? '<$0.01' : n.toLocaleString('en', { style: 'currency', currency: 'USD' }))
 
 /** excerpt is the start of a text for a short summary, without the commonest Markdown. */
-export const excerpt = (text: string): string => text.slice(0, 400).replace(/^#+ /gm, '').replace(/(?<!\w)(\*\*|\*|`)(\S.*?)\1/g, '$2')
+export const excerpt = (text: string): string => text.slice(0, 400).replace(/^#+ /gm, '').replace(/\|[-:| ]*/g, ' ').replace(/(?<!\w)(\*\*|\*|`)(\S.*?)\1/g, '$2')
