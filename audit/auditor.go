@@ -106,6 +106,7 @@ func (a *Auditor) AddLine(line int, m events.Message) {
 		a.settle(rec)
 	}
 	a.madeWay(rec, m.Header)
+	a.allowForPruning(rec.Event)
 	a.judge(rec)
 }
 

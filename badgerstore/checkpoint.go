@@ -27,11 +27,13 @@ type Checkpoint struct {
 	// Complete: the copy has reached the end of the stream once. Until then it
 	// is a part, and not served.
 	Complete bool `json:"complete"`
+	// Prunable: the log may remove the event at Seq, so its absence proves nothing.
+	Prunable bool `json:"prunable,omitempty"`
 }
 
 // after is the checkpoint once r was applied.
 func (cp Checkpoint) after(r events.Recorded) Checkpoint {
-	cp.Seq, cp.EventID = r.Seq, r.Meta.ID
+	cp.Seq, cp.EventID, cp.Prunable = r.Seq, r.Meta.ID, events.OfPass(r.Subject)
 	if m, ok := r.Event.(events.StreamMarked); ok && m.Stream == r.Stream {
 		cp.MarkerSeq, cp.MarkerID = r.Seq, m.Marker
 	}
@@ -69,6 +71,9 @@ func (cp Checkpoint) Verify(now Bounds, eventAt func(seq uint64) (r events.Recor
 		r, found, err := eventAt(seq)
 		if err != nil {
 			return fmt.Errorf("check %s at sequence %d: %w", cp.Stream, seq, err)
+		}
+		if !found && cp.Prunable && seq == cp.Seq {
+			return nil
 		}
 		if !found || !same(r) {
 			return fmt.Errorf("%w: %s has at sequence %d not the event that was read there", ErrSwapped, cp.Stream, seq)

@@ -52,7 +52,7 @@ func (n *Node) wireDuties() error {
 		n.integrationDuty(),
 		duty.Duty{Name: dutyMaintenance, Every: n.Config.Mailbox.Tick, Tick: n.alsoExpireAsks(n.retire.Tick)},
 		n.waiterDuty(),
-		duty.Duty{Name: dutyRetention, Every: cmp.Or(n.Prune, n.Config.Retention.Tick), Tick: n.alsoPruneSchedules(renewals.Tick)},
+		duty.Duty{Name: dutyRetention, Every: cmp.Or(n.Prune, n.Config.Retention.Tick), Tick: n.alsoPruneRecords(renewals.Tick)},
 		n.schedulerDuty(),
 		duty.Duty{Name: dutyLearning, Every: learningEvery, Tick: n.learning().Tick},
 	)...)

@@ -128,7 +128,7 @@ func (m *machine) adoptRestore(context.Context) error {
 		return nil
 	}
 	m.Log.Info("log_restored", "taken_at", r.TakenAt, "epoch_floor", r.EpochFloor)
-	if err := errors.Join(os.RemoveAll(m.inDataDir("badger")), os.RemoveAll(m.inDataDir("estate"))); err != nil {
+	if err := errors.Join(os.RemoveAll(m.inDataDir("badger")), os.RemoveAll(m.inDataDir(estateDir))); err != nil {
 		return err
 	}
 	return WriteWhole(m.inDataDir(restoredFile), []byte(r.ID))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/internal/backup"
+	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -59,4 +60,16 @@ func (n *Node) runLogClock(ctx context.Context) error {
 	n.inboxes.Hurry()
 	n.host.Hurry(ctx)
 	return &exit.Error{Code: exit.Wedged, Err: broker.ErrRestored}
+}
+
+// backupCounts is for how long the newest backup holds the estate's retention floor.
+const backupCounts = 30 * 24 * time.Hour
+
+func (n *Node) backupTerms(ctx context.Context) (estate.BackupTerms, error) {
+	running, err := n.backups.Running(ctx) // first, because a backup is recorded before it ends
+	if err != nil {
+		return estate.BackupTerms{}, err
+	}
+	newest, err := backup.Newest(ctx, n.Store)
+	return estate.BackupTerms{Running: running, Taken: time.Since(newest.TakenAt) < backupCounts, Position: newest.Estate}, err
 }

@@ -54,7 +54,7 @@ func (n *Node) wireEstate() {
 			StallAfter: cfg.Estate.StallAfter, DeferralGrace: cfg.Estate.DeferralGrace, ViewBound: cfg.Estate.ViewBound,
 			RemindAfter: cfg.Estate.RemindAfter, ObjectGrace: cfg.Estate.ObjectGrace, Tombstones: cfg.Retention.Tombstones,
 		},
-		Store: n.Store, Shell: n.shell, Embeddings: n.Embeddings, Log: n.Log, Dial: n.dialFiles,
+		Store: n.Store, Shell: n.shell, Embeddings: n.Embeddings, Log: n.Log, Dial: n.dialFiles, Backups: n.backupTerms,
 		Company: func() company.Company { c, _ := n.roster.Current(); return c },
 		Confirm: func(ctx context.Context) error {
 			_, revision := n.roster.InForce()

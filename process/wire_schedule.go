@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/integration"
 	"github.com/seat-tenure/tenure/internal/schedule"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/roster"
@@ -24,10 +25,11 @@ func (n *Node) schedulerDuty() duty.Duty {
 	}}
 }
 
-// alsoPruneSchedules adds the records of schedules to a tick of the retention duty.
-func (n *Node) alsoPruneSchedules(tick func(context.Context) error) func(context.Context) error {
+// alsoPruneRecords adds the records of schedules and integrations to a tick of the retention duty.
+func (n *Node) alsoPruneRecords(tick func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
-		return errors.Join(tick(ctx), schedule.Prune(ctx, n.Store.Stream(events.StreamFleet), n.Store.Subjects()))
+		fleet, subjects := n.Store.Stream(events.StreamFleet), n.Store.Subjects()
+		return errors.Join(tick(ctx), schedule.Prune(ctx, fleet, subjects), integration.Prune(ctx, fleet, subjects))
 	}
 }
 

@@ -18,9 +18,9 @@ import (
 // A row has the events of a list whose positions differ in the last byte alone, and says that byte
 // of each in hex. So most events of a busy log add to a row that their batch writes anyway.
 
-// indexEvent adds an event. Renewals are left out: no view is told of them.
+// indexEvent adds an event. Renewals and the leases of integrations' passes are left out: the log prunes them.
 func indexEvent(rows Rows, r events.Recorded) error {
-	if _, renewal := r.Event.(events.LeaseRenewed); renewal {
+	if _, renewal := r.Event.(events.LeaseRenewed); renewal || events.OfPass(r.Subject) {
 		return nil
 	}
 	name := events.Name(r.Event)

@@ -139,6 +139,7 @@ func (s *sum) missing() (all []string) {
 	seen := map[string]int{"turn": s.tally.Turns, "call or effect of a turn": s.tally.Deeds - s.tally.Turns, "mail": s.tally.Mails}
 	seen["question"] = s.tally.Questions
 	if s.seeds >= enough {
+		seen["backup"] = s.granted["backup"]
 		seen["job"] = s.tally.Jobs
 		seen["reflection"] = s.tally.Reflections
 		seen["post to Slack"] = s.tally.Posts

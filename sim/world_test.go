@@ -54,6 +54,7 @@ type world struct {
 	notes   []line
 
 	postures postures
+	timeline timeline
 
 	mu      sync.Mutex
 	history map[events.Stream][]events.Message // guarded by mu
@@ -106,6 +107,7 @@ func play(t *testing.T, s sim.Script) outcome {
 		w.at(start.Add(step.At), func() { w.note(step.String()); w.happen(step) })
 	}
 	w.at(start.Add(s.Mail), w.send)
+	w.planBackup()
 	well := w.until(start.Add(s.For))
 	w.heal()
 	if well {
@@ -130,6 +132,7 @@ func (w *world) watch(st events.Stream) {
 	var landed []events.Message // guarded by mu
 	news := make(chan struct{}, 1)
 	w.f.Conn.Tell(st, func(m events.Message) {
+		w.timeline.add(m)
 		mu.Lock()
 		defer mu.Unlock()
 		landed = append(landed, m)
