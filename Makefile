@@ -164,13 +164,25 @@ bench: ## Tenure's figures, into docs/bench/tenure.json; ONLY=renew,nodes choose
 
 # A module of its own: etcd belongs into no build of the product.
 .PHONY: bench-peers
-bench-peers: ## mail beside plain JetStream, a claim beside a raw publish, a key-value lease and etcd, into docs/bench/peers.json; ONLY=mail or leases
+bench-peers: ## mail beside plain JetStream, a claim beside a raw publish, a key-value lease and etcd, into docs/bench/peers.json; ONLY=mail, leases or etcd
 	cd bench/peers && go run . $(if $(SHORT),-short,-out $(abspath $(BENCH_OUT))/peers.json) $(if $(ONLY),-only $(ONLY))
 
 # Temporal's SDK and server belong into no other build either.
 .PHONY: bench-temporal
-bench-temporal: $(TEMPORAL) ## mail beside Temporal's development server, into docs/bench/temporal.json
-	cd bench/temporal && go run . -server $(TEMPORAL) $(if $(SHORT),-short,-out $(abspath $(BENCH_OUT))/temporal.json)
+bench-temporal: $(TEMPORAL) ## bench-agents without Restate (Node.js); it prints its figures
+	cd bench/temporal && go run . -server $(TEMPORAL) $(if $(SHORT),-short)
+
+# In a network namespace with loopback only: Restate looks for updates even with its telemetry off.
+.PHONY: bench-agents
+bench-agents: $(TEMPORAL) .cache/restate/node_modules ## user code on Tenure, Restate and Temporal, into docs/bench/temporal.json (Node.js 22, iproute2); TEMPORAL=path uses an installed server
+	go list -deps ./cmd/node >/dev/null
+	cd bench/temporal && go build -o $(BIN)/bench-agents .
+	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-agents -server $(TEMPORAL) \
+		-restate $(CURDIR)/.cache/restate/node_modules $(if $(SHORT),-short,-out $(BENCH_OUT)/temporal.json)
+
+.cache/restate/node_modules: bench/temporal/restate/package-lock.json
+	mkdir -p $(@D) && cp $(<D)/package*.json $(@D)
+	cd $(@D) && npm ci --ignore-scripts --no-fund --no-audit
 
 # Later versions have replace directives, which `go install` refuses.
 $(TEMPORAL):
@@ -185,8 +197,8 @@ microbench: ## every Go benchmark; BENCH=pattern and BENCHTIME=1s choose
 	go test -run '^$$' -bench '$(BENCH)' -benchtime $(BENCHTIME) -benchmem ./...
 
 .PHONY: scale
-scale: ## a whole fleet in one process against three brokers: NODES=100 SEATS=10000
-	TENURE_SCALE=$(NODES)x$(SEATS) TENURE_SCALE_OUT=$(abspath $(BENCH_OUT))/scale.json go test -count=1 -v -timeout 120m -run '^TestScale$$' ./process
+scale: ## a whole fleet in one process against three brokers: NODES=100 SEATS=10000; START=1 measures its start only
+	TENURE_SCALE=$(NODES)x$(SEATS) TENURE_SCALE_OUT=$(abspath $(BENCH_OUT))/scale.json go test -count=1 -v -timeout 120m $(if $(START),-short) -run '^TestScale$$' ./process
 
 .PHONY: golden
 golden: ## rewrite the golden files, then show what changed: commit only what you can explain

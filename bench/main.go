@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -39,7 +40,7 @@ var suites = []suite{
 func main() {
 	out := flag.String("out", "", "file to write the figures to, as JSON; figures of suites that are not run stay in it")
 	only := flag.String("only", "", "suites to run, by comma: leases, renew, takeover, rebuild, move, nodes; all when empty")
-	base := flag.String("base", "", "measure this build against that of the commit, and nothing else")
+	base := flag.String("base", "", "measure this build against that of the commit, or the program at this absolute path, and nothing else")
 	short := flag.Bool("short", false, "small sizes and few rounds: whether it runs, not how fast")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -98,11 +99,13 @@ func compare(ctx context.Context, commit string, short bool) error {
 	if err != nil {
 		return err
 	}
-	base, err := nodes.BuildBase(ctx, dir, commit)
-	if err != nil {
-		return err
+	base := commit
+	if !filepath.IsAbs(base) {
+		if base, err = nodes.BuildBase(ctx, dir, commit); err != nil {
+			return err
+		}
 	}
-	rounds, seats, mails := 5, 500, 100
+	rounds, seats, mails := 3, 500, 200
 	if short {
 		rounds, seats, mails = 1, 20, 5
 	}
@@ -178,7 +181,7 @@ func moving(ctx context.Context, short bool) ([]measure.Figure, error) {
 	if short {
 		return nodes.Moves(ctx, 1)
 	}
-	return nodes.Moves(ctx, 10)
+	return nodes.Moves(ctx, 5)
 }
 
 func running(ctx context.Context, short bool) ([]measure.Figure, error) {
@@ -191,7 +194,7 @@ func running(ctx context.Context, short bool) ([]measure.Figure, error) {
 	if err != nil {
 		return nil, err
 	}
-	sizes := nodes.Sizes{Few: 100, Many: 10_000, Idle: time.Minute, Pages: 2000, Mails: 500}
+	sizes := nodes.Sizes{Few: 100, Many: 10_000, Idle: 15 * time.Second, Pages: 1000, Mails: 200}
 	if short {
 		sizes = nodes.Sizes{Few: 10, Many: 200, Idle: 2 * time.Second, Pages: 20, Mails: 10}
 	}

@@ -31,7 +31,8 @@ const scaleLimit = 30 * time.Minute
 // TestScale brings up a whole fleet in this process, nodes as they are wired in the
 // product against three brokers with fsync, and measures how long it takes until
 // every seat runs, what a restart of one broker costs, and how soon the seats of a
-// node that is cut off run elsewhere. It is `make scale`, and skipped otherwise.
+// node that is cut off run elsewhere. It is `make scale`, and skipped otherwise. With -short it
+// measures the start only.
 func TestScale(t *testing.T) {
 	var nodes, seats int
 	if n, _ := fmt.Sscanf(scaleSize, "%dx%d", &nodes, &seats); n != 2 {
@@ -40,6 +41,13 @@ func TestScale(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(3 * runtime.NumCPU())) // else a hundred nodes' goroutines wait in one line
 	f := newScaleFleet(t, nodes, seats)
 	prefix := fmt.Sprintf("scale/%dx%d/", nodes, seats)
+	defer func() {
+		if scaleOut != "" && !t.Failed() {
+			if err := f.report.Save(scaleOut); err != nil {
+				t.Error(err)
+			}
+		}
+	}()
 	note := func(name, unit string, value float64) {
 		t.Logf("%s: %s %s", name, measure.Number(measure.Round(value)), unit)
 		f.report.Add(measure.Figure{Name: prefix + name, Unit: unit, Value: measure.Round(value)})
@@ -54,6 +62,10 @@ func TestScale(t *testing.T) {
 	note("cold-all-shares", "s", time.Since(began).Seconds())
 	note("cold-cpu", "core-s", (cpuTime(t) - cpu).Seconds())
 	note("cold-cpu-brokers", "core-s", (f.brokers.cpu() - brokers).Seconds())
+
+	if testing.Short() {
+		return
+	}
 
 	cpu, brokers, began = cpuTime(t), f.brokers.cpu(), time.Now()
 	f.pause(time.Minute)
@@ -85,11 +97,6 @@ func TestScale(t *testing.T) {
 	}
 	f.await("the lost node's seats run elsewhere", func(held []int) bool { return sum(held[:last]) == seats })
 	note("node-lost-all-run-elsewhere", "s", time.Since(began).Seconds())
-	if scaleOut != "" {
-		if err := f.report.Save(scaleOut); err != nil {
-			t.Error(err)
-		}
-	}
 }
 
 // scaleFleet is nodes that are booted, and run when told.

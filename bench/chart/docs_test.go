@@ -29,14 +29,14 @@ func TestDocsQuoteTheFigures(t *testing.T) {
 	if err := run(dir); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"README.md", "docs/benchmarks.md", "docs/bench/claims.svg", "docs/bench/renewals.svg"} {
+	for _, name := range []string{"README.md", "docs/benchmarks.md", "docs/bench/claims.svg"} {
 		committed, made := read(t, filepath.Join(root, name)), read(t, filepath.Join(dir, name))
 		if committed != made {
 			t.Errorf("%s does not have the figures of docs/bench: run `go run ./bench/chart`", name)
 		}
 	}
-	if !strings.Contains(read(t, filepath.Join(docs, "benchmarks.md")), "`leases/") {
-		t.Error("docs/benchmarks.md quotes no figure of a lease")
+	if !strings.Contains(read(t, filepath.Join(docs, "benchmarks.md")), "`mail/") {
+		t.Error("docs/benchmarks.md quotes no figure of mail")
 	}
 }
 

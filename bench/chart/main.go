@@ -42,12 +42,6 @@ var charts = []chart{
 	{"claims.svg", "peers.json", "Leases taken per second, one log server, one run", "/s", []group{
 		claims("with fsync, one writer", "leases/R1-fsync/1-writer/"),
 		claims("with fsync, 32 writers", "leases/R1-fsync/32-writers/"),
-		claims("without fsync, one writer", "leases/R1/1-writer/"),
-		claims("without fsync, 32 writers", "leases/R1/32-writers/"),
-	}},
-	{"renewals.svg", "tenure.json", "Seats renewed per second by their holder, with fsync", "/s", []group{
-		{"one server", []bar{{"Tenure, in batches", "renew/R1-fsync/renew-batched"}, {"single publishes", "renew/R1-fsync/raw-publish"}}},
-		{"three servers", []bar{{"Tenure, in batches", "renew/R3-fsync/renew-batched"}, {"single publishes", "renew/R3-fsync/raw-publish"}}},
 	}},
 }
 

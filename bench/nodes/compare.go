@@ -80,7 +80,7 @@ func trial(ctx context.Context, program string, seats, count int) (s speeds, err
 		return s, err
 	}
 	defer fleet.Close()
-	doc, err := company(dir, seats)
+	doc, err := company(dir, seats, echoRunner)
 	if err != nil {
 		return s, err
 	}

@@ -76,7 +76,7 @@ func one(ctx context.Context, program, dir string, s Sizes, seats int) (f found,
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return f, err
 	}
-	doc, err := company(dir, seats)
+	doc, err := company(dir, seats, echoRunner)
 	if err != nil {
 		return f, err
 	}

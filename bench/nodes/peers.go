@@ -17,13 +17,13 @@ import (
 // PeerSeats is how many seats the peers have.
 const PeerSeats = 50
 
-// PeerRounds is how long peers are measured: some two minutes for each, or a few seconds
+// PeerRounds is how long peers are measured: some 40 seconds for each, or a few
 // to see whether it runs.
 func PeerRounds(short bool) measure.Rounds {
 	if short {
 		return measure.Rounds{Count: 1, Slot: time.Second, Workers: senders}
 	}
-	return measure.Rounds{Count: 5, Slot: 8 * time.Second, Workers: senders}
+	return measure.Rounds{Count: 3, Slot: 6 * time.Second, Workers: senders}
 }
 
 // Peer is a system that does the same work as a node: it stores a message to a seat,
@@ -38,7 +38,7 @@ type Peer struct {
 type Running struct {
 	// Send returns when the result is stored. Several goroutines call it at once.
 	Send      func(ctx context.Context, seat, id string) error
-	Processes []int // ids of those whose processor time counts
+	Processes []int // ids of its servers
 	Stop      func()
 }
 
@@ -61,12 +61,11 @@ const (
 	throughput = "/throughput"
 	p50        = "/p50"
 	p99        = "/p99"
-	cpu        = "/cpu"
 )
 
 // ComparePeers measures the first peer beside the others, in turn and each time on an
-// empty folder: one sender for r.Slot, then r.Workers senders for as long. The order is
-// reversed every round. Goals are held against the ratios, by name.
+// empty folder: a warm-up, r.Workers senders for r.Slot, then one sender for a third of that.
+// The order is reversed every round. Goals are held against the ratios, by name.
 func ComparePeers(ctx context.Context, r measure.Rounds, goals map[string]measure.Figure, peers ...Peer) ([]measure.Figure, error) {
 	rates, load := measure.Rates{}, measure.Begin().Machine.Load
 	for round := range r.Count {
@@ -80,7 +79,7 @@ func ComparePeers(ctx context.Context, r measure.Rounds, goals map[string]measur
 		}
 	}
 	var figures []measure.Figure
-	for _, m := range []struct{ what, unit string }{{throughput, "messages/s"}, {p50, "ms"}, {p99, "ms"}, {cpu, "ms"}} {
+	for _, m := range []struct{ what, unit string }{{throughput, "messages/s"}, {p50, "ms"}, {p99, "ms"}} {
 		for _, p := range peers {
 			figures = append(figures, rates.Figures("mail/", m.unit, measure.Contender{Name: p.Name + m.what})...)
 		}
@@ -110,16 +109,10 @@ func (p Peer) measure(ctx context.Context, r measure.Rounds, rates measure.Rates
 		return err
 	}
 	defer running.Stop()
-	if _, err := running.send(ctx, "first", PeerSeats, r.Slot/4); err != nil { // nothing after it is done for the first time
-		return err
-	}
-	alone, err := running.send(ctx, "one", 1, r.Slot)
-	if err != nil {
-		return err
-	}
-	before, err := running.processorTime()
-	if err != nil {
-		return err
+	for i, d := range []time.Duration{0, r.Slot / 2} { // every seat starts, and then compilers warm up
+		if _, err := running.send(ctx, fmt.Sprint("warm", i), PeerSeats, d); err != nil {
+			return err
+		}
 	}
 	began := time.Now()
 	many, err := running.send(ctx, "many", r.Workers, r.Slot)
@@ -127,14 +120,17 @@ func (p Peer) measure(ctx context.Context, r measure.Rounds, rates measure.Rates
 		return err
 	}
 	took := time.Since(began)
-	after, err := running.processorTime()
+	alone, err := running.send(ctx, "one", 1, r.Slot/3)
+	if err != nil {
+		return err
+	}
 	for what, value := range map[string]float64{
-		throughput: float64(len(many)) / took.Seconds(), cpu: 1000 * (after - before) / float64(len(many)),
-		p50: milliseconds(measure.Percentile(alone, 50)), p99: milliseconds(measure.Percentile(alone, 99)),
+		throughput: float64(len(many)) / took.Seconds(),
+		p50:        milliseconds(measure.Percentile(alone, 50)), p99: milliseconds(measure.Percentile(alone, 99)),
 	} {
 		rates[p.Name+what] = append(rates[p.Name+what], value)
 	}
-	return err
+	return nil
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
@@ -164,15 +160,4 @@ func (r *Running) send(ctx context.Context, kind string, senders int, d time.Dur
 	}
 	sending.Wait()
 	return all, err
-}
-
-func (r *Running) processorTime() (sum float64, err error) {
-	for _, pid := range r.Processes {
-		used, err := processorTime(pid)
-		if err != nil {
-			return 0, err
-		}
-		sum += used
-	}
-	return sum, nil
 }

@@ -47,12 +47,12 @@ type node struct {
 	end  error         // how; set before
 }
 
-// company is a company of that many seats that echo.
-func company(dir string, seats int) (string, error) {
+// company is a company of that many seats.
+func company(dir string, seats int, runner string) (string, error) {
 	var b strings.Builder
 	b.WriteString("company: {name: Acme}\nroles:\n")
 	for i := range seats {
-		fmt.Fprintf(&b, "  - {handle: %s, title: Clerk, kind: agent, runner: {echo: {}}}\n", Seat(i))
+		fmt.Fprintf(&b, "  - {handle: %s, title: Clerk, kind: agent, runner: %s}\n", Seat(i), runner)
 	}
 	path := filepath.Join(dir, "company.yaml")
 	return path, os.WriteFile(path, []byte(b.String()), 0o600)
@@ -61,14 +61,18 @@ func company(dir string, seats int) (string, error) {
 // Seat is the handle of the i-th seat.
 func Seat(i int) string { return fmt.Sprintf("s%05d", i) }
 
-// start runs the program with these flags besides those every node here has.
-func start(ctx context.Context, program, dataDir string, flags ...string) (*node, error) {
+func freeAddr(ctx context.Context) (string, error) {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	addr := l.Addr().String()
-	if err := l.Close(); err != nil {
+	return l.Addr().String(), l.Close()
+}
+
+// start runs the program with these flags besides those every node here has.
+func start(ctx context.Context, program, dataDir string, flags ...string) (*node, error) {
+	addr, err := freeAddr(ctx)
+	if err != nil {
 		return nil, err
 	}
 	api, err := client.New(addr, time.Minute)
@@ -171,7 +175,7 @@ func (n *node) established(ctx context.Context, began time.Time, seats int) (tim
 			return 0, fmt.Errorf("the node ended early: %w", n.ended())
 		default:
 		}
-		if pause(ctx, lookEvery) != nil {
+		if pause(ctx, lookEvery*time.Duration(1+seats/1000)) != nil { // the query may read every seat
 			return 0, fmt.Errorf("%d of %d seats run after %v (%w)", answer.Fleet.HeldCount, seats, time.Since(began), err)
 		}
 	}

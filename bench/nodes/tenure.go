@@ -9,9 +9,13 @@ import (
 
 // Tenure is one node of the program as it comes, with its own broker, asked through its
 // API.
-func Tenure(program string) Peer {
-	return Peer{Name: "tenure", Start: func(ctx context.Context, dir string) (*Running, error) {
-		doc, err := company(dir, PeerSeats)
+func Tenure(program string) Peer { return tenure("tenure", program, echoRunner) }
+
+const echoRunner = "{echo: {}}"
+
+func tenure(name, program, runner string) Peer {
+	return Peer{Name: name, Start: func(ctx context.Context, dir string) (*Running, error) {
+		doc, err := company(dir, PeerSeats, runner)
 		if err != nil {
 			return nil, err
 		}

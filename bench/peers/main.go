@@ -34,7 +34,7 @@ const serveQueue = "serve-queue"
 
 func main() {
 	out := flag.String("out", "", "file to write the figures to, as JSON; figures of suites that are not run stay in it")
-	only := flag.String("only", "", "the suite to run: mail or leases; both when empty")
+	only := flag.String("only", "", "the suite to run: mail, leases, or etcd (the leases of one server with fsync); all when empty")
 	short := flag.Bool("short", false, "few rounds: whether it runs, not how fast")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -52,7 +52,7 @@ func main() {
 }
 
 func run(ctx context.Context, out, only string, short bool) error {
-	suites := map[string]func(context.Context, bool) ([]measure.Figure, error){"mail": mail, "leases": claims}
+	suites := map[string]func(context.Context, bool) ([]measure.Figure, error){"mail": mail, "leases": claims, "etcd": besideEtcd}
 	chosen := []string{"mail", "leases"}
 	if only != "" {
 		chosen = []string{only}
@@ -79,11 +79,11 @@ func run(ctx context.Context, out, only string, short bool) error {
 	return report.Save(out)
 }
 
-// mailGoals are held against a queue that has no leases and no fences.
+// mailGoals are held against a queue that has no leases and no fences, and against a script.
 var mailGoals = map[string]measure.Figure{
 	"mail/tenure-over-plain-jetstream/throughput": {Goal: 0.9},
 	"mail/tenure-over-plain-jetstream/p50":        {Goal: 1.6, AtMost: true},
-	"mail/tenure-over-plain-jetstream/cpu":        {Goal: 1.5, AtMost: true},
+	"mail/tenure-over-shell/throughput":           {Goal: 2, AtMost: true},
 }
 
 func mail(ctx context.Context, short bool) ([]measure.Figure, error) {
@@ -100,14 +100,25 @@ func mail(ctx context.Context, short bool) ([]measure.Figure, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nodes.ComparePeers(ctx, nodes.PeerRounds(short), mailGoals, nodes.Tenure(program), nodes.PlainJetStream(self, serveQueue))
+	rounds := nodes.PeerRounds(short)
+	rounds.Slot /= 2 // nothing here is compiled at run time
+	return nodes.ComparePeers(ctx, rounds, mailGoals, nodes.Tenure(program), nodes.Shell(program), nodes.PlainJetStream(self, serveQueue))
 }
 
-func claims(ctx context.Context, short bool) (all []measure.Figure, err error) {
-	rounds := measure.Rounds{Count: 11, Slot: 500 * time.Millisecond, Workers: leases.Writers}
+func leaseRounds(short bool) measure.Rounds {
+	rounds := measure.Rounds{Count: 5, Slot: 300 * time.Millisecond, Workers: leases.Writers}
 	if short {
 		rounds.Count, rounds.Slot = 2, 200*time.Millisecond
 	}
+	return rounds
+}
+
+func besideEtcd(ctx context.Context, short bool) ([]measure.Figure, error) {
+	return compare(ctx, 1, true, leaseRounds(short))
+}
+
+func claims(ctx context.Context, short bool) (all []measure.Figure, err error) {
+	rounds := leaseRounds(short)
 	for _, replicas := range []int{1, 3} {
 		for _, fsync := range []bool{false, true} {
 			figures, err := compare(ctx, replicas, fsync, rounds)

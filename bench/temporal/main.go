@@ -1,8 +1,5 @@
-// Command temporal measures the work of bench/peers' mail suite on Temporal, with Tenure
-// beside it in the same run. It is a module of its own, so that Temporal's SDK is in no
-// other build. `make bench-temporal` builds the server that it needs.
-//
-//	cd bench/temporal && go run . -server ../../.cache/bin/temporal -out ../../docs/bench/temporal.json
+// Command temporal compares user code in a process of its own on Tenure, Temporal and Restate, in one run. It is a
+// module of its own, so that Temporal's SDK is in no other build. `make bench-agents` gets the servers and runs it.
 package main
 
 import (
@@ -11,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/seat-tenure/tenure/bench/measure"
@@ -21,8 +19,14 @@ import (
 // address follows.
 const serveWorker = "serve-worker"
 
+var goals = map[string]measure.Figure{
+	"mail/kept-over-restate/throughput": {Goal: 1.5},
+	"mail/kept-over-restate/p50":        {Goal: 0.6, AtMost: true},
+}
+
 func main() {
 	server := flag.String("server", "", "Temporal's command line program")
+	restate := flag.String("restate", "", "absolute path of node_modules with Restate's server and SDK; empty leaves Restate out")
 	out := flag.String("out", "", "file to write the figures to, as JSON")
 	short := flag.Bool("short", false, "few rounds: whether it runs, not how fast")
 	flag.Parse()
@@ -32,7 +36,7 @@ func main() {
 	if flag.Arg(0) == serveWorker {
 		err = work(flag.Arg(1))
 	} else {
-		err = run(ctx, *server, *out, *short)
+		err = run(ctx, *server, *restate, *out, *short)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "temporal:", err)
@@ -40,7 +44,7 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, server, out string, short bool) error {
+func run(ctx context.Context, server, restate, out string, short bool) error {
 	dir, err := os.MkdirTemp("", "tenure-bench-")
 	if err != nil {
 		return err
@@ -51,7 +55,18 @@ func run(ctx context.Context, server, out string, short bool) error {
 		return err
 	}
 	report := measure.Begin()
-	figures, err := nodes.ComparePeers(ctx, nodes.PeerRounds(short), nil, nodes.Tenure(program), temporal(server))
+	peers := []nodes.Peer{nodes.KeptJavaScript(program), temporal(server)}
+	if restate != "" {
+		peers = append(peers, nodes.Restate(restate))
+	}
+	for name, program := range map[string]string{"temporal": server, "node": "node"} {
+		version, err := nodes.Command(ctx, program, "--version").Output()
+		if err != nil {
+			return err
+		}
+		report.Machine.Modules[name] = strings.TrimSpace(string(version))
+	}
+	figures, err := nodes.ComparePeers(ctx, nodes.PeerRounds(short), goals, peers...)
 	if err != nil {
 		return err
 	}

@@ -80,6 +80,7 @@ func temporal(program string) nodes.Peer {
 		}
 		server := nodes.Command(ctx, program, "server", "start-dev", "--headless", "--log-level", "never", "--ip", "127.0.0.1", "--port", port,
 			"--db-filename", filepath.Join(dir, "temporal.db"), "--sqlite-pragma", "journal_mode=wal", "--sqlite-pragma", "synchronous=full")
+		server.Env = append(os.Environ(), "TEMPORAL_VERSION_CHECK_DISABLED=1")
 		if err := server.Start(); err != nil {
 			return nil, err
 		}

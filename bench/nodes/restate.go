@@ -1,0 +1,102 @@
+package nodes
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"time"
+)
+
+// restateHandler is a virtual object that stores one key, as a seat remembers its turn.
+const restateHandler = `
+const restate = require('@restatedev/restate-sdk');
+async function turn(context, message) {
+  context.set('last', message);
+  return message;
+}
+const services = [restate.object({name: 'seat', handlers: {turn}})];
+const [host, port] = process.argv[1].split(':');
+require('http2').createServer(restate.createEndpointHandler({services})).listen(port, host);
+`
+
+// restateConfig changes nothing but addresses, logging and telemetry.
+const restateConfig = `
+admin.bind-address = "%s"
+ingress.bind-address = "%s"
+bind-address = "%s"
+advertised-address = "http://%[3]s"
+advertised-host = "127.0.0.1"
+bind-ip = "127.0.0.1"
+listen-mode = "tcp"
+log-filter = "error"
+disable-telemetry = true
+`
+
+// Restate is Restate's server with a JavaScript handler. modules is the absolute path of the node_modules that has both.
+func Restate(modules string) Peer {
+	return Peer{Name: "restate", Start: func(ctx context.Context, dir string) (_ *Running, err error) {
+		var admin, ingress, fabric, service string
+		for _, addr := range []*string{&admin, &ingress, &fabric, &service} {
+			if *addr, err = freeAddr(ctx); err != nil {
+				return nil, err
+			}
+		}
+		if err := os.WriteFile(filepath.Join(dir, "restate.toml"), fmt.Appendf(nil, restateConfig, admin, ingress, fabric), 0o600); err != nil {
+			return nil, err
+		}
+		platform := "restate-server-" + runtime.GOOS + "-" + strings.Replace(runtime.GOARCH, "amd64", "x64", 1)
+		server := Command(ctx, filepath.Join(modules, "@restatedev", platform, "bin", "restate-server"), "--no-logo", "-c", "restate.toml")
+		handler := Command(ctx, "node", "-e", restateHandler, service)
+		server.Dir, handler.Env = dir, append(os.Environ(), "NODE_PATH="+modules, "RESTATE_LOGGING=ERROR")
+		if err := server.Start(); err != nil {
+			return nil, err
+		}
+		if err := handler.Start(); err != nil {
+			Kill(server)
+			return nil, err
+		}
+		client := &http.Client{Timeout: mailWithin, Transport: &http.Transport{MaxIdleConnsPerHost: senders}}
+		r := &Running{
+			Send: func(ctx context.Context, seat, id string) error {
+				return post(ctx, client, ingress+"/seat/"+seat+"/turn", id, `{"text":"hello"}`)
+			},
+			Stop: func() { client.CloseIdleConnections(); Kill(server); Kill(handler) },
+		}
+		starting, cancel := context.WithTimeout(ctx, 2*time.Minute)
+		defer cancel()
+		for {
+			if err = post(starting, client, admin+"/deployments", "deploy", `{"uri":"http://`+service+`"}`); err == nil {
+				if err = r.Send(starting, Seat(0), "ready"); err == nil {
+					return r, nil
+				}
+			}
+			if pause(starting, lookEvery) != nil {
+				r.Stop()
+				return nil, fmt.Errorf("it did not start (its SDK needs Node.js 22): %w", err)
+			}
+		}
+	}}
+}
+
+func post(ctx context.Context, client *http.Client, url, key, body string) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+url, strings.NewReader(body))
+	if err != nil {
+		return err
+	}
+	req.Header = http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {key}}
+	resp, err := client.Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if resp.StatusCode >= http.StatusMultipleChoices {
+		return fmt.Errorf("%s: %s", resp.Status, text)
+	}
+	return err
+}
