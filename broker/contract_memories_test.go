@@ -101,6 +101,17 @@ func contractMemoryRead(t *testing.T, f fleet) {
 	mustAppend(t, f.stream(events.StreamMemories), write(r.subjects.MemoryRow("adam", note("x")), "", nil))
 	first := r.open(0)
 	r.read("empty", first)
+	r.put("0", texts(3)...)
+	var bulk map[string][]events.Message
+	for range 10_000 { // a replica may lag
+		if each := r.ReadEach(t.Context(), map[string]uint64{"ada": first, "adam": first}); len(each["ada"]) == 3 {
+			bulk = each
+			break
+		}
+	}
+	if r.holds("in bulk", bulk["ada"], nil); len(bulk) != 1 {
+		t.Error("a memory was read in bulk without its takeover")
+	}
 	r.put("1", texts(1100)...)
 	r.put("2", texts(300)...)
 	second := r.open(first)

@@ -35,7 +35,10 @@ type Opened struct {
 // order of ts. The error is an *aggregates.FencedError if a later tenure has the memory.
 func (s *Shell) OpenMemories(ctx context.Context, ts []Tenure) []Opened {
 	out, ws, before := make([]Opened, len(ts)), make([]events.Write, len(ts)), make([]uint64, len(ts))
-	atOnce(len(ts), func(i int) { ws[i], before[i], out[i].Err = s.opening(ctx, ts[i]) })
+	s.decideEach(ctx, events.StreamMemories, ts, s.memorySubjects, func(s *Shell, i int) error {
+		ws[i], before[i], out[i].Err = s.opening(ctx, ts[i])
+		return out[i].Err
+	})
 	var batch []events.Write
 	var of []int // which tenure each write is for
 	for i, o := range out {

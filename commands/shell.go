@@ -36,6 +36,7 @@ type Shell struct {
 	self     events.Incarnation
 	known    *knownLevel
 	floor    uint64 // of epochs
+	hinter   hinter // nil if the log gives no hints
 }
 
 // New returns a shell that writes as self. If log has a method EpochFloor, no claim takes a lower epoch.
@@ -44,6 +45,7 @@ func New(log Log, subjects events.Subjects, self events.Incarnation) *Shell {
 	if restored, ok := log.(interface{ EpochFloor() uint64 }); ok {
 		s.floor = restored.EpochFloor()
 	}
+	s.hinter, _ = log.(hinter)
 	s.log = leveledLog{dryLog{log}, s}
 	return s
 }

@@ -54,7 +54,12 @@ func (c *Cursors) TakeOverEach(ctx context.Context, ts []Tenure) []TakenOver {
 
 func (c *Cursors) takeOverBatch(ctx context.Context, ts []Tenure, out []TakenOver) {
 	all, same := make([]opening, len(ts)), &sameMail{mail: c.mail}
-	atOnce(len(ts), func(i int) { all[i], out[i].Err = c.open(ctx, ts[i], same) })
+	c.shell.decideEach(ctx, events.StreamCursor, ts, c.shell.cursorSubjects, func(s *Shell, i int) error {
+		reading := *c
+		reading.shell = s
+		all[i], out[i].Err = reading.open(ctx, ts[i], same)
+		return out[i].Err
+	})
 	var ws []events.Write
 	var of []int // the seats that are in the batch
 	for i, o := range all {

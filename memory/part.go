@@ -1,6 +1,6 @@
 // Package memory keeps what each seat remembers on the node that holds it. Read it in this order:
 //
-//   - part.go and openings.go: the memory comes up with the seat, whole, and ends with its tenure.
+//   - part.go, openings.go and preload.go: the memory comes up with the seat, whole, and ends with its tenure.
 //   - unreadable.go: rows that cannot be decoded.
 //   - swapped.go: the stream of memories was restored or recreated alone.
 //   - seat.go and write.go: one seat's memory, and how it changes.
@@ -71,6 +71,8 @@ type Memories struct {
 	openings openings
 	meanings meanings
 
+	preloaded sync.Map // *takeover by commands.Tenure
+
 	mu    sync.Mutex // guards what follows
 	seats map[string]*seat
 	warm  map[string]*copied // prepared for handoffs
@@ -120,21 +122,19 @@ func (m *Memories) Warm(ctx context.Context, handle string) error {
 // all rows. An error refuses the seat: no turn begins with half a memory.
 func (m *Memories) Up(ctx context.Context, held part.Held) error {
 	handle := held.Tenure.Lease.ID
-	opened := m.openings.open(ctx, held.Tenure)
-	if opened.Err != nil {
-		return opened.Err
+	t := m.takeOver(ctx, held.Tenure)
+	s, err := t.seat, t.err
+	if err != nil {
+		return err
 	}
-	s := newSeat(ctx, m.Deps, opened.Memory)
-	s.checkStream()
-	var vectors []events.Message
-	if !opened.Memory.First {
-		rows, err := m.read(ctx, handle, opened.Memory.Opened)
-		if err != nil {
+	if !s.fence.First && time.Since(t.read) > preloadFresh {
+		if t.rows, err = m.read(ctx, handle, s.fence.Opened); err != nil {
 			return fmt.Errorf("read what %s remembers: %w", handle, err)
 		}
-		if vectors, err = s.hydrate(rows); err != nil {
-			return err
-		}
+	}
+	vectors, err := s.hydrate(t.rows)
+	if err != nil {
+		return err
 	}
 	m.mu.Lock()
 	m.seats[handle] = s

@@ -60,6 +60,10 @@ func BenchmarkRestart(b *testing.B) {
 	cfg := defaultNode(b)
 	start := func() *hosted {
 		n := hostNode(b, cfg, fleettest.Echoes(seats, ""))
+		fleettest.Eventually(b, 5*time.Minute, "all are claimed", func() bool { // seldom: asking costs as much as starting
+			<-time.After(100 * time.Millisecond)
+			return len(n.Host().Held()) == seats
+		})
 		awaitShares(b, 5*time.Minute, []*hosted{n}, seats)
 		return n
 	}

@@ -87,6 +87,9 @@ func (h *Host) acquireEach(ctx context.Context, want []wanted, turned func()) []
 	h.takeOverEach(ctx, won)
 	turned()
 	h.work.Go(func() {
+		for _, discard := range h.preload(ctx, going(won)) {
+			defer discard()
+		}
 		var work errgroup.Group
 		work.SetLimit(maxSetUps)
 		for _, a := range won {

@@ -104,6 +104,7 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 	v.Preferred, v.Promised, v.Refusals = preferred, h.handoffs.Promised(), h.Refusals()
 	v.Draining, v.Busy = h.presence.closed(), make(map[string]bool, len(here))
 	v.Limits = h.cfg.Limits.ceiling(h.lastPass.Load().Claimed)
+	v.Limits.Claim = max(v.Limits.Claim, h.reclaimable(s.Owners))
 	for _, handle := range slices.Sorted(maps.Keys(here)) {
 		switch here[handle] {
 		case undead:
@@ -117,6 +118,20 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 		}
 	}
 	return v
+}
+
+// reclaimable counts the seats that an adaptive pass need not leave to nodes that it does not see yet: those that this
+// node had before it restarted, and under local coordination, which has no other nodes, all.
+func (h *Host) reclaimable(owners map[string]Owner) (n int) {
+	if !h.cfg.Limits.Adaptive || len(owners) <= firstClaims {
+		return 0
+	}
+	for _, o := range owners {
+		if (h.cfg.Local != "" || o.Preferred == h.cfg.NodeID) && (!o.Held || o.Incarnation != h.deps.Self) {
+			n++
+		}
+	}
+	return min(n, maxClaims)
 }
 
 func (h *Host) ownNode() placement.Node {

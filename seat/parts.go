@@ -5,8 +5,31 @@ import (
 	"fmt"
 	"runtime/debug"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/part"
 )
+
+// preload lets parts prepare a batch that is larger than what comes up at once.
+func (h *Host) preload(ctx context.Context, batch []*acquisition) (discards []func()) {
+	if len(batch) <= maxSetUps || h.tooLate(ctx) {
+		return nil
+	}
+	defer h.deps.Watchdog.Working("preloading seats", setUpTimeout)()
+	tenures := make([]commands.Tenure, len(batch))
+	for i, a := range batch {
+		tenures[i] = a.tenure
+	}
+	for _, p := range h.deps.Parts {
+		loader, ok := p.(part.Preloader)
+		if !ok {
+			continue
+		}
+		if err := recovered(p, func() error { discards = append(discards, loader.Preload(ctx, tenures)); return nil }); err != nil {
+			h.log.Warn(logSweepFailed, "what", "preload seats", keyErr, err)
+		}
+	}
+	return discards
+}
 
 // bringUp brings the parts up for s and returns how many are up. The one that
 // failed counts as up: it may have done a part of its work.

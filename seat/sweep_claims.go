@@ -21,9 +21,13 @@ func (w *sweeper) claimPlanned(ctx context.Context, plan placement.Plan, owners 
 	plan.Claim = w.failedLast(plan.Claim)
 	start, claims := time.Now(), plan.Claims()
 	turned := func() { w.beat.Waits(max(setUpTimeout, w.cfg.SweepInterval)) }
-	for w.cfg.Limits.mayClaim(claimed, time.Since(start), w.cfg.SweepInterval) {
+	interval := w.cfg.SweepInterval
+	if len(plan.Claim) > firstClaims && w.reclaimable(owners) > firstClaims {
+		interval *= 2 // no rest between passes
+	}
+	for w.cfg.Limits.mayClaim(claimed, time.Since(start), interval) {
 		most := w.batch
-		if time.Since(start) > w.cfg.SweepInterval/2 {
+		if time.Since(start) > interval/2 {
 			most = min(most, w.cfg.Limits.Claim-claimed) // late in a pass mayClaim allows no more than this
 		}
 		want := w.candidates(claims, owners, most)

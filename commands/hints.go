@@ -1,0 +1,63 @@
+package commands
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// hinter is a Log that can read the newest messages of many subjects at once, from a replica.
+type hinter interface {
+	Hints(ctx context.Context, st events.Stream, subjects []string) map[string]events.Message
+}
+
+// minHinted is the fewest seats for which hints are read. The leader answers for fewer just as fast.
+const minHinted = 16
+
+// hintedLog answers from hints where it has one.
+type hintedLog struct {
+	Log
+	hints map[string]events.Message
+}
+
+func (l hintedLog) Last(ctx context.Context, st events.Stream, subject string) (events.Message, error) {
+	switch m, ok := l.hints[subject]; {
+	case !ok:
+		return l.Log.Last(ctx, st, subject)
+	case m.Seq == 0:
+		return m, events.ErrNotFound
+	default:
+		return m, nil
+	}
+}
+
+// decideEach calls decide for each tenure with a shell that has read their subjects ahead. What it decides must be
+// written with a check of what it read. A hint refuses nothing: after an error, decide gets a shell that asks the leader.
+func (s *Shell) decideEach(ctx context.Context, st events.Stream, ts []Tenure, subjectsOf func(handle string) []string, decide func(s *Shell, i int) error) {
+	var hints map[string]events.Message
+	if s.hinter != nil && len(ts) >= minHinted {
+		var subjects []string
+		for _, t := range ts {
+			subjects = append(subjects, subjectsOf(t.Lease.ID)...)
+		}
+		hints = s.hinter.Hints(ctx, st, subjects)
+	}
+	hinted := *s
+	hinted.log = hintedLog{s.log, hints}
+	atOnce(len(ts), func(i int) {
+		if len(hints) == 0 || decide(&hinted, i) != nil {
+			_ = decide(s, i) // it keeps its own result
+		}
+	})
+}
+
+func (s *Shell) cursorSubjects(handle string) (subjects []string) {
+	for _, box := range events.Mailboxes {
+		subjects = append(subjects, s.subjects.Cursor(handle, box))
+	}
+	return subjects
+}
+
+func (s *Shell) memorySubjects(handle string) []string {
+	return []string{s.subjects.MemoryTenure(handle)}
+}

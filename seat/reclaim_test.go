@@ -1,0 +1,30 @@
+package seat_test
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/seat"
+	"github.com/seat-tenure/tenure/seat/seattest"
+)
+
+// TestRestartReclaimsInOnePass: a node need not leave its own former seats to others (P2).
+func TestRestartReclaimsInOnePass(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, all := seattest.New(t, ttl), handles(530)
+		f.Seats(all...)
+		for _, want := range [][]int{{512, 18}, {530}} {
+			pass := &perPass{}
+			a := f.Start(seattest.Config{ID: "a", Observe: pass, Limits: seat.Limits{Claim: 4, Release: 2, Adaptive: true}})
+			holds(f, []*seattest.Node{a}, len(all))
+			f.Advance(time.Second)
+			a.Stop()
+			f.Advance(time.Second)
+			if !slices.Equal(pass.each, want) {
+				t.Errorf("the passes claimed %v, want %v", pass.each, want)
+			}
+		}
+	})
+}
