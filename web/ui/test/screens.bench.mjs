@@ -15,7 +15,7 @@ try {
   await go(page, 'seat?handle=agent-0')
   const thread = await page.getByRole('link', { name: 'Thread' }).first().getAttribute('href')
   const screens = {
-    home: ['No approval', 'agent-100', 'of $50.00', 'hello'], 'seat?handle=agent-0': ['hello'], [thread.slice(1)]: ['hello'], jobs: ['No jobs'], tasks: ['None'], pages: ['Nobody has'],
+    home: ['No approval', 'agent-1', 'of $50.00', 'Latest turnsagent-0'], 'seat?handle=agent-0': ['hello'], [thread.slice(1)]: ['hello'], jobs: ['No jobs'], tasks: ['None'], pages: ['Nobody has'],
     usage: ['Cap $50.00'], fleet: ['agent-0'], timeline: ['agent-0'], mail: ['Send a message'], events: ['agent-'], company: ['agent-0'],
   }
   for (const [hash, texts] of Object.entries(screens)) {
