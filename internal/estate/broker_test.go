@@ -111,8 +111,8 @@ func fill(tb testing.TB, brokers *natstest.Brokers, n, words int) (nodes []*esta
 	check(tb, nodes[0].Shell.AppendEstate(tb.Context(), events.StreamEstate, tasks...))
 	for _, s := range nodes {
 		eventually(tb, "the copy has all tasks", func() bool {
-			o, _ := s.Overview(tb.Context())
-			return o.Records != nil && *o.Records == int64(n)
+			res, _ := s.Do(tb.Context(), records.Request{Method: records.ListTasks})
+			return res.Lag != nil && *res.Lag == 0
 		})
 	}
 	return nodes
