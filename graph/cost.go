@@ -45,7 +45,6 @@ func costs() generated.ComplexityRoot {
 	}
 	c.Fleet.Nodes = func(child int) int { return times(child, costNodes) }
 	c.Fleet.Unplaceable = func(int) int { return costMail }
-	usageCosts(&c)
 	c.Query.Duties = func(child int) int { return child + costDocument }
 	c.Query.LogServers = func(child int) int { return child + costDocument }
 	c.Fleet.LogReplicas = c.Query.LogServers
@@ -84,7 +83,6 @@ func costs() generated.ComplexityRoot {
 	c.Query.CompanyRevisions = func(child int, first *int, _ *string) int { return listCost(child, first, 20) }
 	c.CompanyRevision.Document = func(int) int { return costDocument }
 	c.Mutation.ApplyCompany = func(child int, _ string, _ *int, _ *bool, _ string) int { return child + costMail }
-	operationCosts(&c)
 	c.Mutation.SendMessage = func(child int, _, _ string, _ model.JSON, _, _ *string, _ *model.MessageSender, _ *time.Duration) int {
 		return child + costMail
 	}
@@ -95,11 +93,9 @@ func costs() generated.ComplexityRoot {
 		return listCost(child+costLogRead, first, 50)
 	}
 	c.Subscription.Events = func(child int, _ *model.EventFilter, _ *string) int { return child + costLogRead }
-	jobCosts(&c)
-	turnCosts(&c)
-	overviewCosts(&c)
-	estateCosts(&c)
-	memoryCosts(&c)
+	for _, add := range []func(*generated.ComplexityRoot){usageCosts, operationCosts, jobCosts, turnCosts, overviewCosts, estateCosts, memoryCosts} {
+		add(&c)
+	}
 	return c
 }
 
