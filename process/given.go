@@ -86,7 +86,7 @@ type Given struct {
 	LockDigest   string
 	Predecessors []events.Incarnation
 
-	server *broker.Server // nil on an external broker
+	server   *broker.Server // nil on an external broker
 	tracer   tracing.Tracer
 	spoolDir string // for backups
 }
