@@ -208,6 +208,15 @@ func TestBackupRefusals(t *testing.T) {
 	wantExits(t, target.restore(t, file), 0, "forgotten after the backup")
 }
 
+func TestBackupNeedsAdmin(t *testing.T) {
+	t.Parallel()
+	p := newLogServers(t, 1).start(t, "--company", echoFile(t, 1), "--api-tokens", fileOf(t, "tokens", "ann:0123456789abcdef operate\n"))[0]
+	_, errs, code := p.tenure("backup", "create", "--file", filepath.Join(t.TempDir(), "backup"), "--token-file", fileOf(t, "token", "0123456789abcdef\n"))
+	if code != 1 || !strings.Contains(errs, "the role admin") {
+		t.Errorf("exit code %d: %s", code, errs)
+	}
+}
+
 func TestNodeLeftRunningDuringARestore(t *testing.T) {
 	t.Parallel()
 	b, file := natstest.R1(t), filepath.Join(t.TempDir(), "backup")

@@ -14,7 +14,7 @@ func TestBackupOfThePreviousRelease(t *testing.T) {
 	n := newSite(t, previousCompany).node("n").start(previous).ready()
 	n.storeMail()
 	n.do("send keeper --id fact --wait")
-	if out, err := n.try(t.Context(), current, "backup create --file backup"); err == nil || !strings.Contains(out, "too old") {
+	if out, err := n.try(t.Context(), current, "backup create --file backup"); err == nil || !strings.Contains(err.Error(), "too old") {
 		t.Errorf("a backup through the old node: %v\n%s", err, out)
 	}
 	n.stop(syscall.SIGTERM)
@@ -29,7 +29,7 @@ func TestBackupOfThePreviousRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	backup("restore", "--reason", "test")
-	if out, err := run(t.Context(), n.dir, append([]string{previous.program()}, n.flags...)...); err == nil || !strings.Contains(out, "format is 2") {
+	if out, err := run(t.Context(), n.dir, append([]string{previous.program()}, n.flags...)...); err == nil || !strings.Contains(err.Error(), "format is 2") {
 		t.Errorf("the release knows no epoch floor, and must refuse the restored log: %v\n%s", err, out)
 	}
 	n.start(current).ready().do("backup create --file at-level-1")
