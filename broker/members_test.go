@@ -49,7 +49,9 @@ func TestSystemUserAdmitsNobody(t *testing.T) {
 	}
 	defer s.Shutdown()
 	nc, err := nats.Connect(s.ClientURL())
-	defer nc.Close()
+	if err == nil {
+		nc.Close()
+	}
 	if !errors.Is(err, nats.ErrAuthorization) {
 		t.Errorf("an anonymous client got %v, want a refusal", err)
 	}
