@@ -27,7 +27,10 @@ type chaosNode struct {
 }
 
 // nodeFault is a time in which the node did not run, or was thought not to.
-type nodeFault struct{ from, to time.Time }
+type nodeFault struct {
+	from, to time.Time
+	killed   bool
+}
 
 // chaosFleet is nodes on one broker, and what is done to them.
 type chaosFleet struct {
@@ -128,7 +131,7 @@ func (f *chaosFleet) strike(n *chaosNode, how string, signal syscall.Signal) {
 
 // back resumes or restarts a node.
 func (f *chaosFleet) back(n *chaosNode) {
-	n.faults = append(n.faults, nodeFault{n.since, time.Now()})
+	n.faults = append(n.faults, nodeFault{n.since, time.Now(), n.out == "killed"})
 	if n.out == "killed" {
 		f.start(n)
 	} else {

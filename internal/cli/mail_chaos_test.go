@@ -90,7 +90,7 @@ func TestMailUnderChaos(t *testing.T) {
 	sent := wait()
 	last := f.heal()
 	backlog, pace := backlogOf(t, store, mails, over)
-	settled := f.awaitSettled(sent, shell)
+	settled := f.awaitSettled(sent, shell, store)
 	t.Logf("%d mails, %v; nothing was pending %v after the last fault; at the start all seats were attached in %v",
 		len(sent), f.done, settled.Sub(last), f.first)
 	// A fleet may have lost every seat by then. This TTL is so short that how fast the
@@ -107,6 +107,7 @@ func TestMailUnderChaos(t *testing.T) {
 	for _, overlap := range overlaps {
 		t.Error(overlap)
 	}
+	f.checkCrashes(tenures)
 	j := chaosJudge{f: f, tenures: tenures, effects: work.Done(), reported: f.reported(), done: map[string][]events.TurnCompleted{}}
 	for _, r := range fleettest.History(t, store, events.StreamWork, events.StreamDead) {
 		switch e := r.Event.(type) {
@@ -141,7 +142,7 @@ func backlogOf(t *testing.T, store broker.Store, mails int, over time.Duration) 
 
 // awaitSettled waits until all mail is completed and none is pending, and returns
 // when that was seen. It gives up once nothing has been done for long.
-func (f *chaosFleet) awaitSettled(sent map[string]string, shell *commands.Shell) time.Time {
+func (f *chaosFleet) awaitSettled(sent map[string]string, shell *commands.Shell, store broker.Store) time.Time {
 	f.t.Helper()
 	left := make(map[string]string, len(sent))
 	for id, handle := range sent {
@@ -159,16 +160,7 @@ func (f *chaosFleet) awaitSettled(sent map[string]string, shell *commands.Shell)
 		}
 		pending := 0
 		if len(left) == 0 {
-			var l mailboxList
-			f.nodes[0].p.must(&l, "mailbox", "ls", "--limit", "500", "-o", "json")
-			for _, m := range l.Mailboxes {
-				if m.Pending == nil {
-					pending++
-					continue
-				}
-				pending += *m.Pending
-			}
-			if pending == 0 {
+			if pending = pendingMail(f.t, store); pending == 0 {
 				return time.Now()
 			}
 		}
@@ -179,6 +171,43 @@ func (f *chaosFleet) awaitSettled(sent map[string]string, shell *commands.Shell)
 			f.t.Fatalf("%d mails have no completion and %d are pending, as many as %v ago: %v", len(left), pending, limit, left)
 		}
 		<-time.After(50 * time.Millisecond)
+	}
+}
+
+// pendingMail counts the mail that is kept. It leaves out the reflect mailboxes: what a node sends there when it
+// loses a seat waits until the seat has been idle for a minute (M9).
+func pendingMail(t *testing.T, store broker.Store) (n int) {
+	t.Helper()
+	for _, box := range []events.Mailbox{events.Inbox, events.Control} {
+		counts, err := broker.NewMailboxes(store).Waiting(t.Context(), box)
+		if err != nil {
+			t.Logf("count the mail in %s: %v", box, err)
+			n++ // unknown is not empty
+		}
+		for _, count := range counts {
+			n += int(count)
+		}
+	}
+	return n
+}
+
+// checkCrashes checks that a restart cut a tenure short only if its node had been killed.
+func (f *chaosFleet) checkCrashes(tenures map[string][]*fleettest.Tenure) {
+	f.t.Helper()
+	faults := map[string][]nodeFault{}
+	for _, n := range f.nodes {
+		faults[n.id] = n.faults
+	}
+	for handle, all := range tenures {
+		for _, span := range all {
+			// A claim that was on its way may be stored just after the kill.
+			killed := func(x nodeFault) bool {
+				return x.killed && x.to.Add(time.Second).After(span.Claimed) && x.from.Before(span.Superseded)
+			}
+			if span.Crashed && !slices.ContainsFunc(faults[span.Owner.NodeID()], killed) {
+				f.t.Errorf("%s was taken from %s as after a crash, but that process was not killed", handle, span.Owner)
+			}
+		}
 	}
 }
 

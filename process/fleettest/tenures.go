@@ -15,10 +15,20 @@ type Tenure struct {
 	last       time.Time // when its lease was claimed or renewed
 	released   bool
 	Superseded time.Time // when the next one was claimed; zero for the newest
+	lock       string    // the data directory's lock that its claim names
+	// Crashed reports that the node's next process took over without waiting for the TTL. The log cannot
+	// show that Owner was dead by then, so a test that kills nodes should check it.
+	Crashed bool
+}
+
+// restartedBy reports whether the claim is that of a later process of the same node, with the same lock.
+func (t *Tenure) restartedBy(e events.LeaseClaimed) bool {
+	return e.Over != nil && e.Over.Local && t.lock != "" && e.Local == t.lock &&
+		e.Owner != t.Owner && e.Owner.NodeID() == t.Owner.NodeID()
 }
 
 // Tenures reads the tenures of seats from a history and names every place where two of
-// a seat overlap: a claim over one that was neither released nor unseen for the TTL, an
+// a seat overlap: a claim over one that was neither released nor unseen for the TTL (except after a crash), an
 // event of one after the next was claimed, an epoch that is not the next. It shares no
 // code with the product's own audit.
 func Tenures(all []events.Recorded, ttl time.Duration) (tenures map[string][]*Tenure, overlaps []string) {
@@ -51,12 +61,13 @@ func Tenures(all []events.Recorded, ttl time.Duration) (tenures map[string][]*Te
 			}
 			if len(known) > 0 {
 				before := known[len(known)-1]
-				if unseen := r.At.Sub(before.last); !before.released && unseen < ttl {
+				before.Crashed = before.restartedBy(e)
+				if unseen := r.At.Sub(before.last); !before.released && !before.Crashed && unseen < ttl {
 					wrong("FLEET %d: %s is claimed by %s over %s, unseen for %v", r.Seq, e.Lease, e.Owner, before.Owner, unseen)
 				}
 				before.Superseded = r.At
 			}
-			tenures[e.Lease.ID] = append(known, &Tenure{epoch: e.Epoch, Owner: e.Owner, Claimed: r.At, last: r.At})
+			tenures[e.Lease.ID] = append(known, &Tenure{epoch: e.Epoch, Owner: e.Owner, Claimed: r.At, last: r.At, lock: e.Local})
 		case events.LeaseRenewed:
 			if e.Lease.Kind == events.KindSeat {
 				touch(r, e.Lease.ID, e.Epoch, false)

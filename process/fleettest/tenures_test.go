@@ -41,3 +41,28 @@ func TestTenuresOverlap(t *testing.T) {
 		}
 	}
 }
+
+// TestTenuresAfterCrash: only the same node's next process, with the same lock, may skip the TTL.
+func TestTenuresAfterCrash(t *testing.T) {
+	lease := events.SeatLease("dev")
+	for name, c := range map[string]struct {
+		owner         events.Incarnation
+		before, after string // locks
+		local, ok     bool
+	}{
+		"restart":         {"a:2", "x", "x", true, true},
+		"another lock":    {"a:2", "x", "y", true, false},
+		"no lock":         {"a:2", "", "", true, false},
+		"another node":    {"b:2", "x", "x", true, false},
+		"same process":    {"a:1", "x", "x", true, false},
+		"taken as lapsed": {"a:2", "x", "x", false, false},
+	} {
+		tenures, overlaps := fleettest.Tenures([]events.Recorded{
+			{Event: events.LeaseClaimed{Lease: lease, Epoch: 1, Owner: "a:1", Local: c.before}},
+			{Event: events.LeaseClaimed{Lease: lease, Epoch: 2, Owner: c.owner, Local: c.after, Over: &events.Over{Local: c.local}}},
+		}, time.Minute)
+		if crashed := tenures["dev"][0].Crashed; crashed != c.ok || (len(overlaps) == 0) != c.ok {
+			t.Errorf("%s: crashed = %v, overlaps %q", name, crashed, overlaps)
+		}
+	}
+}
