@@ -126,8 +126,9 @@ func (h *Host) reclaimable(owners map[string]Owner) (n int) {
 	if !h.cfg.Limits.Adaptive || len(owners) <= firstClaims {
 		return 0
 	}
+	alone := h.cfg.Local != "" && h.cfg.DeadOwners == nil // a node of a fleet names its lock too
 	for _, o := range owners {
-		if (h.cfg.Local != "" || o.Preferred == h.cfg.NodeID) && (!o.Held || o.Incarnation != h.deps.Self) {
+		if (alone || o.Preferred == h.cfg.NodeID) && (!o.Held || o.Incarnation != h.deps.Self) {
 			n++
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/seat"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
@@ -17,7 +18,10 @@ func TestRestartReclaimsInOnePass(t *testing.T) {
 		f.Seats(all...)
 		for _, want := range [][]int{{512, 18}, {530}} {
 			pass := &perPass{}
-			a := f.Start(seattest.Config{ID: "a", Observe: pass, Limits: seat.Limits{Claim: 4, Release: 2, Adaptive: true}})
+			a := f.Start(seattest.Config{
+				ID: "a", Observe: pass, Limits: seat.Limits{Claim: 4, Release: 2, Adaptive: true},
+				Local: "lock", DeadOwners: new([]events.Incarnation), // as in a fleet
+			})
 			holds(f, []*seattest.Node{a}, len(all))
 			f.Advance(time.Second)
 			a.Stop()

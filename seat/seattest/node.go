@@ -25,6 +25,8 @@ type Config struct {
 	Local  string
 	TTL    time.Duration // default: the fleet's, as the product has it (L7)
 	Sweep  time.Duration // default: 5 s
+	// DeadOwners is set, beside Local, on a node of a fleet.
+	DeadOwners *[]events.Incarnation
 	// Parts of each seat; made once the node itself is put together.
 	Parts func(*Node) []part.Part
 	// Renewed is told what the host tells of renewed seats.
@@ -119,7 +121,7 @@ func (f *Fleet) host(n *Node, cfg Config) *seat.Host {
 	c := seat.Config{
 		NodeID: cfg.ID, Facts: events.NodeFacts{Roles: []string{events.RoleSeats}, Labels: cfg.Labels},
 		TTL: f.TTL, SweepInterval: 5 * time.Second, Limits: cfg.Limits, Local: cfg.Local, RunsSeats: !cfg.Watches,
-		Protocol: cmp.Or(cfg.Protocol, seat.Protocol),
+		Protocol: cmp.Or(cfg.Protocol, seat.Protocol), DeadOwners: cfg.DeadOwners,
 	}
 	if cfg.Watches {
 		c.Facts.Roles = []string{"api"}
