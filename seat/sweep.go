@@ -67,10 +67,23 @@ type sweeper struct {
 	slow  bool           // the newest batch had seats that outlasted it, and none that came up
 
 	lagging int // see checkCopies
+
+	withheld bool // the last pass could not claim, because the view or the company lagged
+	started  bool // some pass could
+}
+
+// catchUpPoll is how often a node that has just started checks whether it has caught up.
+const catchUpPoll = 100 * time.Millisecond
+
+// caughtUp reports whether a pass could claim now. It reads only the node's own view.
+func (w *sweeper) caughtUp() bool {
+	o, err := w.deps.Fleet.Offer("")
+	return err == nil && !o.Behind && !o.Unread
 }
 
 // run runs a pass every interval, and early ones as P5 allows: one for a
 // wake within an interval, and one at the moment the next lease can lapse.
+// Within a TTL of the start, the first interval begins anew once the node has caught up.
 func (w *sweeper) run(ctx context.Context) {
 	w.beat = w.deps.Watchdog.Watch("sweep")
 	defer w.beat.Done()
@@ -83,10 +96,19 @@ func (w *sweeper) run(ctx context.Context) {
 	defer due.Stop()
 	defer lapse.Stop()
 	wake := w.wake // nil once this interval's early pass was run
-	for {
+	for start := time.Now(); ; {
+		var poll <-chan time.Time
+		if w.withheld && !w.started && time.Since(start) < w.cfg.TTL {
+			poll = time.After(catchUpPoll)
+		}
 		select {
 		case <-ctx.Done():
 			return
+		case <-poll:
+			if w.caughtUp() {
+				due.Reset(0)
+			}
+			continue
 		case <-idle.C:
 			w.beat.Waits(0)
 			continue
@@ -106,6 +128,7 @@ func (w *sweeper) run(ctx context.Context) {
 		began := time.Now()
 		pass := w.sweep(ctx)
 		w.observeSweep(pass, time.Since(began))
+		w.withheld = pass.swept.End == SweepWithheld || pass.lag.blocksClaims()
 		if pass.NextLapse > 0 {
 			lapse.Reset(pass.NextLapse)
 		} else {
@@ -143,6 +166,7 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 		w.log.Warn(logSweepFailed, "what", "look at the fleet", keyErr, err)
 		return Pass{swept: Swept{End: SweepFailed}}
 	}
+	w.started = w.started || !sight.lag().blocksClaims()
 	w.giveBackUnheld(ctx, sight, func() { w.beat.Waits(claimTimeout) })
 	before := *w.lastPass.Load()
 	recent, earlier := before.recent, before.earlier
