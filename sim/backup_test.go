@@ -75,7 +75,8 @@ func (w *world) checkBackup(file []byte) {
 	for e, err := in.Next(); err == nil; e, err = in.Next() {
 		has[position{e.Message.Stream, e.Message.Seq}], last[e.Message.Stream] = true, e.Message.Seq
 	}
-	cursors := map[string]events.CursorSnapshot{} // by the subject of their mail
+	// The highest watermark of each mail subject, not the newest: a cursor that a foreign message replaced starts at 0.
+	settled := map[string]uint64{}
 	for _, m := range slices.Backward(w.timeline.until(last[events.StreamMail])) {
 		kind := m.Header.Get(events.HeaderType)
 		if kind == events.NameStreamMarked || strings.HasSuffix(kind, "-renewed") || m.Foreign() {
@@ -85,15 +86,14 @@ func (w *world) checkBackup(file []byte) {
 		r, _ := events.Decode(w.f.Subjects, m)
 		if e, ok := r.Event.(events.CursorEvent); ok {
 			handle, box, now := e.Cursor()
-			if _, newer := cursors[w.f.Subjects.Mail(handle, box)]; !newer {
-				cursors[w.f.Subjects.Mail(handle, box)] = now
-			}
+			subject := w.f.Subjects.Mail(handle, box)
+			settled[subject] = max(settled[subject], now.Watermark())
 		}
 		if m.Stream == events.StreamMail { // only a later cursor can have settled it
-			needed = m.Seq > cursors[m.Subject].Watermark()
+			needed = m.Seq > settled[m.Subject]
 		}
 		if needed && !has[position{m.Stream, m.Seq}] {
-			w.fault("the backup lacks %s at %s sequence %d", kind, m.Stream, m.Seq)
+			w.fault("the backup lacks %s at %s sequence %d (%s)", kind, m.Stream, m.Seq, m.Subject)
 		}
 	}
 }
