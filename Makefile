@@ -133,7 +133,7 @@ model: ## the models in docs/model, checked with spin, and their unsafe variants
 
 .PHONY: proof
 proof: ## puts each fault of internal/proof/ into the source, one at a time, and shows what notices it; FAULT=name for one
-	@go test -count=1 -v -timeout 120m ./internal/proof -proof.run $(if $(FAULT),-proof.only=$(FAULT)) | { grep -vE '^(=== |    --- PASS)' || true; }
+	@GOGC=400 go test -count=1 -v -timeout 120m ./internal/proof -proof.run $(if $(FAULT),-proof.only=$(FAULT)) | { grep --line-buffered -vE '^(=== |    --- PASS)' || true; }
 
 ROBUST_RUN = $(BIN)/robust -test.run '^TestRobust$$' -test.timeout 0 2>&1 | tools/expect '[0-9] violations'
 ROBUST = CGO_ENABLED=0 go test -c -o $(BIN)/robust ./internal/robust && ROBUST_SEED=$(SEED) ROBUST_KEEP=$(if $(KEEP),$(abspath $(KEEP)))

@@ -114,11 +114,21 @@ func (f fault) command() string {
 	return strings.Join(append([]string{f.pkg, f.tests}, f.flags...), " ")
 }
 
-// test runs it, over the source that the build flags say.
+var failedSeed = regexp.MustCompile(`--- FAIL: TestSeeds/seed=(\d+)`)
+
+// narrowed limits a range of seeds to the one that failed in out. Only that one has to be played without the fault.
+func (f fault) narrowed(out string) fault {
+	if m := failedSeed.FindStringSubmatch(out); m != nil {
+		f.flags = []string{"-sim.seed=" + m[1], "-sim.seeds=1"}
+	}
+	return f
+}
+
+// test runs f's command, over the source that the build flags say.
 func (f fault) test(ctx context.Context, root string, build ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	args := slices.Concat([]string{"test", "-count=1", "-run", f.tests}, build, strings.Split(f.pkg, ","), f.flags)
+	args := slices.Concat([]string{"test", "-count=1", "-vet=off", "-run", f.tests}, build, strings.Split(f.pkg, ","), f.flags)
 	if f.pkg == "./sim" {
 		args = append(args, "-sim.minimise=false")
 	}
@@ -212,6 +222,13 @@ func TestFaults(t *testing.T) {
 			if !*run {
 				return
 			}
+			began := time.Now()
+			out, err := f.test(t.Context(), root, "-overlay", overlay)
+			how, err := caught(out, err)
+			if err != nil {
+				t.Fatalf("%s%s: %v", f.why, f.command(), err)
+			}
+			f = f.narrowed(out)
 			with := f.command()
 			if _, known := without[with]; !known {
 				out, err := f.test(t.Context(), root)
@@ -219,11 +236,6 @@ func TestFaults(t *testing.T) {
 			}
 			if r := without[with]; r.err != nil {
 				t.Fatalf("%s: these tests fail without any fault, %v, so they catch none:\n%s", with, r.err, r.out)
-			}
-			began := time.Now()
-			how, err := caught(f.test(t.Context(), root, "-overlay", overlay))
-			if err != nil {
-				t.Fatalf("%s%s: %v", f.why, with, err)
 			}
 			t.Logf("%scaught by %s in %v: %s", f.why, with, time.Since(began).Round(time.Second), how)
 		})
