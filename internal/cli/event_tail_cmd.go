@@ -172,8 +172,12 @@ func about(subject string) (text, seat string) {
 		return rest[2] + ":" + rest[3], ""
 	case rest[0] == "fleet" && rest[1] == "saga" && len(rest) == 4:
 		return rest[3], rest[3]
-	case rest[0] == "fleet" && rest[1] == "integration" && len(rest) == 3:
-		return "integration:" + rest[2], ""
+	case rest[0] == "fleet" && (rest[1] == "integration" || rest[1] == "estate") && len(rest) == 3:
+		return rest[1] + ":" + rest[2], ""
+	case (rest[0] == "estate" || rest[0] == "vectors") && len(rest) == 3:
+		return rest[1] + ":" + digests.ReplaceAllString(rest[2], "$1"), ""
+	case rest[1] == "_jobs" && len(rest) > 2:
+		return rest[2], rest[2]
 	case rest[0] == "fleet" && len(rest) > 2 && rest[1] != "run":
 		return rest[2], rest[2] // host, mailbox, parked
 	case rest[0] == "fleet":
