@@ -132,7 +132,7 @@ func (c *Cursors) seen(ctx context.Context, now aggregates.Cursor, seqs ...[]uin
 
 // Check says whether MAIL is still the stream that the mailbox was read from.
 func (c *Cursors) Check(ctx context.Context, m *Mailbox) error {
-	now := m.cursor
+	now := m.Cursor()
 	return c.mail.Check(ctx, now.Mail, now.Read)
 }
 

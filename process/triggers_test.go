@@ -201,7 +201,9 @@ func TestHTTPWaitLosesItsNode(t *testing.T) {
 		d.api(post, `{"text":"slow"}`, `202`, "Idempotency-Key", "k")
 		d.failOver()
 		completion := d.api(post, `{"text":"a copy"}`, `200 .*("completion".*re: slow.*)`, "Idempotency-Key", "k")[1]
-		d.api("GET /seats/support/completions/k", "", `200 .*`+regexp.QuoteMeta(completion))
+		// The copy may be skipped only after its sender has had the answer.
+		same := strings.Replace(regexp.QuoteMeta(completion), `"skipped":false`, `"skipped":\w+`, 1)
+		d.api("GET /seats/support/completions/k", "", `200 .*`+same)
 		if d.Advance(5 * time.Second); len(d.ran()) != 2 {
 			t.Errorf("%d turns, want the one that was killed and its rerun", len(d.ran()))
 		}

@@ -31,7 +31,7 @@ func claudeEvent(line []byte) (e agentEvent) {
 	var l struct {
 		Type, Subtype, Result string
 		Session               string `json:"session_id"`
-		Parent                string `json:"parent_tool_use_id"` // of a subagent
+		Parent                string `json:"parent_tool_use_id"` // set on delegated work
 		StopReason            string `json:"stop_reason"`
 		Message               struct {
 			ID      string
@@ -75,7 +75,7 @@ func claudeEvent(line []byte) (e agentEvent) {
 		e.finished = l.StopReason == "end_turn"
 		e.limited = e.limited || l.Status == http.StatusBadRequest && strings.Contains(l.Result, "usage limit") // a workspace's spend limit
 		e.totals, e.outOfMoney = &budget.Report{USD: l.Cost, Priced: l.Cost > 0}, l.Subtype == "error_max_budget_usd"
-		for _, u := range l.ModelUsage { // unlike usage, this includes subagents
+		for _, u := range l.ModelUsage { // unlike usage, this includes delegated work
 			e.totals.Input += u.InputTokens + u.CacheReadInputTokens + u.CacheCreationInputTokens
 			e.totals.Cached += u.CacheReadInputTokens
 			e.totals.Output += u.OutputTokens

@@ -172,11 +172,11 @@ func TestCase22RestartsWithOtherSettings(t *testing.T) {
 	brokers := natstest.R1(t)
 	store, url := brokers.Store(0), brokers.Server(0).NodeURL()
 	shell, work := fleettest.Outsider(store), fleettest.NewEffects(t, moodyScript)
-	watch := watchStreams(t, url, store)
-	before := watch.settings()
+	before := watchStreams(t, url, store).settings()
 	f := startMixedFleet(t, brokers, work.Company(seats+1))
 	gone := fleettest.SeatName(seats)
 	f.nodes["a"].must(nil, "send", gone, "--id", "warm", "--wait=2m")
+	watch := watchStreams(t, url, store) // by now the fleet has created the streams of its level
 	f.nodes["a"].must(nil, "company", "apply", work.Company(seats), "--reason", "one seat less")
 	f.nodes["a"].await(20*time.Second, `msg=seat_mailbox_absent .*seat=`+gone)
 	sent := map[string]string{}
