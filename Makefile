@@ -8,6 +8,8 @@ SHELL := /bin/bash
 
 # A workspace file above the checkout would silently change what is built.
 export GOWORK := off
+# Vet is part of `make lint`; go test would run it again, over every dependency.
+export GOFLAGS := $(shell go env GOFLAGS) -vet=off
 export GOLANGCI_LINT_CACHE := $(CURDIR)/.cache/golangci-lint
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unversioned)
@@ -95,17 +97,17 @@ run: build ## build, then one node on this machine with its data in ./data
 PARALLEL ?= 3
 
 # Packages whose tests wait the longest, to begin with: others compute meanwhile.
-LONGEST := ./internal/cli ./broker ./process ./turn ./seat ./duty
+LONGEST := ./internal/cli ./broker ./process ./sim ./turn ./internal/jobhost ./seat ./duty
 
 # Of the race detector's default, each of the programs would sleep for a second before it
-# ends. Vet is part of `make lint`.
+# ends.
 .PHONY: test
 test: export GORACE := atexit_sleep_ms=50
 test: export GOGC := 200
 test: ## every test but the long runs, with the race detector (Go and gcc only); in CI, NO_CONFINE='reason' lets it pass where programs cannot be kept apart
 	$(if $(NO_CONFINE),@echo 'test: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test: compiling and testing with the race detector; with a cold cache the first result takes minutes'
-	@CGO_ENABLED=1 go test -race -vet=off -shuffle=on -p $(PARALLEL) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
+	@CGO_ENABLED=1 go test -race -shuffle=on -p $(PARALLEL) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
 # Without the race detector, under which 20 nodes in one process come to nothing on
 # two cores: `make test` plays the short forms with it.
