@@ -13,16 +13,20 @@ import (
 )
 
 // bus sends every request to the node that registered its handlers last.
-type bus map[string]broker.CommandHandler
+type bus struct {
+	node     string
+	handlers map[[2]string]broker.CommandHandler // of all nodes, by node and name
+}
 
-func (b bus) Answer(name string, fn broker.CommandHandler) { b[name] = fn }
+func (b bus) Answer(name string, fn broker.CommandHandler) { b.handlers[[2]string{b.node, name}] = fn }
 
-func (b bus) Inquire(ctx context.Context, _, name string, args, answer any) error {
-	if b[name] == nil {
+func (b bus) Inquire(ctx context.Context, node, name string, args, answer any) error {
+	handle := b.handlers[[2]string{node, name}]
+	if handle == nil {
 		return events.ErrUnavailable
 	}
 	raw, _ := json.Marshal(args)
-	raw, err := b[name](ctx, broker.Request{Args: raw})
+	raw, err := handle(ctx, broker.Request{Args: raw})
 	if err != nil {
 		return errors.New(err.Error())
 	}
@@ -32,10 +36,10 @@ func (b bus) Inquire(ctx context.Context, _, name string, args, answer any) erro
 func TestLocalSandboxOfAnotherNode(t *testing.T) {
 	t.Parallel()
 	var gone time.Duration
-	b := bus{}
+	b := map[[2]string]broker.CommandHandler{}
 	holder := &sandbox.Router{Gone: func(context.Context, string) (time.Duration, error) { return gone, nil }}
-	holder.Serve(b, "holder:00000001")
-	(&sandbox.Router{Local: startNode(t, t.TempDir(), true)}).Serve(b, "host:00000001")
+	holder.Serve(bus{"holder", b}, "holder:00000001")
+	(&sandbox.Router{Local: startNode(t, t.TempDir(), true)}).Serve(bus{"host", b}, "host:00000001")
 	onHost := func(script string) sandbox.Ref { ref := shell(script); ref.Node = "host"; return ref }
 	testProvider(t, holder, onHost)
 
