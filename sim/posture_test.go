@@ -12,14 +12,18 @@ import (
 	"github.com/seat-tenure/tenure/sim"
 )
 
-// postures is what the world keeps about revisions that fail, and about the passes of its integration.
+// postures is what the world keeps about revisions that fail, and about the passes of its integrations.
 type postures struct {
 	// For the driver's goroutine alone.
 	edits  int  // of the company document
 	healed bool // the integration is removed, so that the log can come to rest
 
+	newest sync.Map // of *newestPass, by kind: each has its own lease
+}
+
+type newestPass struct {
 	mu              sync.Mutex
-	epoch, revision uint64 // of the newest pass
+	epoch, revision uint64
 }
 
 // integrationKeys gives the company an integration in the scripts where revisions fail.
@@ -52,8 +56,9 @@ func (p *process) acceptRevision(uint64) error {
 // integrate is a pass. It must never act once a later one has begun, nor on an
 // older company than the pass before. Nodes that the script freezes are exempt:
 // a real program is killed by its keeper then, which is not simulated.
-func (p *process) integrate(ctx context.Context, _ string, revision, epoch uint64) ([]events.PassFinding, error) {
-	w, newest := p.w, &p.w.postures
+func (p *process) integrate(ctx context.Context, kind string, revision, epoch uint64) ([]events.PassFinding, error) {
+	entry, _ := p.w.postures.newest.LoadOrStore(kind, &newestPass{})
+	w, newest := p.w, entry.(*newestPass)
 	frozen := slices.ContainsFunc(w.script.Steps, func(s sim.Step) bool { return s.Do == sim.Stop && s.Node == p.ID })
 	for range 1 + drawFor(w.script.Seed, "pass", int(epoch)).IntN(40) {
 		if p.gate.wait(); p.dead.Load() || ctx.Err() != nil {
@@ -61,7 +66,7 @@ func (p *process) integrate(ctx context.Context, _ string, revision, epoch uint6
 		}
 		newest.mu.Lock()
 		if (epoch < newest.epoch || revision < newest.revision) && !frozen {
-			w.fault("%s runs pass %d on revision %d, after pass %d on revision %d", p.Self, epoch, revision, newest.epoch, newest.revision)
+			w.fault("%s runs pass %d of %s on revision %d, after pass %d on revision %d", p.Self, epoch, kind, revision, newest.epoch, newest.revision)
 		}
 		newest.epoch, newest.revision = max(newest.epoch, epoch), max(newest.revision, revision)
 		newest.mu.Unlock()
