@@ -16,14 +16,13 @@ import (
 // limitedBus connects two nodes, with the size limits of the real bus.
 type limitedBus struct {
 	bus
-	peer bus
 }
 
 func (b limitedBus) Inquire(ctx context.Context, node, name string, args, answer any) error {
 	if raw, _ := json.Marshal(args); len(raw) > broker.MaxBusPayload {
 		return fmt.Errorf("a request of %d bytes", len(raw))
 	}
-	err := b.peer.Inquire(ctx, node, name, args, answer)
+	err := b.bus.Inquire(ctx, node, name, args, answer)
 	if raw, _ := json.Marshal(answer); len(raw) > broker.MaxReply {
 		return fmt.Errorf("a reply of %d bytes", len(raw))
 	}
@@ -32,9 +31,9 @@ func (b limitedBus) Inquire(ctx context.Context, node, name string, args, answer
 
 func TestLargeInputReachesAnotherNode(t *testing.T) {
 	t.Parallel()
-	here, there, holder := bus{}, bus{}, &sandbox.Router{Gone: func(context.Context, string) (time.Duration, error) { return 0, nil }}
-	holder.Serve(limitedBus{here, there}, "holder:00000001")
-	(&sandbox.Router{Local: startNode(t, t.TempDir(), true)}).Serve(limitedBus{there, here}, "host:00000001")
+	handlers, holder := map[[2]string]broker.CommandHandler{}, &sandbox.Router{Gone: func(context.Context, string) (time.Duration, error) { return 0, nil }}
+	holder.Serve(limitedBus{bus{"holder", handlers}}, "holder:00000001")
+	(&sandbox.Router{Local: startNode(t, t.TempDir(), true)}).Serve(limitedBus{bus{"host", handlers}}, "host:00000001")
 	for name, stdin := range map[string]string{
 		"large only as JSON": strings.Repeat("<", 60<<10),
 		"exactly one chunk":  strings.Repeat("x", 512<<10-len(`{"stdin":""}`)),

@@ -12,7 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/sandbox"
 )
 
-// bus sends every request to the node that registered its handlers last.
+// bus is one node's end of a bus without a broker.
 type bus struct {
 	node     string
 	handlers map[[2]string]broker.CommandHandler // of all nodes, by node and name
