@@ -184,7 +184,7 @@ bench-agents: $(TEMPORAL) .cache/restate/node_modules ## user code on Tenure, Re
 
 .cache/restate/node_modules: bench/temporal/restate/package-lock.json
 	mkdir -p $(@D) && cp $(<D)/package*.json $(@D)
-	cd $(@D) && npm ci --ignore-scripts --no-fund --no-audit
+	cd $(@D) && npm ci --prefer-offline --ignore-scripts --no-fund --no-audit
 
 # Later versions have replace directives, which `go install` refuses.
 $(TEMPORAL):
@@ -225,7 +225,7 @@ web: web/ui/node_modules ## the console's pages, from web/ui into web/dist (Debi
 	cd web/ui && npm run --silent build
 
 web/ui/node_modules: web/ui/package-lock.json
-	cd web/ui && npm ci --no-fund --no-audit
+	cd web/ui && npm ci --prefer-offline --no-fund --no-audit
 	@touch $@
 
 .PHONY: web-check
