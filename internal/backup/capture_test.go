@@ -113,6 +113,30 @@ func TestRecordPurgedDuringTheCopyStaysGone(t *testing.T) {
 	})
 }
 
+// A claim that follows the pruning has not seen the renewal, so the two must not meet in one file.
+func TestRenewalPrunedDuringTheCopyStaysGone(t *testing.T) {
+	for pruned := range 3 {
+		t.Run(fmt.Sprint(pruned), func(t *testing.T) {
+			bubble(t, func(f *fleet) {
+				ctx, log := f.t.Context(), f.Conn.Stream(events.StreamFleet)
+				renewal := events.Write{Subject: f.Subjects.Renewal(events.SeatLease("x")), Header: events.Header{}}
+				renewal.Header.Set(events.HeaderType, "seat-renewed")
+				first := must(log.Append(ctx, renewal))
+				must(log.Append(ctx, renewal))
+				var file bytes.Buffer
+				f.check(source(hooked{f.Conn, func(op string, st events.Stream) {
+					if op == "read" && st == events.StreamFleet {
+						log.Purge(ctx, f.Subjects.Renewals(), first+uint64(pruned))
+					}
+				}}).Create(ctx, &file, ""))
+				if got := bytes.Count(gunzip(file.Bytes()), []byte("seat-renewed")); got != 2-pruned {
+					f.t.Errorf("the backup has %d of 2 renewals, and %d were pruned", got, pruned)
+				}
+			})
+		})
+	}
+}
+
 func TestPauseIsBoundedAndSparesLeasesAndMail(t *testing.T) {
 	bubble(t, func(f *fleet) {
 		var gate backup.Gate

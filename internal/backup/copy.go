@@ -49,11 +49,15 @@ func (s *streamCopy) follow(ctx context.Context) error {
 	return fmt.Errorf("copy %s: %w", s.name, err)
 }
 
+func isRenewal(m events.Message) bool {
+	return m.Stream == events.StreamFleet && strings.HasSuffix(m.Header.Get(events.HeaderType), "-renewed")
+}
+
 func (s *streamCopy) advance(m events.Message) {
 	kind := m.Header.Get(events.HeaderType)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.idle != nil && (kind == events.NameStreamMarked || m.Stream == events.StreamFleet && strings.HasSuffix(kind, "-renewed")) {
+	if s.idle != nil && (kind == events.NameStreamMarked || isRenewal(m)) {
 		s.idle.add(m.Seq)
 	}
 	s.position = m.Seq

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"time"
 
@@ -37,6 +38,8 @@ type snapshot struct {
 	facts  audit.BackupHeader
 	copies []*streamCopy // in the order of the file
 
+	firstRenewal uint64 // in FLEET; those below it were pruned
+
 	newest  map[string]uint64 // by subject, in the streams that keep one message for each
 	erased  erasures
 	objects map[string]fileRef // by the subject of the file's record
@@ -55,7 +58,7 @@ func (src Source) Create(ctx context.Context, w io.Writer, actor string) (err er
 			return err
 		}
 	}
-	for _, step := range []func(context.Context) error{s.capture, s.index, s.copyFiles} {
+	for _, step := range []func(context.Context) error{s.capture, s.findRenewals, s.index, s.copyFiles} {
 		if err := step(ctx); errors.Is(err, spool.ErrFull) {
 			return refusal.New(refusal.TooLarge, "the backup needs more than the %d MiB that it may use on the disk of %s: a quarter of the free space, 8 GiB at most; free space there, or set the node's TMPDIR",
 				s.limit.Bytes>>20, cmp.Or(src.Dir, os.TempDir()))
@@ -110,6 +113,18 @@ func (s *snapshot) capture(ctx context.Context) error {
 	return refusal.New(refusal.BackupBusy, "the fleet was upgraded during the backup; try again")
 }
 
+// findRenewals finds out how far renewals were pruned during the copy. The file must leave those out: a later
+// claim has not seen them, which would fail the audit.
+func (s *snapshot) findRenewals(ctx context.Context) error {
+	first, err := retry(ctx, func() (events.Message, error) {
+		return s.Store.Stream(events.StreamFleet).Next(ctx, s.Store.Subjects().Renewals(), 1)
+	})
+	if s.firstRenewal = first.Seq; errors.Is(err, events.ErrNotFound) {
+		s.firstRenewal, err = math.MaxUint64, nil
+	}
+	return err
+}
+
 // keepsNewest reports whether a stream keeps one message per subject and overwrites it.
 func keepsNewest(st events.Stream) bool {
 	return streams.Of(st).Compacted && st != events.StreamMemories
@@ -141,7 +156,7 @@ func (s *snapshot) index(ctx context.Context) error {
 func (s *snapshot) lines(ctx context.Context, fn func(events.Message) error) error {
 	for _, c := range s.copies {
 		if err := c.replay(ctx, func(m events.Message) error {
-			if m.Seq < s.newest[m.Subject] {
+			if m.Seq < s.newest[m.Subject] || m.Seq < s.firstRenewal && isRenewal(m) {
 				return nil
 			}
 			return s.erased.filter(m, fn)
