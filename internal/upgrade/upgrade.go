@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/broker"
@@ -15,6 +16,9 @@ import (
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
+
+// catchUpTimeout bounds the wait for the read model, which stands still on a node that is cut off or stopping.
+const catchUpTimeout = 30 * time.Second
 
 // Views is a node's read model.
 type Views interface {
@@ -61,7 +65,9 @@ func (f *Fleet) olderNodes(ctx context.Context) ([]string, error) {
 	if err != nil && !errors.Is(err, events.ErrNotFound) {
 		return nil, err
 	}
-	if err := f.Views.AwaitPosition(ctx, events.StreamFleet, last.Seq); err != nil {
+	waiting, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
+	if err := f.Views.AwaitPosition(waiting, events.StreamFleet, last.Seq); err != nil {
 		return nil, fmt.Errorf("%w: this node has not read the newest claims: %w", events.ErrUnavailable, err)
 	}
 	older, err := f.leasesBelow(level.Max)
