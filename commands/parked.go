@@ -27,6 +27,13 @@ func (s *Shell) Park(ctx context.Context, t Tenure, p events.MailParked) error {
 	return nil
 }
 
+// Parked returns the record in DEAD of the message with that events.MailParked.Key, if there is one.
+func (s *Shell) Parked(ctx context.Context, handle, key string) (events.MailParked, bool, error) {
+	r, _, err := s.newest(ctx, events.StreamDead, s.subjects.Dead(handle, key))
+	p, ok := r.Event.(events.MailParked)
+	return p, ok, err
+}
+
 // Replay sends parked mail to its seat again and returns the position of the
 // event that records it. A repeated call sends nothing, and returns what the log has
 // of the first one. dead is the record as DEAD has it.

@@ -46,7 +46,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 	n.able = newAble(n)
 	n.wireServers(ctx)
 	worker := &turn.Worker{
-		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.shell,
+		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.shell, Parked: n.shell.Parked,
 		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Memory: n.memories, Scope: n.memories.ScopeOf, Observe: n.Metrics.Turns(), Log: n.Log,
 		// Given back for its mail, the seat is claimed anew and refused at the takeover,
 		// in every pass: the alarm stays as long as the stream is wrong. Given back for a

@@ -145,13 +145,12 @@ func (b *mailbox) setAside(ctx context.Context, msg events.Message, reason strin
 		return p, fmt.Errorf("%w: another node has the seat now, or is about to", events.ErrUnavailable)
 	}
 	if v == acked {
-		v = b.worker.record(ctx, b.m, commands.Settlement{Ack: []uint64{msg.Seq}, Seen: seen}, acked)
+		v = b.settleParked(ctx, trigger{msg.Seq, mail}, p.Reason, seen)
 	}
-	if v != acked {
+	if v != acked && v != held {
 		return p, fmt.Errorf("%w: the mail may now be both set aside and in the inbox: the log did not answer, or another node has the seat now", events.ErrUnknown)
 	}
 	b.noteSettled(1)
-	b.apologize(trigger{msg.Seq, mail}, p.Reason)
 	if mail.ID != "" {
 		b.worker.report(ctx, b.m, mail.ID, events.SkipParked, p.Reason)
 	}

@@ -3,6 +3,7 @@ package turn
 import (
 	"context"
 	"encoding/json"
+	"slices"
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
@@ -27,20 +28,55 @@ func (w *Worker) park(ctx context.Context, b *mailbox, msg events.Message, mail 
 	if mail.ID != "" {
 		w.report(ctx, m, mail.ID, events.SkipParked, p.Reason)
 	}
-	if b.apologize(trigger{msg.Seq, mail}, p.Reason) {
-		return w.record(ctx, m, commands.Settlement{Seen: []uint64{msg.Seq}}, held)
-	}
-	return w.record(ctx, m, commands.Settlement{Ack: []uint64{msg.Seq}}, acked)
+	return b.settleParked(ctx, trigger{msg.Seq, mail}, p.Reason, nil)
 }
 
-// apologize tells the reply address of parked mail that no reply will come, and reports whether it has one.
-func (b *mailbox) apologize(t trigger, why string) bool {
+// settleParked settles mail that is in DEAD. Mail with a reply address is held instead until its apology is
+// posted, so that a successor posts it if this node does not. seen was read on the way, and stays open.
+func (b *mailbox) settleParked(ctx context.Context, t trigger, why string, seen []uint64) disposition {
+	w := b.worker
 	c := events.TurnCompleted{Handle: b.seat(), EventIDs: []string{t.mail.ID}, Outcome: events.OutcomeFailed, Why: why}
-	posts := b.worker.posts(t.mail, c)
-	if posts {
+	if !w.posts(t.mail, c) {
+		return w.record(ctx, b.m, commands.Settlement{Ack: []uint64{t.seq}, Seen: seen}, acked)
+	}
+	v := w.record(ctx, b.m, commands.Settlement{Seen: append(seen, t.seq)}, held)
+	if v == held {
 		b.enqueue(t, Delivery{Completion: c})
 	}
-	return posts
+	return v
+}
+
+// skipParked settles the triggers that are in DEAD already, and returns the rest with proceed. read lists all
+// that was read for their batch.
+func (b *mailbox) skipParked(ctx context.Context, all []trigger, read []uint64) (rest []trigger, v disposition) {
+	for _, t := range all {
+		p, parked, err := b.findParked(ctx, t)
+		switch {
+		case err != nil:
+			b.log().Warn(logMailUnread, "mail_seq", t.seq, keyErr, err)
+			return nil, postponed
+		case !parked:
+			rest = append(rest, t)
+			continue
+		case !b.worker.answer(ctx, b.m.Tenure, t.mail.Answers(), t.mail.Baggage, events.TurnCompleted{Why: p.Reason}):
+			return nil, postponed
+		}
+		if v = b.settleParked(ctx, t, p.Reason, upTo(t.seq, slices.Clone(read))); v != acked && v != held {
+			return nil, v
+		}
+	}
+	return rest, proceed
+}
+
+// findParked asks DEAD only where the cursor cannot tell: the mail may be open for its apology, or a foreign
+// message has replaced the cursor that had settled it.
+func (b *mailbox) findParked(ctx context.Context, t trigger) (events.MailParked, bool, error) {
+	c := b.cursor()
+	doubtful := t.seq <= c.Read && t.mail.Baggage.ReplyTo != "" || len(c.Foreign) > 0
+	if !doubtful || b.worker.Parked == nil {
+		return events.MailParked{}, false, nil
+	}
+	return b.worker.Parked(ctx, b.seat(), events.MailParked{Mail: c.Mail, MailSeq: t.seq, EventID: t.mail.ID}.Key())
 }
 
 // setAside writes the mail's record in DEAD, and tells the seats that wait for an answer; acked means

@@ -83,6 +83,9 @@ type Worker struct {
 	Unrecorded func(ctx context.Context, handle, eventID, last string, since time.Time) bool
 	// SecondKey, if not nil, returns another key under which the ledger may have a mail's work, or "" (K2).
 	SecondKey func(eventID string) string
+	// Parked, if not nil, finds the record of a parked message by its key, so that dropped mail which is not
+	// settled yet runs no turn. Set it whenever Deliver is set.
+	Parked func(ctx context.Context, handle, key string) (p events.MailParked, ok bool, err error)
 	// Takes says whether mail of a type runs a turn; nil: what the ledger records does.
 	Takes func(mailType string) bool
 	Log   *slog.Logger
@@ -229,13 +232,16 @@ func longest(r Runner) time.Duration {
 	return 24 * time.Hour // without bounds of its own, it is hardly ever taken for stuck
 }
 
-// skipCompleted settles the triggers that need no turn: their work is done (K1, K2), or a job has taken them. It
-// returns the rest with proceed, if there are any.
+// skipCompleted settles the triggers that need no turn: their work is done (K1, K2), they are parked, or a job has
+// taken them. It returns the rest with proceed, if there are any.
 func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, all []trigger, seen []uint64) (todo []trigger, v disposition) {
 	m := in.m
 	done, fresh, known := w.ask(ctx, in, all)
 	if !known {
 		return nil, unasked
+	}
+	if fresh, v = in.skipParked(ctx, fresh, slices.Concat(seen, seqsOf(all))); v != proceed {
+		return nil, v
 	}
 	var ack []uint64
 	var last uint64 // of the triggers that are taken out
@@ -258,6 +264,9 @@ func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, all []trigger, 
 		}
 		w.log(m, []trigger{d.trigger}).Info(logTriggerSkipped, "why", w.skipReason(d))
 		w.report(ctx, m, d.mail.ID, w.skipReason(d), skipDetail(w.log(m, []trigger{d.trigger}), d.mail, d.by))
+	}
+	if last == 0 && len(todo) == 0 {
+		return nil, acked
 	}
 	if last == 0 {
 		return todo, proceed
