@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -29,7 +30,12 @@ func (cl *Client) transfer(ctx context.Context, method, path string, version int
 	}
 	answer, err := cl.whole(ctx, resp)
 	if err == nil && resp.StatusCode != http.StatusOK {
-		return nil, cl.refused(resp, answer)
+		err = cl.refused(resp, answer)
+		// These are the words of b510d6b4 for an unknown route; a missing file is a 404 too.
+		if resp.StatusCode == http.StatusNotFound && bytes.Contains(answer, []byte(`"no such path;`)) {
+			err = &TooOldError{addr: fmt.Sprint(cl.base), lacks: "/files", cause: err}
+		}
+		return nil, err
 	}
 	return answer, err
 }

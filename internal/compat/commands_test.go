@@ -203,7 +203,7 @@ func (n *node) compare(calls []string) {
 }
 
 // offline are the new commands that ask no node.
-var offline = []string{"schedule next", "slack manifest"}
+var offline = []string{"schedule next", "slack manifest", "backup verify", "backup restore"}
 
 // Each command that is newer than the node works, or says that the node is too old. It is called as in its
 // first plain example.
@@ -217,6 +217,9 @@ func TestNewCommandsAgainstAnOlderNode(t *testing.T) {
 			continue
 		}
 		_, examples, _ := strings.Cut(help, "\nExamples:")
+		if strings.HasPrefix(command, "page ") || strings.HasPrefix(command, "file ") {
+			examples = regexp.MustCompile(` --file \S+|/`).ReplaceAllString(examples, "") // use stdin and stdout
+		}
 		example := regexp.MustCompile(`(?m)^  tenure (` + command + `[^|<>$@/:\n]*)$`).FindStringSubmatch(examples)
 		if example == nil {
 			t.Errorf("%s needs an example without pipes, paths or addresses, or a place in offline", command)
