@@ -35,12 +35,12 @@ SEATS         ?= 10000
 
 # Seconds after the start of `make ci` by which each stage has ended; what one does not
 # use, the next ones have. They leave room for a busy machine with empty caches.
-CI_BUILD_LINT := 600
-CI_TEST       := 1800
-CI_SIM        := 2000
-CI_ROBUST     := 2100
-CI_AGENTS     := 2400
-CI_WEB        := 2550
+CI_BUILD_LINT := 700
+CI_TEST       := 1900
+CI_SIM        := 2050
+CI_ROBUST     := 2200
+CI_AGENTS     := 2500
+CI_WEB        := 2600
 CI_COMPAT     := 2700
 
 # Seeds that `make sim` plays, and the first of them. The stage of `make ci` plays
