@@ -3,7 +3,6 @@ package client
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -33,7 +32,7 @@ func (cl *Client) transfer(ctx context.Context, method, path string, version int
 		err = cl.refused(resp, answer)
 		// These are the words of b510d6b4 for an unknown route; a missing file is a 404 too.
 		if resp.StatusCode == http.StatusNotFound && bytes.Contains(answer, []byte(`"no such path;`)) {
-			err = &TooOldError{addr: fmt.Sprint(cl.base), lacks: "/files", cause: err}
+			err = &TooOldError{addr: cl.Addr(), lacks: "/files", cause: err}
 		}
 		return nil, err
 	}
