@@ -240,7 +240,7 @@ web-lint: web/ui/node_modules ## oxlint on TypeScript and JavaScript, with .oxli
 
 .PHONY: web-test
 web-test: build web/ui/node_modules ## drives the console with a browser against three real nodes (Debian: nodejs, npm, chromium)
-	cd web/ui && node --test --test-concurrency=3 --test-reporter=spec test/*.test.mjs
+	cd web/ui && node --test --test-timeout=600000 --test-concurrency=3 --test-reporter=spec test/*.test.mjs
 
 .PHONY: lint
 lint: $(LINT) ## gofmt, then golangci-lint with .golangci.yml

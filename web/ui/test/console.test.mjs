@@ -3,14 +3,30 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
-import { accessible, patience, start } from './fleet.mjs'
+import { accessible, go, patience, start } from './fleet.mjs'
 
 let fleet
 
-before(async () => { fleet = await start('--nodes', '3') }, { timeout: patience })
+before(async () => {
+  fleet = await start('--nodes', '3')
+  await balanced(5)
+}, { timeout: 2 * patience })
 after(() => fleet?.stop())
 
 const column = (page, node) => page.getByRole('region', { name: new RegExp(`^${node}:`) })
+
+/** balanced waits until that many seats run, at most two on a node, so that none moves during the next test. */
+async function balanced(seats) {
+  const page = await fleet.open()
+  await page.waitForFunction((total) => {
+    const held = [...document.querySelectorAll('section[aria-label^="node-"]')].map((node) => node.querySelectorAll('li.held:not(:has(small))').length)
+    return held.every((n) => n <= 2) && held.reduce((sum, n) => sum + n, 0) === total
+  }, seats)
+  await page.close()
+}
+
+// Only the rows on screen are drawn, and a burst of handoffs would push out those that a test waits for.
+const pauses = 'events?type=seat-paused,seat-resumed'
 
 /** act presses a button, sees what it would do, gives a reason and does it. */
 async function act(page, button, title, would) {
@@ -26,8 +42,8 @@ test('events that come while the connection is broken are shown afterwards, each
   const rows = (page) => page.getByRole('region', { name: 'Events' }).getByRole('listitem')
   const paused = (page, n) => rows(page).filter({ hasText: `the ${n}. time` }).first().waitFor()
   const page = await fleet.open()
-  await page.getByRole('link', { name: 'Events' }).click()
-  await rows(page).first().waitFor()
+  await go(page, pauses)
+  await page.getByText('There is no such event.').waitFor()
   fleet.tenure('seat', 'pause', 'writer', '--reason', 'the 1. time')
   await paused(page, 1)
   await page.context().setOffline(true)
@@ -37,10 +53,10 @@ test('events that come while the connection is broken are shown afterwards, each
   fleet.tenure('seat', 'resume', 'writer', '--reason', 'the 4. time')
   await paused(page, 4)
   const anew = await fleet.open()
-  await anew.getByRole('link', { name: 'Events' }).click()
+  await go(anew, pauses)
   await paused(anew, 4)
-  const said = async (p) => (await rows(p).allInnerTexts()).slice(0, 20)
-  assert.deepEqual(await said(page), await said(anew))
+  assert.equal(await rows(page).count(), 4)
+  assert.deepEqual(await rows(page).allInnerTexts(), await rows(anew).allInnerTexts())
   await page.close()
   await anew.close()
 })
@@ -91,8 +107,9 @@ test('events that have left the screen are not followed', async () => {
   await page.getByRole('link', { name: 'Events' }).click()
   await events.asked
   await page.getByRole('link', { name: 'Fleet', exact: true }).click()
+  await column(page, 'node-1').waitFor()
   await events.release()
-  await page.getByRole('link', { name: 'Events' }).click()
+  await go(page, pauses)
   await page.getByRole('region', { name: 'Events' }).getByRole('listitem').first().waitFor()
   fleet.tenure('seat', 'pause', 'writer', '--reason', 'it is looked at again')
   await page.getByText('it is looked at again').first().waitFor()
@@ -161,8 +178,8 @@ test('a node is drained with a reason, and followed until it is empty', async ()
   await page.getByText(/^It moved from node-1 to node-[23] at .* because node-1 was drained/).waitFor()
   await page.getByRole('link', { name: 'Fleet', exact: true }).click()
   await act(page, 'Uncordon node-1', 'Uncordon node-1', /^This would .*\.$/)
-  await column(page, 'node-1').getByRole('listitem').first().waitFor()
   await page.close()
+  await balanced(5)
 })
 
 test('a timeline that is opened again names the holder of now', async () => {
@@ -179,6 +196,7 @@ test('a timeline that is opened again names the holder of now', async () => {
   await page.getByRole('link', { name: 'Fleet', exact: true }).click()
   await act(page, `Uncordon ${before}`, `Uncordon ${before}`, /^This would/)
   await page.close()
+  await balanced(5)
 })
 
 test('tenures that were missed are read before they are judged', async () => {
@@ -268,6 +286,7 @@ test('a question that waits for an answer is shown', async () => {
   fleet.tenure('seat', 'pause', 'reviewer', '--reason', 'a holiday')
   fleet.tenure('send', 'reviewer', '--type', 'a2a_request', '--data', '{"question":"Is the poster too dark?"}')
   const page = await (await fleet.browser.newContext()).newPage()
+  page.setDefaultTimeout(patience)
   await page.clock.setSystemTime(Date.now() + 120_000) // a new question does not need a person yet
   await page.goto(fleet.address())
   const needs = page.getByRole('region', { name: 'Needs a person' })
@@ -301,9 +320,9 @@ test('the company is changed after a look at what that does', async () => {
 })
 
 test('the seats of a killed node are seen moving', async () => {
+  await balanced(6)
   const page = await fleet.open()
   const seats = column(page, 'node-2').getByRole('listitem')
-  await seats.nth(1).waitFor() // five seats on three nodes: it gets one at least, and two as a rule
   const seat = (await seats.first().innerText()).trim()
   process.kill(Number(readFileSync(`${fleet.dir}/node-2/pid`, 'utf8')), 'SIGKILL')
   await page.getByRole('region', { name: 'Needs a person' }).getByText('node-2').waitFor()

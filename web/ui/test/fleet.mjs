@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { createInterface } from 'node:readline'
 import { chromium } from 'playwright-core'
 
 export const tenure = new URL('../../../bin/tenure', import.meta.url).pathname
@@ -22,17 +22,34 @@ export async function accessible(page, screen) {
 
 export const go = (page, hash) => page.evaluate((to) => { location.hash = to }, hash)
 
+/** firstMatch resolves to the first group of a pattern in a stream. It goes on reading, as a full pipe would block the writer. */
+function firstMatch(stream, pattern) {
+  return new Promise((resolve, reject) => {
+    let text = ''
+    stream.on('data', (chunk) => {
+      text = text.slice(-4096) + chunk
+      const match = text.match(pattern)
+      if (match) resolve(match[1])
+    })
+    stream.on('end', () => reject(new Error(`the output ended without ${pattern}: ${text}`)))
+  })
+}
+
+/** terminate ends a child that may have exited already. Each further signal makes Tenure stop sooner. */
+async function terminate(child) {
+  if (child.exitCode !== null || child.signalCode !== null) return
+  const signals = ['SIGTERM', 'SIGTERM']
+  const escalate = setInterval(() => child.kill(signals.shift() ?? 'SIGKILL'), 5000)
+  child.kill()
+  await once(child, 'exit')
+  clearInterval(escalate)
+}
+
 /** start runs `tenure dev` with those arguments, and a browser. */
 export async function start(...args) {
   const dir = mkdtempSync(tmpdir() + '/tenure-console-')
   const fleet = spawn(tenure, ['dev', '--data-dir', dir, '--listen', '127.0.0.1:0', ...args], { stdio: ['ignore', 'pipe', 'ignore'] })
-  let said = ''
-  let addr
-  for await (const text of fleet.stdout) {
-    said += text
-    addr = said.match(/(http:\S+)\/graphql/)?.[1]
-    if (addr) break
-  }
+  const addr = await firstMatch(fleet.stdout, /(http:\S+)\/graphql/)
   const browser = await browse()
   const more = []
   return {
@@ -40,7 +57,7 @@ export async function start(...args) {
     browser,
     screen: 'fleet', // on which pages open
     /** tenure runs a command on the fleet, and returns what it prints. */
-    tenure: (...args) => execFileSync(tenure, ['--addr', addr, ...args]).toString().trim(),
+    tenure: (...args) => execFileSync(tenure, ['--addr', addr, ...args], { timeout: patience }).toString().trim(),
     /** address is one that signs a browser in once. */
     address() { return this.tenure('open') },
     async open(options, address = this.address()) {
@@ -53,21 +70,15 @@ export async function start(...args) {
       return page
     },
     /** bringBack starts a killed node again, with a file of tokens, and returns the address of its API. */
-    async bringBack(node, tokens) {
+    bringBack(node, tokens) {
       const back = spawn(tenure, ['run', '--config', `${dir}/${node}/node.yaml`, '--api-tokens', tokens], { stdio: ['ignore', 'ignore', 'pipe'] })
       more.push(back)
-      for await (const line of createInterface(back.stderr)) {
-        const api = line.match(/msg=node_started.* api=(\S+)/)?.[1]
-        if (api) return api
-      }
+      return firstMatch(back.stderr, /msg=node_started.* api=(\S+)\s/)
     },
     async stop() {
       await browser.close()
-      await Promise.all([...more, fleet].map((child) => new Promise((done) => {
-        child.once('exit', done)
-        child.kill()
-      })))
-      rmSync(dir, { recursive: true, force: true })
+      await Promise.all([...more, fleet].map(terminate))
+      rmSync(dir, { recursive: true, force: true, maxRetries: 5 })
     },
   }
 }

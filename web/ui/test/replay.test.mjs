@@ -7,19 +7,21 @@ import { browse, patience, tenure } from './fleet.mjs'
 
 const histories = new URL('../../../testdata/histories/', import.meta.url).pathname
 
-/** replaying opens the console over a history. */
-async function replaying(file) {
+/** replaying opens the console over a history, until the test ends. */
+async function replaying(t, file) {
   const replay = spawn(tenure, ['replay', histories + file], { stdio: ['ignore', 'pipe', 'ignore'] })
+  t.after(() => replay.kill())
   const [address] = await replay.stdout.take(1).toArray()
   const browser = await browse()
+  t.after(() => browser.close())
   const page = await browser.newPage()
   await page.goto(address.toString().trim())
   await page.getByText('A replay of the history until').waitFor()
-  return { page, end: async () => { await browser.close(); replay.kill() } }
+  return page
 }
 
-test('an address that somebody has misspelt leaves no empty page', { timeout: patience }, async () => {
-  const { page, end } = await replaying('killed-node.jsonl')
+test('an address that somebody has misspelt leaves no empty page', { timeout: patience }, async (t) => {
+  const page = await replaying(t, 'killed-node.jsonl')
   for (const [hash, text] of Object.entries({
     'events?event=abc': 'seat-claimed', 'events?event=0': 'seat-claimed', 'events?from=yesterday': 'write a time such as', 'events?handle=%3Cb%3Ew': 'filter.handle',
     'timeline?at=9e99&seat=writer': 'tenures checked', 'timeline?from=9e99&to=-9e99': 'tenures checked',
@@ -29,11 +31,10 @@ test('an address that somebody has misspelt leaves no empty page', { timeout: pa
     await page.evaluate((to) => { location.hash = to }, hash)
     await page.getByText(text).first().waitFor({ timeout: 15_000 }).catch(async () => assert.fail(`${hash} shows ${await page.locator('body').innerText()}`))
   }
-  await end()
 })
 
-test('events that cannot be gone on with are read anew', { timeout: patience }, async () => {
-  const { page, end } = await replaying('killed-node.jsonl')
+test('events that cannot be gone on with are read anew', { timeout: patience }, async (t) => {
+  const page = await replaying(t, 'killed-node.jsonl')
   await page.routeWebSocket(/graphql/, (ws) => ws.onMessage((message) => {
     const { type, id } = JSON.parse(message)
     if (type === 'connection_init') ws.send('{"type":"connection_ack"}')
@@ -45,11 +46,10 @@ test('events that cannot be gone on with are read anew', { timeout: patience }, 
   await page.evaluate(() => { location.hash = 'events' })
   await first
   await read()
-  await end()
 })
 
-test('a question that fails is asked ever more rarely, and one that the node will never answer only once', { timeout: patience }, async () => {
-  const { page, end } = await replaying('killed-node.jsonl')
+test('a question that fails is asked ever more rarely, and one that the node will never answer only once', { timeout: patience }, async (t) => {
+  const page = await replaying(t, 'killed-node.jsonl')
   let code
   let asked
   await page.route('**/graphql', (route) => {
@@ -68,7 +68,6 @@ test('a question that fails is asked ever more rarely, and one that the node wil
     await page.evaluate((to) => { location.hash = to }, 'fleet')
     await page.clock.runFor(1000)
   }
-  await end()
 })
 
 /** asked calls fn with each question that has those words; what it returns is the answer. */
@@ -83,28 +82,26 @@ const listed = (nodes, after, size = 20) => {
   return { edges: nodes.slice(from, to).map((node) => ({ node })), pageInfo: { hasNextPage: nodes.length > to, endCursor: String(to) } }
 }
 
-test('a seat whose turns fail is found behind many that are over it', { timeout: patience }, async () => {
-  const { page, end } = await replaying('killed-node.jsonl')
+test('a seat whose turns fail is found behind many that are over it', { timeout: patience }, async (t) => {
+  const page = await replaying(t, 'killed-node.jsonl')
   const failed = (handle, state) => ({ handle, lastError: { state, why: 'no paper', at: null, nextAttempt: null } })
   const seats = [...Array.from({ length: 20 }, (_, n) => failed(`agent-${10 + n}`, 'SETTLED')), failed('writer', 'WAITING')]
   await asked(page, 'failing: true', (variables) => ({ data: { seats: listed(seats, variables?.after) } }))
   await page.reload()
   await page.getByText('writer failed a turn: no paper').waitFor()
-  await end()
 })
 
-test('mail that was not searched for questions is not taken for none', { timeout: patience }, async () => {
-  const { page, end } = await replaying('changed-company.jsonl')
+test('mail that was not searched for questions is not taken for none', { timeout: patience }, async (t) => {
+  const page = await replaying(t, 'changed-company.jsonl')
   const boxes = Array.from({ length: 23 }, (_, n) => ({ handle: `agent-${10 + n}`, parked: 0, pending: 1, oldestAge: n === 0 ? 'PT5S' : 'PT2H' }))
   await asked(page, 'mailboxes(', ({ after, first }) => ({ data: { mailboxes: listed(boxes, after, first) } }))
   await asked(page, 'waitingMail(', () => ({ data: { waitingMail: { edges: [] } } }))
   await page.reload()
   await page.getByText('the old mail of 2 seats was not searched for questions').waitFor()
-  await end()
 })
 
-test('a page of a list whose entries have gone gives way to the one before', { timeout: patience }, async () => {
-  const { page, end } = await replaying('killed-node.jsonl')
+test('a page of a list whose entries have gone gives way to the one before', { timeout: patience }, async (t) => {
+  const page = await replaying(t, 'killed-node.jsonl')
   const mail = Array.from({ length: 21 }, (_, n) => ({ position: String(n + 1), type: 'memo', conversation: null, at: new Date(), reason: `reason ${n + 1}.`, attempts: 1, history: [], clipped: false, decided: null }))
   await asked(page, 'parkedMail(', ({ after }) => ({ data: { parkedMail: listed(mail, after) } }))
   await page.evaluate(() => { location.hash = 'mail?handle=writer' })
@@ -112,11 +109,10 @@ test('a page of a list whose entries have gone gives way to the one before', { t
   await page.getByText('reason 21.').waitFor()
   mail.pop()
   await page.getByText('reason 20.').waitFor()
-  await end()
 })
 
-test('a memory that changes between its pages is begun again', { timeout: patience }, async () => {
-  const { page, end } = await replaying('killed-node.jsonl')
+test('a memory that changes between its pages is begun again', { timeout: patience }, async (t) => {
+  const page = await replaying(t, 'killed-node.jsonl')
   const notes = Array.from({ length: 41 }, (_, n) => ({ id: `note-${n}`, kind: 'NOTE', position: String(100 - n), at: null, source: 'TURN', trust: 'OWN', from: [], text: `fact ${n}.`, content: { __typename: 'Note' } }))
   await asked(page, 'memory(', ({ after }) => ({ data: { memory: { asOf: { position: notes[0].position }, ...listed(notes, after) } } }))
   await page.evaluate(() => { location.hash = 'seat?handle=writer&part=memory' })
@@ -128,11 +124,10 @@ test('a memory that changes between its pages is begun again', { timeout: patien
   await again.click()
   await page.getByText('fact 40, corrected.').waitFor()
   assert.equal(await again.count(), 0)
-  await end()
 })
 
-test('a connection on which nothing comes is made anew', { timeout: patience }, async () => {
-  const { page, end } = await replaying('killed-node.jsonl')
+test('a connection on which nothing comes is made anew', { timeout: patience }, async (t) => {
+  const page = await replaying(t, 'killed-node.jsonl')
   await page.clock.install()
   let subscribed
   const subscription = () => new Promise((done) => { subscribed = done })
@@ -143,11 +138,10 @@ test('a connection on which nothing comes is made anew', { timeout: patience }, 
   }))
   await Promise.all([subscription(), page.reload()])
   await Promise.all([subscription(), page.clock.fastForward(60_000)])
-  await end()
 })
 
-test('a seat that cannot be seen any more is shown as old', { timeout: patience }, async () => {
-  const { page, end } = await replaying('killed-node.jsonl')
+test('a seat that cannot be seen any more is shown as old', { timeout: patience }, async (t) => {
+  const page = await replaying(t, 'killed-node.jsonl')
   await page.evaluate(() => { location.hash = 'seat?handle=writer' })
   await page.getByText('Who held it before').waitFor()
   await asked(page, 'explainPlacement', () => ({ errors: [{ message: 'too much to do', extensions: { code: 'UNAVAILABLE' } }] }))
@@ -156,12 +150,11 @@ test('a seat that cannot be seen any more is shown as old', { timeout: patience 
   await page.unrouteAll()
   await asked(page, 'explainPlacement', () => ({ data: { seat: null, explainPlacement: null, sagas: { edges: [] } }, errors: [{ message: 'too much to do', path: ['seat'] }] }))
   await page.getByText('This cannot be seen now: the node does not know how the seat is').waitFor()
-  await end()
 })
 
 for (const file of readdirSync(histories).filter((name) => name.endsWith('.jsonl'))) {
-  test(`${file} can be looked at`, { timeout: patience }, async () => {
-    const { page, end } = await replaying(file)
+  test(`${file} can be looked at`, { timeout: patience }, async (t) => {
+    const page = await replaying(t, file)
     await page.getByRole('link', { name: 'Timeline' }).click()
     await page.getByText(/^[1-9]\d* tenures? checked. No seat had two holders.$/).waitFor()
     await page.getByRole('link', { name: 'Mail', exact: true }).click()
@@ -170,6 +163,5 @@ for (const file of readdirSync(histories).filter((name) => name.endsWith('.jsonl
     await page.getByRole('region', { name: 'Events' }).getByRole('listitem').first().waitFor()
     await page.getByRole('link', { name: 'Fleet', exact: true }).click()
     for (const button of await page.getByRole('button', { name: 'Drain' }).all()) assert.ok(await button.isDisabled())
-    await end()
   })
 }
