@@ -25,7 +25,7 @@ STAGE   := tools/stage
 TEST_TIMEOUT  ?= 18m
 CASES_TIMEOUT ?= 90m
 # Tests with a full count that are no field case.
-FULL          := NothingIsLeft|LoseNoMail|LevelOff|IdleNode|MovingSeat|DrainsUnderMail|SurplusSpreads|QuorumLost|MailUnderChaos|LosesANode|Year|P9Fleets
+FULL          := NothingIsLeft|LoseNoMail|LevelOff|IdleNode|MovingSeat|DrainsUnderMail|SurplusSpreads|QuorumLost|MailUnderChaos|LosesANode|Year|P9Fleets|Estate|ClaimsWhileLeadersDie
 FUZZTIME      ?= 30s
 BENCH         ?= .
 BENCHTIME     ?= 1s

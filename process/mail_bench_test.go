@@ -28,7 +28,7 @@ func BenchmarkMail(b *testing.B) {
 	for name, runner := range map[string]string{
 		"echo":  `echo: {}`,
 		"shell": `exec: [sh, -c, 'read -r t; ` + answer + `']`,
-		"kept":  `keep_alive: 5m, exec: [sed, -u, 's/.*/{"type":"done","reply":"hello"}/']`,
+		"kept":  `keep_alive: 5m, exec: [stdbuf, -oL, sed, 's/.*/{"type":"done","reply":"hello"}/']`,
 	} {
 		b.Run(name, func(b *testing.B) {
 			n := hostNode(b, defaultNode(b), bytes.ReplaceAll(fleettest.Echoes(seats, ""), []byte("echo: {}"), []byte(runner)))

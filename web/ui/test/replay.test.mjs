@@ -144,11 +144,11 @@ test('a seat that cannot be seen any more is shown as old', { timeout: patience 
   const page = await replaying(t, 'killed-node.jsonl')
   await page.evaluate(() => { location.hash = 'seat?handle=writer' })
   await page.getByText('Who held it before').waitFor()
-  await asked(page, 'explainPlacement', () => ({ errors: [{ message: 'too much to do', extensions: { code: 'UNAVAILABLE' } }] }))
+  await asked(page, 'sagas(kind', () => ({ errors: [{ message: 'too much to do', extensions: { code: 'UNAVAILABLE' } }] }))
   await page.getByText('This is old, and the newest cannot be seen now: too much to do').waitFor()
   await page.getByText('Who held it before').waitFor()
   await page.unrouteAll()
-  await asked(page, 'explainPlacement', () => ({ data: { seat: null, explainPlacement: null, sagas: { edges: [] } }, errors: [{ message: 'too much to do', path: ['seat'] }] }))
+  await asked(page, 'sagas(kind', () => ({ data: { seat: null, explainPlacement: null, sagas: { edges: [] } }, errors: [{ message: 'too much to do', path: ['seat'] }] }))
   await page.getByText('This cannot be seen now: the node does not know how the seat is').waitFor()
 })
 
