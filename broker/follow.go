@@ -250,12 +250,20 @@ func (f *follower) read(ctx context.Context, reconnects <-chan struct{}) error {
 			}
 			return err
 		}
-		if last := pending == 0 && f.seen >= f.sent; len(f.batch) > 0 && (last || len(f.batch) == MaxFollow || f.bytes >= pullBytes) {
+		last := pending == 0 && f.seen >= f.sent
+		if len(f.batch) > 0 && (last && !f.moreArrived() || len(f.batch) == MaxFollow || f.bytes >= pullBytes) {
 			if err := f.flush(last && f.inTime()); err != nil {
 				return err
 			}
 		}
 	}
+}
+
+// moreArrived reports whether another stored message waits here. Each was the stream's last when it was sent, so a
+// slow reader would otherwise pay for a batch per message, and fall further behind.
+func (f *follower) moreArrived() bool {
+	m := f.heard.peek()
+	return m != nil && m.Reply != ""
 }
 
 // receive returns the next message, or errAgain if the broker is silent for too long. Before that

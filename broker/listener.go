@@ -14,6 +14,7 @@ const unreadAnswers = 4 * MaxNewest
 // stored message has the headers that its sender chose.
 type listener struct {
 	messages chan *nats.Msg
+	peeked   *nats.Msg // taken from messages, and not yet returned by next
 	sub      *nats.Subscription
 	closed   <-chan struct{} // the connection is
 }
@@ -27,7 +28,22 @@ func (c *Conn) listen(subject string) (*listener, error) {
 	return l, nil
 }
 
+// peek returns what next will return, or nil if nothing has arrived.
+func (l *listener) peek() *nats.Msg {
+	if l.peeked == nil {
+		select {
+		case l.peeked = <-l.messages:
+		default:
+		}
+	}
+	return l.peeked
+}
+
 func (l *listener) next(ctx context.Context) (*nats.Msg, error) {
+	if m := l.peeked; m != nil {
+		l.peeked = nil
+		return m, nil
+	}
 	select {
 	case m := <-l.messages:
 		return m, nil
