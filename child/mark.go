@@ -36,8 +36,11 @@ func (m Mark) forRun(of string, epoch uint64) (string, error) {
 
 // ownerOf is whose run the mark names, see Program.Of.
 func ownerOf(mark string) string {
-	parts := strings.SplitN(mark, "/", 4)
-	return parts[min(2, len(parts)-1)]
+	for range 2 { // without allocating: each turn asks this of every run
+		mark = mark[strings.IndexByte(mark, '/')+1:]
+	}
+	owner, _, _ := strings.Cut(mark, "/")
+	return owner
 }
 
 func markPart(what, s string) error {

@@ -210,13 +210,17 @@ func size(v any) int {
 // notesFor lists the notes that match, then the newest others: a question in other words than the
 // fact still finds it while a seat has few.
 func (s *Seat) notesFor(a Asking) (notes []Hit) {
+	newest := s.newestNotes(a.Now)
+	if len(newest) == 0 {
+		return nil
+	}
 	have := map[events.RowID]bool{}
 	for rank, h := range s.find(Question{Text: a.Text, Vector: a.Vector, Kinds: []events.MemoryKind{events.KindNote}, Limit: openingNotes, Now: a.Now}) {
 		if !h.Weak || rank < weakNotes {
 			notes, have[h.ID] = append(notes, h), true
 		}
 	}
-	for _, r := range s.newestNotes(a.Now) {
+	for _, r := range newest {
 		if len(notes) < openingNotes && !have[r.ID] {
 			notes = append(notes, Hit{Row: r})
 		}
@@ -226,8 +230,8 @@ func (s *Seat) notesFor(a Asking) (notes []Hit) {
 
 // newestNotes returns as many notes as an opening can hold, without sorting all of them.
 func (s *Seat) newestNotes(now time.Time) []Row {
-	rows := make([]Row, 0, openingNotes+1)
-	for _, r := range s.rows {
+	var rows []Row
+	for r := range s.candidates(events.KindNote) {
 		if _, is := r.Event.(events.NoteKept); !is || len(rows) == openingNotes && r.Seq < rows[openingNotes-1].Seq || r.Expired(now) {
 			continue
 		}

@@ -17,6 +17,7 @@ package knowledge
 import (
 	"cmp"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -69,6 +70,7 @@ type Seat struct {
 	since   map[events.MemoryKind]When    // see events.MemoryTrimmed
 	trimmed time.Time                     // when that was said last
 	calls   map[events.RowID]bool         // those of rows that are calls
+	others  map[events.RowID]bool         // those of rows that are no episodes; nil in a view
 	upTo    uint64
 	scoped  bool   // some row has, or had, a scope
 	scope   string // of a view; see In
@@ -97,7 +99,7 @@ func (s *Seat) Apply(r events.Recorded) {
 func (s *Seat) put(r Row) {
 	if s.rows == nil {
 		s.rows, s.merged, s.into = map[events.RowID]Row{}, map[events.RowID]Row{}, map[events.RowID]events.RowID{}
-		s.calls = map[events.RowID]bool{}
+		s.calls, s.others = map[events.RowID]bool{}, map[events.RowID]bool{}
 	}
 	if gone, is := r.Event.(events.RowForgotten); is {
 		for _, id := range gone.Calls {
@@ -113,6 +115,9 @@ func (s *Seat) put(r Row) {
 	s.rows[r.ID], s.loose = r, true
 	if r.Kind() == events.KindCall {
 		s.calls[r.ID] = true
+	}
+	if s.others != nil && r.Kind() != events.KindEpisode {
+		s.others[r.ID] = true
 	}
 	s.reindex(r)
 }
@@ -130,6 +135,7 @@ func (s *Seat) Drop(ids ...events.RowID) {
 func (s *Seat) hide(id events.RowID) {
 	delete(s.rows, id)
 	delete(s.calls, id)
+	delete(s.others, id)
 	s.loose = true
 	if s.index != nil {
 		s.index.Remove(string(id))
@@ -149,13 +155,28 @@ func (s *Seat) Row(id events.RowID) (r Row, ok bool) {
 // rows are left out.
 func (s *Seat) Rows(now time.Time, kinds ...events.MemoryKind) []Row {
 	var rows []Row
-	for _, r := range s.rows {
+	for r := range s.candidates(kinds...) {
 		if (len(kinds) == 0 || slices.Contains(kinds, r.Kind())) && !r.Forgotten() && !r.Expired(now) {
 			rows = append(rows, r)
 		}
 	}
 	newestFirst(rows)
 	return rows
+}
+
+// candidates iterates over at least the rows of these kinds. A busy seat's rows are mostly episodes, which it
+// skips if it can.
+func (s *Seat) candidates(kinds ...events.MemoryKind) iter.Seq[Row] {
+	if len(kinds) == 0 || slices.Contains(kinds, events.KindEpisode) || s.others == nil || 2*len(s.others) > len(s.rows) {
+		return maps.Values(s.rows)
+	}
+	return func(yield func(Row) bool) {
+		for id := range s.others {
+			if !yield(s.rows[id]) {
+				return
+			}
+		}
+	}
 }
 
 // All iterates over the rows, expired ones too, but not over forgotten ones. The order is random.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/company"
@@ -42,7 +43,9 @@ func (a agents) place(handle string) (p knowledge.Job, known bool) {
 func placeIn(c company.Company, handle string) (p knowledge.Job, known bool) {
 	role, known := c.Role(handle)
 	p.Company, p.Title = c.Name, role.Title
-	for _, r := range c.Roles {
+	p.Colleagues = slices.Grow(p.Colleagues, min(max(len(c.Roles)-1, 0), maxColleagues))
+	for i := range c.Roles {
+		r := &c.Roles[i]
 		if len(p.Colleagues) == maxColleagues {
 			p.Others = len(c.Roles) - 1 - maxColleagues
 			break
