@@ -3,6 +3,8 @@ package process_test
 import (
 	"bytes"
 	"fmt"
+	"os"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -20,37 +22,65 @@ func defaultNode(b *testing.B) config.Config {
 	return cfg
 }
 
-// BenchmarkMail is the whole path of a message in one process, for profiles: 64 senders wait for 50 seats.
-func BenchmarkMail(b *testing.B) {
+const keptSed = `keep_alive: 5m, exec: [stdbuf, -oL, sed, 's/.*/{"type":"done","reply":"hello"}/']`
+
+// mailLoad starts a default node with 50 seats of that runner. send has 64 senders complete n more messages.
+func mailLoad(b *testing.B, runner string) (send func(n int)) {
 	const seats, senders = 50, 64
-	const send = `mutation($h:ID!,$id:ID!){sendMessage(handle:$h,type:"task_assigned",data:{text:"hello"},id:$id,wait:"PT50S"){completion{outcome}}}`
-	const answer = `echo ''{"type":"done","reply":"hello"}''`
+	const mutation = `mutation($h:ID!,$id:ID!){sendMessage(handle:$h,type:"task_assigned",data:{text:"hello"},id:$id,wait:"PT50S"){completion{outcome}}}`
+	node := hostNode(b, defaultNode(b), bytes.ReplaceAll(fleettest.Echoes(seats, ""), []byte("echo: {}"), []byte(runner)))
+	awaitShares(b, time.Minute, []*hosted{node}, seats)
+	api := fleettest.Client(b, node.URL())
+	var sent atomic.Int64
+	return func(n int) {
+		last := int(sent.Load()) + n
+		var all sync.WaitGroup
+		for range senders {
+			all.Go(func() {
+				for i := int(sent.Add(1)); i <= last; i = int(sent.Add(1)) {
+					if _, err := client.Ask[struct{}](b.Context(), api, mutation, map[string]any{"h": fleettest.SeatName(i % seats), "id": fmt.Sprint(i)}); err != nil {
+						b.Error(err)
+						return
+					}
+				}
+			})
+		}
+		all.Wait()
+	}
+}
+
+// BenchmarkMail is the whole path of a message in one process, for profiles.
+func BenchmarkMail(b *testing.B) {
 	for name, runner := range map[string]string{
 		"echo":  `echo: {}`,
-		"shell": `exec: [sh, -c, 'read -r t; ` + answer + `']`,
-		"kept":  `keep_alive: 5m, exec: [stdbuf, -oL, sed, 's/.*/{"type":"done","reply":"hello"}/']`,
+		"shell": `exec: [sh, -c, 'read -r t; echo ''{"type":"done","reply":"hello"}''']`,
+		"kept":  keptSed,
 	} {
 		b.Run(name, func(b *testing.B) {
-			n := hostNode(b, defaultNode(b), bytes.ReplaceAll(fleettest.Echoes(seats, ""), []byte("echo: {}"), []byte(runner)))
-			awaitShares(b, time.Minute, []*hosted{n}, seats)
-			api, cpu := fleettest.Client(b, n.URL()), cpuTime(b)
-			var sent atomic.Int64
-			var all sync.WaitGroup
+			send, cpu := mailLoad(b, runner), cpuTime(b)
 			b.ReportAllocs()
 			b.ResetTimer()
-			for range senders {
-				all.Go(func() {
-					for i := int(sent.Add(1)); i <= b.N; i = int(sent.Add(1)) {
-						if _, err := client.Ask[struct{}](b.Context(), api, send, map[string]any{"h": fleettest.SeatName(i % seats), "id": fmt.Sprint(i)}); err != nil {
-							b.Error(err)
-							return
-						}
-					}
-				})
-			}
-			all.Wait()
+			send(b.N)
 			b.ReportMetric(float64((cpuTime(b)-cpu).Microseconds())/float64(b.N), "cpu-µs/op")
 		})
+	}
+}
+
+// BenchmarkSoak logs what a whole node, with its broker, holds after each 20,000 turns of kept programs.
+func BenchmarkSoak(b *testing.B) {
+	const step = 20_000
+	send := mailLoad(b, keptSed)
+	for turns := step; b.Loop(); turns += step {
+		send(step)
+		open, err := os.ReadDir("/proc/self/fd")
+		if err != nil {
+			b.Fatal(err)
+		}
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.GC() // the first leaves what sync.Pools hold
+		runtime.ReadMemStats(&m)
+		b.Logf("%d turns: heap %d MB, %d descriptors, %d goroutines", turns, m.HeapAlloc>>20, len(open), runtime.NumGoroutine())
 	}
 }
 

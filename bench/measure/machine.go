@@ -3,6 +3,7 @@ package measure
 import (
 	"bufio"
 	"os"
+	"os/exec"
 	"runtime"
 	"runtime/debug"
 	"strconv"
@@ -48,6 +49,15 @@ func Begin() Report {
 				if dep.Path == name {
 					m.Modules[name] = dep.Version
 				}
+			}
+		}
+	}
+	if len(m.Modules) == 0 { // a test binary has no build info
+		list := []string{"list", "-m", "-e", "-f", "{{.Path}} {{.Version}}"}
+		out, _ := exec.Command("go", append(list, compared...)...).Output()
+		for line := range strings.Lines(string(out)) {
+			if words := strings.Fields(line); len(words) == 2 {
+				m.Modules[words[0]] = words[1]
 			}
 		}
 	}
