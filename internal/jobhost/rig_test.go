@@ -101,6 +101,13 @@ func (r *rig) apply(doc string) {
 	r.must(r.Op.Apply(r.t.Context(), next))
 }
 
+// Advance also waits for what the nodes do at the new time. Their sweeps and heartbeats fall on the same instants, so a
+// test would otherwise race with them.
+func (r *rig) Advance(d time.Duration) {
+	r.Fleet.Advance(d)
+	synctest.Wait()
+}
+
 func (r *rig) until(what string, ok func() bool) {
 	r.t.Helper()
 	for began := time.Now(); ; r.Advance(max(time.Second, r.TTL/15)) {
