@@ -107,7 +107,17 @@ func (f fault) overlay(root, dir string) (string, error) {
 }
 
 // because finds in a run's output what it failed for.
-var because = regexp.MustCompile(`(?m)^\s+\w+_test\.go:\d+: .*|^panic: .*`)
+var because = regexp.MustCompile(`(?m)^\s+\w+_test\.go:\d+: .*`)
+
+// crash finds a panic. It shows that the wrong source broke something, not that a test checks the rule.
+var crash = regexp.MustCompile(`(?m)^(panic|fatal error): .*`)
+
+// crashed reports whether the run crashed, other than through goroutines that a failed test left in its bubble.
+func crashed(out string) bool {
+	return slices.ContainsFunc(crash.FindAllString(out, -1), func(line string) bool {
+		return !strings.Contains(line, "main bubble goroutine has exited") || !because.MatchString(out)
+	})
+}
 
 // command names what has to catch the fault.
 func (f fault) command() string {
@@ -139,8 +149,8 @@ func (f fault) test(ctx context.Context, root string, build ...string) (string, 
 }
 
 // caught says by which line of its output a run over the wrong source has caught the fault. A run
-// that did not fail by a test of its own has caught nothing: it did not build, found no test, or
-// ran out of time.
+// that did not fail by a test of its own has caught nothing: it did not build, found no test,
+// panicked, or ran out of time.
 func caught(out string, err error) (string, error) {
 	switch {
 	case err == nil:
@@ -149,7 +159,9 @@ func caught(out string, err error) (string, error) {
 		return "", fmt.Errorf("it does not build:\n%s", out)
 	case strings.Contains(out, "panic: test timed out"):
 		return "", fmt.Errorf("the tests ran out of time, which proves nothing:\n%s", out)
-	case !strings.Contains(out, "--- FAIL: ") && !strings.Contains(out, "panic: "):
+	case crashed(out):
+		return "", fmt.Errorf("the tests crashed, which proves nothing:\n%s", out)
+	case !strings.Contains(out, "--- FAIL: "):
 		return "", fmt.Errorf("no test failed, %w:\n%s", err, out)
 	}
 	all := because.FindAllString(out, -1)
@@ -163,17 +175,23 @@ func caught(out string, err error) (string, error) {
 
 // TestCaught: only a test that fails catches a fault.
 func TestCaught(t *testing.T) {
+	const reported = "--- FAIL: TestX (0.00s)\n    x_test.go:7: two holders\n"
+	const leak = "panic: deadlock: main bubble goroutine has exited but blocked goroutines remain"
 	failed := errors.New("exit status 1")
 	for out, c := range map[string]struct {
 		err    error
 		caught bool
 	}{
-		"ok  	tenure/seat	0.1s": {nil, false},
-		"--- FAIL: TestX (0.00s)\n    x_test.go:7: two holders\nFAIL": {failed, true},
-		"panic: index out of range":                                   {failed, true},
-		"panic: test timed out after 10m0s":                           {failed, false},
-		"FAIL	tenure/seat [build failed]":                             {failed, false},
-		"signal: killed":                                              {failed, false},
+		"ok  	tenure/seat	0.1s":                         {nil, false},
+		reported + "FAIL":                               {failed, true},
+		"panic: index out of range":                     {failed, false},
+		reported + "panic: index out of range":          {failed, false},
+		reported + "fatal error: concurrent map writes": {failed, false},
+		reported + leak:                                 {failed, true},
+		"--- FAIL: TestX (0.00s)\n" + leak:              {failed, false},
+		"panic: test timed out after 10m0s":             {failed, false},
+		"FAIL	tenure/seat [build failed]":               {failed, false},
+		"signal: killed":                                {failed, false},
 	} {
 		if _, err := caught(out, c.err); (err == nil) != c.caught {
 			t.Errorf("%q: %v", out, err)
