@@ -4,6 +4,7 @@ package cron
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -17,6 +18,12 @@ var ErrNever = errors.New("it never fires")
 
 // parser combines day of month and weekday as crontab does: either may match. Leap days can be eight years apart.
 var parser = gocron.MustNewParser(gocron.Minute | gocron.Hour | gocron.Dom | gocron.Month | gocron.Dow | gocron.DowOrDom).WithMaxSearchYears(9)
+
+// listItem is crontab's syntax. The library reads "*-5" as "*" and "," as nothing, and answers L and # with the names
+// of its options.
+var listItem = regexp.MustCompile(`^([*?]|` + value + `(-` + value + `)?)(/\d+)?$`)
+
+const value = `(\d+|sun|mon|tue|wed|thu|fri|sat|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)`
 
 // A Timetable is an endless sequence of due times.
 type Timetable struct {
@@ -44,8 +51,10 @@ func Parse(expr string, zone *time.Location) (Timetable, error) {
 	}
 	for i, field := range fields {
 		fields[i] = normalize(i, field)
-		if strings.Contains(","+field+",", ",,") { // the library reads "," as a field that nothing matches
-			return Timetable{}, fmt.Errorf("the list %q has an empty item", field)
+		for item := range strings.SplitSeq(fields[i], ",") {
+			if !listItem.MatchString(item) {
+				return Timetable{}, fmt.Errorf("%q has something other than *, numbers, names such as mon or jan, ranges and steps", field)
+			}
 		}
 	}
 	parsed, err := parser.Parse("TZ=UTC " + strings.Join(fields, " "))

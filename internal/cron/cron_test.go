@@ -99,6 +99,11 @@ func TestRefused(t *testing.T) {
 			t.Errorf("%q: %v", expr, err)
 		}
 	}
+	for _, expr := range []string{"*-5 9 * * *", "0 9 L * *", "0 9 * * 1#2", "H 9 * * *", "0 9 * * tues"} {
+		if _, err := cron.Parse(expr, time.UTC); err == nil || !strings.Contains(err.Error(), "ranges and steps") {
+			t.Errorf("%q: %v", expr, err)
+		}
+	}
 	for _, name := range []string{"Local", "localtime", "Europe", "Europe//Berlin", "Berlin"} {
 		if _, err := cron.Zone(name); err == nil {
 			t.Errorf("the zone %q is accepted", name)
