@@ -174,6 +174,7 @@ func TestResultsPassUnchanged(t *testing.T) {
 		{`{"structuredContent":{"code":"NO_FUNDS"},"isError":true}`, "FAILED", `{"code":"NO_FUNDS"}`},
 		{`{"content":[{"type":"text","text":"caf\u00e9 \u0068unter2hunter2"}]}`, "MADE", "café [secret]"},
 		{`{"structuredContent":{"card":4111111111111111}}`, "MADE", `"card":"[secret]"`},
+		{`{"content":null}`, "MADE", `{"content":[]}`},
 		{`[]`, "UNKNOWN", "not the result of a tool"},
 	} {
 		results <- c.result

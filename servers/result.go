@@ -36,9 +36,12 @@ func textResult(text string) result {
 
 // result prepares what the server returned for an agent.
 func (s *server) result(raw json.RawMessage) (json.RawMessage, error) {
-	r := result{Content: []json.RawMessage{}}
+	var r result
 	if json.Unmarshal(normalize(raw), &r) != nil {
 		return nil, &tool.UnheardError{Err: fmt.Errorf("the server %s may have done the call, and its answer is not the result of a tool", s.Name)}
+	}
+	if r.Content == nil { // agents expect a list
+		r.Content = []json.RawMessage{}
 	}
 	value, err := r.bounded(cmp.Or(s.Result, maxResult), s.hide)
 	if err == nil && r.IsError {

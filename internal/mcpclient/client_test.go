@@ -92,6 +92,31 @@ func TestRequestsOfTheServerAreAnswered(t *testing.T) {
 	}
 }
 
+func TestErrorsAsServersWriteThem(t *testing.T) {
+	sent := make(chan string, 1)
+	server := mcptest.New(t, mcptest.Handlers{"tools/call": func(r *mcptest.Request) {
+		r.Stream(`data: {"jsonrpc":"2.0","id":` + string(r.ID) + `,"error":` + <-sent + "}\n\n")
+	}})
+	s, err := mcpclient.Endpoint{URL: server.URL}.Connect(t.Context(), func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close(t.Context())
+	for text, want := range map[string]mcpclient.RPCError{
+		`"boom"`:                                    {Message: "boom"},
+		`{"code":"ENOENT","message":"no file"}`:     {Message: "no file"},
+		`{"code":-1,"message":"no","data":{}}`:      {Code: -1, Message: "no"},
+		`{"code":-1,"message":"no","data":""}`:      {Code: -1, Message: "no"},
+		`{"message":"Invalid params","data":"eur"}`: {Message: "Invalid params: eur"},
+	} {
+		sent <- text
+		_, err := s.Call(t.Context(), "tools/call", nil)
+		if got, ok := errors.AsType[*mcpclient.RPCError](err); !ok || *got != want {
+			t.Errorf("%s: got %#v, want %+v", text, err, want)
+		}
+	}
+}
+
 func TestEvents(t *testing.T) {
 	for _, c := range []struct{ stream, data, lastID string }{
 		{"\ufeffdata:1\r\ndata: 2\r\n\r\n", "1\n2\n", ""},

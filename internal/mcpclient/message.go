@@ -32,6 +32,28 @@ type RPCError struct {
 
 func (e *RPCError) Error() string { return e.Message }
 
+// UnmarshalJSON also accepts a bare text, and a code such as "ENOENT": dropping such a response would make the call
+// time out. A text in data joins the message, which is often no more than "Invalid params".
+func (e *RPCError) UnmarshalJSON(raw []byte) error {
+	if json.Unmarshal(raw, &e.Message) == nil && e.Message != "" {
+		return nil
+	}
+	var loose struct {
+		Code, Data json.RawMessage
+		Message    string
+	}
+	if err := json.Unmarshal(raw, &loose); err != nil {
+		return err
+	}
+	e.Message = loose.Message
+	e.Code, _ = strconv.ParseInt(strings.Trim(string(loose.Code), `"`), 10, 64) // else 0
+	var detail string
+	if json.Unmarshal(loose.Data, &detail) == nil && !strings.Contains(e.Message, detail) {
+		e.Message = strings.TrimPrefix(e.Message+": "+detail, ": ")
+	}
+	return nil
+}
+
 // RefusedError means that a request was not executed: it was never sent, or the server turned it away.
 type RefusedError struct {
 	Err    error
