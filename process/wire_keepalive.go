@@ -15,7 +15,7 @@ func (n *Node) keptIfAsked(role company.Role, program turn.Exec) turn.Runner {
 		return program
 	}
 	return turn.KeptExec{
-		Exec: program, KeepAlive: role.Runner.Exec.KeepAlive, Programs: n.inboxes.Programs,
+		Exec: program, KeepAlive: role.Runner.Exec.KeepAlive, Acts: role.Runner.Acts, Programs: n.inboxes.Programs,
 		Current: func() bool {
 			c, _ := n.roster.Current()
 			now, _ := c.Role(role.Handle)

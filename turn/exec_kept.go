@@ -20,6 +20,7 @@ import (
 type KeptExec struct {
 	Exec
 	KeepAlive time.Duration // how long the program may be idle
+	Acts      bool          // the program acts outside by itself
 	Programs  *Programs
 	// Current reports whether the seat's role is still the one that this runner was made for.
 	Current func() bool
@@ -104,7 +105,7 @@ func (k KeptExec) converse(ctx context.Context, p *keptProgram, req Request, fir
 	if err == nil || ctx.Err() != nil || errors.Is(err, child.ErrAlive) {
 		return reply, err
 	}
-	return reply, keptFailure{Turns: p.turns, Lines: t.lines, Unread: p.child.Unread()}.blame(err)
+	return reply, keptFailure{Turns: p.turns, Lines: t.lines, Unread: p.child.Unread(), Acts: k.Acts}.blame(err)
 }
 
 // suspended reports whether the turn has asked for a job.
@@ -118,6 +119,7 @@ type keptFailure struct {
 	Turns  int  // that it had done before
 	Lines  int  // that it wrote during this one
 	Unread bool // it had not read all its input
+	Acts   bool // it may have acted outside without writing a line
 }
 
 // blame returns err if the turn is at fault, and otherwise an error that costs its mail no attempt.
@@ -128,7 +130,7 @@ func (f keptFailure) blame(err error) error {
 	switch {
 	case first && f.Unread:
 		return errMissedTurn
-	case first && exited && exit.Good() && f.Turns == 1: // it has no loop, but its runtime reads ahead
+	case first && exited && exit.Good() && !f.Acts: // it was leaving, but its runtime reads ahead
 		return errMissedTurn
 	case !broke:
 		return err

@@ -143,11 +143,20 @@ func TestKeptProgramBreaks(t *testing.T) {
 }
 
 func TestKeptProgramMayExit(t *testing.T) {
-	for _, after := range []string{"exit", "read -r ahead; exit", "[ $n = 1 ] || exit"} {
+	for _, after := range []string{"exit", "read -r ahead; exit", "[ $n = 1 ] || exit", "[ $n = 1 ] || { read -r ahead; exit; }"} {
 		k := keptRunner(t, loop, "", after)
 		for range 20 {
 			pidOf(t, k, "writer")
 		}
+	}
+}
+
+func TestKeptProgramThatActsGetsNoTurnTwice(t *testing.T) {
+	k := keptRunner(t, loop, "[ $n = 1 ] || exit 0")
+	k.Acts = true
+	pidOf(t, k, "writer")
+	if reply, err := k.Run(t.Context(), request(), &witness{t: t}); !errors.As(err, new(*turn.ExitError)) {
+		t.Errorf("got %s, %v; want the exit of the program that had read the turn", reply.JSON, err)
 	}
 }
 
