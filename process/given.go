@@ -86,9 +86,10 @@ type Given struct {
 	LockDigest   string
 	Predecessors []events.Incarnation
 
-	server   *broker.Server // nil on an external broker
-	tracer   tracing.Tracer
-	spoolDir string // for backups
+	server        *broker.Server // nil on an external broker
+	tracer        tracing.Tracer
+	spoolDir      string // for backups
+	usageSnapshot string // a file; "" for none
 }
 
 // API is where a node serves its API, and for whom.

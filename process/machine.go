@@ -66,6 +66,7 @@ func (m *machine) openDir(ctx context.Context) error {
 		return err
 	}
 	m.DataDir, m.spoolDir = dir.ID, spoolDirOf(m.Config.DataDir)
+	m.usageSnapshot = m.inDataDir("usage.snapshot")
 	m.closers = append(m.closers, dir.release)
 	if err := MakePrivate(m.Config.DataDir, m.Log); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 
 // wireBudget has the worker's attempts and the jobs' launches counted and capped.
 func (n *Node) wireBudget(worker *turn.Worker) {
+	n.meter.Snapshot = n.usageSnapshot
 	worker.Meter(n.meter)
 	launch := func(j job.Record) string { return fmt.Sprint("job-", j.Key, ".", j.Sandbox.Launch) }
 	n.jobs.Launched = func(ctx context.Context, t commands.Tenure, j job.Record) {

@@ -3,6 +3,7 @@ package budget_test
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"testing"
 	"time"
 	_ "time/tzdata"
@@ -109,6 +110,25 @@ func FuzzParseCharge(f *testing.F) {
 		r, err := budget.ParseCharge([]byte(args))
 		if valid, known := cases[args]; !r.Plausible() || known && valid != (err == nil) {
 			t.Errorf("%s: got %+v, %v", args, r, err)
+		}
+	})
+}
+
+func TestEncodingKeepsTheWholeLedger(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		want, got := budget.NewLedger(time.UTC), budget.NewLedger(time.UTC)
+		name := func() string { return rapid.StringMatching("[abc]").Draw(t, "name") }
+		for i := range rapid.IntRange(0, 12).Draw(t, "records") {
+			at, used := noon.Add(time.Duration(i)*9*time.Hour), events.Usage{Input: rapid.Int64Range(0, 9).Draw(t, "input")}
+			want.Apply(events.UsageCharged{Handle: name(), Attempt: name(), Number: i + 1, Total: used, Session: name(), SessionTotal: used}, at)
+			want.Apply(events.ChainExtended{Handle: name(), To: name(), Chain: name(), Mail: name(), Limit: 2}, at)
+		}
+		data, err := want.Encode()
+		if err = errors.Join(err, got.Decode(data)); err != nil || !reflect.DeepEqual(got, want) {
+			t.Fatalf("got %+v, %v; want %+v", got, err, want)
+		}
+		if budget.NewLedger(time.FixedZone("Other", 3600)).Decode(data) == nil {
+			t.Error("a ledger took the days of another zone")
 		}
 	})
 }

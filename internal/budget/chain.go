@@ -25,32 +25,32 @@ type Loop struct {
 
 type chain struct {
 	Loop
-	day      date
-	admitted map[string]bool // by mail id, so that a rerun may send its mail again
+	Day      date
+	Admitted map[string]bool // by mail id, so that a rerun may send its mail again
 }
 
 func (l *Ledger) extend(e events.ChainExtended, at time.Time) {
 	c := l.chains[e.Chain]
 	if c == nil {
-		c = &chain{Loop: Loop{Chain: e.Chain}, admitted: map[string]bool{}}
+		c = &chain{Loop: Loop{Chain: e.Chain}, Admitted: map[string]bool{}}
 		l.chains[e.Chain] = c
 	}
-	c.day = l.today
+	c.Day = l.today
 	for _, seat := range [...]string{e.Handle, e.To} {
 		if i, found := slices.BinarySearch(c.Seats, seat); !found && len(c.Seats) < maxLoopSeats {
 			c.Seats = slices.Insert(slices.Clone(c.Seats), i, seat) // readers keep the old list
 		}
 	}
-	if len(c.admitted) < e.Limit {
-		c.admitted[e.Mail] = true
-	} else if !c.admitted[e.Mail] {
+	if len(c.Admitted) < e.Limit {
+		c.Admitted[e.Mail] = true
+	} else if !c.Admitted[e.Mail] {
 		c.At = at
 	}
 }
 
 // Refused reports whether a request that the ledger has applied was over its chain's limit.
 func (l *Ledger) Refused(e events.ChainExtended) (Loop, bool) {
-	if c := l.chains[e.Chain]; c != nil && !c.admitted[e.Mail] && len(c.admitted) >= e.Limit {
+	if c := l.chains[e.Chain]; c != nil && !c.Admitted[e.Mail] && len(c.Admitted) >= e.Limit {
 		return c.Loop, true
 	}
 	return Loop{}, false

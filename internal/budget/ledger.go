@@ -27,21 +27,21 @@ type Ledger struct {
 	chains   map[string]*chain
 }
 
-type attemptKey struct{ seat, id string }
+type attemptKey struct{ Seat, ID string }
 
 type attempt struct {
-	number int
-	shares []share // its total, by the days on which it was reported
+	Number int
+	Shares []share // its total, by the days on which it was reported
 }
 
 type share struct {
-	day  date
-	used events.Usage
+	Day  date
+	Used events.Usage
 }
 
 type session struct {
-	id    string
-	total events.Usage
+	ID    string
+	Total events.Usage
 }
 
 // NewLedger returns an empty ledger for the calendar of that zone.
@@ -57,8 +57,8 @@ func (l *Ledger) Apply(e events.Event, at time.Time) {
 	if day := dateOf(at, l.zone); day != l.today {
 		l.today = day
 		maps.DeleteFunc(l.days, func(d date, _ map[string]events.Usage) bool { return d < day-counterDays })
-		maps.DeleteFunc(l.attempts, func(_ attemptKey, a attempt) bool { return a.shares[len(a.shares)-1].day < day-attemptDays })
-		maps.DeleteFunc(l.chains, func(_ string, c *chain) bool { return c.day < day-chainDays })
+		maps.DeleteFunc(l.attempts, func(_ attemptKey, a attempt) bool { return a.Shares[len(a.Shares)-1].Day < day-attemptDays })
+		maps.DeleteFunc(l.chains, func(_ string, c *chain) bool { return c.Day < day-chainDays })
 	}
 	switch e := e.(type) {
 	case events.UsageCharged:
@@ -74,29 +74,29 @@ func (l *Ledger) Apply(e events.Event, at time.Time) {
 func (l *Ledger) charge(e events.UsageCharged) {
 	key := attemptKey{e.Handle, e.Attempt}
 	a := l.attempts[key]
-	if e.Number <= a.number {
+	if e.Number <= a.Number {
 		return
 	}
-	if n := len(a.shares); n == 0 || a.shares[n-1].day != l.today {
-		a.shares = append(a.shares, share{day: l.today})
+	if n := len(a.Shares); n == 0 || a.Shares[n-1].Day != l.today {
+		a.Shares = append(a.Shares, share{Day: l.today})
 	}
 	rest := e.Total
-	for i, s := range a.shares {
+	for i, s := range a.Shares {
 		used := rest
-		if i < len(a.shares)-1 {
-			used = combine(rest, s.used, func(x, y int64) int64 { return min(x, y) })
+		if i < len(a.Shares)-1 {
+			used = combine(rest, s.Used, func(x, y int64) int64 { return min(x, y) })
 		}
-		if l.days[s.day] == nil {
-			l.days[s.day] = map[string]events.Usage{}
+		if l.days[s.Day] == nil {
+			l.days[s.Day] = map[string]events.Usage{}
 		}
 		for _, seat := range [...]string{e.Handle, ""} {
-			l.days[s.day][seat] = add(excess(l.days[s.day][seat], s.used), used)
+			l.days[s.Day][seat] = add(excess(l.days[s.Day][seat], s.Used), used)
 		}
-		a.shares[i].used, rest = used, excess(rest, used)
+		a.Shares[i].Used, rest = used, excess(rest, used)
 	}
-	l.attempts[key] = attempt{e.Number, a.shares}
+	l.attempts[key] = attempt{e.Number, a.Shares}
 	if e.Session != "" {
-		others := slices.DeleteFunc(l.sessions[e.Handle], func(s session) bool { return s.id == e.Session })
+		others := slices.DeleteFunc(l.sessions[e.Handle], func(s session) bool { return s.ID == e.Session })
 		l.sessions[e.Handle] = slices.Insert(others[:min(len(others), maxSessions-1)], 0, session{e.Session, e.SessionTotal})
 	}
 }
@@ -104,8 +104,8 @@ func (l *Ledger) charge(e events.UsageCharged) {
 // Session returns the totals that an agent last reported for one of its sessions.
 func (l *Ledger) Session(seat, id string) events.Usage {
 	for _, s := range l.sessions[seat] {
-		if s.id == id {
-			return s.total
+		if s.ID == id {
+			return s.Total
 		}
 	}
 	return events.Usage{}

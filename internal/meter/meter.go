@@ -30,6 +30,9 @@ const (
 
 // Meter is one node's meter.
 type Meter struct {
+	// Snapshot, if set before Run, names a file that spares the next start from reading all of USAGE.
+	Snapshot string
+
 	store   broker.Store
 	shell   *commands.Shell
 	company func() (company.Company, bool)
@@ -51,7 +54,9 @@ type view struct {
 	zone     string    // the company's, when the fold began
 	created  time.Time // of the stream
 	position uint64
-	current  bool // it has reached the end, and is following
+	stored   time.Time // of the record at position
+	saved    uint64    // the position of the snapshot
+	current  bool      // it has reached the end, and is following
 }
 
 // brokerClock extrapolates the broker's time with the monotonic clock. The node's wall clock decides nothing.
@@ -78,6 +83,7 @@ func (m *Meter) Run(ctx context.Context) error {
 	var writer sync.WaitGroup
 	defer writer.Wait()
 	writer.Go(func() { m.outbox.run(ctx) })
+	writer.Go(func() { m.keepSnapshots(ctx) })
 	for pauses := retry.Backoff(retryPause, maxPause); ctx.Err() == nil; {
 		err := m.follow(ctx)
 		m.update(func(v *view) {
@@ -108,15 +114,15 @@ func (m *Meter) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var from uint64
 	c, _ := m.company()
-	m.update(func(v *view) {
-		if v.Ledger == nil || v.zone != c.Timezone || !v.created.Equal(info.CreatedAt) {
-			*v = view{Ledger: budget.NewLedger(c.Location()), zone: c.Timezone, created: info.CreatedAt}
-		}
-		from, m.restart = v.position+1, cancel
-	})
-	return m.store.Stream(events.StreamUsage).Follow(ctx, from, nil, m.apply)
+	m.mu.Lock()
+	start := m.view // only this goroutine advances it
+	m.mu.Unlock()
+	if start.Ledger == nil || start.zone != c.Timezone || !start.created.Equal(info.CreatedAt) {
+		start = m.firstView(ctx, c, info.CreatedAt)
+	}
+	m.update(func(v *view) { *v, m.restart = start, cancel })
+	return m.store.Stream(events.StreamUsage).Follow(ctx, start.position+1, nil, m.apply)
 }
 
 func (m *Meter) apply(batch []events.Message, caughtUp bool) (err error) {
@@ -133,7 +139,7 @@ func (m *Meter) apply(batch []events.Message, caughtUp bool) (err error) {
 					charged[e.Handle] = true
 				}
 			}
-			v.position = msg.Seq
+			v.position, v.stored = msg.Seq, msg.At
 		}
 		v.current = v.current || caughtUp
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -188,9 +189,10 @@ func BenchmarkCharges(b *testing.B) {
 			}
 		}
 		c, _ := company.Parse("company.yaml", []byte(document))
-		boot := func(b *testing.B) (m rig, stop func()) {
+		boot := func(b *testing.B, snapshot string) (m rig, stop func()) {
 			ctx, cancel := context.WithTimeout(b.Context(), 10*time.Minute)
 			m.Meter = meter.New(store, shell, func() (company.Company, bool) { return c, true }, slog.New(slog.DiscardHandler))
+			m.Snapshot = snapshot
 			var running sync.WaitGroup
 			running.Go(func() { _ = m.Run(ctx) })
 			for m.Admit(ctx, "desk") != nil { // until it has read the stream
@@ -200,7 +202,10 @@ func BenchmarkCharges(b *testing.B) {
 			}
 			return m, func() { cancel(); running.Wait() }
 		}
-		m, stop := boot(b)
+		snapshot := filepath.Join(b.TempDir(), "usage")
+		_, stop := boot(b, snapshot)
+		stop()
+		m, stop := boot(b, snapshot)
 		b.Cleanup(stop)
 		b.Run(fmt.Sprint("check/", charges), func(b *testing.B) {
 			for b.Loop() {
@@ -214,11 +219,13 @@ func BenchmarkCharges(b *testing.B) {
 				m.used(b)
 			}
 		})
-		b.Run(fmt.Sprint("start/", charges), func(b *testing.B) {
-			for b.Loop() {
-				_, stop := boot(b)
-				stop()
-			}
-		})
+		for name, file := range map[string]string{"start/": "", "restart/": snapshot} {
+			b.Run(fmt.Sprint(name, charges), func(b *testing.B) {
+				for b.Loop() {
+					_, stop := boot(b, file)
+					stop()
+				}
+			})
+		}
 	}
 }
