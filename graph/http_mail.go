@@ -164,10 +164,7 @@ func (a *api) findCompletion(r *http.Request) (c projections.Completion, found b
 	if err = errors.Join(err, token("handle", handle), line("id", id, events.MaxMailID)); err != nil {
 		return c, false, err
 	}
-	err = a.deps.Views.View(ctx, func(reader projections.Reader) (err error) {
-		c, found, err = readWork(reader, handle, id, q.follow)
-		return err
-	})
+	c, found, err = a.deps.readWork(ctx, a.deps.Views.View, handle, id, q.follow)
 	if found { // also of a seat that has since been removed
 		return c, true, nil
 	}

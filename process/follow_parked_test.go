@@ -37,3 +37,27 @@ func TestFollowEndsAtParkedMail(t *testing.T) {
 		d.api(get, "", `200 .*re: yes`)
 	})
 }
+
+func TestFollowEndsAtParkedFirstMail(t *testing.T) {
+	atFrontDesk(t, "", func(_ *testing.T, d *frontDesk) {
+		const post, get = "POST /seats/support/mail?wait=50s&follow=true", "GET /seats/support/completions/m"
+		const failed = `200 .*"node":"n1".*"outcome":"failed".*the mail was parked: over_budget`
+		d.api(post, `{"text":"overspend"}`, failed, "Idempotency-Key", "m")
+		d.api(get+"?follow=true", "", failed)
+		d.api(get, "", `404`)
+		d.api(post, `{"text":"slow"}`, `200 .*re: slow`, "Idempotency-Key", "m") // the parked copy does not decide
+	})
+}
+
+func TestFollowEndsAtAStuckJob(t *testing.T) {
+	atFrontDesk(t, "", func(_ *testing.T, d *frontDesk) {
+		const get = "GET /seats/support/completions/q?follow=true&wait=50s"
+		d.api("POST /seats/support/mail?wait=5s&follow=true", `{"text":"ask ada"}`, `202`, "Idempotency-Key", "q")
+		d.decide(`answerJob(id: %q, text: "overspend")`)
+		id := d.api(get, "", `200 .*"outcome":"failed".*tenure job retry (job-\w+)`)[1]
+		d.graphql(`{lastCompletion(handle: "support", eventId: "q") {why}}`, "is stuck")
+		d.failOver()
+		d.graphql(`mutation {retryJob(id: "`+id+`") {... on Refused {message}}}`, `:{}`)
+		d.api(get, "", `200 .*re: overspend`)
+	})
+}

@@ -109,7 +109,7 @@ func (d *frontDesk) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 		calls.Call(ctx, "1", "send", []byte(`{"to":"store","data":1}`))
 	case verb == "fail" && req.Epoch == 1:
 		return turn.Reply{}, errors.New("the agent fails")
-	case verb == "overspend":
+	case verb == "overspend", data.Reply == "overspend" && req.Epoch == 1:
 		return turn.Reply{}, &meter.NoRoomError{Why: "exhausted", Exhausted: true, Retry: 10 * time.Second}
 	case verb == "panic":
 		panic("the agent panics")
@@ -295,4 +295,28 @@ func BenchmarkSendOverHTTP(b *testing.B) {
 	}
 	b.ReportMetric(float64(b.N*callers*each)/plain.Seconds(), "plain/s")
 	b.ReportMetric(float64(b.N*callers*each)/graphql.Seconds(), "graphql/s")
+}
+
+// BenchmarkIdleSchedules measures a whole idle node of 400 seats, without schedules and with 10,000 that are not due.
+func BenchmarkIdleSchedules(b *testing.B) {
+	const seats = 400
+	for _, each := range []int{0, 25} {
+		b.Run(fmt.Sprint(seats*each), func(b *testing.B) {
+			var schedules []byte
+			for i := range each {
+				schedules = fmt.Appendf(schedules, "{name: s%d, cron: '%[1]d 9 29 2 *'},", i)
+			}
+			doc := []byte("company: {name: Acme, timezone: Europe/Berlin}\nroles:\n")
+			for i := range seats {
+				doc = fmt.Appendf(doc, "  - {handle: s%d, runner: {echo: {}}, schedules: [%s]}\n", i, schedules)
+			}
+			awaitShares(b, time.Minute, []*hosted{hostNode(b, defaultNode(b), doc)}, seats)
+			<-time.After(3 * time.Second) // for the rest of the start
+			before := cpuTime(b)
+			for b.Loop() {
+				<-time.After(time.Second)
+			}
+			b.ReportMetric(100*float64(cpuTime(b)-before)/float64(b.Elapsed()), "%core")
+		})
+	}
 }
