@@ -1,6 +1,7 @@
 package aggregates
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -89,6 +90,8 @@ type SettleMail struct {
 	At    time.Time // the same, for people
 	// Interrupted, with Free, says that the seat has to wait. With Cut that is counted, and with Why it is a failure.
 	Interrupted, Cut bool
+	// Undelivered makes Why the newest failure even if no attempt runs. Nak is empty if the reply's mail is settled.
+	Undelivered bool
 }
 
 // HoldMail keeps messages for later, without an attempt, behind a run of the seat
@@ -244,11 +247,16 @@ func decideAttempt(body events.CursorBody, cmd AttemptMail) ([]events.Event, err
 // settled removes messages from what is open. done: a turn completed on them.
 func settled(s events.CursorSnapshot, seqs []uint64, done bool) events.CursorSnapshot {
 	s.Open, s.Tried = slices.Clone(s.Open), slices.Clone(s.Tried)
+	ran := false
 	for _, seq := range seqs {
 		if i, ok := find(s.Open, seq); ok {
+			ran = ran || s.Open[i].Attempts > 0
 			s.Open = slices.Delete(s.Open, i, i+1)
 			s.Tried = forget(s.Tried, seq)
 		}
+	}
+	if !ran && slices.Contains(s.Failed.Seqs, 0) { // a skipped copy of its mail must not hide that a post failed
+		return s
 	}
 	if done && !slices.ContainsFunc(s.Failed.Seqs, func(seq uint64) bool { _, open := find(s.Open, seq); return open }) {
 		s.Failed = events.FailedAttempt{}
@@ -260,7 +268,7 @@ func settled(s events.CursorSnapshot, seqs []uint64, done bool) events.CursorSna
 func decideSettle(body events.CursorBody, cmd SettleMail, ahead bool) ([]events.Event, error) {
 	read, open, before := body.Read, len(body.Open), body.Open
 	body = see(body, cmd.Seen, cmd.Ack)
-	changed := ahead || body.Read != read
+	changed := ahead || body.Read != read || cmd.Undelivered
 	body.CursorSnapshot = settled(body.CursorSnapshot, cmd.Ack, cmd.Done)
 	var failed []uint64
 	for _, seq := range slices.Compact(slices.Sorted(slices.Values(cmd.Nak))) {
@@ -286,6 +294,8 @@ func decideSettle(body events.CursorBody, cmd SettleMail, ahead bool) ([]events.
 	}
 	if len(failed) > 0 {
 		body.Failed = failure(body.Open, failed, cmd)
+	} else if cmd.Undelivered {
+		body.Failed = failure(body.Open, []uint64{cmp.Or(cmd.Nak...)}, cmd)
 	}
 	if len(body.Open) > MaxOpenMail {
 		return nil, &FullError{body.Handle, open}

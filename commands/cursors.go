@@ -83,7 +83,7 @@ type Settlement struct {
 	Why  string   // of Nak, for people
 	Seen []uint64 // read on the way to those, and still open
 
-	Interrupted, Cut bool // see aggregates.SettleMail
+	Interrupted, Cut, Undelivered bool // see aggregates.SettleMail
 }
 
 // Settle records how messages ended, and those that the cursor settled ahead of the log.
@@ -96,7 +96,7 @@ func (c *Cursors) Settle(ctx context.Context, m *Mailbox, e Settlement) error {
 	_, _, err = c.write(ctx, m, aggregates.SettleMail{
 		Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner, Mail: mail,
 		Ack: e.Ack, Done: e.Done, Nak: e.Nak, Free: e.Free, Seen: e.Seen, Why: e.Why, At: time.Now().UTC(),
-		Interrupted: e.Interrupted, Cut: e.Cut,
+		Interrupted: e.Interrupted, Cut: e.Cut, Undelivered: e.Undelivered,
 	})
 	return err
 }

@@ -68,7 +68,7 @@ type Tried struct {
 
 // FailedAttempt is an attempt that failed. Its Why is longer than that of a Tried.
 type FailedAttempt struct {
-	Seqs    []uint64  `json:"seqs"`    // of the messages, ascending
+	Seqs    []uint64  `json:"seqs"`    // of the messages, ascending; 0 stands for settled mail
 	Attempt int       `json:"attempt"` // its number; the highest, if the messages were tried unequally often
 	Why     string    `json:"why,omitempty"`
 	At      time.Time `json:"at,omitzero"` // when it was written down, for people

@@ -66,8 +66,9 @@ func lastErrorOf(c model.InboxCursor, seq uint64, seat *model.Seat) *model.LastE
 	if seq == 0 {
 		seq = f.Seqs[0]
 	}
-	position := model.Position(seq)
-	out.MailSequence = &position
+	if seq > 0 {
+		out.MailSequence = new(model.Position(seq))
+	}
 	open, is := aggregates.OpenMail(c.Open, seq)
 	switch {
 	case !is:

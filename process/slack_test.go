@@ -199,3 +199,26 @@ func TestSeatAtACapFailsOnlyOnceItsMailIsParked(t *testing.T) {
 		d.expectPosts("C1", thread, slackApology)
 	})
 }
+
+func TestPostsWithoutAnAttemptSetTheLastError(t *testing.T) {
+	atFrontDesk(t, "", func(_ *testing.T, d *frontDesk) {
+		const lastError = `{seat(handle: "support") {lastError {state why mailSequence}}}`
+		d.slack.Inject("chat.postMessage", "C1", slacktest.Refuse("not_in_channel"))
+		d.expectPosts("C1", d.mention("U1", "C1", "", "ask ada"))
+		d.graphql(lastError, `"SETTLED".*not_in_channel","mailSequence":null`)
+
+		d.slack.Inject("chat.postMessage", "C1", slacktest.Refuse("is_archived"))
+		d.decide(`answerJob(id: %q, text: "yes")`)
+		d.Advance(5 * time.Second)
+		d.failOver()
+		d.graphql(lastError, "is_archived")
+
+		d.slack.Inject("chat.postMessage", "C2", slacktest.Refuse("channel_not_found"))
+		d.notify("C2", d.slack.Say(t.Context(), "U1", "C2", "", "overspend"), "app_mention") // it is parked, with an apology
+		d.Advance(time.Minute)
+		d.graphql(lastError, `channel_not_found","mailSequence":"`)
+
+		d.expectPosts("C3", d.mention("U1", "C3", "", "hi"), "re: hi")
+		d.graphql(lastError, `"NONE"`)
+	})
+}

@@ -112,7 +112,9 @@ func (b *mailbox) state(holder string, now time.Time) boxState {
 			s.Due = earlier(s.Due, due)
 		}
 	}
-	if p := b.nextPost(); p != nil {
+	if b.jobFailure.Load() != nil {
+		s.Post = now
+	} else if p := b.nextPost(); p != nil {
 		s.Post = p.due
 	}
 	return s

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
@@ -23,6 +24,16 @@ type post struct {
 type outbox struct {
 	posts   []*post
 	blocked map[uint64]*post // the posts' own mail, and later mail of their conversations
+
+	jobFailure atomic.Pointer[string] // why a job's post was given up, until the cursor has that
+}
+
+// Undelivered makes the failure of a job's post the seat's last error. It does not block.
+func (x *Inboxes) Undelivered(handle string, failed error) {
+	if b := x.of(handle); b != nil {
+		b.main.jobFailure.Store(new(failed.Error()))
+		poke(b.wake)
+	}
 }
 
 // posts reports whether the completion of the mail is to be delivered.
@@ -69,6 +80,13 @@ func (o *outbox) nextPost() *post {
 
 // deliver tries the post that is due first, and settles its mail unless it is to be retried.
 func (b *mailbox) deliver(ctx context.Context) disposition {
+	if why := b.jobFailure.Load(); why != nil {
+		v := b.worker.record(ctx, b.m, commands.Settlement{Why: *why, Undelivered: true}, acked)
+		if v == acked {
+			b.jobFailure.CompareAndSwap(why, nil)
+		}
+		return v
+	}
 	w, p := b.worker, b.nextPost()
 	retry, failed := w.Deliver(ctx, p.Delivery)
 	if failed == nil && !retry.IsZero() {
@@ -77,7 +95,7 @@ func (b *mailbox) deliver(ctx context.Context) disposition {
 	}
 	v := acked
 	if failed != nil { // the cursor keeps it as the seat's last error
-		v = w.record(ctx, b.m, commands.Settlement{Nak: p.seqs, Why: failed.Error()}, acked)
+		v = w.record(ctx, b.m, commands.Settlement{Nak: p.seqs, Why: failed.Error(), Undelivered: true}, acked)
 	}
 	if v == acked {
 		v = w.record(ctx, b.m, commands.Settlement{Ack: p.seqs, Done: failed == nil && p.Completion.Outcome == events.OutcomeDone}, acked)

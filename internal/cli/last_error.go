@@ -58,6 +58,9 @@ func whyOf(e client.LastError) string {
 }
 
 func failedAttempt(e client.LastError) string {
+	if e.Mail == nil {
+		return "a job's post"
+	}
 	text := "an attempt"
 	if e.Attempt != nil {
 		text = fmt.Sprintf("attempt %d", *e.Attempt)

@@ -213,6 +213,9 @@ func (d *Deps) post(ctx context.Context, t commands.Tenure, j job.Record, e job.
 	}
 	for {
 		again, failed := d.Worker.Deliver(ctx, delivery)
+		if failed != nil && d.Undelivered != nil {
+			d.Undelivered(j.Handle, failed)
+		}
 		if failed != nil || again.IsZero() || !retry.Sleep(ctx, time.Until(again)) {
 			return context.Cause(ctx)
 		}

@@ -45,6 +45,8 @@ type Deps struct {
 	Changed func(handle string)
 	Log     *slog.Logger
 
+	// Undelivered, if not nil, is told of a post that was given up. It must not block.
+	Undelivered func(handle string, failed error)
 	// Launched, if not nil, is called before a launch starts.
 	Launched func(ctx context.Context, t commands.Tenure, j job.Record)
 	// Exited, if not nil, is called at least once with the usage that a launch reports.
