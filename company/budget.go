@@ -13,9 +13,12 @@ import (
 
 // Budgets returns the caps of each seat, and those of the company under "".
 func (c Company) Budgets() map[string][]budget.Cap {
-	caps := map[string][]budget.Cap{"": c.Budget}
-	for _, r := range c.AgentSeats() {
-		caps[r.Handle] = r.Budget
+	caps := make(map[string][]budget.Cap, len(c.Roles)+1)
+	caps[""] = c.Budget
+	for i := range c.Roles { // AgentSeats would copy every role
+		if r := &c.Roles[i]; r.Kind == Agent {
+			caps[r.Handle] = r.Budget
+		}
 	}
 	return caps
 }

@@ -43,38 +43,45 @@ func (l *Ledger) Answer(q Query, caps map[string][]Cap, now time.Time) ([]Statem
 	if q.At != nil {
 		at = *q.At
 	}
-	from, _ := q.Window.Bounds(at, l.zone)
+	from, until := q.Window.Bounds(at, l.zone)
 	if now.Sub(from) > events.UsageRetention {
 		return nil, ErrExpired
+	}
+	// Bounds is a search, and too slow to repeat for every seat.
+	statement := func(seat string, used events.Usage) Statement {
+		s := Statement{Seat: seat, From: from, Until: until, Used: used}
+		for _, c := range caps[seat] {
+			if c.Window == q.Window {
+				s.Gauges = append(s.Gauges, Gauge{Cap: c, Seat: seat, Used: c.Unit.Of(used), Until: until})
+			}
+		}
+		return s
 	}
 	if q.Series > 0 {
 		series := make([]Statement, q.Series)
 		for i := range slices.Backward(series) {
-			series[i] = l.statement(q.Seat, caps[q.Seat], q.Window, at)
-			at = series[i].From.Add(-time.Second)
+			from, until = q.Window.Bounds(at, l.zone)
+			series[i] = statement(q.Seat, l.Used(q.Seat, q.Window, at))
+			at = from.Add(-time.Second)
 		}
 		return series, nil
 	}
-	seats := map[string]bool{q.Seat: true}
-	if q.Seat == "" {
-		for seat := range caps {
-			seats[seat] = true
-		}
-		for day, next := q.Window.dates(dateOf(at, l.zone)); day < next; day++ {
-			for seat := range l.days[day] {
-				seats[seat] = true
-			}
+	if q.Seat != "" {
+		return []Statement{statement(q.Seat, l.Used(q.Seat, q.Window, at))}, nil
+	}
+	used := make(map[string]events.Usage, len(caps))
+	used[""] = events.Usage{}
+	for seat := range caps {
+		used[seat] = events.Usage{}
+	}
+	for day, next := q.Window.dates(dateOf(at, l.zone)); day < next; day++ {
+		for seat, u := range l.days[day] {
+			used[seat] = add(used[seat], u)
 		}
 	}
-	var all []Statement
-	for _, seat := range slices.Sorted(maps.Keys(seats)) {
-		all = append(all, l.statement(seat, caps[seat], q.Window, at))
+	all := make([]Statement, 0, len(used))
+	for _, seat := range slices.Sorted(maps.Keys(used)) {
+		all = append(all, statement(seat, used[seat]))
 	}
 	return all, nil
-}
-
-func (l *Ledger) statement(seat string, caps []Cap, w Window, at time.Time) Statement {
-	from, until := w.Bounds(at, l.zone)
-	gauges := slices.DeleteFunc(l.Gauges(seat, caps, at), func(g Gauge) bool { return g.Window != w })
-	return Statement{Seat: seat, From: from, Until: until, Used: l.Used(seat, w, at), Gauges: gauges}
 }
