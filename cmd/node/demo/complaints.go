@@ -33,7 +33,8 @@ func requestReprint(a *agent, task string) (string, error) {
 		return unlessTaskGone(err)
 	}
 	a.say("asks the owner to approve a reprint")
-	switch err := a.send("ops", "SUMMER SALE"); {
+	order := map[string]string{"text": "SUMMER SALE", "reason": "Free reprint: the poster arrived smudged"}
+	switch _, err := a.call("send", map[string]any{"to": "ops", "data": order}); {
 	case err == nil: // the role was edited, and needs no approval
 		return closeComplaint(a, task, "made")
 	case !strings.Contains(err.Error(), "approval required"):
