@@ -20,6 +20,9 @@ export interface Act {
 }
 
 const chosen = signal<Act | null>(null)
+/** The action that the node has just accepted. */
+export const accepted = signal<Act | null>(null)
+addEventListener('hashchange', () => (accepted.value = null))
 const roles: Role[] = ['READ', 'OPERATE', 'ADMIN']
 
 /** refusal says why the caller cannot do what needs that role; null when they can. */
@@ -58,7 +61,18 @@ async function operate(act: Act, option: string, reason: string, dryRun: boolean
   return done
 }
 
-export const Dialog = () => chosen.value && <Form act={chosen.value} />
+export const Dialog = () => <>{chosen.value && <Form act={chosen.value} />}<Confirmation /></>
+
+/** Confirmation says for a moment that an action was accepted, since what it acted on may have left the page. */
+function Confirmation(): ComponentChildren {
+  const act = accepted.value
+  useEffect(() => {
+    if (!act) return
+    const timer = setTimeout(() => (accepted.value = null), 4000)
+    return () => clearTimeout(timer)
+  }, [act])
+  return <div role="status">{act && !chosen.value && <p class="toast">Recorded: {act.name.toLowerCase()} {act.on}</p>}</div>
+}
 
 function Form({ act }: { act: Act }) {
   const box = useRef<HTMLDialogElement>(null)
@@ -96,6 +110,7 @@ function Form({ act }: { act: Act }) {
       if (done.__typename === 'Refused') fail(done.message!)
       else {
         close()
+        accepted.value = act
         act.done?.()
       }
     } catch (e) {
@@ -117,7 +132,7 @@ function Form({ act }: { act: Act }) {
         <label>Reason{act.optionalReason && ' (optional)'}, which the log keeps <input name="reason" required={!act.optionalReason} maxLength={500} autocomplete="off" /></label>
         {failed && <p class="warn" role="alert">{failed}</p>}
         <footer>
-          <button type="button" disabled={busy} onClick={close}>Cancel</button>
+          <button type="button" disabled={busy} onClick={close}>{act.name.startsWith('Cancel') ? 'Back' : 'Cancel'}</button>
           <button class={act.look === 'danger' ? 'do danger' : 'do'} disabled={!would?.dryRun || busy}>{act.name}</button>
         </footer>
       </form>

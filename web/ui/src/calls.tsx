@@ -64,7 +64,7 @@ export function Working({ handle, now }: { handle: string; now: number }) {
   const mail = got?.waitingMail?.edges.map((e) => e.node).filter((m) => m.state === 'RUNNING') ?? []
   const calls = got?.calls.edges.map((e) => e.node).filter((c) => c.eventIds.some((id) => mail.some((m) => m.id === id))) ?? []
   return (
-    <section class="working" aria-label="What it does now">
+    <section class="working" aria-label="What it does now" tabIndex={0}>
       <Unseen why={why ?? (got && got.waitingMail === undefined ? 'the log does not say which mail it works on' : null)} old={!!why && !!got} />
       {mail.map((m) => <p class="clip">Works on: {said(m.data)}{m.attempts > 1 && <span class="soft"> (turn {m.attempts})</span>}</p>)}
       {calls.length > 0 && (

@@ -10,10 +10,10 @@ import { link } from './place'
 import type { Conversation, ParkedMail, WaitingMail } from './schema'
 import { newId, useSend } from './send'
 import { inOrder, isOpen, OpenMail, ParkedNote, type Timed, TurnPager, TurnView, useTurns } from './turn'
-import { clock } from './words'
+import { clock, excerpt, isJobResult } from './words'
 
 const conversations = gql`query($handle: ID!, $after: String) {
-  conversations(handle: $handle, first: 6, after: $after) { asOf { position } edges { node { key people ended } } pageInfo { hasNextPage endCursor } }
+  conversations(handle: $handle, first: 6, after: $after) { asOf { position } edges { node { key people ended asked } } pageInfo { hasNextPage endCursor } }
 }`
 const inbox = gql`query($handle: ID!) {
   waitingMail(handle: $handle, first: 50) { edges { node { position id from conversation at state data lastError { why attempt } } } pageInfo { hasNextPage } }
@@ -27,11 +27,11 @@ export function Chat({ handle }: { handle: string }): JSX.Element {
       <Messages handle={handle} conversation={conversation} />
       <div class="picker">
         <a class="all" href={link('seat', { handle })} aria-current={!conversation}>All messages</a>
-        <List<Conversation> title="Conversations" none="It remembers no conversation." query={conversations} variables={{ handle }} every={3000}>
+        <List<Conversation> title="Conversations" none="No conversations" query={conversations} variables={{ handle }} every={3000}>
           {(c) => (
             <li key={c.key}>
               <a href={link('seat', { handle, conversation: c.key })} aria-current={c.key === conversation}>
-                <span class="ellipsis">{c.key}</span>
+                <span class="ellipsis" title={c.key}>{titleOf(c)}</span>
                 <small class="ellipsis">{[c.ended && clock(c.ended, {}), ...c.people].filter(Boolean).join(', ')}</small>
               </a>
             </li>
@@ -40,6 +40,12 @@ export function Chat({ handle }: { handle: string }): JSX.Element {
       </div>
     </div>
   )
+}
+
+/** titleOf prefers the latest message to a key that was generated. */
+function titleOf({ key, asked }: Conversation): string {
+  if (!/^(console-[\da-f]{8}|(job-)?[\da-f]{32,})$/.test(key)) return key
+  return isJobResult(asked) ? 'Result of a job' : excerpt(asked.replace(/^question: /, '')).trim() || key
 }
 
 interface Props { handle: string; conversation: string | null }

@@ -42,7 +42,7 @@ export function Column({ id, title, state, ill, health, live, held, all = held.l
     <section class={`column ${tint(id || null)} ${health ?? ''}`} aria-label={`${title}: ${count(all, 'seat')}, ${state}`}>
       <header>
         <h2>{title}</h2>
-        <span class="number">{all.toLocaleString('en')}</span>
+        <span class="number">{count(all, 'seat')}</span>
         <p class={ill ? 'warn' : ''}>{state}</p>
         {children}
       </header>

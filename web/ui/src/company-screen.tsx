@@ -1,4 +1,5 @@
-import { useState } from 'preact/hooks'
+import type { JSX } from 'preact'
+import { useMemo, useState } from 'preact/hooks'
 import { refusal, Refusal } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
@@ -20,7 +21,7 @@ type Listed = Pick<CompanyRevision, 'revision' | 'seatCount' | 'appliedAt' | 'ac
 export function CompanyScreen() {
   const inForce = newest.value
   const chosen = Number(place.value.query.get('revision')) || inForce
-  if (!chosen) return <p class="calm">No company was applied yet. Apply one with `tenure company apply`.</p>
+  if (!chosen) return <p class="calm">No company was applied yet. Apply one with <code>tenure company apply</code>.</p>
   return (
     <div class="halves">
       <Document revision={chosen} inForce={inForce} />
@@ -70,12 +71,17 @@ function Document({ revision, inForce }: { revision: number; inForce: number | n
             <a href={link('company', { revision: String(revision) })} aria-current={compared ? undefined : 'true'}>Document</a>
             <a href={link('company', { revision: String(revision), show: 'changes' })} aria-current={compared ? 'true' : undefined}>Changes</a>
           </nav>
-          {!compared && <pre tabIndex={0} aria-label="Document">{company.document}</pre>}
+          {!compared && <Source text={company.document} />}
           {compared && (revision === 1 ? <p class="soft">This is the first revision.</p> : <Changed from={revision - 1} to={company.document} />)}
         </>
       )}
     </section>
   )
+}
+
+/** Source splits a document into blocks of 200 lines, so that the browser lays out only those on screen. */
+function Source({ text }: { text: string }): JSX.Element {
+  return useMemo(() => <pre class="source" tabIndex={0} aria-label="Document">{text.match(/(?:[^\n]*\n|[^\n]+){1,200}/g)?.map((block) => <span>{block}</span>)}</pre>, [text])
 }
 
 function Changed({ from, to }: { from: number; to: string }) {

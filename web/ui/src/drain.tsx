@@ -1,6 +1,8 @@
 // What a person can do with a node, and how far a drain is.
 import { effect, signal } from '@preact/signals'
 import { type Act, Button } from './act'
+import { useAnswer } from './answer'
+import { gql } from './api'
 import { nodeOf, nodes, seats, type Seat } from './fleet'
 import { link } from './place'
 import type { Node } from './schema'
@@ -54,9 +56,17 @@ export function Drain({ node, now }: { node: Node; now: number }) {
   return (
     <p role="status">
       {gone}
-      {first && <>, waiting for <a class="link" href={link('seat', { handle: first.handle })}>{first.handle}</a>{first.working && ': a turn runs'}{first.handoff && `, ${span(now - began(first))}`}</>}
+      {first && <>, waiting for <a class="link" href={link('seat', { handle: first.handle })}>{first.handle}</a><TurnInProgress handle={first.handle} />{first.handoff && `, ${span(now - began(first))}`}</>}
     </p>
   )
 }
 
 const began = (s: Seat) => (s.handoff ? Date.parse(s.handoff.startedAt) : Infinity)
+
+const working = gql`query($handle: ID!) { seat(handle: $handle) { working } }`
+
+/** TurnInProgress polls, because no event tells that a turn began or ended. */
+function TurnInProgress({ handle }: { handle: string }): string | null {
+  const { got, why } = useAnswer<{ seat: { working: boolean | null } | null }>(working, { handle }, 2000)
+  return !why && got?.seat?.working ? ': turn in progress' : null
+}

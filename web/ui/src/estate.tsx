@@ -10,6 +10,7 @@ import { count, excerpt } from './words'
 
 const probe = gql`query { paths(first: 1) { lag } }`
 const searching = gql`query($query: String!, $kind: String) { search(query: $query, kind: $kind, limit: 30) { hits { kind id excerpt by } } }`
+const titled = gql`query($id: ID!) { task(id: $id) { title } }`
 
 /** Estate shows its children if the company has an estate, and says when the copy that answers is behind. */
 export function Estate({ children }: { children: ComponentChildren }): ComponentChildren {
@@ -24,6 +25,12 @@ export const author = (by: string): string => by.replace(/^seat:/, '').replace(/
 
 export const recordLink = (kind: string, id: string): string => (kind === 'task' ? link('tasks', { id }) : link('pages', { [kind]: id }))
 
+/** TaskLink names a task by its id until its title is known. */
+export function TaskLink({ id }: { id: string }): JSX.Element {
+  const { got } = useAnswer<{ task: { title: string } | null }>(titled, { id })
+  return <a class="link" href={recordLink('task', id)}>{got?.task?.title ?? id}</a>
+}
+
 export function Hits({ query, kind }: { query: string; kind?: 'task' }): JSX.Element {
   const { got, why } = useAnswer<{ search: SearchResult }>(searching, { query, kind })
   return (
@@ -33,8 +40,11 @@ export function Hits({ query, kind }: { query: string; kind?: 'task' }): JSX.Ele
         <ul class="entries">
           {got.search.hits.map((hit) => (
             <li class="entry">
-              <p class="line"><a class="link" href={recordLink(hit.kind, hit.id)}>{hit.id}</a><span class="meta">{author(hit.by)}<Badge status={['plain', hit.kind]} /></span></p>
-              <p class="clip">{excerpt(hit.excerpt)}</p>
+              <p class="line">
+                {hit.kind === 'task' ? <TaskLink id={hit.id} /> : <a class="link" href={recordLink(hit.kind, hit.id)}>{hit.id}</a>}
+                <span class="meta">{author(hit.by)}<Badge status={['plain', hit.kind]} /></span>
+              </p>
+              <p class="clip soft">{excerpt(hit.excerpt)}</p>
             </li>
           ))}
         </ul>

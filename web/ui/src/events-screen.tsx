@@ -3,6 +3,7 @@ import { useAnswer } from './answer'
 import { gql } from './api'
 import { tint } from './colour'
 import { type Filter, type Told, save, useEvents } from './events'
+import { Filter as Field } from './filters'
 import { nodeOf } from './fleet'
 import { Unseen } from './list'
 import { link, moment, note, place } from './place'
@@ -49,20 +50,19 @@ const types = ['seat-claimed', 'seat-released', 'seat-fenced', 'seat-established
 function Filters({ filter }: { filter: Filter }) {
   const { query } = place.value
   const [saved, tell] = useState<string | null>(null)
-  const field = (name: string) => ({ value: query.get(name) ?? '', onChange: (e: { currentTarget: HTMLInputElement }) => note(name, e.currentTarget.value.trim()) })
   const time = (name: string) => ({ type: 'datetime-local' as const, value: local(query.get(name), 16), onChange: (e: { currentTarget: HTMLInputElement }) => note(name, e.currentTarget.value && new Date(e.currentTarget.value).toISOString()) })
   const keep = () => save(filter, (n) => tell(`${count(n, 'event')} read`)).then(() => tell(null), (e) => tell(e.message))
   return (
     <search class="row">
-      <label>Seat <input {...field('handle')} /></label>
-      <label>Node <input {...field('node')} /></label>
-      <label>Type <input list="types" {...field('type')} /></label>
+      <label>Seat <Field name="handle" /></label>
+      <label>Node <Field name="node" /></label>
+      <label>Type <Field name="type" list="types" /></label>
       <datalist id="types">{types.map((t) => <option value={t} />)}</datalist>
       <label>From <input {...time('from')} /></label>
       <label>To <input {...time('to')} /></label>
       <span>
         <button onClick={keep}>Save as a file</button> {saved && <span role="status">{saved}</span>}
-        {query.size > 0 && <a class="link" href={link('events')}>Show all</a>}
+        {Object.keys(filter).length > 0 && <a class="link" href={link('events')}>Show all</a>}
       </span>
     </search>
   )
@@ -100,7 +100,7 @@ function Row({ e, chosen }: { e: Told; chosen: boolean }) {
     <li class={chosen ? 'chosen' : ''}>
       <time dateTime={e.at}>{clock(e.at)}</time>
       <a class="type" href={link('events', { ...Object.fromEntries(place.value.query), event: e.position })}>{e.type}</a>
-      <span class="of">{e.handle && <a href={link('seat', { handle: e.handle })}>{e.handle}</a>}</span>
+      <span class="of">{e.handle ? <a href={link('seat', { handle: e.handle })}>{e.handle}</a> : e.type.startsWith('worker-') && e.subject.split('.').at(-2)}</span>
       {node && <span class={`chip ${tint(node)}`}>{node}</span>}
       <span class="soft">{[e.epoch && `epoch ${e.epoch}`, e.actor && `by ${e.actor}`].filter(Boolean).join(', ')}{e.reason && `: ${e.reason}`}</span>
     </li>

@@ -4,7 +4,7 @@ import { ask, follow, gql } from './api'
 import { pause, turned } from './fleet'
 import type { Event, PageInfo } from './schema'
 
-export type Told = Pick<Event, 'position' | 'type' | 'handle' | 'at' | 'source' | 'epoch' | 'actor' | 'reason'>
+export type Told = Pick<Event, 'position' | 'type' | 'subject' | 'handle' | 'at' | 'source' | 'epoch' | 'actor' | 'reason'>
 export interface Filter {
   handle?: string
   node?: string
@@ -13,7 +13,7 @@ export interface Filter {
   to?: object
 }
 
-const fields = `cursor node { position type handle at source epoch actor reason }`
+const fields = `cursor node { position type subject handle at source epoch actor reason }`
 const history = gql`query($filter: EventFilter, $first: Int, $after: String) {
   events(filter: $filter, first: $first, after: $after) { asOf { cursor } edges { ${fields} } pageInfo { hasNextPage endCursor } }
 }`

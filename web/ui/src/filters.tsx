@@ -1,6 +1,6 @@
 // Form fields whose values live in the page's address.
 import type { JSX } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { note, place } from './place'
 
 export const param = (name: string): string | null => place.value.query.get(name) || null
@@ -20,14 +20,14 @@ export function Choice({ name, label, options }: { name: string; label: string; 
 }
 
 /** Filter applies its text on Enter, on leaving, and when it is cleared. Unless it is free text, it is a handle. */
-export function Filter({ name, label, free }: { name: string; label: string; free?: boolean }): JSX.Element {
+export function Filter({ name, label, free, list }: { name: string; label?: string; free?: boolean; list?: string }): JSX.Element {
   const applied = param(name) ?? ''
   const [text, setText] = useState(applied)
-  useEffect(() => setText(applied), [applied])
+  useLayoutEffect(() => setText(applied), [applied])
   const apply = (value: string): void => note(name, free ? value.trim() : value.trim().replace(/^@/, '').toLowerCase())
   const type = (value: string): void => {
     setText(value)
     if (!value) apply('')
   }
-  return <input type="search" aria-label={label} placeholder={label} value={text} onInput={(e) => type(e.currentTarget.value)} onChange={(e) => apply(e.currentTarget.value)} />
+  return <input type="search" list={list} aria-label={label} placeholder={label} value={text} onInput={(e) => type(e.currentTarget.value)} onChange={(e) => apply(e.currentTarget.value)} />
 }

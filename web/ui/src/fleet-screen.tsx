@@ -1,3 +1,4 @@
+import { computed } from '@preact/signals'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { Refusal } from './act'
 import { Column, healthOf, mostCells, stateOf } from './column'
@@ -14,8 +15,10 @@ export function FleetScreen({ now }: { now: number }) {
   return when ? <FleetThen when={when} /> : <FleetNow now={now} />
 }
 
+const byNode = computed(() => Map.groupBy([...seats.value.values()].filter((s) => s.owner || s.state !== 'REMOVED'), (s) => nodeOf(s.owner) ?? ''))
+
 function FleetNow({ now }: { now: number }) {
-  const held = Map.groupBy([...seats.value.values()].filter((s) => s.owner || s.state !== 'REMOVED'), (s) => nodeOf(s.owner) ?? '')
+  const held = byNode.value
   const present = new Set(nodes.value.map((n) => n.id))
   const away = [...held.keys()].filter((id) => id && !present.has(id)).sort()
   const dark = held.get('') ?? []
@@ -64,7 +67,7 @@ function useMoves() {
 
 /** Needs lists what a person has to look at, or says that there is nothing. */
 export function Needs({ now }: { now: number }) {
-  const needs = [...ofSight(), ...ofNodes(now), ...ofSeats(), ...ofLimits(), ...ofIntegrations(), ...ofMail(now)]
+  const needs = [...ofSight(), ...ofNodes(now), ...ofSeats.value, ...ofLimits(), ...ofIntegrations(), ...ofMail(now)]
   if (needs.length > 0) {
     return (
       <section class="needs" aria-label="Needs a person">
@@ -84,14 +87,12 @@ export function Needs({ now }: { now: number }) {
 
 type Need = [who: string, what: string, where: string]
 
-const holds = (node: string) => [...seats.value.values()].some((s) => nodeOf(s.owner) === node)
-
 const ofSight = (): Need[] => blind.value ? [[asOf.value!.answeredBy, 'cannot see the log, so more may need you than this list says. Check that most of the nodes that keep the log run.', link('timeline')]] : []
 
 function ofNodes(now: number): Need[] {
   return nodes.value.flatMap((n): Need[] => {
     const where = link('timeline', { find: n.id })
-    if (n.state === 'LAPSED') return [[n.id, `is dead or cut off from the log. ${holds(n.id) ? 'Other nodes are taking its seats.' : 'Its seats run elsewhere; start it again when you can.'}`, where]]
+    if (n.state === 'LAPSED') return [[n.id, `is dead or cut off from the log. ${byNode.value.has(n.id) ? 'Other nodes are taking its seats.' : 'Its seats run elsewhere; start it again when you can.'}`, where]]
     if (n.silence) return [[n.id, `has been silent for ${span(now - Date.parse(n.silence.since))}. Unless it answers, its seats move in ${span(Date.parse(n.silence.seatsMoveAt) - now)}.`, where]]
     if (n.state === 'WITHDRAWN') return [[n.id, 'cannot run seats and has given them back. Its log says why.', where]]
     if (n.companyRevision !== null && revision.value !== null && n.companyRevision < revision.value) return [[n.id, `is at revision ${n.companyRevision} of the company; ${revision.value} is in force.`, where]]
@@ -99,15 +100,14 @@ function ofNodes(now: number): Need[] {
   })
 }
 
-function ofSeats(): Need[] {
-  return [...seats.value.values()].flatMap((s): Need[] => {
-    const where = link('seat', { handle: s.handle })
-    if (s.state === 'UNPLACEABLE') return [[s.handle, 'has no node that may run it. Start one that fits its placement, or change the placement.', where]]
-    if (s.startError !== null) return [[s.handle, `could not be started: ${s.startError.slice(0, 200)}.`, where]]
-    if (s.unprovenSeconds !== null) return [[s.handle, `cannot be torn down, for ${span(1000 * s.unprovenSeconds)} now${s.unprovenWhy ? ': ' + s.unprovenWhy : '.'}`, where]]
-    return []
-  })
+function problemOf(s: Seat): string | null {
+  if (s.state === 'UNPLACEABLE') return 'has no node that may run it. Start one that fits its placement, or change the placement.'
+  if (s.startError !== null) return `could not be started: ${s.startError.slice(0, 200)}.`
+  if (s.unprovenSeconds !== null) return `cannot be torn down, for ${span(1000 * s.unprovenSeconds)} now${s.unprovenWhy ? ': ' + s.unprovenWhy : '.'}`
+  return null
 }
+
+const ofSeats = computed(() => [...seats.value.values()].filter(problemOf).map((s): Need => [s.handle, problemOf(s)!, link('seat', { handle: s.handle })]))
 
 function ofLimits(): Need[] {
   return limits.value.map(({ seats: [handle], why }): Need => [handle ?? 'The company', `reached a limit: ${why}.`, handle ? link('seat', { handle }) : link('company', {})])

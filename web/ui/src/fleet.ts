@@ -5,7 +5,7 @@ import { lookForNeeds } from './needs'
 import { pages } from './pages'
 import type { AsOf, Caller, Event, Fleet, Node, Seat as FullSeat } from './schema'
 
-export type Seat = Pick<FullSeat, 'handle' | 'title' | 'state' | 'owner' | 'since' | 'paused' | 'startError' | 'unprovenSeconds' | 'unprovenWhy' | 'working'> & {
+export type Seat = Pick<FullSeat, 'handle' | 'title' | 'state' | 'owner' | 'since' | 'paused' | 'startError' | 'unprovenSeconds' | 'unprovenWhy'> & {
   handoff: { to: string | null; startedAt: string } | null
 }
 
@@ -29,7 +29,7 @@ export const ended = computed(() => {
 /** shown is the newest moment that the page knows of. */
 export const shown = (now = Date.now()) => ended.value ?? lost.value ?? now
 
-const seatFields = `handle title state owner since paused startError unprovenSeconds unprovenWhy working handoff { to startedAt }`
+const seatFields = `handle title state owner since paused startError unprovenSeconds unprovenWhy handoff { to startedAt }`
 
 const looking = gql`query {
   asOf { answeredBy position cursor copy lag asOf }

@@ -110,7 +110,7 @@ function Seats(): JSX.Element {
         {(seat) => (
           <li key={seat.handle} class="entry brief">
             <SeatLink handle={seat.handle} />
-            <span class="soft ellipsis">{seat.working ? <CurrentMail handle={seat.handle} /> : seat.startError ?? seat.budgetWait ?? seat.lastError.why ?? seat.title}</span>
+            <span class="soft ellipsis">{seat.working ? <CurrentMail handle={seat.handle} /> : seat.startError ?? seat.budgetWait ?? seat.lastError.why?.replace(/^.*? failed: /, '') ?? seat.title}</span>
             <Badge status={activityOf(seat, why ? undefined : got?.jobs)} />
           </li>
         )}

@@ -1,7 +1,7 @@
 // One job, wherever it is shown, with the decisions that it waits for.
 import type { ComponentChildren, JSX } from 'preact'
-import { useState } from 'preact/hooks'
-import { type Act, Button, refusal } from './act'
+import { useEffect, useState } from 'preact/hooks'
+import { accepted, type Act, Button, refusal } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Arguments } from './arguments'
@@ -18,6 +18,15 @@ const one = gql`query($id: ID!) { job(id: $id) { ${fields} } }`
 const about = gql`query($id: ID!) { job(id: $id) { kind to tool brief question } }`
 const result = gql`query($id: ID!) { job(id: $id) { result } }`
 const log = gql`query($id: ID!) { jobLog(id: $id) }`
+const waiting = gql`query { jobs(states: [WAITING, STUCK], first: 1) { totalCount } }`
+
+/** WaitingCount tells how many jobs wait for a person. It asks rarely, because the node reads all jobs to answer. */
+export function WaitingCount(): ComponentChildren {
+  const { got, why, again } = useAnswer<{ jobs: { totalCount: number | null } }>(waiting, {}, 15_000)
+  useEffect(() => { if (accepted.value) again() }, [accepted.value])
+  if (!got?.jobs.totalCount) return null
+  return <span class="badge count">{why ? '?' : got.jobs.totalCount}<span class="unseen"> waiting</span></span>
+}
 
 interface ListProps { title: string; none: string; first: number; states?: JobState[]; handle?: string | null }
 
@@ -66,8 +75,10 @@ function statusOf(job: Job): Status {
   return job.end === 'COMPLETED' && job.outcome ? outcomes[job.outcome] : ['plain', job.end === 'SEAT_REMOVED' ? 'seat removed' : 'cancelled']
 }
 
+/** JobCard shows what a person decides on as written: Markdown can hide text, as in the title of a link. */
 function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; standalone?: boolean }): JSX.Element {
-  const what = { APPROVAL: <>asks to call <code>{job.tool}</code></>, QUESTION: 'has a question', SANDBOX: 'started a sandbox job' }[job.kind]
+  const asks = job.state === 'WAITING' ? 'asks' : 'asked'
+  const what = { APPROVAL: <>{asks} to call <code>{job.tool}</code></>, QUESTION: `${asks} a question`, SANDBOX: 'started a sandbox job' }[job.kind]
   const running = job.state === 'RUNNING'
   return (
     <div class="job">
@@ -86,7 +97,7 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
           {job.ended && <span>took {took(Date.parse(job.ended) - Date.parse(job.created))}</span>}
           {job.node && <span>on {job.node}</span>}
           {job.exitCode !== null && <span>exit code {job.exitCode}</span>}
-          {job.by && <span>decided by {job.by}</span>}
+          {job.by && <span>{job.outcome === 'ANSWERED' ? 'answered' : 'decided'} by {job.by}</span>}
           {standalone && <ThreadLink chain={job.chain} handle={job.handle} />}
         </p>
       </Decisions>

@@ -70,7 +70,7 @@ function Searched({ none }: { none: boolean }) {
       {!ended && !why && <p class="soft" role="status">Searching the mailboxes, {read.toLocaleString('en')} so far</p>}
       {!ended && why && <p class="warn" role="status">Only {count(read, 'mailbox', 'mailboxes')} could be searched: {why}. The page tries again.</p>}
       {ended && <Unseen why={why} old />}
-      {ended && none && !why && <p class="soft">No mail is set aside.</p>}
+      {ended && none && !why && <p class="empty">No mail is set aside.</p>}
     </>
   )
 }

@@ -8,6 +8,7 @@ import { EventsScreen } from './events-screen'
 import { asOf, blind, ended, lost, run, shown, signedIn } from './fleet'
 import { FleetScreen } from './fleet-screen'
 import { HomeScreen } from './home-screen'
+import { WaitingCount } from './job'
 import { JobsScreen } from './jobs-screen'
 import { MailScreen } from './mail-screen'
 import { PagesScreen } from './pages-screen'
@@ -35,6 +36,8 @@ effect(() => {
   if (ended.value && place.value.screen === 'home') place.value = { ...place.value, screen: 'fleet' }
 })
 
+effect(() => { document.title = `${screens[place.value.screen][0]} · Tenure` })
+
 const refused = signal<string | null>(null)
 
 function Page() {
@@ -47,7 +50,7 @@ function Page() {
         <a class="name" href={link('home')}>Tenure</a>
         <nav aria-label="Screens">
           {(ended.value ? [fleetMenu] : [workMenu, fleetMenu]).map((menu) => (
-            <div>{menu.map((id) => <a href={link(id)} aria-current={id === here ? 'page' : undefined}>{screens[id][0]}</a>)}</div>
+            <div>{menu.map((id) => <a href={link(id)} aria-current={id === here ? 'page' : undefined}>{screens[id][0]}{id === 'home' && id !== here && asOf.value && !lost.value && <WaitingCount />}</a>)}</div>
           ))}
         </nav>
         <Sight />

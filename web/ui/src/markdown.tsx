@@ -34,7 +34,7 @@ function element(t: MarkedToken, depth: number): ComponentChildren {
     case 'text': return inner ?? t.text.replace(/&(amp|lt|gt|quot|nbsp);/g, (_, name: string) => entities[name])
     case 'escape': return t.text
     case 'paragraph': return <p dir="auto">{inner}</p>
-    case 'heading': return <p dir="auto"><strong>{inner}</strong></p> // a message must not pass for a section of the page
+    case 'heading': return <p dir="auto" class={`heading-${t.depth}`}><strong>{inner}</strong></p> // a message must not pass for a section of the page
     case 'strong': return <strong>{inner}</strong>
     case 'em': return <em>{inner}</em>
     case 'del': return <del>{inner}</del>

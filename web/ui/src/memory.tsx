@@ -1,13 +1,15 @@
+import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge } from './badge'
 import { seats } from './fleet'
 import { Entry, List, More, Unseen } from './list'
+import { Markdown } from './markdown'
 import { link, moment, note, place } from './place'
 import type { MemoryContent, MemoryKind, MemoryRow } from './schema'
 import { Now, When } from './when'
-import { clock, count } from './words'
+import { clock, count, isJobResult } from './words'
 
 const row = `id kind position replaces at epoch source who trust scope from text content {
   __typename
@@ -36,12 +38,14 @@ export function Memory({ handle }: { handle: string }) {
   const [conversation, words, id] = [query.get('conversation'), query.get('words'), query.get('row')]
   const at = moment(query.get('when'))
   const variables = { handle, kinds: kind && [kind], at }
+  const searches = words && !id
   const show = (r: MemoryRow, weak?: boolean) => <Row key={r.id} r={r} weak={weak} handle={handle} />
   return (
     <>
       <Filters kind={kind} words={words} />
-      {conversation && <p>Only one conversation: {conversation} <button class="small" onClick={() => note('conversation', null)}>Show all</button></p>}
-      {query.get('when') && <p>As it was {at?.position ? `at position ${at.position} of its memory` : `on ${new Date(at!.time!).toLocaleString()}`} <Now /></p>}
+      {searches && (at || conversation) && <p>A search covers all conversations, as they are now.</p>}
+      {!searches && conversation && <p>Only one conversation: {conversation} <button class="small" onClick={() => note('conversation', null)}>Show all</button></p>}
+      {!searches && at && <p>As it was {at.position ? `at position ${at.position} of its memory` : `on ${new Date(at.time!).toLocaleString()}`} <Now /></p>}
       {id ? <One handle={handle} id={id} at={at} show={show} />
         : words ? <Found handle={handle} words={words} kinds={variables.kinds} show={show} />
         : <List<MemoryRow> title="Memory" none="It remembers nothing of that." query={listing} variables={{ ...variables, conversation }} every={at ? 0 : 5000}>{(r) => show(r)}</List>}
@@ -64,7 +68,7 @@ function Filters({ kind, words }: { kind: string | null; words: string | null })
   )
 }
 
-type Shown = (r: MemoryRow, weak?: boolean) => preact.ComponentChildren
+type Shown = (r: MemoryRow, weak?: boolean) => ComponentChildren
 
 function One({ handle, id, at, show }: { handle: string; id: string; at: object | null; show: Shown }) {
   const { got, why } = useAnswer<{ memoryRow: MemoryRow | null }>(one, { handle, id, at })
@@ -93,14 +97,15 @@ function Found({ handle, words, kinds, show }: { handle: string; words: string; 
 function origin(r: MemoryRow): string {
   const wrote = { TURN: 'in a turn', REFLECTION: 'looking back on a turn', LEARNING: 'merged from other entries', PERSON: 'written by a person', IMPORT: 'imported' }[r.source]
   const trust = { OWN: 'its own experience', TOLD: r.who ? `told by ${r.who}` : 'somebody told it', OUTSIDE: r.who ? `read at ${r.who}` : 'read outside' }[r.trust]
-  return `${trust}, ${wrote}${r.scope ? `, only for ${r.scope}` : ''}`
+  return `${trust}, ${wrote}`
 }
 
 function Row({ r, handle, weak }: { r: MemoryRow; handle: string; weak?: boolean }) {
   const c = r.content
+  const tags = [r.scope && `only for ${r.scope.replace(':', ' ')}`, weak && 'weak match']
   const here = (query: Record<string, string>) => link('seat', { handle, part: 'memory', ...query })
   return (
-    <Entry what={<Content r={r} c={c} />} acts={weak && <Badge status={['plain', 'weak match']} />} about={<>{r.at && `${clock(r.at)}, `}{origin(r)}</>}>
+    <Entry what={<Content r={r} c={c} />} about={<>{r.at && `${clock(r.at)}, `}{origin(r)} {tags.map((tag) => tag && <><Badge status={['plain', tag]} /> </>)}</>}>
       <More title="Where it comes from">
         {() => (
           <ul>
@@ -115,12 +120,21 @@ function Row({ r, handle, weak }: { r: MemoryRow; handle: string; weak?: boolean
   )
 }
 
+const Step = ({ label, children }: { label: string; children: ComponentChildren }): JSX.Element => <div class="step"><span class="soft">{label}</span> <div>{children}</div></div>
+
+/** Received folds the result of a job, and sets an answer apart from the question that it quotes. */
+function Received({ text }: { text: string }): JSX.Element {
+  if (isJobResult(text)) return <More title="The result of a job">{() => <pre tabIndex={0}>{text}</pre>}</More>
+  const [, question, reply] = text.match(/^question: (.*)\nreply(?:\.text)?: ([^]*)$/) ?? []
+  return reply ? <><blockquote class="soft">{question}</blockquote><p class="verbatim">{reply}</p></> : <p class="verbatim">{text}</p>
+}
+
 /** Ending tells a reply from the question or the job with which a turn paused. */
 function Ending({ text, tools }: { text: string; tools: string[] }) {
-  if (/^job: job-\w+$/.test(text)) return <p class="soft">It suspended on a job.</p>
+  if (/^job: job-\w+$/.test(text)) return <Step label="Suspended">until a job ends</Step>
   const [line, to] = text.match(/^asked\.to: (.*)$/m) ?? text.match(/\n(.+)$/) ?? ['', ''] // older builds wrote no keys
-  if (!tools.includes('ask') || !(text.startsWith('asked.') || seats.value.has(to))) return <p><span class="soft">Answered:</span> {text}</p>
-  return <p><span class="soft">It asked {to}:</span> {text.replace(line, '').replace('asked.question: ', '').trim()}</p>
+  if (!tools.includes('ask') || !(text.startsWith('asked.') || seats.value.has(to))) return <Step label="Answered"><Markdown text={text} /></Step>
+  return <Step label={`Asked ${to}`}><Markdown text={text.replace(line, '').replace('asked.question: ', '').trim()} /></Step>
 }
 
 function Content({ r, c }: { r: MemoryRow; c: MemoryContent }) {
@@ -128,9 +142,9 @@ function Content({ r, c }: { r: MemoryRow; c: MemoryContent }) {
     case 'Episode':
       return (
         <>
-          {c.asked && <p><span class="soft">Asked:</span> {c.asked}</p>}
+          {c.asked && <Step label="Received"><Received text={c.asked} /></Step>}
           {c.answered && <Ending text={c.answered} tools={c.tools} />}
-          {c.account && <p>{c.account}</p>}
+          {c.account && <Step label="Summary"><p>{c.account}</p></Step>}
           {c.outcome !== 'done' && <p class="warn">The turn {c.outcome === 'failed' ? 'failed' : 'was stopped'}{c.why && `: ${c.why}`}</p>}
         </>
       )

@@ -5,6 +5,7 @@ import { author, Estate, Hits, recordLink } from './estate'
 import { Filter, param } from './filters'
 import { List, Unseen } from './list'
 import { Markdown } from './markdown'
+import { nodesOf, type Page as Listing } from './pages'
 import type { File, Page, Path } from './schema'
 import { clock, count } from './words'
 
@@ -15,21 +16,32 @@ const queries = {
 }
 
 export function PagesScreen(): JSX.Element {
-  const kind = param('file') ? 'file' : 'page'
-  const [path, query] = [param(kind), param('search')]
   return (
     <div class="sheet wide">
       <div class="toolbar"><h2>Pages</h2><Filter name="search" label="Search" free /></div>
-      <Estate>
-        <div class="library">
-          {query ? <Hits query={query} /> : path && <Reader kind={kind} path={path} />}
-          <div class="picker">
-            <List<Path> title="Pages and files" none="Nobody has written a page yet." query={listing} variables={{}} every={5000}>
-              {(p) => <li key={p.kind + p.path}><a href={recordLink(p.kind, p.path)} aria-current={!query && p.kind === kind && p.path === path}>{p.path} {p.kind === 'file' && <small>file</small>}</a></li>}
-            </List>
-          </div>
-        </div>
-      </Estate>
+      <Estate><Library /></Estate>
+    </div>
+  )
+}
+
+/** Library opens the first page unless the address names one. */
+function Library(): JSX.Element {
+  const { got, why } = useAnswer<{ paths: Listing<Path> }>(listing, {}, 5000)
+  if (!got) return why ? <Unseen why={why} /> : <p class="soft">Loading</p>
+  const kind = param('file') ? 'file' : 'page'
+  const [path, query] = [param(kind) ?? nodesOf(got.paths).find((p) => p.kind === 'page')?.path, param('search')]
+  if (!path && !query && got.paths.edges.length === 0) {
+    return <p class="empty">Nobody has written a page yet. Pages hold what all seats should know. Add one with <code>tenure page put policy.md --file policy.md</code></p>
+  }
+  return (
+    <div class="library">
+      {query ? <Hits query={query} /> : path && <Reader kind={kind} path={path} />}
+      <div class="picker">
+        <h3 class="meta">All pages and files</h3>
+        <List<Path> title="Pages and files" none="None" query={listing} variables={{}} every={5000}>
+          {(p) => <li key={p.kind + p.path}><a href={recordLink(p.kind, p.path)} aria-current={!query && p.kind === kind && p.path === path}>{p.path} {p.kind === 'file' && <small>file</small>}</a></li>}
+        </List>
+      </div>
     </div>
   )
 }
@@ -41,7 +53,7 @@ function Reader({ kind, path }: { kind: keyof typeof queries; path: string }): J
   return (
     <article class="card">
       <Unseen why={why} old />
-      <div class="toolbar"><h3>{path}</h3><p class="meta">version {record.version} by {author(record.by)}, {clock(record.at)}</p></div>
+      <header class="line meta"><span class="handle">{path}</span><span>version {record.version} by {author(record.by)}, {clock(record.at)}</span></header>
       {'text' in record ? <Markdown text={record.text} /> : <p>{count(record.size, 'byte')}. To download it, run <code>tenure file get {path}</code></p>}
     </article>
   )

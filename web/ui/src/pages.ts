@@ -3,7 +3,7 @@ import type { PageInfo } from './schema'
 
 export type Page<T> = { edges: { node: T }[]; pageInfo: Pick<PageInfo, 'hasNextPage' | 'endCursor'> }
 
-const [usual, least] = [250, 10] // entries of a page
+const [usual, least] = [500, 10] // entries of a page
 
 /**
  * pages reads a list to its end, a page at a time. The query has $first and $after, and the list as its only field.

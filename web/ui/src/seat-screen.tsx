@@ -18,15 +18,16 @@ const looking = gql`query($handle: ID!) {
     handle title state owner epoch since paused pause { by reason since } working unprovenSeconds unprovenWhy startError budgetWait
     lastError { state why at attempt nextAttempt } handoff { id step from to } silence { seatsMoveAt }
   }
-  explainPlacement(handle: $handle) { verdict why eligible }
   sagas(kind: HANDOFF, handle: $handle, open: false, first: 1) { edges { node { from to reason outcome cause endedAt darkFor } } }
 }`
+// The explanation reads every seat of the company, so the page does not wait for it.
+const explaining = gql`query($handle: ID!) { explainPlacement(handle: $handle) { verdict why eligible } }`
 const waiting = gql`query($handle: ID!, $after: String) {
   waitingMail(handle: $handle, first: 20, after: $after) {
     edges { node { position type conversation source at state attempts data undecodable } } pageInfo { hasNextPage endCursor }
   }
 }`
-type Seen = { seat?: Seat | null; explainPlacement: PlacementExplanation | null; sagas: { edges: { node: Saga }[] } | null }
+type Seen = { seat?: Seat | null; sagas: { edges: { node: Saga }[] } | null }
 
 const parts: Record<string, [title: string, part: (props: { handle: string; now: number }) => JSX.Element]> = {
   chat: ['Chat', Chat],
@@ -39,32 +40,32 @@ export function SeatScreen({ now }: { now: number }) {
   const { query } = place.value
   const handle = query.get('handle') ?? ''
   const { got, why } = useAnswer<Seen>(looking, { handle }, 3000, handle)
+  const placement = useAnswer<{ explainPlacement: PlacementExplanation | null }>(explaining, { handle }, 5000, handle)
+  const placed = placement.why ? null : placement.got?.explainPlacement ?? null
   if (!got) return why ? <Unseen why={why} /> : <p class="calm">Loading</p>
-  const { seat, explainPlacement: placed } = got
+  const { seat } = got
   if (seat === undefined) return <Unseen why="the node does not know how the seat is" />
   if (!seat) return <p class="calm">The log has never named a seat “{handle}”.</p>
   const chosen = Object.keys(parts).find((id) => id === query.get('part')) ?? 'chat'
   const [, Part] = parts[chosen]
-  const working = seat.working && <Working handle={handle} now={now} /> // below the chat, which it would push around
   return (
     <article class="seat">
       <header class="title">
         <h2>{seat.handle}</h2>
         <span class="soft">{seat.title}</span>
-        <div class="acts">{actsOn(seat, placed).map((act) => <Button key={act.name} act={act} />)}</div>
+        <div class="acts">{actsOn(seat, placed).map((act) => <Button key={act.name} act={act} off={!!act.choice && !placement.got && !placement.why} />)}</div>
       </header>
       <Refusal />
       <Unseen why={why} old />
-      <State seat={seat} placed={placed} />
+      <State seat={seat} placement={placed?.why ?? (placement.why ? 'not known just now' : 'loading')} />
       {got.sagas?.edges.map(({ node: m }) => seat.since && m.endedAt && Date.parse(m.endedAt) >= Date.parse(seat.since) && !seat.handoff && <LastMove move={m} at={clock(m.endedAt)} />)}
-      {chosen !== 'chat' && working}
+      {seat.working && <Working handle={handle} now={now} />}
       {seat.budgetWait && <p class="warn">It starts no turn: {seat.budgetWait}.</p>}
       <LastError e={seat.lastError} now={now} />
       <nav class="parts" aria-label="About this seat">
         {Object.entries(parts).map(([id, [title]]) => <a href={link('seat', { handle, part: id })} aria-current={id === chosen ? 'true' : undefined}>{title}</a>)}
       </nav>
       <Part key={handle} handle={handle} now={now} />
-      {chosen === 'chat' && working}
     </article>
   )
 }
@@ -87,7 +88,7 @@ function actsOn(seat: Seat, placed: PlacementExplanation | null): Act[] {
   ]
 }
 
-function State({ seat, placed }: { seat: Seat; placed: PlacementExplanation | null }) {
+function State({ seat, placement }: { seat: Seat; placement: string }) {
   const node = nodeOf(seat.owner)
   return (
     <>
@@ -95,7 +96,7 @@ function State({ seat, placed }: { seat: Seat; placed: PlacementExplanation | nu
         {node ? <>Held by <b class={`chip ${tint(node)}`}>{node}</b> in epoch {seat.epoch}{seat.since && <>, since {clock(seat.since)}</>}. </> : 'It has no holder. '}
         {doing(seat)} <a class="link" href={link('timeline', { find: seat.handle })}>Who held it before</a>
       </p>
-      {placed && <p class="soft">Placement: {placed.why}.</p>}
+      <p class="meta">Placement: {placement}.</p>
       {seat.startError && <p class="warn">It could not be started: {seat.startError}</p>}
       {seat.pause && <p>Paused by {seat.pause.by}{seat.pause.since && ` at ${clock(seat.pause.since)}`}: {seat.pause.reason}</p>}
       {seat.handoff && <p role="status">On its way from {seat.handoff.from} to {seat.handoff.to}: {seat.handoff.step}.</p>}
@@ -113,7 +114,7 @@ const causes: Record<string, string> = {
 function LastMove({ move: m, at }: { move: Saga; at: string }) {
   const why = { drain: `${m.from} was drained`, rebalance: 'the shares of the nodes had changed', move: 'a person asked for it' }[m.reason ?? ''] ?? m.reason
   if (m.outcome !== 'COMPLETED') return <p>It was to move from {m.from} to {m.to} because {why}. The move was given up at {at}{m.cause && `: ${causes[m.cause] ?? m.cause}`}.</p>
-  return <p class="soft">It moved from {m.from} to {m.to} at {at} because {why}{m.darkFor && `, and was without a node for ${took(1000 * seconds(m.darkFor))}`}.</p>
+  return <p class="meta">It moved from {m.from} to {m.to} at {at} because {why}{m.darkFor && `, and was without a node for ${took(1000 * seconds(m.darkFor))}`}.</p>
 }
 
 function doing(s: Seat): string {
@@ -129,7 +130,7 @@ function LastError({ e, now }: { e: Seat['lastError']; now: number }) {
   if (e.state === 'UNKNOWN') return <p class="soft">Whether its last turn failed is not known just now.</p>
   return (
     <section>
-      <h3>Why its last turn failed</h3>
+      <h3 class="bad">Why its last turn failed</h3>
       <pre>{e.why ?? 'It is not known.'}</pre>
       <p class="soft">
         {e.at && `${span(now - Date.parse(e.at))} ago, attempt ${e.attempt}. `}

@@ -55,7 +55,7 @@ export function Send() {
   return (
     <form class="send" onSubmit={go}>
       <fieldset disabled={!!off || busy}>
-        <label>To <input name="to" list="seats" required autocomplete="off" value={to} onInput={(e) => choose(e.currentTarget.value.trim())} /></label>
+        <label>To <input name="to" list="seats" required autocomplete="off" value={to} onInput={(e) => choose(e.currentTarget.value.trim().toLowerCase())} /></label>
         <datalist id="seats">{offered.map((s) => <option value={s.handle}>{s.title}</option>)}</datalist>
         <label>Conversation, if any <input name="conversation" autocomplete="off" maxLength={200} /></label>
         <label class="across">Message <textarea name="text" rows={4} required /></label>

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge } from './badge'
-import { author, Estate, Hits, recordLink } from './estate'
+import { author, Estate, Hits, recordLink, TaskLink } from './estate'
 import { Filter, param } from './filters'
 import { List, Unseen } from './list'
 import { Markdown } from './markdown'
@@ -27,7 +27,7 @@ export function TasksScreen(): JSX.Element {
       <div class="toolbar"><h2>Tasks</h2>{!query && <><Filter name="owner" label="Owner" /><Filter name="label" label="Label" /></>}<Filter name="search" label="Search" free /></div>
       <Estate>
         {query ? <Hits query={query} kind="task" /> : (
-          <div class="board tasks">
+          <div class="tasks">
             {Object.entries(states).map(([state, title]) => (
               <div>
                 <h3>{title}</h3>
@@ -62,10 +62,10 @@ function TaskPage({ id }: { id: string }): JSX.Element {
     <article class="stack">
       <Unseen why={why} old />
       <div>
-        <div class="toolbar"><h2>{task.title}</h2><Badge status={[task.state === 'done' ? 'good' : 'plain', task.state]} /></div>
+        <div class="title"><h2>{task.title}</h2><Badge status={[task.state === 'done' ? 'good' : 'plain', task.state]} /></div>
         <Facts task={task} />
         <p class="meta"><span>{task.id}</span><span>changed by {author(task.by)}, {clock(task.at)}</span></p>
-        {task.needs.length > 0 && <p class="meta">Needs {task.needs.map((need) => <a class="link" href={recordLink('task', need)}>{need}</a>)}</p>}
+        {task.needs.length > 0 && <p class="meta">Needs {task.needs.map((need) => <TaskLink id={need} />)}</p>}
       </div>
       {task.text && <div class="card"><Markdown text={task.text} /></div>}
       {task.notes?.map((n) => <div class="message in"><p class="meta"><span class="handle">{author(n.by)}</span><time>{clock(n.at)}</time></p><Markdown text={n.text} /></div>)}

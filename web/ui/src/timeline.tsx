@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { tint } from './colour'
-import { nodeOf, nodes, seats, shown } from './fleet'
+import { complete, nodeOf, nodes, seats, shown } from './fleet'
 import { LaneRow, Legend } from './lane'
 import { Unseen } from './list'
 import { date, link, note, place } from './place'
@@ -44,9 +44,9 @@ export function Timeline() {
   const range = useRange()
   const { query } = place.value
   const find = query.get('find') ?? ''
-  const handles = [...seats.value.values()]
+  const handles = useMemo(() => [...seats.value.values()]
     .filter((s) => (s.owner || s.state !== 'REMOVED') && (s.handle.includes(find) || nodeOf(s.owner) === find))
-    .map((s) => s.handle).sort()
+    .map((s) => s.handle).sort(), [seats.value, find])
   const [seen, list] = useWindow(handles.length)
   const visible = handles.slice(seen.first, seen.last)
   const pinned = date(query.get('at'))
@@ -73,7 +73,7 @@ export function Timeline() {
           </div>
         </div>
       </Tracks>
-      {handles.length === 0 && <p class="calm">No seat or node matches “{find}”.</p>}
+      {handles.length === 0 && <p class="calm">{complete.value ? `No seat or node matches “${find}”.` : 'Loading'}</p>}
       <footer><Legend /><Proof /></footer>
     </section>
   )
@@ -88,7 +88,7 @@ function Bar({ live, find }: { live: boolean; find: string }) {
   }
   return (
     <div class="bar-of-tools">
-      <input type="search" placeholder="Seat or node" aria-label="Show only this seat or node" value={find} onInput={(e) => note('find', e.currentTarget.value.trim())} />
+      <input type="search" placeholder="Seat or node" aria-label="Show only this seat or node" value={find} onInput={(e) => note('find', e.currentTarget.value.trim().toLowerCase())} />
       <div role="group" aria-label="Range up to now">
         {spans.map(([name, ms]) => <button aria-pressed={live && long === ms} onClick={() => choose(ms)}>{name}</button>)}
       </div>
@@ -166,13 +166,17 @@ function Tracks({ range, moment, children }: { range: Range; moment: number | nu
 
 const steps = [1, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600, 43200, 86400, 172800].map((s) => 1000 * s)
 
+const windowWidth = signal(innerWidth)
+addEventListener('resize', () => (windowWidth.value = innerWidth))
+
 function Axis({ range }: { range: Range }) {
   const long = range.to - range.from
-  const room = Math.max(2, (innerWidth - 320) / 130)
+  const room = Math.max(2.1, (windowWidth.value - 320) / 130)
   const step = steps.find((s) => long / s <= room) ?? 7 * 1440 * minute
   const zone = new Date(range.from).getTimezoneOffset() * minute // days begin at midnight here
+  const last = range.to - 0.6 * long / room // a later label would be cut off
   const ticks = []
-  for (let at = Math.ceil((range.from - zone) / step) * step + zone; at < range.to; at += step) ticks.push(at)
+  for (let at = Math.ceil((range.from - zone) / step) * step + zone; at < last; at += step) ticks.push(at)
   return (
     <div class="axis" aria-hidden="true">
       {ticks.map((at) => <span key={at} style={{ left: `${(100 * (at - range.from)) / long}%` }}>{clock(at, step < minute ? undefined : {})}</span>)}
@@ -185,6 +189,6 @@ function Proof() {
   const all = [...lanes.value.values()]
   const tenures = all.reduce((n, l) => n + l.tenures.length, 0)
   const doubled = all.reduce((n, l) => n + l.tenures.filter((_, i) => overlaps(l.tenures, i)).length, 0)
-  if (doubled) return <p class="warn">{count(doubled, 'tenure')} of {tenures} began before the one before had ended. Run `tenure audit`.</p>
+  if (doubled) return <p class="bad">{count(doubled, 'tenure')} of {tenures} began before the one before had ended. Run <code>tenure audit</code>.</p>
   return <p>{count(tenures, 'tenure')} checked.{tenures > 0 && ' No seat had two holders.'}</p>
 }

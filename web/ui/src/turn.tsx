@@ -103,6 +103,11 @@ function Tools({ memory: { calls, tools } }: { memory: TurnMemory }): ComponentC
   )
 }
 
+function costOf({ began, tokens, usd, completion: c }: Turn, detailed?: boolean): string {
+  const time = began ? `${took(Math.max(0, Date.parse(c.at) - Date.parse(began)))} ` : ''
+  return [detailed && `${time}on ${c.node}`, tokens !== null && count(tokens, 'token'), detailed && usd !== null && dollars(usd)].filter(Boolean).join(' · ')
+}
+
 /** TurnView shows what a seat read, did and said. With quiet, the mail is on the page already. */
 export function TurnView({ turn, inThread, quiet }: { turn: Turn; inThread?: boolean; quiet?: boolean }): JSX.Element {
   const c = turn.completion
@@ -117,8 +122,7 @@ export function TurnView({ turn, inThread, quiet }: { turn: Turn; inThread?: boo
           <span><SeatLink handle={c.handle} />{question && <> asks <bdi>{question.to}</bdi></>}</span>
           {status && <Badge status={status} />}
           <time>{clock(c.at)}</time>
-          {inThread && <span>{turn.began && `${took(Math.max(0, Date.parse(c.at) - Date.parse(turn.began)))} `}on {c.node}</span>}
-          {turn.tokens !== null && <span>{count(turn.tokens, 'token')}{inThread && turn.usd !== null && `, ${dollars(turn.usd)}`}</span>}
+          {(inThread || turn.tokens !== null) && <span class="cost">{costOf(turn, inThread)}</span>}
           {!inThread && <ThreadLink chain={turn.chains[0]} handle={c.handle} />}
           {inThread && turn.chains[0] !== param('chain') && <span>continues in another <ThreadLink chain={turn.chains[0]} handle={c.handle} /></span>}
         </p>

@@ -90,6 +90,8 @@ function OneDay({ at }: { at: string }): JSX.Element {
 }
 
 function Seats({ rows: [, ...rows] }: { rows: Usage[] }): JSX.Element {
+  const charted = chosen('unit', units)
+  const most = Math.max(...rows.map((u) => u[charted])) || 1
   const cell = (u: Usage, unit: Unit): JSX.Element => {
     const cap = u.caps[unit]
     return <td><span class={toneOf(u[unit], cap)}>{used(u, unit)}</span>{cap !== null && <span class="soft"> of {amount(cap, unit)}</span>}</td>
@@ -97,9 +99,15 @@ function Seats({ rows: [, ...rows] }: { rows: Usage[] }): JSX.Element {
   return (
     <div class="card">
       <table class="figures" aria-label="Usage by seat">
-        <thead><tr><th>Seat</th>{Object.values(units).map((title) => <th>{title}</th>)}</tr></thead>
+        <thead><tr><th>Seat</th><td class="roomy share" />{Object.values(units).map((title) => <th>{title}</th>)}</tr></thead>
         <tbody>
-          {rows.map((u) => <tr><td><a class="handle" href={link('usage', { handle: u.handle!, unit: chosen('unit', units) })}>{u.handle}</a></td>{(Object.keys(units) as Unit[]).map((unit) => cell(u, unit))}</tr>)}
+          {rows.map((u) => (
+            <tr>
+              <td><a class="handle" href={link('usage', { handle: u.handle!, unit: charted })}>{u.handle}</a></td>
+              <td class="roomy share"><div class="meter" style={{ width: `${100 * u[charted] / most}%` }}><i class={toneOf(u[charted], u.caps[charted])} /></div></td>
+              {(Object.keys(units) as Unit[]).map((unit) => cell(u, unit))}
+            </tr>
+          ))}
         </tbody>
       </table>
       {rows.length === maxSeats && <p class="meta">These are the {maxSeats} seats that are nearest to a cap or used most. Find others by name.</p>}

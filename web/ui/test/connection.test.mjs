@@ -1,7 +1,7 @@
 // Signing in, and a node that does not answer. These tests mostly wait, so they run beside the others.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { accessible, patience, start } from './fleet.mjs'
+import { accessible, go, patience, start } from './fleet.mjs'
 
 let fleet
 
@@ -57,6 +57,7 @@ test('mail that cannot be seen is not taken for none', async () => {
   await page.getByRole('link', { name: 'Mail', exact: true }).click()
   await page.getByText(/^Only 0 mailboxes could be searched/).waitFor()
   assert.equal(await page.getByText('No mail is set aside').count(), 0)
+  await page.unrouteAll({ behavior: 'ignoreErrors' }) // closing the page fails a fetch that is under way
   await page.close()
 })
 
@@ -64,11 +65,11 @@ test('a connection that breaks turns the data old, and comes back', async () => 
   const page = await fleet.open({ bypassCSP: true })
   await page.context().setOffline(true)
   await page.getByText(/Not connected. This is from \d+ s ago/).waitFor()
-  assert.equal(await page.locator('main.old').count(), 1)
+  await page.locator('main.old').waitFor()
   await accessible(page, 'old data')
   await page.context().setOffline(false)
   await page.getByText('Live from').waitFor()
-  assert.equal(await page.locator('main.old').count(), 0)
+  await page.locator('main:not(.old)').waitFor()
   await page.close()
 })
 
@@ -76,8 +77,8 @@ test('a page without a subscription lists the seats ever less often', async () =
   const page = await fleet.open()
   await page.routeWebSocket(/graphql/, (ws) => ws.close())
   const listed = () => page.waitForRequest((r) => r.postData()?.includes('seats(first'))
+  const began = Date.now() // before the first request, so that a slow machine can only lengthen the time
   await Promise.all([listed(), page.reload()])
-  const began = Date.now()
   for (let i = 0; i < 4; i++) await listed() // after 0.5, 1, 2 and 4 s at least
   assert.ok(Date.now() - began > 5000, `five times within ${Date.now() - began} ms`)
   await page.close()
@@ -103,5 +104,17 @@ test('a node that is too busy to answer is asked again on the same connection', 
   await page.unrouteAll()
   await page.getByText('Live from').waitFor()
   assert.deepEqual(begun, [])
+  await page.close()
+})
+
+test('a filter keeps what is being typed while the page is redrawn', async () => {
+  const page = await fleet.open()
+  await page.clock.install()
+  await go(page, 'events')
+  await page.reload()
+  await page.getByLabel('Seat').fill('Wri')
+  await page.clock.runFor(2000)
+  await page.keyboard.type('ter\n')
+  await page.waitForURL(/handle=writer$/)
   await page.close()
 })

@@ -1,32 +1,63 @@
-// Measures how long each screen takes from a reload until it shows its data: node test/screens.bench.mjs [SEATS]
+// Measures how long each screen takes from a reload until it has drawn its data: node test/screens.bench.mjs [SEATS]
+// The last rows are what needs every seat, and fills in while the screens are in use. QUERIES=1 also times each query.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { go, start } from './fleet.mjs'
 
 const seats = Number(process.argv[2] ?? 10_000)
 const dir = mkdtempSync(tmpdir() + '/tenure-company-')
-const roles = Array.from({ length: seats }, (_, n) => ({ handle: `agent-${n}`, runner: { echo: {} } }))
-writeFileSync(dir + '/company.yaml', JSON.stringify({ company: { name: 'Northwind', budget: { usd: { month: 50 } } }, estate: {}, roles }))
+const schedule = `    schedules: [{name: report, cron: "0 ${(new Date().getUTCHours() + 12) % 24} * * *"}]\n`
+const roles = Array.from({ length: seats }, (_, n) => `  - handle: agent-${n}\n    title: Agent\n    runner: {echo: {}}\n${n % 10 ? '' : schedule}`)
+writeFileSync(dir + '/company.yaml', `company: {name: Northwind, timezone: Europe/Berlin, budget: {usd: {month: 50}}}\nestate: {}\nroles:\n${roles.join('')}`)
+
+/** drawn runs in the page, and resolves to the time of the first frame that has all the texts. */
+async function drawn(texts) {
+  while (!texts.every((text) => document.querySelector('main')?.textContent.includes(text))) {
+    if (performance.now() > 30_000) throw new Error(`${location.hash} does not show ${texts.join(', ')}`)
+    await new Promise(requestAnimationFrame)
+  }
+  await new Promise((done) => setTimeout(done)) // layout and paint come first
+  return Math.round(performance.now())
+}
+
 const fleet = await start('--company', dir + '/company.yaml')
 try {
   const page = await fleet.open()
-  await page.getByText(`${seats.toLocaleString('en')} seats run`).waitFor({ timeout: 600_000 })
+  const running = `${seats.toLocaleString('en')} seats run`
+  await page.getByText(running).waitFor({ timeout: 600_000 })
   for (let i = 0; i < 20; i++) fleet.tenure('send', 'agent-0', '--data', '{"text":"hello"}', '--wait')
   await go(page, 'seat?handle=agent-0')
   const thread = await page.getByRole('link', { name: 'Thread' }).first().getAttribute('href')
-  const screens = {
-    home: ['No approval', 'agent-1', 'of $50.00', 'Latest turnsagent-0'], 'seat?handle=agent-0': ['hello'], [thread.slice(1)]: ['hello'], jobs: ['No jobs'], tasks: ['None'], pages: ['Nobody has'],
-    usage: ['Cap $50.00'], fleet: ['agent-0'], timeline: ['agent-0'], mail: ['Send a message'], events: ['agent-'], company: ['agent-0'],
+  const rows = {
+    home: ['home', 'No approval', 'agent-1', 'of $50.00', 'Latest turnsagent-0', 'report'],
+    seat: ['seat?handle=agent-0', 'hello'],
+    thread: [thread, 'hello'],
+    jobs: ['jobs', 'No jobs'],
+    tasks: ['tasks', 'None'],
+    pages: ['pages', 'Nobody has'],
+    usage: ['usage', 'Cap $50.00'],
+    fleet: ['fleet', 'agent-0'],
+    timeline: ['timeline', 'No seat had two holders'],
+    mail: ['mail', 'Send a message'],
+    events: ['events', 'epoch'],
+    company: ['company', 'agent-0'],
+    'all seats': ['fleet', running],
+    'all alarms': ['home', 'No alarms'],
   }
-  for (const [hash, texts] of Object.entries(screens)) {
+  const queries = []
+  if (process.env.QUERIES) page.on('requestfinished', (r) => r.postData() && queries.push([r.postDataJSON().query.replace(/^[^{]*|\s+/g, ' ').slice(0, 70), r.timing().responseEnd]))
+  for (const [name, [hash, ...texts]] of Object.entries(rows)) {
     await go(page, hash)
     const times = []
     for (let i = 0; i < 3; i++) {
       await page.reload({ waitUntil: 'commit' })
-      const shown = await page.waitForFunction((all) => all.every((text) => document.querySelector('main')?.textContent.includes(text)) && performance.now(), texts)
-      times.push(Math.round(await shown.jsonValue()))
+      times.push(await page.evaluate(drawn, texts))
     }
-    console.log(hash.split('?')[0].padEnd(10), times.join(' '), 'ms')
+    console.log(name.padEnd(10), times.join(' '), 'ms')
+  }
+  for (const query of new Set(queries.map(([text]) => text))) {
+    const times = queries.filter(([text]) => text === query).map(([, ms]) => ms).sort((a, b) => a - b)
+    console.log(`${query.padEnd(70)} ${times.length} times, median ${Math.round(times[times.length >> 1])} ms`)
   }
 } finally {
   await fleet.stop()

@@ -14,7 +14,7 @@ const company = {
   servers: { shop: { command: [path('../../../examples/refund/shop.sh')] } },
   roles: [
     { handle: 'ada', title: 'Owner', kind: 'human' },
-    { handle: 'support', title: 'Customer support', runner, servers: ['shop'], supervisor: 'ada', approve: ['shop__refund'], budget: { tokens: { day: 100_000 } } },
+    { handle: 'support', title: 'Customer support', runner, servers: ['shop'], supervisor: 'ada', approve: ['shop__refund'], memory: { scope: 'conversation' }, budget: { tokens: { day: 100_000 } } },
     { handle: 'stock', title: 'Warehouse', runner },
     { handle: 'books', title: 'Bookkeeper', runner },
     { handle: 'buyer', title: 'Purchasing', runner },
@@ -40,6 +40,7 @@ after(async () => {
 const send = (seat, data, ...flags) => fleet.tenure('send', seat, '--data', JSON.stringify(data), ...flags)
 const region = (name) => page.getByRole('region', { name, exact: true })
 const see = (text, within = page.locator('main')) => within.getByText(text).first().waitFor()
+const reads = (locator, hasText) => locator.filter({ hasText }).waitFor()
 
 async function decide(within, name, inDialog) {
   await within.getByRole('button', { name, exact: true }).click()
@@ -64,11 +65,11 @@ test('a refund is approved on Home, and its thread shows all that the message ca
   fleet.tenure('send', 'report', '--data', '{}', '--wait')
   await go(page, 'seat?handle=support')
   await see('in epoch 2')
-  await go(page, 'home')
+  await page.getByRole('link', { name: /^Home ?1 waiting$/ }).click()
   await decide(region('Waiting for you'), 'Approve', (dialog) => see('"order": "A-17"', dialog))
   await region('Latest turns').getByRole('link', { name: 'Booked under' }).click()
   for (const text of [/^5 turns, 3 seats, .* tokens, at least \$0\.\d\d$/, 'approved and made', 'support restarted on', 'send to books']) await see(text)
-  assert.match(await page.getByRole('list', { name: 'Thread' }).innerText(), /chat:mia.*teapot.*asks stock.*until March.*shop__refund.*restarted.*refunded €64.90.*1 attempt failed.*ledger is locked.*Booked/s)
+  await reads(page.getByRole('list', { name: 'Thread' }), /chat:mia.*teapot.*asks stock.*until March.*shop__refund.*restarted.*refunded €64.90.*1 attempt failed.*ledger is locked.*Booked/s)
   thread = new URL(page.url()).hash
 })
 
@@ -80,7 +81,7 @@ test('the reply after a question appears in the chat that began it', async () =>
   await page.getByLabel('Your answer to buyer').fill('200 "tall" mugs')
   await decide(region('Chat'), 'Answer')
   await see('Ordered: 200 "tall" mugs')
-  assert.match(await region('Chat').innerText(), /local.*How many mugs\?.*has a question.*Ordered/s)
+  await reads(region('Chat'), /local.*How many mugs\?.*asked a question.*Ordered/s)
 })
 
 test('the log of a running job grows', async () => {
@@ -107,11 +108,31 @@ test('tasks are listed by state and owner, and pages are found and read', async 
   await region('Doing').getByRole('link', { name: 'second supplier' }).click()
   await see('Ask for samples first.')
   await go(page, 'pages')
-  await see('policy/refunds.md')
+  await see('Offer a replacement first.')
   await page.getByRole('searchbox').fill('replacement')
   await page.keyboard.press('Enter')
   await region('Search results').getByRole('link').click()
   await page.getByRole('cell', { name: 'in full' }).waitFor()
+})
+
+test('memory shows the scope of a row, and which hits are weak', async () => {
+  await go(page, 'seat?handle=support&part=memory')
+  const row = page.locator('.entry', { hasText: 'teapot' })
+  await see(/^only for conversation .*ticket-17$/, row)
+  for (const [words, weak] of [['teapot invoice courier warehouse holiday discount', true], ['teapot', false]]) {
+    await page.getByRole('searchbox').fill(words)
+    await page.keyboard.press('Enter')
+    await see(weak ? /the best first; \d only weakly\.$/ : /the best first\.$/)
+    assert.equal(await row.getByText('weak match').count(), Number(weak))
+  }
+})
+
+test('the box to write in is on the screen of a phone', async () => {
+  await page.setViewportSize({ width: 390, height: 780 })
+  await go(page, 'seat?handle=support&conversation=ticket-17')
+  for (const text of ['approved and made', 'within its share']) await see(text)
+  const { y, height } = await page.getByLabel('Message to support').boundingBox()
+  assert.ok(y + height <= 780, `it ends at ${y + height}`)
 })
 
 test('every screen fits, and axe finds nothing, light and dark, wide and narrow', async () => {
@@ -127,15 +148,15 @@ test('every screen fits, and axe finds nothing, light and dark, wide and narrow'
     tasks: ['tasks', 'blocked', 'second supplier'],
     task: [`tasks?id=${task}`, 'samples'],
     pages: ['pages?page=policy/refunds.md', 'in full'],
-    search: ['pages?search=refunds+teapots', 'We need'],
+    search: ['pages?search=refunds+teapots', 'We need', /^Find a second supplier$/],
     usage: ['usage', 'Cap $5.00', 'Cap $50.00', 'of 100K'],
     fleet: ['fleet', 'No alarms'],
-    timeline: ['timeline', 'tenures checked'],
+    timeline: ['timeline', 'No seat had two holders'],
     mail: ['mail', 'No mail is set aside'],
     events: ['events', 'seat-claimed'],
     company: ['company', 'Bookkeeper'],
     inbox: ['seat?handle=support&part=mail', 'No mail waits'],
-    memory: ['seat?handle=support&part=memory', 'It asked stock: Can we replace order A-17?'],
+    memory: ['seat?handle=support&part=memory', 'Asked stock Can we replace order A-17?', 'The result of a job'],
     calls: ['seat?handle=support&part=calls', 'send to books'],
   }
   const looks = [['light', 1280], ['dark', 390], ...(process.env.SCREENSHOTS ? [['light', 390], ['dark', 1280]] : [])]
@@ -173,9 +194,18 @@ test('hostile mail, replies and arguments run nothing, load nothing and hide not
   send('report', { text: hostile, reply: hostile }, '--conversation', '<b>\u202ec', '--wait')
   await go(page, 'seat?handle=report')
   await see('<!-- hidden -->')
+  await page.locator('.markdown a').nth(2).waitFor() // the mail comes from memory, and may follow the reply
   assert.deepEqual(await page.locator('.markdown a').allInnerTexts(), Array(3).fill('https://bank.example (evil.example)'))
   await inert()
   await screenshot('hostile-chat')
+  await go(page, 'seat?handle=report&part=memory')
+  await see('<!-- hidden -->', region('Memory'))
+  await inert()
+  send('buyer', { text: hostile }, '--wait')
+  await go(page, 'jobs?handle=buyer')
+  await see('<!-- hidden -->', region('Jobs'))
+  await inert()
+  await go(page, 'seat?handle=report')
   for (const reply of ['> '.repeat(900) + 'deep', '*a _'.repeat(5000) + 'slow']) send('report', { reply }, '--wait')
   await see(/_slow$/)
 
