@@ -16,6 +16,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server/archive"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"golang.org/x/time/rate"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -25,6 +26,11 @@ const (
 	// So chunks are small, and padding fills the pauses.
 	restoreChunk   = 32 << 10
 	restorePadding = time.Second
+
+	// The server caches each block of messages with old timestamps for 10 s, so its memory grows with the speed
+	// of the upload. This many bytes a second keep that cache near 100 MB.
+	restoreRate  = 10 << 20
+	restoreBurst = 2 * maxMessage
 
 	chunkFor            = time.Minute
 	codeRestoreNameUsed = 10130
@@ -106,7 +112,11 @@ func writeArchive(ctx context.Context, send chunkSender, fill func(add func(even
 	var mu sync.Mutex // guards packed
 	packed := s2.NewWriter(send, s2.WriterConcurrency(1), s2.WriterBlockSize(restoreChunk))
 	out := archive.NewWriter(packed)
+	pace := rate.NewLimiter(restoreRate, restoreBurst)
 	entry := func(h archive.Header, header, data []byte) error {
+		if err := pace.WaitN(ctx, min(len(h.Name)+len(header)+len(data), restoreBurst)); err != nil {
+			return err
+		}
 		mu.Lock()
 		defer mu.Unlock()
 		h.HeaderSize, h.PayloadSize = int64(len(header)), int64(len(data))

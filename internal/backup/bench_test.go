@@ -28,18 +28,21 @@ import (
 type site struct {
 	*testing.B
 	dir, program, addr string
+	env                []string
 }
 
 func newSite(b *testing.B) site {
-	s := site{b, b.TempDir(), filepath.Join(b.TempDir(), "tenure"), natstest.FreePorts(b, 1)[0]}
+	s := site{b, b.TempDir(), filepath.Join(b.TempDir(), "tenure"), natstest.FreePorts(b, 1)[0], nil}
 	must(exec.Command("go", "build", "-buildvcs=false", "-o", s.program, "../../cmd/tenure").Output())
 	os.WriteFile(filepath.Join(s.dir, "company.yaml"), fleettest.Echoes(8, ""), 0o600)
 	return s
 }
 
-func (s site) command(line string) *exec.Cmd {
-	cmd := exec.Command(s.program, append(strings.Fields(line), "--addr", s.addr)...)
-	cmd.Dir, cmd.Env = s.dir, append(os.Environ(), "GOGC=100")
+func (s site) command(line string) *exec.Cmd { return s.commandContext(s.Context(), line) }
+
+func (s site) commandContext(ctx context.Context, line string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, s.program, append(strings.Fields(line), "--addr", s.addr)...)
+	cmd.Dir, cmd.Env = s.dir, slices.Concat(os.Environ(), s.env, []string{"GOGC=100"})
 	return cmd
 }
 
@@ -71,44 +74,62 @@ func (s site) node() (stop func() (peak float64)) {
 	return stop
 }
 
-// writeLarge writes a backup with that many megabytes of waiting mail, 4 kB each.
-func writeLarge(tb testing.TB, path string, megabytes uint64) {
-	in := must(audit.NewReader(bytes.NewReader(gunzip(smallBackup(tb)))))
+// writeLarge adds that many megabytes of waiting mail, 4 kB each, to a backup. It also makes every message 100 days
+// older: the broker caches old messages differently, and some streams expire altogether.
+func writeLarge(small []byte, path string, megabytes uint64) {
+	in := must(audit.NewReader(bytes.NewReader(gunzip(small))))
 	header := in.Header()
 	mail := &header.Streams[slices.IndexFunc(header.Streams, func(s audit.StreamHeader) bool { return s.Stream == events.StreamMail })]
 	marker := mail.Last
 	mail.Last, mail.Count = mail.Last+250*megabytes, mail.Count+250*megabytes
 	file := must(os.Create(path))
 	defer file.Close()
-	packed := must(gzip.NewWriterLevel(file, gzip.HuffmanOnly))
+	packed := must(gzip.NewWriterLevel(file, gzip.NoCompression))
 	defer packed.Close()
 	out, noise, random := must(audit.NewWriter(packed, header)), make([]byte, 2000), rand.NewChaCha8([32]byte{})
 	for e, err := in.Next(); err == nil; e, err = in.Next() {
 		m := e.Message
+		m.At = m.At.AddDate(0, 0, -100)
 		for out.Add(m); m.Stream == events.StreamMail && m.Seq >= marker && m.Seq < mail.Last; out.Add(m) {
 			random.Read(noise)
-			m.Seq, m.Subject, m.Data = m.Seq+1, "acme.agent.absent.inbox", fmt.Appendf(nil, `"%x"`, noise)
+			m.Seq, m.Subject, m.Data = m.Seq+1, header.Prefix+".agent.absent.inbox", fmt.Appendf(nil, `"%x"`, noise)
 			m.Header = events.Header{events.HeaderID: {fmt.Sprint(m.Seq)}, events.HeaderType: {events.TaskAssigned}}
 		}
 	}
 	must(out.Close())
 }
 
-// BenchmarkMemory reports the peak resident memory of a restore and of a backup, each with its embedded broker.
-func BenchmarkMemory(b *testing.B) {
+// prepare writes the file "backup", and returns the memory of an idle node.
+func (s site) prepare(megabytes uint64) (idle float64) {
+	idle = s.node()()
+	s.do("backup create --data-dir node --file small")
+	writeLarge(must(os.ReadFile(filepath.Join(s.dir, "small"))), filepath.Join(s.dir, "backup"), megabytes)
+	return idle
+}
+
+func eachSize(b *testing.B, fn func(site)) {
 	for _, megabytes := range []uint64{100, 1000} {
 		b.Run(fmt.Sprint(megabytes, "MB"), func(b *testing.B) {
 			s := newSite(b)
-			idle := s.node()()
-			writeLarge(b, filepath.Join(s.dir, "backup"), megabytes)
-			for i := 0; b.Loop(); i++ {
-				flags := fmt.Sprint(" --file backup --stream-prefix acme --data-dir data", i)
-				b.ReportMetric(s.do("backup restore --reason bench"+flags), "restore-MB")
-				b.ReportMetric(s.do("backup create"+flags), "create-MB")
+			idle := s.prepare(megabytes)
+			for b.Loop() {
+				fn(s)
 			}
 			b.ReportMetric(idle, "idle-MB")
 		})
 	}
+}
+
+// BenchmarkMemory reports the peak resident memory of a restore with its embedded broker, of the restored node while
+// it takes a backup, and of the command that receives and verifies it.
+func BenchmarkMemory(b *testing.B) {
+	eachSize(b, func(s site) {
+		os.RemoveAll(filepath.Join(s.dir, "node"))
+		s.ReportMetric(s.do("backup restore --reason bench --file backup --data-dir node"), "restore-MB")
+		stop := s.node()
+		s.ReportMetric(s.do("backup create --file again"), "create-MB")
+		s.ReportMetric(stop(), "node-MB")
+	})
 }
 
 // BenchmarkMailDelay takes backups while eight senders keep eight seats busy, and reports the longest time from

@@ -159,18 +159,17 @@ func (p *Plan) fillLedger(in *reader, s audit.StreamHeader, dir string, add, app
 	}
 	defer moved.Close()
 	if err := in.section(s, func(m events.Message) error {
-		var key uint64
+		var present bool
 		switch r, _ := events.Decode(p.file.subjects, m); e := r.Event.(type) {
 		case events.TurnCompleted:
-			key = mailKey(e.Handle, e.EventID)
+			present = p.file.mail.mayHave(e.Handle, e.EventID)
 		case events.ReplyAttempted:
-			key = mailKey(e.Handle, e.EventID)
+			present = p.file.mail.mayHave(e.Handle, e.EventID)
 		case events.ReplyPosted:
-			key = mailKey(e.Handle, e.EventID)
+			present = p.file.mail.mayHave(e.Handle, e.EventID)
 		default:
-			return add(m)
 		}
-		if _, present := p.file.mail[key]; present {
+		if present {
 			return moved.Add(m)
 		}
 		return add(m)

@@ -2,7 +2,6 @@ package backup
 
 import (
 	"errors"
-	"hash/maphash"
 	"io"
 	"slices"
 	"time"
@@ -25,14 +24,9 @@ type File struct {
 	highest   uint64 // epoch
 	leases    map[events.Lease]aggregates.Lease
 	approvals map[string]uint64 // the position of each approval's newest record, by subject
-	// mail has the ledger keys of the mail in the file. Hashes save memory, and a collision only keeps a completion longer.
-	mail   map[uint64]struct{}
-	erased erasures
+	mail      mailFilter        // by ledger key
+	erased    erasures
 }
-
-var mailSeed = maphash.MakeSeed()
-
-func mailKey(handle, id string) uint64 { return maphash.String(mailSeed, handle+" "+id) }
 
 // Verify reads and audits a backup. It refuses one that is damaged or too new with BAD_BACKUP.
 func Verify(r io.Reader) (*File, error) {
@@ -46,7 +40,8 @@ func Verify(r io.Reader) (*File, error) {
 	subjects, _ := events.NewSubjects(in.Header().Prefix) // the reader has checked it
 	f := &File{
 		Header: in.Header(), subjects: subjects, highest: in.Header().Backup.Floor, erased: newErasures(subjects),
-		leases: map[events.Lease]aggregates.Lease{}, approvals: map[string]uint64{}, mail: map[uint64]struct{}{},
+		leases: map[events.Lease]aggregates.Lease{}, approvals: map[string]uint64{},
+		mail: newMailFilter(streamOf(in.Header(), events.StreamMail).Count),
 	}
 	auditor := audit.New(subjects)
 	if err := in.all(func(m events.Message) error {
@@ -84,8 +79,8 @@ func checkHeader(h audit.ExportHeader) error {
 func (f *File) note(m events.Message) error {
 	if m.Stream == events.StreamMail {
 		mail, _ := events.DecodeMail(f.subjects, m) // unreadable mail never runs
-		f.mail[mailKey(mail.Handle, mail.ID)] = struct{}{}
-		f.mail[mailKey(mail.Handle, slack.ChatKey(mail.ID))] = struct{}{}
+		f.mail.add(mail.Handle, mail.ID)
+		f.mail.add(mail.Handle, slack.ChatKey(mail.ID))
 		return nil
 	}
 	r, err := events.Decode(f.subjects, m)

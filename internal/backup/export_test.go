@@ -1,0 +1,8 @@
+package backup
+
+const MinFilterWords, MaxFilterWords = minFilterWords, maxFilterWords
+
+var NewMailFilter = newMailFilter
+
+func (f mailFilter) Add(handle, id string)          { f.add(handle, id) }
+func (f mailFilter) MayHave(handle, id string) bool { return f.mayHave(handle, id) }
