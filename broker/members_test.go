@@ -2,12 +2,17 @@ package broker_test
 
 import (
 	"errors"
+	"fmt"
 	"testing"
+	"time"
 
 	"github.com/nats-io/nats.go"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/process/fleettest"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -35,6 +40,23 @@ func TestRemovable(t *testing.T) {
 			t.Errorf("%+v: got %v, %v", c, got, err)
 		}
 	}
+}
+
+func TestReplicasOfTheBucket(t *testing.T) {
+	t.Parallel()
+	store := natstest.R3(t).Store(0)
+	await := func(want error) {
+		t.Helper()
+		fleettest.Eventually(t, time.Minute, fmt.Sprint("the error is ", want), func() bool {
+			ids, err := store.CurrentReplicas(t.Context(), streams.Files)
+			return errors.Is(err, want) && (err != nil || len(ids) == 3)
+		})
+	}
+	await(events.ErrNotFound)
+	fleettest.Eventually(t, time.Minute, "a file is stored", func() bool {
+		return broker.ObjectsOf(store).Put(t.Context(), "f", []byte("x")) == nil
+	})
+	await(nil)
 }
 
 // TestSystemUserAdmitsNobody: a server without a listener for senders still asks every client for the secret.

@@ -8,6 +8,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/streams"
 )
 
 const (
@@ -18,9 +19,17 @@ const (
 )
 
 // CurrentReplicas returns the ServerIDs of the servers that keep up with a replicated stream, as its leader sees them.
+// The stream "FILES" is the estate's bucket, for which it returns events.ErrNotFound until a file has been stored.
 func (j *JetStream) CurrentReplicas(ctx context.Context, st events.Stream) ([]string, error) {
 	var info struct{ Cluster server.ClusterInfo }
-	if err := j.ask(ctx, "STREAM.INFO."+j.Subjects().StreamName(st), struct{}{}, &info); err != nil {
+	name, bucket := j.Subjects().StreamName(st), j.objects().(jsObjects)
+	if st == streams.Files {
+		name = bucket.stream.name
+	}
+	if err := j.ask(ctx, "STREAM.INFO."+name, struct{}{}, &info); err != nil {
+		if st == streams.Files && bucket.absent(ctx, err) {
+			return nil, events.ErrNotFound
+		}
 		return nil, err
 	}
 	if info.Cluster.Leader == "" {

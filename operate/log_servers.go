@@ -3,6 +3,7 @@ package operate
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -43,8 +44,11 @@ func (l *LogServers) members(ctx context.Context) ([]broker.Member, error) {
 func (l *LogServers) byStream(ctx context.Context) (all [][]string) {
 	ctx, cancel := context.WithTimeout(ctx, replicasTimeout)
 	defer cancel()
-	for _, st := range streams.At(l.Level()) {
+	for _, st := range append(streams.At(l.Level()), streams.Files) {
 		ids, err := l.Current(ctx, st)
+		if st == streams.Files && errors.Is(err, events.ErrNotFound) {
+			continue
+		}
 		if err != nil {
 			return nil
 		}
