@@ -66,6 +66,8 @@ type ServerConfig struct {
 	Log     *slog.Logger
 	// NoSync leaves it to the caller to flush the store's files after Shutdown. It is for bulk loads.
 	NoSync bool
+	// RequireSecret closes Listen to anonymous senders of mail.
+	RequireSecret bool
 
 	maxStore int64 // bytes that the log may take; 0 for three quarters of what is free at the start
 }
@@ -195,6 +197,8 @@ func (c ServerConfig) options() (*server.Options, error) {
 		if opts.Host, opts.Port, err = hostPort(c.Listen); err != nil {
 			return nil, fmt.Errorf("stream.listen: %w", err)
 		}
+	}
+	if c.Listen != "" && !c.RequireSecret {
 		if err := letSendersIn(opts, c.Prefix); err != nil {
 			return nil, err
 		}

@@ -222,7 +222,7 @@ func (m *machine) serverConfig() broker.ServerConfig {
 	s := broker.ServerConfig{
 		Name: m.Config.Node.ID, StoreDir: filepath.Join(m.Config.DataDir, "jetstream"),
 		Prefix: m.Config.Stream.Prefix, Listen: m.Config.Stream.Listen, Log: m.Log,
-		Certificates: broker.Certificates(m.Config.Stream.TLS),
+		Certificates: broker.Certificates(m.Config.Stream.TLS), RequireSecret: m.Config.Stream.RequireSecret,
 	}
 	if m.Config.Clustered() {
 		s.Cluster = clusterServer(m.Config.Stream.Cluster)

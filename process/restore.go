@@ -30,7 +30,7 @@ func BackupStopped(ctx context.Context, cfg config.Config, w io.Writer) error {
 	defer m.close()
 	if m.embedded() {
 		if _, err := os.Stat(m.serverConfig().StoreDir); err != nil {
-			return fmt.Errorf("data_dir %s has no log to back up: %w", cfg.DataDir, err)
+			return fmt.Errorf("data_dir %s has no log to back up: %w; run the command in the node's working directory, or name its --data-dir", cfg.DataDir, err)
 		}
 		if err := m.lockDir(ctx); errors.As(err, new(*broker.LockedError)) {
 			return fmt.Errorf("a node is using data_dir %s; name it with --addr instead of --config, or stop it", cfg.DataDir)

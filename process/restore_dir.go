@@ -36,6 +36,9 @@ func CheckRestore(cfg config.Config) error {
 	if servers := len(cfg.Stream.Cluster.Routes); cfg.Stream.Replicas < servers {
 		return &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("stream.replicas: %w; write %d", broker.ErrFewCopies, servers)}
 	}
+	if err := logFiles(cfg.Stream); err != nil {
+		return err
+	}
 	if !m.embedded() || m.restoring() {
 		return nil
 	}

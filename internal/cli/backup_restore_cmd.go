@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"runtime/debug"
 	"strconv"
 	"sync"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/internal/backup"
+	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/config"
@@ -134,6 +137,8 @@ func (c *cli) planRestore(cmd *cobra.Command, r *restoreFlags, prefix string) (*
 }
 
 func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Plan, file *os.File) error {
+	// Most of the heap is the broker's cache, which has no pointers, so collecting often costs little.
+	defer debug.SetGCPercent(debug.SetGCPercent(25))
 	stderr, endLine := cmd.ErrOrStderr(), func() {}
 	begin := sync.OnceValue(func() func(int64) {
 		report, done := progress(stderr, "restore"+sizeOf(file.Name()), "")
@@ -146,6 +151,10 @@ func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Pla
 	})
 	if endLine(); err != nil {
 		return err
+	}
+	// A relative data_dir depends on where the command ran, and a node that is started elsewhere founds an empty fleet.
+	if dir, err := filepath.Abs(cfg.DataDir); err == nil && cfg.Stream.Type == config.StreamEmbedded {
+		fmt.Fprintln(stderr, "restored into", plain.Text(dir))
 	}
 	return c.printRestore(cmd, done.TakenAt, done.EpochFloor)
 }

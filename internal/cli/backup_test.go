@@ -109,7 +109,7 @@ func TestBackupOntoOneServerAndThree(t *testing.T) {
 		if len(servers) > 1 {
 			interruptRestores(t, servers, file)
 		}
-		wantExits(t, servers.restore(t, file), 0, "")
+		wantExits(t, servers.restore(t, file), 0, "restored into /")
 		effects.Write("effects", "")
 		nodes := servers.start(t)
 		fleettest.Eventually(t, time.Minute, "both chains end", func() bool {

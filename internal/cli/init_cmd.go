@@ -27,7 +27,8 @@ func (c *cli) initCommand() *cobra.Command {
 run the node in it. Without --server it writes node-0, on loopback and without TLS.
 
 PORT, 8420 by default, is the API's. Clients of the event log use PORT+1, and the servers
-reach each other on PORT+2. Whoever reaches PORT+1 can send mail to seats.
+reach each other on PORT+2. Both need the cluster's secret, except that on a loopback
+address anybody may send mail through PORT+1 (see stream.require_secret).
 
 DIR must be new or empty. Keep it: it has admin.token, and the authority (ca.pem, ca.key)
 that --add needs to issue a replacement server. Certificates are valid for five years.`,
@@ -42,8 +43,13 @@ that --add needs to issue a replacement server. Certificates are valid for five 
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			write := c.initFleet
-			if cmd.Flags().Changed("add") {
+			switch given := cmd.Flags().Changed; {
+			case given("add"):
 				write = c.initReplacement
+			case given("server") && len(f.servers) == 0:
+				return exit.Usagef("--server is empty; write ID=HOST[:PORT], or leave it out for a single node")
+			case given("company") && f.company == "":
+				return exit.Usagef("--company is empty; name a company file, or leave it out")
 			}
 			result, err := write(args[0], f)
 			if err != nil {
@@ -111,7 +117,7 @@ func (c *cli) printInit(cmd *cobra.Command, r setup.Result, replaced string) err
 	}
 	fmt.Fprintf(w, "For commands, set:\n  TENURE_ADDR=%s\n  TENURE_TOKEN_FILE=%s\n", r.Nodes[0].API, plain.Text(r.TokenFile))
 	if r.CAFile != nil {
-		fmt.Fprintf(w, "  SSL_CERT_FILE=%s\nOpen the two ports after the API's to the fleet only: the first takes mail without a token.\n", plain.Text(*r.CAFile))
+		fmt.Fprintf(w, "  SSL_CERT_FILE=%s\nOpen the two ports after the API's to the fleet only.\n", plain.Text(*r.CAFile))
 	}
 	return nil
 }

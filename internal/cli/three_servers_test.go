@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"errors"
+	"fmt"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -8,7 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats.go"
+
 	"github.com/seat-tenure/tenure/internal/setup"
+	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -36,7 +41,8 @@ func (r *serversRun) follow(b docsBlock) {
 		case words[0] == "export":
 			r.exports += line
 		case words[0] == "cd": // cd DIR && tenure ARGS
-			r.nodes[words[1]] = launchIn(r.t, filepath.Join(r.dir, words[1]), []string{"TENURE_COORDINATION__LEASE_TTL_SECONDS=15"}, words[4:]...)
+			env := []string{"TENURE_COORDINATION__LEASE_TTL_SECONDS=15", "TENURE_STREAM__REQUIRE_SECRET=true"} // as init sets it beyond loopback
+			r.nodes[words[1]] = launchIn(r.t, filepath.Join(r.dir, words[1]), env, words[4:]...)
 		case b.output == "":
 			r.sh(line)
 		default:
@@ -82,6 +88,7 @@ func TestThreeServers(t *testing.T) {
 		}
 	}
 	refused("c", "UNKNOWN_SERVER")
+	wantSecretRequired(t, filepath.Join(r.dir, "fleet/a"))
 	r.nodes["fleet/b"].kill()
 	for _, seat := range strings.Fields("lead writer reviewer support ops research") {
 		r.until("tenure send "+seat+" --id after --wait=1m &>/dev/null && echo answered", "answered")
@@ -89,6 +96,44 @@ func TestThreeServers(t *testing.T) {
 	r.sh("tenure audit")
 	r.nodes["fleet/d"].kill()
 	refused("b", "NO_QUORUM")
+}
+
+// wantSecretRequired checks that the client port of the node in dir admits the cluster's secret, and nobody without it.
+func wantSecretRequired(t *testing.T, dir string) {
+	t.Helper()
+	cfg, _, err := config.Load(filepath.Join(dir, "node.yaml"), nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	user, secret := cfg.Stream.Cluster.Secret()
+	for login, want := range map[string]error{"": nats.ErrAuthorization, user + ":" + secret + "@": nil} {
+		fleettest.Eventually(t, time.Minute, fmt.Sprint("connecting gives ", want), func() bool {
+			nc, err := nats.Connect("tls://"+login+cfg.Stream.Listen, nats.RootCAs(filepath.Join(dir, "ca.pem")))
+			nc.Close()
+			return errors.Is(err, want)
+		})
+	}
+}
+
+// An unset shell variable must not turn three servers into one, or a company into the example.
+func TestInitRefusesEmptyValues(t *testing.T) {
+	t.Parallel()
+	for _, flag := range []string{"--server", "--company"} {
+		if _, said, code := (&running{t: t}).tenure("init", t.TempDir(), flag, ""); code != 2 || !strings.Contains(said, flag+" is empty") {
+			t.Errorf("%s: exit code %d: %s", flag, code, said)
+		}
+	}
+}
+
+func TestRestoreOutsideTheNodesDirectoryChangesNothing(t *testing.T) {
+	t.Parallel()
+	var made setup.Result
+	p, data := &running{t: t}, t.TempDir()
+	p.must(&made, "init", t.TempDir(), "--server", "a=127.0.0.1,b=127.0.0.2,c=127.0.0.3", "-o", "json")
+	_, said, code := p.tenure("backup", "restore", "--join", "--config", made.Nodes[0].Config, "--data-dir", data)
+	if left, _ := os.ReadDir(data); code != 78 || !strings.Contains(said, "ca.pem") || len(left) > 0 {
+		t.Errorf("exit code %d, left %v, and said %s", code, left, said)
+	}
 }
 
 // TestInitSingleNode: the files for one node run unedited, and its token works.

@@ -117,6 +117,8 @@ func (f fleet) config(s Server) config.Config {
 	c.API.TLS = config.TLSSection{Cert: certFile, Key: keyFile}
 	c.Stream.TLS = config.StreamTLSSection{Cert: certFile, Key: keyFile, CA: caFile}
 	c.Stream.Listen, c.Stream.Cluster.Listen, c.Stream.Cluster.Routes = s.listen(clientPort), s.listen(routePort), nil
+	// Mail instructs agents, so other machines must not be able to send it anonymously by default.
+	c.Stream.RequireSecret = c.Stream.RequireSecret || !s.ip().IsLoopback()
 	for _, peer := range f.servers {
 		c.Stream.Cluster.Routes = append(c.Stream.Cluster.Routes, f.route(peer))
 	}
@@ -130,7 +132,7 @@ func render(c config.Config) []byte {
 		_ = config.Write(&b, c, paths, map[string]string{ // a buffer does not fail
 			"node.id":       "never change it",
 			"data_dir":      "paths are relative to the working directory: run the node in this one",
-			"stream.listen": "whoever reaches this port can send mail to seats",
+			"stream.listen": "unless require_secret is true, whoever reaches this port can send mail to seats",
 		})
 		return b.Bytes()
 	}

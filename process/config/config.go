@@ -54,6 +54,8 @@ type StreamSection struct {
 	URLs        []string // of an external server
 	Credentials string   // file; external
 	TLS         StreamTLSSection
+
+	RequireSecret bool // Listen admits no anonymous senders of mail
 }
 
 // ClusterSection joins three or five embedded servers into one.

@@ -77,11 +77,11 @@ func place(t *testing.T, path, text string) {
 
 // sample is a text for each kind of value, as a variable or a flag takes it.
 func sample(f config.Field) string {
-	switch f.At(new(config.Config)).(type) {
+	switch at := f.At(new(config.Default())).(type) {
 	case *int, *float64:
 		return "7"
 	case *bool:
-		return "false"
+		return fmt.Sprint(!*at)
 	case *time.Duration:
 		return "7s"
 	case *[]string:

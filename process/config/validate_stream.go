@@ -33,6 +33,7 @@ func (k *check) stream() {
 		}
 	case StreamExternal:
 		k.unused("stream.listen", s.Listen != "", "an embedded stream")
+		k.unused("stream.require_secret", s.RequireSecret, "an embedded stream")
 		k.unused("stream.cluster.name", s.Cluster.Name != "", "an embedded stream")
 		k.unused("stream.cluster.listen", s.Cluster.Listen != "", "an embedded stream")
 		k.unused("stream.cluster.routes", len(s.Cluster.Routes) > 0, "an embedded stream")
