@@ -2,3 +2,5 @@ package recall
 
 // FunctionWords lets the baseline skip the same words as the search.
 var FunctionWords = functionWords
+
+var Normalize, AppendWords, AppendSegments = normalize, appendWords, appendSegments

@@ -5,6 +5,8 @@ package recall
 
 import (
 	"cmp"
+	"encoding/binary"
+	"math"
 	"slices"
 	"time"
 )
@@ -24,6 +26,8 @@ type Index struct {
 	rows      []row             // by slot
 	free      []uint32          // slots without a document
 	terms     map[string]*term
+	numbered  []*term  // by number; nil if that is free
+	unused    []uint32 // free numbers
 	spellings spellings
 	stems     map[string]string // terms of words that were seen lately
 }
@@ -32,7 +36,7 @@ type row struct {
 	id     string
 	at     time.Time
 	length float64 // in words
-	terms  []*term // nil in a free slot
+	terms  []byte  // their numbers as varints; nil in a free slot
 	vector Vector
 
 	vectorLength float64
@@ -41,16 +45,25 @@ type row struct {
 // term is an entry of the vocabulary.
 type term struct {
 	name     string
+	number   uint32
 	postings []posting // ordered by slot
 	grams    int       // see spellings
 	shared   int       // scratch space of spellings.similar
 }
 
-// posting says how often a term occurs in a document.
+// posting says how often a term occurs in a document. Postings are most of an index, so they have no padding.
 type posting struct {
-	slot  uint32
-	count float32
+	document [4]byte
+	count    uint8 // saturates long after BM25 does
 }
+
+func newPosting(slot uint32, count int) posting {
+	p := posting{count: uint8(min(count, math.MaxUint8))}
+	binary.LittleEndian.PutUint32(p.document[:], slot)
+	return p
+}
+
+func (p posting) slot() uint32 { return binary.LittleEndian.Uint32(p.document[:]) }
 
 // Len returns the number of documents.
 func (x *Index) Len() int { return len(x.slots) }
@@ -62,21 +75,26 @@ func (x *Index) Put(d Document) {
 		x.slots, x.terms, x.stems = map[string]uint32{}, map[string]*term{}, map[string]string{}
 		x.spellings = spellings{}
 	}
-	slot := x.take()
+	slot := take(&x.rows, &x.free)
 	counts, length := x.termsOf(d)
-	r := row{id: d.ID, at: d.At, length: length, terms: make([]*term, 0, len(counts))}
+	numbers := make([]byte, 0, 1024)
 	for name, count := range counts {
-		t := x.terms[name]
-		if t == nil {
-			t = &term{name: name}
-			x.terms[name] = t
-			x.spellings.add(t)
-		}
-		r.terms = append(r.terms, t)
-		at, _ := find(t.postings, slot)
-		t.postings = slices.Insert(t.postings, at, posting{slot, count})
+		t := x.term(name)
+		numbers = binary.AppendUvarint(numbers, uint64(t.number))
+		t.postings = slices.Insert(t.postings, find(t.postings, slot), newPosting(slot, count))
 	}
-	x.slots[d.ID], x.rows[slot] = slot, r
+	x.slots[d.ID], x.rows[slot] = slot, row{id: d.ID, at: d.At, length: length, terms: append([]byte{}, numbers...)}
+}
+
+// term returns the term of that name, which it adds if necessary.
+func (x *Index) term(name string) *term {
+	if t := x.terms[name]; t != nil {
+		return t
+	}
+	t := &term{name: name, number: take(&x.numbered, &x.unused)}
+	x.terms[name], x.numbered[t.number] = t, t
+	x.spellings.add(t)
+	return t
 }
 
 // Remove drops a document and its vector. An unknown ID changes nothing.
@@ -85,11 +103,15 @@ func (x *Index) Remove(id string) {
 	if !known {
 		return
 	}
-	for _, t := range x.rows[slot].terms {
-		at, _ := find(t.postings, slot)
+	for numbers := x.rows[slot].terms; len(numbers) > 0; {
+		number, size := binary.Uvarint(numbers)
+		numbers = numbers[size:]
+		t := x.numbered[number]
+		at := find(t.postings, slot)
 		if t.postings = slices.Delete(t.postings, at, at+1); len(t.postings) == 0 {
 			delete(x.terms, t.name)
 			x.spellings.remove(t)
+			x.numbered[number], x.unused = nil, append(x.unused, t.number)
 		}
 	}
 	x.rows[slot] = row{}
@@ -97,18 +119,23 @@ func (x *Index) Remove(id string) {
 	delete(x.slots, id)
 }
 
-// take returns a slot that no document uses.
-func (x *Index) take() uint32 {
-	if last := len(x.free) - 1; last >= 0 {
-		slot := x.free[last]
-		x.free = x.free[:last]
-		return slot
+// take returns an unused index of a list: a free one, or else a new one.
+func take[T any](list *[]T, free *[]uint32) uint32 {
+	if last := len(*free) - 1; last >= 0 {
+		i := (*free)[last]
+		*free = (*free)[:last]
+		return i
 	}
-	x.rows = append(x.rows, row{})
-	return uint32(len(x.rows) - 1)
+	var zero T
+	*list = append(*list, zero)
+	return uint32(len(*list) - 1)
 }
 
-// find looks for a slot in a list that is ordered by slot.
-func find(list []posting, slot uint32) (at int, found bool) {
-	return slices.BinarySearchFunc(list, slot, func(p posting, slot uint32) int { return cmp.Compare(p.slot, slot) })
+// find returns where a slot is or belongs in a list that is ordered by slot.
+func find(list []posting, slot uint32) int {
+	if len(list) == 0 || list[len(list)-1].slot() < slot { // as for most new documents
+		return len(list)
+	}
+	at, _ := slices.BinarySearchFunc(list, slot, func(p posting, slot uint32) int { return cmp.Compare(p.slot(), slot) })
+	return at
 }

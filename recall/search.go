@@ -124,9 +124,9 @@ func (s *search) lookUp(w *word) {
 		}
 		weight := factor * w.prior * s.idf(max(frequency, n))
 		for _, p := range t.postings {
-			if s.kept[p.slot] {
-				count, sum := float64(p.count), s.sum(p.slot)
-				long := 1 - byLength + byLength*s.rows[p.slot].length/s.meanLength
+			if s.kept[p.slot()] {
+				count, sum := float64(p.count), s.sum(p.slot())
+				long := 1 - byLength + byLength*s.rows[p.slot()].length/s.meanLength
 				sum.score, sum.cover = max(sum.score, weight*count*(saturation+1)/(count+saturation*long)), max(sum.cover, weight)
 			}
 		}
@@ -148,7 +148,7 @@ func (s *search) frequency(t *term) (n int) {
 		return 0
 	}
 	for _, p := range t.postings {
-		if s.kept[p.slot] {
+		if s.kept[p.slot()] {
 			n++
 		}
 	}

@@ -30,7 +30,8 @@ func unspaced(r rune) bool {
 }
 
 // split breaks normalized text into words.
-func split(text string) (words []string) {
+func split(text string) []string {
+	words := make([]string, 0, len(text)/5)
 	for text != "" {
 		first, _ := utf8.DecodeRuneInString(text)
 		dense := unspaced(first)
@@ -48,9 +49,25 @@ func split(text string) (words []string) {
 	return words
 }
 
-// appendWords follows the rules of Unicode (UAX #29). File names, addresses and the like, which
-// those rules keep whole, are broken at their punctuation as well.
+// appendWords takes plain ASCII words between spaces as they are, and leaves the rest to the much slower segmenter.
 func appendWords(words []string, text string) []string {
+	done, at := 0, 0
+	for field := range strings.SplitAfterSeq(text, " ") {
+		word := strings.TrimRight(field, " ,.")
+		if word != "" && !strings.ContainsFunc(word, func(r rune) bool { return r|0x20 < 'a' || r|0x20 > 'z' }) {
+			words, done = append(appendSegments(words, text[done:at]), cut(word)), at+len(word)
+		}
+		at += len(field)
+	}
+	return appendSegments(words, text[done:])
+}
+
+// appendSegments follows the rules of Unicode (UAX #29). File names, addresses and the like, which
+// those rules keep whole, are broken at their punctuation as well.
+func appendSegments(words []string, text string) []string {
+	if text == "" || text == " " {
+		return words
+	}
 	s := segment.NewWordSegmenterDirect([]byte(text))
 	for s.Segment() {
 		switch s.Type() {
@@ -141,8 +158,8 @@ func stem(word string) string {
 }
 
 // termsOf counts the terms of a document, and returns its length in words.
-func (x *Index) termsOf(d Document) (counts map[string]float32, length float64) {
-	counts = map[string]float32{}
+func (x *Index) termsOf(d Document) (counts map[string]int, length float64) {
+	counts = make(map[string]int, min(len(d.Text)/8, 1024))
 	for _, text := range append([]string{d.Text}, d.About...) {
 		for _, word := range split(normalize(text)) {
 			counts[x.stem(word)]++
@@ -163,6 +180,7 @@ func (x *Index) stem(word string) string {
 		if len(x.stems) >= maxStems {
 			clear(x.stems)
 		}
+		word = strings.Clone(word) // or it would keep its whole document in memory
 		term = stem(plain(word))
 		x.stems[word] = term
 	}
