@@ -147,6 +147,9 @@ func (m mutationResolver) UpdateTask(ctx context.Context, id string, state, owne
 
 // ClaimTask claims a task for a seat.
 func (m mutationResolver) ClaimTask(ctx context.Context, as string, id, label, op *string) (*records.Task, error) {
+	if id != nil && *id == "" { // an unset variable must not claim just any task
+		return nil, estateError(records.Invalid("id", "is empty; leave it out to claim the next ready task"), "")
+	}
 	res, err := m.askEstate(ctx, records.Request{Method: records.Claim, Kind: events.EstateTask, ID: orZero(id), Owner: &as, Label: orZero(label)}, op)
 	return res.Task, err
 }

@@ -95,6 +95,9 @@ func TestEstateCommands(t *testing.T) {
 	filesAreAttachments(t, api, strings.Repeat("eve", 12))
 	oneWriterWins(t, data, filepath.Join(dir, "text"))
 	cl := fleettest.Client(t, data.url)
+	if got, err := client.Ask[any](t.Context(), cl, `mutation { claimTask(as: "ada", id: "") { id } }`, nil); !strings.Contains(fmt.Sprint(err), "BAD_ARGUMENTS: id") {
+		t.Errorf("a claim with an empty id: got %v, %v", got, err)
+	}
 	fleettest.Eventually(t, time.Minute, "the fleet counts each node's copies", func() bool {
 		got, _ := client.Ask[struct {
 			Fleet struct {
