@@ -64,6 +64,8 @@ type TaskFields struct {
 	Assigned int `json:"assigned,omitempty"`
 	Told     int `json:"told,omitempty"`
 	Reminded int `json:"reminded,omitempty"`
+	// Baggage is for the wake-up, which may be sent long after the turn that assigned the task.
+	Baggage *Baggage `json:"baggage,omitempty"`
 }
 
 // TaskNote is a comment on a task.

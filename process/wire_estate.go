@@ -60,6 +60,9 @@ func (n *Node) wireEstate() {
 			_, revision := n.roster.InForce()
 			return n.posture.Confirm(ctx, revision)
 		},
+		AdmitMail: func(ctx context.Context, m events.Mail) error {
+			return n.meter.Guard(func(context.Context, events.Mail) error { return nil })(ctx, m)
+		},
 		Retired: n.mailboxRetired, Peers: n.dataPeers, Changed: func() { n.host.Wake() },
 	}
 	if slices.Contains(cfg.Node.Roles, roleData) {

@@ -4,14 +4,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/seat-tenure/tenure/badgerstore"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/records"
 	node "github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/refusal"
@@ -20,66 +23,128 @@ import (
 // TestSeedsClaimEachTaskOnce: each mail claims two tasks while answers get lost, writes land late, copies go out of
 // service, seats move and nodes crash. Every call gets one task, the same in every attempt.
 func TestSeedsClaimEachTaskOnce(t *testing.T) {
-	const seats, mails = 8, 40
 	for n := *seed; n < *seed+uint64(*seeds); n++ {
-		t.Run(fmt.Sprint("seed=", n), func(t *testing.T) {
-			inOffice(t, seats, func(t *testing.T, o *office) {
-				var taskOf, callOf sync.Map
+		t.Run(fmt.Sprint("seed=", n), func(t *testing.T) { claimUnderFaults(t, n, 8, 40) })
+	}
+}
+
+func TestEstateThousandClaims(t *testing.T) {
+	if os.Getenv("TENURE_CASES") != "full" {
+		t.Skip("make cases runs it")
+	}
+	claimUnderFaults(t, *seed, 64, 500)
+}
+
+func claimUnderFaults(t *testing.T, n uint64, seats, mails int) {
+	inOffice(t, seats, func(t *testing.T, o *office) {
+		var taskOf, callOf sync.Map
+		o.agent = func(turn officeTurn) error {
+			for i := range 2 {
+				task, err := turn.task("claim_task", `{}`)
+				if err != nil {
+					return err
+				}
+				call := fmt.Sprint(turn.Events[0].ID, "/", i)
+				first, _ := taskOf.LoadOrStore(call, task.ID)
+				if other, _ := callOf.LoadOrStore(task.ID, call); first != task.ID || other != call || *task.Owner != turn.Seat {
+					t.Errorf("call %s got %s of %s; it had got %s, and call %s has this one", call, task.ID, *task.Owner, first, other)
+				}
+			}
+			return turn.wait(time.Second)
+		}
+		o.change = func(g *node.Given) { g.Config.Estate.RemindAfter = time.Hour }
+		o.start("abx")
+		for i := range 3 * mails {
+			o.do("a", addTask(fmt.Sprint(i), ""))
+		}
+		o.Advance(2 * o.TTL)
+		draw := drawFor(n, "estate")
+		for i := range mails {
+			seat, id := fmt.Sprint("s", i%seats), string("abx"[draw.IntN(3)])
+			switch at, fault := o.nodes[id], draw.IntN(9); {
+			case i == mails/2:
+				o.crash(id)
+				o.start(id)
+			case fault == 0:
+				at.Conn.Faults.DropAnswer(events.StreamEstate, "*.estate.task.*", 1+draw.IntN(12))
+			case fault == 1:
+				at.Conn.Faults.DropWrite(events.StreamEstate, "*.estate.task.*", 1+draw.IntN(12))
+			case fault < 4:
+				at.Conn.Faults.LandLate(events.StreamEstate, "*.estate.task.*", 12, time.Duration(draw.IntN(5000))*time.Millisecond)
+			case fault == 4:
+				_, _ = o.at("x").SetEvicted(t.Context(), byAnn, "b", draw.IntN(2) == 0)
+			case fault == 5:
+				o.disks["b"].fail([]error{nil, badgerstore.ErrFull}[draw.IntN(2)])
+			case fault == 6:
+				_ = o.operate(at, graph.ReleaseSeat{Handle: seat}) // refused while it has no holder
+			}
+			o.send(seat, fmt.Sprint(i))
+			o.Advance(time.Duration(draw.IntN(2)*draw.IntN(1500)) * time.Millisecond)
+		}
+		o.disks["b"].fail(nil)
+		_, err := o.at("x").SetEvicted(t.Context(), byAnn, "b", false)
+		o.check(err)
+		for i := range mails {
+			o.await(fmt.Sprint("mail ", i, " is done"), func() bool { return o.attempts(fmt.Sprint("s", i%seats), fmt.Sprint(i)) > 0 })
+		}
+		o.Advance(6 * time.Second)
+		o.awaitEqualCopies("ab")
+		for _, task := range o.tasks("x") {
+			if _, told := callOf.Load(task.ID); told != (task.State == records.Doing) || task.Version > 2 {
+				t.Errorf("task %s is %s at version %d; a call got it: %t", task.ID, task.State, task.Version, told)
+			}
+		}
+	})
+}
+
+// A claim is still on its way when it is repeated, and another task has become the first choice.
+func TestEstateUnsettledClaimKeepsItsTask(t *testing.T) {
+	inOffice(t, 1, func(t *testing.T, o *office) {
+		o.start("a")
+		first := o.do("a", addTask("first", "")).Task
+		claim := records.Request{Method: records.Claim, Kind: events.EstateTask, Owner: new("s0"), Op: records.OpID("claim")}
+		o.nodes["a"].Conn.Faults.LandLate(events.StreamEstate, "*.estate.task."+first.ID, 1000, 15*time.Second)
+		if _, err := o.at("a").Do(t.Context(), claim); !errors.Is(err, events.ErrUnknown) || !strings.Contains(err.Error(), "task "+first.ID+" may have been claimed") {
+			t.Fatalf("got %v, want an unknown outcome that names the task", err)
+		}
+		urgent := addTask("urgent", "")
+		urgent.Priority = new(0)
+		o.do("a", urgent)
+		res, err := o.at("a").Do(t.Context(), claim)
+		o.check(err)
+		if o.Advance(20 * time.Second); res.Task.ID != first.ID || !o.tasks("a")[1].Ready {
+			t.Errorf("the repeat got %q, and the other task is %s", res.Task.Title, o.tasks("a")[1].State)
+		}
+	})
+}
+
+func TestEstateLoopLimitStopsAssignments(t *testing.T) {
+	for name, calls := range map[string][][2]string{
+		"new tasks": {{"add_task", `{"title":"Yours","owner":"OTHER"}`}},
+		"one task":  {{"update_task", `{"id":"TASK","owner":"OTHER"}`}},
+		"needs":     {{"add_task", `{"title":"Next","owner":"OTHER","needs":["TASK"]}`}, {"update_task", `{"id":"TASK","state":"done"}`}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inOffice(t, 2, func(t *testing.T, o *office) {
+				const limit = 3
+				var turns, refused atomic.Int64
+				o.document = strings.Replace(o.document, "Acme", fmt.Sprint("Acme, loop_limit: ", limit), 1)
 				o.agent = func(turn officeTurn) error {
-					for i := range 2 {
-						task, err := turn.task("claim_task", `{}`)
-						if err != nil {
-							return err
-						}
-						call := fmt.Sprint(turn.Events[0].ID, "/", i)
-						first, _ := taskOf.LoadOrStore(call, task.ID)
-						if other, _ := callOf.LoadOrStore(task.ID, call); first != task.ID || other != call || *task.Owner != turn.Seat {
-							t.Errorf("call %s got %s of %s; it had got %s, and call %s has this one", call, task.ID, *task.Owner, first, other)
+					turns.Add(1)
+					var woken struct{ Task string }
+					_ = json.Unmarshal(turn.Events[0].Data, &woken)
+					fill := strings.NewReplacer("TASK", woken.Task, "OTHER", map[string]string{"s0": "s1", "s1": "s0"}[turn.Seat])
+					for _, c := range calls {
+						if _, err := turn.call(c[0], fill.Replace(c[1])); refusal.Is(err, refusal.MailLoop) {
+							refused.Add(1)
 						}
 					}
 					return turn.wait(time.Second)
 				}
-				o.change = func(g *node.Given) { g.Config.Estate.RemindAfter = time.Hour }
-				o.start("abx")
-				for i := range 3 * mails {
-					o.do("a", addTask(fmt.Sprint(i), ""))
-				}
-				o.Advance(2 * o.TTL)
-				draw := drawFor(n, "estate")
-				for i := range mails {
-					seat, id := fmt.Sprint("s", i%seats), string("abx"[draw.IntN(3)])
-					switch at, fault := o.nodes[id], draw.IntN(9); {
-					case i == mails/2:
-						o.crash(id)
-						o.start(id)
-					case fault == 0:
-						at.Conn.Faults.DropAnswer(events.StreamEstate, "*.estate.task.*", 1+draw.IntN(12))
-					case fault == 1:
-						at.Conn.Faults.DropWrite(events.StreamEstate, "*.estate.task.*", 1+draw.IntN(12))
-					case fault < 4:
-						at.Conn.Faults.LandLate(events.StreamEstate, "*.estate.task.*", 12, time.Duration(draw.IntN(5000))*time.Millisecond)
-					case fault == 4:
-						_, _ = o.at("x").SetEvicted(t.Context(), byAnn, "b", draw.IntN(2) == 0)
-					case fault == 5:
-						o.disks["b"].fail([]error{nil, badgerstore.ErrFull}[draw.IntN(2)])
-					case fault == 6:
-						_ = o.operate(at, graph.ReleaseSeat{Handle: seat}) // refused while it has no holder
-					}
-					o.send(seat, fmt.Sprint(i))
-					o.Advance(time.Duration(draw.IntN(2)*draw.IntN(1500)) * time.Millisecond)
-				}
-				o.disks["b"].fail(nil)
-				_, err := o.at("x").SetEvicted(t.Context(), byAnn, "b", false)
-				o.check(err)
-				for i := range mails {
-					o.await(fmt.Sprint("mail ", i, " is done"), func() bool { return o.attempts(fmt.Sprint("s", i%seats), fmt.Sprint(i)) > 0 })
-				}
-				o.Advance(6 * time.Second)
-				o.awaitEqualCopies("ab")
-				for _, task := range o.tasks("x") {
-					if _, told := callOf.Load(task.ID); told != (task.State == records.Doing) || task.Version > 2 {
-						t.Errorf("task %s is %s at version %d; a call got it: %t", task.ID, task.State, task.Version, told)
-					}
+				o.start("ax")
+				o.do("a", addTask("Start", "s0"))
+				if o.Advance(30 * time.Second); turns.Load() != 1+budget.FreeHops+limit || refused.Load() != 1 || o.logged("mail_loop", "seats=s0, s1") != 1 {
+					t.Errorf("%d turns, %d refusals, %d alarms", turns.Load(), refused.Load(), o.logged("mail_loop"))
 				}
 			})
 		})
@@ -180,6 +245,8 @@ func TestEstateTools(t *testing.T) {
 		{"add_task", `{"title":"Paint the boat","labels":["x"],"priority":0}`, `"owner":null,"priority":0,"labels":["x"],"needs":[],"ready":true,"notes":[],"version":1,"by":"seat:s0"`},
 		{"update_task", `{"id":"TASK","labels":[],"note":"Blue."}`, `"labels":[]`},
 		{"get_task", `{"id":"TASK"}`, `"text":"Blue."`},
+		{"read_page", `{"path":["p"]}`, " path: this is a list; write a string"},
+		{"list_tasks", `{"ready":"yes"}`, " ready: this is a string; write true or false"},
 		{"add_task", `{"titel":"x"}`, "^BAD_ARGUMENTS"},
 		{"add_task", `{"title":"x","owner":"nobody"}`, "^UNKNOWN_SEAT"},
 		{"write_page", `{"path":"p"}`, "^BAD_ARGUMENTS: text"},

@@ -159,6 +159,45 @@ func TestEstateCopyThatCannotReadTheFloor(t *testing.T) {
 	})
 }
 
+func TestEstateCopyThatCannotStartHoldsUpNoSeat(t *testing.T) {
+	inOffice(t, 1, func(t *testing.T, o *office) {
+		o.document = strings.Replace(o.document, "estate: {}", "# none", 1)
+		o.start("a")
+		o.Advance(time.Second)
+		o.nodes["a"].Conn.Faults.Refuse(events.StreamEstate, ">", 1<<30, events.ErrUnavailable)
+		o.revise("# none", "estate: {}")
+		o.revise("s0", "new")
+		o.await("it claims the seat", func() bool { return slices.Contains(o.nodes["a"].Held(), "new") })
+		o.refused("a", addTask("t", ""), refusal.EstateNotServed, "a: stalled")
+	})
+}
+
+// estateWatch counts how often a node reaches for the estate's streams.
+type estateWatch struct {
+	broker.Store
+	uses *atomic.Int64
+}
+
+func (w estateWatch) Stream(st events.Stream) broker.Stream {
+	if st == events.StreamEstate || st == events.StreamVectors {
+		w.uses.Add(1)
+	}
+	return w.Store.Stream(st)
+}
+
+func TestEstateThatIsOffMakesNoRequests(t *testing.T) {
+	inOffice(t, 1, func(t *testing.T, o *office) {
+		var uses atomic.Int64
+		o.document = strings.Replace(o.document, "estate: {}", "# none", 1)
+		o.change = func(g *node.Given) { g.Store = estateWatch{g.Store, &uses} }
+		o.start("a")
+		o.send("s0", "m")
+		if o.Advance(time.Minute); uses.Load() > 0 || o.attempts("s0", "m") != 1 {
+			t.Errorf("%d uses of ESTATE and VECTORS, and %d turns", uses.Load(), o.attempts("s0", "m"))
+		}
+	})
+}
+
 func TestEstateBlindNodeWithoutACopySheds(t *testing.T) {
 	inOffice(t, 2, func(t *testing.T, o *office) {
 		o.document = strings.NewReplacer("s0,", "s0, placement: {node: a},", "s1,", "s1, placement: {node: x},").Replace(o.document)

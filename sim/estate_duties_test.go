@@ -153,5 +153,12 @@ func TestEstatePromotesSharedSkills(t *testing.T) {
 		if paths := o.do("a", records.Request{Method: records.ListPaths}).Paths; len(paths) != 1 || page.By != "seat:s0" || !strings.Contains(page.Text, "As s0 does.") {
 			t.Errorf("got %d pages, among them %+v", len(paths), page)
 		}
+
+		o.do("a", onPage(records.Delete, page.Path, 0))
+		o.await("its text is purged", func() bool { return o.versionsKept(page.Path) < 2 })
+		o.check(o.nodes["b"].Stop())
+		o.start("b")
+		o.Advance(25 * time.Second)
+		o.refused("a", onPage(records.Get, page.Path, 0), refusal.UnknownRecord, page.Path)
 	})
 }

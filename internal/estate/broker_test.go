@@ -8,7 +8,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"os"
-	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -96,26 +96,40 @@ func fill(tb testing.TB, brokers *natstest.Brokers, n, words int) (nodes []*esta
 		s, _ := start(tb, brokers.Store(i), fmt.Sprint("n", i), tb.TempDir(), quiet)
 		nodes = append(nodes, s)
 	}
+	appendTasks(tb, nodes[0], n, words)
+	for _, s := range nodes {
+		awaitAnswer(tb, s, records.Request{Method: records.ListTasks})
+	}
+	return nodes
+}
+
+func appendTasks(tb testing.TB, s *estate.Service, n, words int) {
 	zipf := rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.1, 2, 50_000)
-	tasks := make([]events.Event, n)
-	for i := range tasks {
+	var tasks []events.Event
+	for i := range n {
 		var text strings.Builder
 		for range words {
 			text.WriteString(word(zipf.Uint64()))
 		}
-		tasks[i] = records.Record{
-			Kind: events.EstateTask, ID: "t-" + records.OpID(fmt.Sprint(i))[:16], Generation: 1, Version: 1, Text: text.String(),
-			Task: events.TaskFields{Title: "Task", State: records.Open, Order: uint64(i)},
+		op := records.OpID(fmt.Sprint(i))
+		tasks = append(tasks, records.Record{
+			Kind: events.EstateTask, ID: "t-" + op[:16], Generation: 1, Version: 1, By: "seat:s0", CreateOp: op, Text: text.String(),
+			Task: events.TaskFields{Title: "Write the release notes", State: records.Open, Labels: []string{"docs"}, Order: uint64(i)},
+		})
+		if len(tasks) == 1024 || i == n-1 {
+			check(tb, s.Shell.AppendEstate(tb.Context(), events.StreamEstate, tasks...))
+			tasks = nil
 		}
 	}
-	check(tb, nodes[0].Shell.AppendEstate(tb.Context(), events.StreamEstate, tasks...))
-	for _, s := range nodes {
-		eventually(tb, "the copy has all tasks", func() bool {
-			res, _ := s.Do(tb.Context(), records.Request{Method: records.ListTasks})
-			return res.Lag != nil && *res.Lag == 0
-		})
-	}
-	return nodes
+}
+
+// awaitAnswer waits until a level copy answers a read.
+func awaitAnswer(tb testing.TB, s *estate.Service, q records.Request) (res records.Result) {
+	eventually(tb, "a level copy answers", func() bool {
+		res, _ = s.Do(tb.Context(), q)
+		return res.Lag != nil && *res.Lag == 0
+	})
+	return res
 }
 
 func word(rank uint64) string {
@@ -205,6 +219,34 @@ func TestDeletedStreamIsRecoveredFromDisk(t *testing.T) {
 	check(t, err)
 }
 
+// After a restart, the search index is filled while the copy applies what it has missed.
+func TestSearchAfterARestart(t *testing.T) {
+	brokers, dir := natstest.R1(t), t.TempDir()
+	s, stop := start(t, brokers.Store(0), "a", dir, quiet)
+	write := func(path, text string, version int) {
+		page := records.Record{Kind: events.EstatePage, ID: path, Generation: 1, Version: version, Text: text, Deleted: text == ""}
+		check(t, s.Shell.AppendEstate(t.Context(), events.StreamEstate, page))
+	}
+	appendTasks(t, s, 300, 0)
+	for _, path := range []string{"kept", "edited", "deleted"} {
+		write(path, "zebra", 1)
+	}
+	list := records.Request{Method: records.ListTasks, Limit: new(records.MaxLimit)}
+	before := awaitAnswer(t, s, list).Cursors
+	stop()
+	write("edited", "violin", 2)
+	write("deleted", "", 2)
+	s, _ = start(t, s.Store, "a", dir, quiet)
+	for query, want := range map[string]string{"zebra": "kept", "violin": "edited"} {
+		if hits := awaitAnswer(t, s, records.Request{Method: records.Search, Query: query}).Hits; len(hits) != 1 || hits[0].ID != want {
+			t.Errorf("%s: got %+v, want only %s", query, hits, want)
+		}
+	}
+	if after := awaitAnswer(t, s, list).Cursors; !slices.Equal(before, after) {
+		t.Errorf("the oldest tasks were %v, and are %v", before, after)
+	}
+}
+
 func TestTwoCollectors(t *testing.T) {
 	brokers, log, ctx := natstest.R1(t), &seattest.Records{}, t.Context()
 	a, _ := start(t, brokers.Store(0), "a", t.TempDir(), log.Logger())
@@ -256,45 +298,5 @@ func TestTwoCollectors(t *testing.T) {
 	}
 	if _, got, err := b.GetFile(ctx, "kept", 0); !bytes.Equal(got, data) {
 		t.Errorf("the named file has %d bytes: %v", len(got), err)
-	}
-}
-
-// BenchmarkClaims has 64 seats on three copies claim from a stream with three replicas. It leaves out the turns
-// and their journal.
-func BenchmarkClaims(b *testing.B) {
-	nodes := fill(b, natstest.R3(b), b.N, 20)
-	b.ResetTimer()
-	claimAll(b, nodes, func(string, *records.Task) {})
-	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "claims/s")
-}
-
-// BenchmarkReads uses tasks of 900 bytes. heap-MB is the live heap that they add, including the broker's.
-func BenchmarkReads(b *testing.B) {
-	heap := func() float64 {
-		var m runtime.MemStats
-		runtime.GC()
-		runtime.GC() // empties the pools
-		runtime.ReadMemStats(&m)
-		return float64(m.HeapAlloc) / 1e6
-	}
-	for _, n := range []int{10_000, 100_000} {
-		b.Run(fmt.Sprint("records=", n), func(b *testing.B) {
-			brokers, before := natstest.R1(b), heap()
-			s := fill(b, brokers, n, 150)[0]
-			grown := heap() - before
-			for name, q := range map[string]records.Request{
-				"list":          {Method: records.ListTasks},
-				"list-no-match": {Method: records.ListTasks, Label: "none"},
-				"search":        {Method: records.Search, Query: word(3) + word(100) + word(5000)},
-			} {
-				b.Run(name, func(b *testing.B) {
-					for b.Loop() {
-						_, err := s.Do(b.Context(), q)
-						check(b, err)
-					}
-					b.ReportMetric(grown, "heap-MB")
-				})
-			}
-		})
 	}
 }

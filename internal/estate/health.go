@@ -37,6 +37,7 @@ type health struct {
 	evicted     bool
 
 	unreadable  time.Time // since when the floor is
+	unverified  time.Time // since when checks against the log fail
 	undecodable time.Time // since when it waits at such an event
 	waiting     time.Time // since when events wait without any being applied
 	checked     time.Time // when the leader last answered
@@ -73,6 +74,8 @@ func (h *health) judge(cp checkpoint, now time.Time, t Timings) (projections.Cop
 	case lasted(h.undecodable, now, t.DeferralGrace):
 		return out, reasonUndecodable
 	case h.undecodable.IsZero() && lasted(h.waiting, h.checked, t.StallAfter):
+		return out, reasonStalled
+	case (!h.verified || !cp.Complete) && lasted(h.unverified, now, t.StallAfter): // else its node would never claim a seat
 		return out, reasonStalled
 	case h.gap:
 		return projections.CopyRebuilding, reasonBelowFloor

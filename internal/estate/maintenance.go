@@ -12,8 +12,13 @@ import (
 	"github.com/seat-tenure/tenure/refusal"
 )
 
-// maxChores bounds the tasks, and the tombstones, of one tick. They must fit one answer on the bus.
-const maxChores = 1000
+const (
+	// maxChores bounds the tasks, and the tombstones, of one tick. They must fit one answer on the bus.
+	maxChores = 1000
+	// maxPermanent is how many of the newest permanent tombstones a tick checks for earlier versions, at one request
+	// each. Retention purges whatever that misses.
+	maxPermanent = 50
+)
 
 // Maintain is the estate's part of a tick of the duty maintenance.
 func (s *Service) Maintain(ctx context.Context) error {
@@ -62,20 +67,33 @@ func (r *replica) chores(ctx context.Context) (res records.Result, err error) {
 			})
 		}
 	}
-	res.Tombstones = r.expiredTombstones()
+	var permanent []records.Tombstone
+	res.Tombstones, permanent = r.expiredTombstones()
+	for _, t := range permanent {
+		if first, err := r.stream().Next(ctx, r.subject(t.Key), 1); err == nil && first.Seq < t.Position && len(res.Tombstones) < maxChores {
+			t.Position-- // only the texts go
+			res.Tombstones = append(res.Tombstones, t)
+		}
+	}
 	return res, nil
 }
 
-func (r *replica) expiredTombstones() (expired []records.Tombstone) {
+// expiredTombstones returns the tombstones that are older than retention.tombstones. Those of promoted skills are
+// permanent: without one, learning would write the page again.
+func (r *replica) expiredTombstones() (purgeable, permanent []records.Tombstone) {
 	r.view(func() {
 		for e := range r.catalog.Tombstones() {
-			if time.Since(e.At) < r.Tombstones || len(expired) == maxChores {
-				break
+			switch t := (records.Tombstone{Key: records.KeyOf(e.Record), Position: e.Position}); {
+			case time.Since(e.At) < r.Tombstones || len(purgeable) == maxChores:
+				return
+			case e.CreateOp == promotionOp(e.ID):
+				permanent = append(permanent, t)
+			default:
+				purgeable = append(purgeable, t)
 			}
-			expired = append(expired, records.Tombstone{Key: records.KeyOf(e.Record), Position: e.Position})
 		}
 	})
-	return expired
+	return purgeable, permanent[max(0, len(permanent)-maxPermanent):]
 }
 
 // purgeDeleted purges deleted records through their tombstones, so that a record created there since stays.

@@ -23,7 +23,8 @@ type Memories interface {
 	Summaries(ctx context.Context, held map[events.Incarnation][]string, skills bool) (map[string]knowledge.Summary, map[events.Incarnation]error)
 }
 
-// Promote writes a page for each skill that several of the held seats share. It never replaces a page.
+// Promote writes a page for each skill that several of the held seats share. It never replaces a page, nor
+// restores one that it wrote and somebody deleted.
 func (s *Service) Promote(ctx context.Context, memories Memories, held map[events.Incarnation][]string) error {
 	known, _ := memories.Summaries(ctx, held, true) // silent holders are asked again at the next tick
 	promoted := 0
@@ -42,7 +43,7 @@ func (s *Service) Promote(ctx context.Context, memories Memories, held map[event
 		}
 		text := records.LongText(fmt.Sprintf("# %s\n\n%s\n", skill.Name, strings.TrimSpace(skill.Summary+"\n\n"+skill.Body)))
 		_, err = s.Do(ctx, records.Request{
-			Method: records.Put, Kind: events.EstatePage, ID: path, Text: &text, By: records.BySeat(seats[0]), Op: records.OpID("promote", path),
+			Method: records.Put, Kind: events.EstatePage, ID: path, Text: &text, By: records.BySeat(seats[0]), Op: promotionOp(path),
 		})
 		if refusal.Is(err, refusal.StaleVersion, refusal.UnknownRecord) { // written or deleted by somebody
 			continue
@@ -57,6 +58,8 @@ func (s *Service) Promote(ctx context.Context, memories Memories, held map[event
 	}
 	return nil
 }
+
+func promotionOp(path string) string { return records.OpID("promote", path) }
 
 // shareable returns seats whose skill everybody may read, and the skill of the first. What a seat learned in a
 // scope is private to that scope, and text from outside must not become the company's instructions.

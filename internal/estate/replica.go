@@ -34,10 +34,10 @@ type replica struct {
 	embedder  embedderState
 
 	// These belong to run.
-	follower, vectors, baseline worker
-	reported                    projections.CopyState
-	reason                      string
-	behindSince, lastWarn       time.Time
+	follower, indexer, vectors, baseline worker
+	reported                             projections.CopyState
+	reason                               string
+	behindSince, lastWarn                time.Time
 
 	applying sync.Mutex // held while rows change; taken before mu
 
@@ -116,6 +116,7 @@ func (r *replica) run(ctx context.Context) {
 	}
 	waker.stop()
 	r.baseline.stop()
+	r.indexer.stop()
 	r.follower.stop()
 	r.vectors.stop()
 	r.update(func() { r.health.verified = false })
@@ -165,7 +166,7 @@ func (r *replica) check(ctx context.Context) {
 		return
 	}
 	if err != nil {
-		r.update(func() { r.cause = err })
+		r.update(func() { r.health.unverified, r.cause = cmp.Or(r.health.unverified, time.Now()), err })
 		return
 	}
 	if cp, _ := r.position(); discard || cp.Generation != a.Generation {
@@ -177,10 +178,11 @@ func (r *replica) check(ctx context.Context) {
 	var stuck, complete bool
 	r.update(func() {
 		stuck, complete = !r.health.waiting.IsZero(), r.cp.Complete
-		r.anchor, r.health.verified, r.health.wrongStream = a, true, false
+		r.anchor, r.health.verified, r.health.wrongStream, r.health.unverified = a, true, false, time.Time{}
 		r.health.sawHead(head, r.cp.Position, time.Now(), r.Sweep)
 	})
 	r.follower.ensure(ctx, r.follow)
+	r.indexer.ensure(ctx, r.indexRows)
 	if complete {
 		r.vectors.ensure(ctx, r.followVectors)
 		r.baseline.ensure(ctx, r.fetchBaseline)
@@ -255,7 +257,8 @@ func (r *replica) tidy(ctx context.Context, stuck bool) {
 		}
 	}
 	var purged []records.Tombstone
-	for _, t := range r.expiredTombstones() {
+	expired, _ := r.expiredTombstones()
+	for _, t := range expired {
 		if _, err := r.stream().Get(ctx, t.Position); !errors.Is(err, events.ErrNotFound) {
 			break // they are purged in order
 		}

@@ -23,7 +23,6 @@ const (
 	routeTimeout   = 10 * time.Second
 	retryDelay     = 50 * time.Millisecond
 	maxRetryDelay  = time.Second
-	claimsPerList  = 3 // after so many lost races, the candidates are too stale to be worth trying
 )
 
 // Do carries out a request on a sound copy. A refusal or events.ErrUnavailable means that nothing has changed.
@@ -50,38 +49,6 @@ func (s *Service) Do(ctx context.Context, q records.Request) (records.Result, er
 		what += fmt.Sprintf(" in the most advanced copy, whose lag is %d", *res.Lag)
 	}
 	return res, refusal.New(refusal.UnknownRecord, "there is no %s", what)
-}
-
-// claimNext claims any ready task. The asker picks the candidates, not the copy: a copy that timed out may still
-// claim its task, so the next one must try that same task.
-func (s *Service) claimNext(ctx context.Context, claim records.Request) (records.Result, error) {
-	ctx, cancel := context.WithTimeout(ctx, routeTimeout)
-	defer cancel()
-	list := claim
-	list.Method, claim.Picked = records.Candidates, true
-	for lost := false; ; {
-		res, err := s.route(ctx, list)
-		if err != nil || res.Task != nil {
-			return res, err
-		}
-		group := slices.IndexFunc(res.Candidates, func(ids []string) bool { return len(ids) > 0 })
-		if group < 0 {
-			return res, nil
-		}
-		ids := res.Candidates[group]
-		for range min(claimsPerList, len(ids)) {
-			i := 0
-			if lost { // spread out, or all losers meet again at the next task
-				i = pick(claim.Op+claim.ID, len(ids))
-			}
-			claim.ID = ids[i]
-			res, err := s.route(ctx, claim)
-			if !refusal.Is(err, refusal.TaskTaken, refusal.TaskClosed, refusal.TaskBlocked, refusal.UnknownRecord) {
-				return res, err
-			}
-			ids, lost = slices.Delete(ids, i, i+1), true
-		}
-	}
 }
 
 func pick(seed string, n int) int {
@@ -189,6 +156,8 @@ func (a *attempts) settledBy(node string, res records.Result, err error) bool {
 		a.reasons[node], a.retry = refusal.Of(err).Message, a.retry || refusal.Is(err, codeRebuilding)
 	case errors.Is(err, broker.ErrNoListener):
 		a.reasons[node], a.retry = "not running", true
+	case a.unknown && refusal.Is(err, refusal.EstateFull, refusal.UnknownSeat): // the record is unchanged, so the earlier attempt can still land
+		a.reasons[node] = err.Error()
 	case refusal.Of(err) != nil && !errors.Is(err, events.ErrUnknown) && !refusal.Is(err, refusal.Failed, refusal.Panicked, refusal.ReplyUnusable):
 		return true
 	default:

@@ -1,6 +1,7 @@
 package estate
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -65,7 +66,7 @@ func scan(ctx context.Context, disk Disk, fn func([]row) error) error {
 	return ctx.Err()
 }
 
-// open opens the disk, unless it is open, and indexes its rows.
+// open opens the disk, unless it is open, and catalogs its rows.
 func (r *replica) open(ctx context.Context) error {
 	if r.disk != nil {
 		return nil
@@ -79,19 +80,47 @@ func (r *replica) open(ctx context.Context) error {
 	if found {
 		err = json.Unmarshal(data, &cp)
 	}
-	if err == nil {
-		err = scan(ctx, disk, func(rows []row) error { r.remember(rows, checkpoint{}); return nil })
-	}
-	r.update(func() { r.disk, r.damaged, r.health.stopped = disk, err != nil, false })
+	catalog := records.LoadCatalog(func(put func(records.Record, uint64)) {
+		err = cmp.Or(err, scan(ctx, disk, func(rows []row) error {
+			for _, w := range rows {
+				put(w.Record, w.Position)
+				r.index.putLater(w.Record)
+			}
+			return nil
+		}))
+	})
+	r.update(func() { r.disk, r.catalog, r.damaged, r.health.stopped = disk, catalog, err != nil, false })
 	if err == nil {
 		r.remember(nil, cp)
 	}
 	return nil
 }
 
+// indexRows adds the words of the rows that open found to the search index. That takes most of a start, and only
+// searches have to wait for it.
+func (r *replica) indexRows(ctx context.Context) {
+	if r.index.complete() {
+		return
+	}
+	err := scan(ctx, r.disk, func(rows []row) error {
+		r.applying.Lock()
+		defer r.applying.Unlock()
+		for _, w := range rows {
+			if r.entry(records.KeyOf(w.Record)).Position == w.Position { // else it has changed since the scan
+				r.index.put(w.Record)
+			}
+		}
+		return nil
+	})
+	if err != nil && ctx.Err() == nil {
+		_ = r.diskFailed(err)
+	}
+}
+
 // discard empties the copy, so that it is rebuilt from the anchor's generation.
 func (r *replica) discard(a anchor) error {
 	r.follower.stop()
+	r.indexer.stop()
 	r.vectors.stop()
 	if _, reason := r.state(); reason == reasonBelowFloor {
 		r.warnNotServed(reason) // the rebuild may be over before the next report

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/records"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/recall"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 const (
@@ -33,14 +34,16 @@ type searchIndex struct {
 	vectors   map[records.Key]vector
 	vectorsAt uint64 // position in VECTORS
 	deletions uint64
+	pending   int // documents whose words are not indexed yet
 
 	baseline []recall.Vector // of recall.Everyday
 	retryAt  time.Time       // after a failure of the endpoint
 }
 
 type document struct {
-	sum    uint64 // of the indexed text, which a claim leaves as it is
-	digest string // of the text to embed; "" for a file
+	sum     uint64 // of the indexed text, which a claim leaves as it is
+	digest  string // of the text to embed; "" for a file
+	pending bool
 }
 
 type vector struct {
@@ -51,7 +54,7 @@ type vector struct {
 func (x *searchIndex) reset() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.words, x.seed, x.vectorsAt = recall.Index{}, maphash.MakeSeed(), 0
+	x.words, x.seed, x.vectorsAt, x.pending = recall.Index{}, maphash.MakeSeed(), 0, 0
 	x.documents, x.vectors = map[records.Key]document{}, map[records.Key]vector{}
 	x.deletions++
 }
@@ -87,6 +90,30 @@ func firstRunes(s string, n int) string {
 
 var pathWords = strings.NewReplacer("/", " ", ".", " ", "_", " ", "-", " ")
 
+func digestOf(r records.Record) string {
+	if r.Kind == events.EstateFile {
+		return ""
+	}
+	return events.Digest(embeddedText(r))
+}
+
+// putLater notes a new record whose words a later put will index.
+func (x *searchIndex) putLater(r records.Record) {
+	if r.Kind == events.EstateNode || r.Deleted {
+		return
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.documents[records.KeyOf(r)] = document{digest: digestOf(r), pending: true}
+	x.pending++
+}
+
+func (x *searchIndex) complete() bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.pending == 0
+}
+
 func (x *searchIndex) put(r records.Record) {
 	k := records.KeyOf(r)
 	if k.Kind == events.EstateNode {
@@ -98,6 +125,9 @@ func (x *searchIndex) put(r records.Record) {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	if x.documents[k].pending {
+		x.pending--
+	}
 	if r.Deleted {
 		x.words.Remove(k.String())
 		delete(x.documents, k)
@@ -105,10 +135,7 @@ func (x *searchIndex) put(r records.Record) {
 		x.deletions++
 		return
 	}
-	d := document{sum: maphash.String(x.seed, text)}
-	if k.Kind != events.EstateFile {
-		d.digest = events.Digest(embeddedText(r))
-	}
+	d := document{sum: maphash.String(x.seed, text), digest: digestOf(r)}
 	if x.documents[k] != d {
 		x.documents[k] = d
 		x.words.Put(recall.Document{ID: k.String(), Text: text})
@@ -216,6 +243,9 @@ func (r *replica) fetchBaseline(ctx context.Context) {
 }
 
 func (r *replica) search(ctx context.Context, q records.Request) (records.Result, error) {
+	if !r.index.complete() {
+		return records.Result{}, refusal.New(codeRebuilding, "still indexing for search")
+	}
 	meaning := r.queryVector(ctx, q)
 	r.index.mu.Lock()
 	hits := r.index.words.SearchWith(q.Query, meaning, q.PageSize(), func(id string) bool { return strings.HasPrefix(id, q.Kind) })

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/peer"
 	"github.com/seat-tenure/tenure/internal/records"
 	"github.com/seat-tenure/tenure/openai"
@@ -64,6 +65,8 @@ type Deps struct {
 	Retired func(handle string) bool
 	// Peers lists the other live data nodes, with the state that their presence reports.
 	Peers func() ([]records.CopyStatus, error)
+	// AdmitMail counts mail towards the loop limit of its chain, or refuses it.
+	AdmitMail func(context.Context, events.Mail) error
 	// Changed is called when the state of the node's copy changes. It must not block.
 	Changed func()
 	// Backups says what backups need of retention; nil if there are none.
@@ -83,6 +86,7 @@ type Service struct {
 	reanchor peer.Method[reanchoring, reanchored]
 
 	files      fileStore
+	claims     claimState
 	retention  retentionState
 	unnamed    map[string]bool // uploads that no record named in the collector's last pass
 	blindSince time.Time       // see Unserviceable
@@ -94,7 +98,10 @@ type Service struct {
 
 // New returns a service that does nothing until Serve and Run.
 func New(deps Deps) *Service {
-	return &Service{Deps: deps, node: deps.Shell.Self().NodeID(), revised: make(chan struct{}, 1), files: fileStore{dialing: make(chan struct{}, 1)}}
+	return &Service{
+		Deps: deps, node: deps.Shell.Self().NodeID(), revised: make(chan struct{}, 1), files: fileStore{dialing: make(chan struct{}, 1)},
+		claims: claimState{slots: make(chan struct{}, maxClaiming), trying: map[string]bool{}},
+	}
 }
 
 // Serve registers the handlers for other nodes. Call it before the bus runs.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/records"
 	"github.com/seat-tenure/tenure/tool"
@@ -150,9 +151,27 @@ func requesting[A any](s *Service, method records.Method, request func(A) record
 		if method == records.Claim {
 			q.Owner = &c.Seat
 		}
+		if err := s.extendChain(ctx, c, &q); err != nil {
+			return nil, err
+		}
 		res, err := s.Do(ctx, q)
 		return res.Document(method), err
 	}
+}
+
+// extendChain treats an assignment as mail that the turn sends, so that the loop limit stops agents that keep assigning
+// each other tasks. The memory scope stays behind: a task is the whole company's.
+func (s *Service) extendChain(ctx context.Context, c tool.Call, q *records.Request) error {
+	if q.Assignee() == "" {
+		return nil
+	}
+	q.Baggage = new(c.Baggage.Forward())
+	q.Baggage.Scope = ""
+	role, known := s.Company().Role(q.Assignee())
+	if err := q.Validate(); err != nil || !known || role.Kind != company.Agent {
+		return err
+	}
+	return s.AdmitMail(ctx, events.Mail{Handle: role.Handle, ID: q.Op, Source: c.Seat, Baggage: *q.Baggage})
 }
 
 func (s *Service) putFileTool(ctx context.Context, c tool.Call, a putFileArgs) (_ any, err error) {

@@ -207,10 +207,13 @@ func (r *replica) notify(ctx context.Context, id string) error {
 		return err
 	}
 	data, _ := json.Marshal(map[string]string{"task": id, "title": task.Task.Title}) // only strings
-	_, err = r.Shell.Send(ctx, events.Mail{
+	mail := events.Mail{
 		Handle: task.Task.Owner, Mailbox: events.Inbox, ID: mailID, Type: events.TaskAssigned, Time: time.Now().UTC(), Source: string(r.Shell.Self()), Data: data,
-	})
-	if err == nil {
+	}
+	if task.Task.Baggage != nil {
+		mail.Baggage = *task.Task.Baggage
+	}
+	if _, err = r.Shell.Send(ctx, mail); err == nil {
 		told.Generation = a.Generation
 		_, err = r.Shell.RecordEstate(ctx, told, last)
 	}

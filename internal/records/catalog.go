@@ -2,6 +2,7 @@ package records
 
 import (
 	"cmp"
+	"hash/crc32"
 	"iter"
 	"maps"
 	"slices"
@@ -19,7 +20,24 @@ type Entry struct {
 	Record
 	Position uint64
 	textSize int64
+	traits   traits
 }
+
+// traits is a Bloom filter of a task's state, owner and labels. It lets a scan skip most entries without reading
+// their strings, each of which is a cache miss.
+type traits uint64
+
+func traitsOf(values ...string) (t traits) {
+	for _, v := range values {
+		if v != "" {
+			h := crc32.ChecksumIEEE([]byte(v))
+			t |= 1<<(h%64) | 1<<(h>>6%64) | 1<<(h>>12%64)
+		}
+	}
+	return t
+}
+
+func (t traits) mayHave(want traits) bool { return t&want == want }
 
 // Totals counts the tasks, pages and files that exist, and the bytes of their current versions.
 type Totals struct{ Records, Text, Files int64 }
@@ -38,6 +56,7 @@ type Catalog struct {
 type sorted struct {
 	entries []*Entry
 	compare func(a, b *Entry) int
+	loading bool // entries are appended, and sorted at the end
 }
 
 // replace takes old out and puts next in. Either may be nil.
@@ -48,12 +67,24 @@ func (s *sorted) replace(old, next *Entry) {
 			s.entries[i] = next
 			return
 		}
-		s.entries = slices.Delete(s.entries, i, i+1)
+		s.remove(i)
 	}
-	if next != nil {
+	if next != nil && s.loading {
+		s.entries = append(s.entries, next)
+	} else if next != nil {
 		i, _ := slices.BinarySearchFunc(s.entries, next, s.compare)
 		s.entries = slices.Insert(s.entries, i, next)
 	}
+}
+
+// remove moves the shorter side, because claims take tasks from the front of a long list.
+func (s *sorted) remove(i int) {
+	if i >= len(s.entries)/2 {
+		s.entries = slices.Delete(s.entries, i, i+1)
+		return
+	}
+	copy(s.entries[1:], s.entries[:i])
+	s.entries[0], s.entries = nil, s.entries[1:]
 }
 
 // after returns the entries that sort after r.
@@ -86,10 +117,26 @@ func NewCatalog() *Catalog {
 	}
 }
 
+// LoadCatalog returns a catalog of the records that load puts, each once. For many records in no order it is much
+// faster than Put.
+func LoadCatalog(load func(put func(r Record, position uint64))) *Catalog {
+	c := NewCatalog()
+	lists := []*sorted{&c.tasks, &c.paths, &c.open, &c.tombstones}
+	for _, s := range lists {
+		s.loading = true
+	}
+	load(c.Put)
+	for _, s := range lists {
+		s.loading = false
+		slices.SortFunc(s.entries, s.compare)
+	}
+	return c
+}
+
 // Put makes r the newest version of its record.
 func (c *Catalog) Put(r Record, position uint64) {
-	e := &Entry{r, position, textSize(r)}
-	e.Text, e.Task.Notes, e.Ops, e.Kept = "", nil, nil, events.Kept{}
+	e := &Entry{r, position, textSize(r), traitsOf(r.Task.State, r.Task.Owner) | traitsOf(r.Task.Labels...)}
+	e.Text, e.Task.Notes, e.Task.Baggage, e.Ops, e.Kept = "", nil, nil, nil, events.Kept{}
 	c.replace(c.entries[KeyOf(r)], e)
 	c.entries[KeyOf(r)] = e
 }
@@ -154,11 +201,12 @@ func (c *Catalog) ClaimedBy(op string) string { return c.claims[op] }
 
 // Candidates returns the first ready tasks of an owner ("" for nobody), in the order of claiming.
 func (c *Catalog) Candidates(owner, label string) (ids []string) {
+	want := traitsOf(label)
 	for _, e := range c.open.after(Record{Task: events.TaskFields{Owner: owner}}) {
 		if e.Task.Owner != owner || len(ids) == maxCandidates {
 			break
 		}
-		if c.matches(&e.Task, &Request{Label: label}) && c.Ready(&e.Task) {
+		if e.traits.mayHave(want) && c.matches(&e.Task, &Request{Label: label}) && c.Ready(&e.Task) {
 			ids = append(ids, e.ID)
 		}
 	}
@@ -174,8 +222,12 @@ func (c *Catalog) matches(t *events.TaskFields, q *Request) bool {
 func (c *Catalog) ListTasks(q Request) Result {
 	res := Result{Tasks: []*Task{}}
 	start, _ := parseCursor(q.Method, q.After)
+	want := traitsOf(q.State, valueOr(q.Owner, ""), q.Label)
+	if valueOr(q.Ready, false) {
+		want |= traitsOf(Open)
+	}
 	for _, e := range c.tasks.after(start) {
-		if !c.matches(&e.Task, &q) {
+		if !e.traits.mayHave(want) || !c.matches(&e.Task, &q) {
 			continue
 		}
 		if !res.extend(strconv.FormatUint(e.Task.Order, 36)+":"+e.ID, q.PageSize()) {
@@ -194,10 +246,13 @@ func (c *Catalog) ListPaths(q Request) Result {
 		start = Record{ID: q.Prefix}
 	}
 	for _, e := range c.paths.after(start) {
+		if !strings.HasPrefix(e.ID, q.Prefix) {
+			break
+		}
 		if q.Kind != "" && e.Kind != q.Kind {
 			continue
 		}
-		if !strings.HasPrefix(e.ID, q.Prefix) || !res.extend(e.Kind+":"+e.ID, q.PageSize()) {
+		if !res.extend(e.Kind+":"+e.ID, q.PageSize()) {
 			break
 		}
 		res.Paths = append(res.Paths, &Path{e.Kind, e.ID, e.Version})

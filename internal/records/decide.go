@@ -103,7 +103,7 @@ func apply(r Record, q Request, s Situation) (Record, error) {
 		return edit(r, q, s.Now)
 	case Claim:
 		err := checkClaim(r, q, s.Blocking)
-		r.Task.State, r.Task.Owner, r.Task.ClaimOp = Doing, *q.Owner, q.Op
+		r.Task.State, r.Task.Owner, r.Task.ClaimOp, r.Task.Baggage = Doing, *q.Owner, q.Op, nil // a reminder starts a chain
 		return r, err
 	case Put:
 		if Exists(r) && q.Version != r.Version {
@@ -168,7 +168,7 @@ func edit(r Record, q Request, now time.Time) (Record, error) {
 		t.Owner = ""
 	}
 	if owner := valueOr(q.Owner, t.Owner); owner != t.Owner {
-		t.State, t.Owner, t.Assigned = Open, owner, r.Version+1
+		t.State, t.Owner, t.Assigned, t.Baggage = Open, owner, r.Version+1, q.Baggage
 	}
 	t.State = cmp.Or(q.State, t.State)
 	argument := "text"

@@ -105,6 +105,8 @@ type Request struct {
 	Needs    []string  `json:"needs,omitempty"`
 	// Picked marks a claim whose task the router chose. It must not end up with a task that another call claimed.
 	Picked bool `json:"picked,omitempty"`
+	// Baggage is for the wake-up of a new owner. It is nil unless a turn assigns the task.
+	Baggage *events.Baggage `json:"baggage,omitempty"`
 
 	Object string `json:"object,omitempty"`
 	Size   int64  `json:"size,omitempty"`
@@ -152,6 +154,14 @@ func (q Request) editsContent() bool {
 
 // edits reports whether an update does more than add a note.
 func (q Request) edits() bool { return q.editsContent() || q.State != "" || q.Owner != nil }
+
+// Assignee returns the seat for which the request leaves a task open, or "".
+func (q Request) Assignee() string {
+	if q.Method == Add || q.Method == Update && (q.State == "" || q.State == Open) {
+		return valueOr(q.Owner, "")
+	}
+	return ""
+}
 
 // Invalid returns the refusal of a bad argument.
 func Invalid(argument, format string, args ...any) error {
