@@ -183,6 +183,8 @@ func DecodeMail(s Subjects, msg Message) (Mail, error) {
 		Conversation: msg.Header.Get(HeaderConversation), Source: msg.Header.Get(HeaderSource), Data: msg.Data,
 		Sender: msg.Header.Get(HeaderSender), SenderName: msg.Header.Get(HeaderSenderName), Baggage: decodeBaggage(msg.Header),
 	}
+	// Episodes keep these for long, and a header's value pins the text of all headers.
+	m.ID, m.Conversation, m.Sender = strings.Clone(m.ID), strings.Clone(m.Conversation), strings.Clone(m.Sender)
 	err := errors.Join(present("header "+HeaderID, m.ID), present("header "+HeaderType, m.Type))
 	if questions := msg.Header.Get(HeaderQuestions); err == nil && questions != "" {
 		err = json.Unmarshal([]byte(questions), &m.Questions)

@@ -24,15 +24,15 @@ func defaultNode(b *testing.B) config.Config {
 
 const keptSed = `keep_alive: 5m, exec: [stdbuf, -oL, sed, 's/.*/{"type":"done","reply":"hello"}/']`
 
-// mailLoad starts a default node with 50 seats of that runner. send has 64 senders complete n more messages.
-func mailLoad(b *testing.B, runner string) (send func(n int)) {
-	const seats, senders = 50, 64
+// mailLoad starts a default node with seats of that runner. send has 64 senders complete n more messages.
+func mailLoad(b *testing.B, seats int, runner string) (node *hosted, send func(n int)) {
+	const senders = 64
 	const mutation = `mutation($h:ID!,$id:ID!){sendMessage(handle:$h,type:"task_assigned",data:{text:"hello"},id:$id,wait:"PT50S"){completion{outcome}}}`
-	node := hostNode(b, defaultNode(b), bytes.ReplaceAll(fleettest.Echoes(seats, ""), []byte("echo: {}"), []byte(runner)))
+	node = hostNode(b, defaultNode(b), bytes.ReplaceAll(fleettest.Echoes(seats, ""), []byte("echo: {}"), []byte(runner)))
 	awaitShares(b, time.Minute, []*hosted{node}, seats)
 	api := fleettest.Client(b, node.URL())
 	var sent atomic.Int64
-	return func(n int) {
+	return node, func(n int) {
 		last := int(sent.Load()) + n
 		var all sync.WaitGroup
 		for range senders {
@@ -57,7 +57,8 @@ func BenchmarkMail(b *testing.B) {
 		"kept":  keptSed,
 	} {
 		b.Run(name, func(b *testing.B) {
-			send, cpu := mailLoad(b, runner), cpuTime(b)
+			_, send := mailLoad(b, 50, runner)
+			cpu := cpuTime(b)
 			b.ReportAllocs()
 			b.ResetTimer()
 			send(b.N)
@@ -66,11 +67,15 @@ func BenchmarkMail(b *testing.B) {
 	}
 }
 
-// BenchmarkSoak logs what a whole node, with its broker, holds after each 20,000 turns of kept programs.
+// BenchmarkSoak logs what a whole node, with its broker, holds after each 10,000 turns of kept programs. Its
+// two seats soon remember as many turns as a seat may; the hourly pass that enforces this runs at each step.
 func BenchmarkSoak(b *testing.B) {
-	const step = 20_000
-	send := mailLoad(b, keptSed)
+	const step = 10_000
+	node, send := mailLoad(b, 2, keptSed)
 	for turns := step; b.Loop(); turns += step {
+		if err := node.Learn(b.Context()); err != nil {
+			b.Fatal(err)
+		}
 		send(step)
 		open, err := os.ReadDir("/proc/self/fd")
 		if err != nil {
