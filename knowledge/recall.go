@@ -87,11 +87,13 @@ func (s *Seat) Recall(q Question) (hits []Hit, searched int) {
 
 // find is Recall without the count.
 func (s *Seat) find(q Question) (hits []Hit) {
+	// Every episode in the index qualifies, unless the question narrows them or s is a view that shares the index.
+	anyEpisode := s.others != nil && slices.Equal(q.Kinds, []events.MemoryKind{events.KindEpisode}) && q.Outcome == "" && q.Since.IsZero()
 	found := s.words().SearchWith(q.Text, q.Vector, q.Limit, func(id string) bool {
 		if len(q.Kinds) == 1 && !strings.HasPrefix(id, string(q.Kinds[0])) { // saves the lookup
 			return false
 		}
-		return q.asks(s.rows[events.RowID(id)])
+		return anyEpisode || q.asks(s.rows[events.RowID(id)])
 	})
 	for _, h := range found {
 		hits = append(hits, Hit{s.rows[events.RowID(h.ID)], h.Why, h.Weak})

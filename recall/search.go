@@ -207,7 +207,7 @@ func (x *Index) best(matches []match, limit int) []match {
 		return nil
 	}
 	var top []match
-	for _, m := range matches {
+	for _, m := range slices.Backward(matches) { // later slots are mostly newer, and win ties
 		if len(top) == limit && x.order(m, top[limit-1]) > 0 {
 			continue
 		}
