@@ -110,8 +110,9 @@ func (a *api) only(next http.HandlerFunc, methods ...string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if !slices.Contains(methods, r.Method) {
 			w.Header().Set("Allow", strings.Join(methods, ", "))
+			named := slices.DeleteFunc(slices.Clone(methods), func(m string) bool { return m == http.MethodHead })
 			a.refuse(w, http.StatusMethodNotAllowed, &model.Error{
-				Code: model.BadRequest, Message: r.URL.Path + " takes " + methods[0] + " only",
+				Code: model.BadRequest, Message: r.URL.Path + " takes " + strings.Join(named, " and ") + " only",
 			})
 			return
 		}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"os"
@@ -121,6 +122,15 @@ func filesAreAttachments(t *testing.T, p *running, token string) {
 		if resp.StatusCode != status || status == 200 && resp.Header.Get("Content-Disposition") != "attachment; filename=x.html" {
 			t.Errorf("%s: got %s with %v, want %d", path, resp.Status, resp.Header, status)
 		}
+	}
+	resp, err := http.Post(p.url+"/files/x.html", "", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer http.DefaultClient.CloseIdleConnections()
+	defer resp.Body.Close()
+	if body, _ := io.ReadAll(resp.Body); !strings.Contains(string(body), "takes GET and PUT only") {
+		t.Errorf("POST: got %s", body)
 	}
 }
 
