@@ -57,7 +57,7 @@ func (s *Service) claimNext(ctx context.Context, claim records.Request) (records
 		}
 		ids := res.Candidates[group]
 		for try := 0; try < claimsPerList && len(ids) > 0; try++ {
-			claim.ID = s.claims.choose(ids, lost, claim.Op+claim.ID)
+			claim.ID = s.claims.choose(ids, lost, claim.Op+claim.ID, s.partition())
 			if res, err := s.tryClaim(ctx, claim); !lostRace(err) {
 				return res, err
 			}
@@ -74,6 +74,20 @@ func lostRace(err error) bool {
 func (s *Service) changedAfter(id string, position uint64) bool {
 	r := s.replica.Load()
 	return r != nil && r.entry(taskKey(id)).Position > position
+}
+
+// partition divides tasks among the data nodes, so that the losers of a race on different nodes rarely meet again.
+// It is only a preference: nodes need not agree on it.
+func (s *Service) partition() (mine func(id string) bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	rank, nodes := 0, len(s.lastPeers)+1
+	for _, p := range s.lastPeers {
+		if p.Node < s.node {
+			rank++
+		}
+	}
+	return func(id string) bool { return s.OpenDisk == nil || pick(id, nodes) == rank }
 }
 
 func (s *Service) tryClaim(ctx context.Context, claim records.Request) (records.Result, error) {
@@ -99,18 +113,24 @@ func (c *claimState) enter(ctx context.Context) (leave func()) {
 
 // choose returns the candidate to try. If another call on this node is trying the first one, that race counts as
 // lost without a request to the broker.
-func (c *claimState) choose(ids []string, lost bool, seed string) string {
+func (c *claimState) choose(ids []string, lost bool, seed string, mine func(id string) bool) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	id := ids[0]
 	if lost || c.trying[id] { // spread out, or all losers meet again at the next task
-		if free := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return c.trying[id] }); len(free) > 0 {
-			ids = free
-		}
+		ids = prefer(prefer(ids, func(id string) bool { return !c.trying[id] }), mine)
 		id = ids[pick(seed, len(ids))]
 	}
 	c.trying[id] = true
 	return id
+}
+
+// prefer returns the ids that are good, or all of them if none is.
+func prefer(ids []string, good func(id string) bool) []string {
+	if some := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !good(id) }); len(some) > 0 {
+		return some
+	}
+	return ids
 }
 
 // finish records the result of a try.

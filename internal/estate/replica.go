@@ -103,6 +103,7 @@ func (r *replica) run(ctx context.Context) {
 	for ctx.Err() == nil && r.On() {
 		r.check(ctx)
 		r.report()
+		r.peers() // keeps partition up to date
 		select {
 		case <-ctx.Done():
 		case <-tick.C:
