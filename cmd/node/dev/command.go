@@ -80,9 +80,7 @@ func Command(version string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if platform.Portable {
-				fmt.Fprintln(cmd.ErrOrStderr(), "warning: on macOS, programs that an agent starts can outlive its seat's lease; run real fleets on Linux")
-			}
+			f.warn(cmd.ErrOrStderr(), doc)
 			ctx, stop := untilHangup(cmd.Context())
 			defer stop()
 			if f.nodes > 1 {
@@ -102,6 +100,18 @@ func Command(version string) *cobra.Command {
 	}
 	f.add(cmd)
 	return cmd
+}
+
+// warn prints what `company validate` would about the user's file, and the limits of this platform.
+func (f *options) warn(w io.Writer, doc *roster.Document) {
+	if f.companyFile != "" {
+		for _, p := range company.Warnings(doc.Name, doc.Text) {
+			fmt.Fprintln(w, "warning:", p)
+		}
+	}
+	if platform.Portable {
+		fmt.Fprintln(w, "warning: on macOS, programs that an agent starts can outlive its seat's lease; run real fleets on Linux")
+	}
 }
 
 // untilHangup returns a context that ends with the terminal, but not under nohup.
