@@ -2,6 +2,7 @@ package measure
 
 import (
 	"bufio"
+	"context"
 	"os"
 	"os/exec"
 	"runtime"
@@ -54,7 +55,7 @@ func Begin() Report {
 	}
 	if len(m.Modules) == 0 { // a test binary has no build info
 		list := []string{"list", "-m", "-e", "-f", "{{.Path}} {{.Version}}"}
-		out, _ := exec.Command("go", append(list, compared...)...).Output()
+		out, _ := exec.CommandContext(context.Background(), "go", append(list, compared...)...).Output()
 		for line := range strings.Lines(string(out)) {
 			if words := strings.Fields(line); len(words) == 2 {
 				m.Modules[words[0]] = words[1]
