@@ -2,7 +2,6 @@ package measure
 
 import (
 	"bufio"
-	"context"
 	"os"
 	"os/exec"
 	"runtime"
@@ -55,7 +54,7 @@ func Begin() Report {
 	}
 	if len(m.Modules) == 0 { // a test binary has no build info
 		list := []string{"list", "-m", "-e", "-f", "{{.Path}} {{.Version}}"}
-		out, _ := exec.CommandContext(context.Background(), "go", append(list, compared...)...).Output()
+		out, _ := exec.Command("go", append(list, compared...)...).Output() //nolint:noctx // Begin is released without a context
 		for line := range strings.Lines(string(out)) {
 			if words := strings.Fields(line); len(words) == 2 {
 				m.Modules[words[0]] = words[1]
