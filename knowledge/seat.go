@@ -70,7 +70,7 @@ type Seat struct {
 	since   map[events.MemoryKind]When    // see events.MemoryTrimmed
 	trimmed time.Time                     // when that was said last
 	calls   map[events.RowID]bool         // those of rows that are calls
-	others  map[events.RowID]bool         // those of rows that are no episodes; nil in a view
+	others  map[events.RowID]bool         // the rows other than episodes; nil in a view, which find relies on
 	upTo    uint64
 	scoped  bool   // some row has, or had, a scope
 	scope   string // of a view; see In

@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/operate"
 )
 
-// A server that is still copying the estate's files is no replica yet.
+// A server that is still copying the estate's files does not count as a replica.
 func TestReplicasIncludeTheFiles(t *testing.T) {
 	const unknown = -1
 	for bucketErr, want := range map[error]int{nil: 2, events.ErrNotFound: 3, events.ErrUnavailable: unknown} {

@@ -24,7 +24,7 @@ func (l *Ledger) Encode() ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// Decode fills a new ledger with the state of one that had the same zone. After an error it is of no use.
+// Decode fills a new ledger with the state of one that had the same zone. After an error, discard l.
 func (l *Ledger) Decode(data []byte) error {
 	data, ok := bytes.CutPrefix(data, []byte(l.header()))
 	if !ok {

@@ -132,7 +132,7 @@ func render(c config.Config) []byte {
 		_ = config.Write(&b, c, paths, map[string]string{ // a buffer does not fail
 			"node.id":       "never change it",
 			"data_dir":      "paths are relative to the working directory: run the node in this one",
-			"stream.listen": "unless require_secret is true, whoever reaches this port can send mail to seats",
+			"stream.listen": "unless require_secret is true, any client of this port can send mail to seats",
 		})
 		return b.Bytes()
 	}
