@@ -87,19 +87,33 @@ func (s *Seat) Recall(q Question) (hits []Hit, searched int) {
 
 // find is Recall without the count.
 func (s *Seat) find(q Question) (hits []Hit) {
-	// Every episode in the index qualifies, unless the question narrows them or s is a view that shares the index.
-	anyEpisode := s.others != nil && slices.Equal(q.Kinds, []events.MemoryKind{events.KindEpisode}) && q.Outcome == "" && q.Since.IsZero()
-	found := s.words().SearchWith(q.Text, q.Vector, q.Limit, func(id string) bool {
-		if len(q.Kinds) == 1 && !strings.HasPrefix(id, string(q.Kinds[0])) { // saves the lookup
-			return false
-		}
-		return anyEpisode || q.asks(s.rows[events.RowID(id)])
-	})
-	for _, h := range found {
+	for _, h := range s.search(q) {
 		hits = append(hits, Hit{s.rows[events.RowID(h.ID)], h.Why, h.Weak})
 	}
 	newerNotesFirst(hits)
 	return hits
+}
+
+// search asks the index. A busy seat's rows are mostly episodes, so it avoids looking at each of those.
+func (s *Seat) search(q Question) []recall.Hit {
+	var ids []string
+	if s.view || len(s.others) > len(s.rows)/2 || !q.allEpisodes() { // a view shares the index of all scopes
+		for r := range s.candidates(q.Kinds...) {
+			if q.asks(r) {
+				ids = append(ids, string(r.ID))
+			}
+		}
+		return s.words().SearchAmong(q.Text, q.Vector, q.Limit, ids)
+	}
+	for id := range s.others {
+		ids = append(ids, string(id))
+	}
+	return s.words().SearchExcept(q.Text, q.Vector, q.Limit, ids)
+}
+
+// allEpisodes reports whether the question is about every episode, and nothing else.
+func (q Question) allEpisodes() bool {
+	return slices.Equal(q.Kinds, []events.MemoryKind{events.KindEpisode}) && q.Outcome == "" && q.Since.IsZero()
 }
 
 // newerNotesFirst orders the notes that match the same words by age. They may be versions of one

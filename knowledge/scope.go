@@ -22,7 +22,7 @@ func (s *Seat) In(scope Scope) *Seat {
 	if scope == (Scope{}) && !s.scoped {
 		return s
 	}
-	view := &Seat{rows: map[events.RowID]Row{}, upTo: s.upTo, index: s.index, scope: scope.Name}
+	view := &Seat{rows: map[events.RowID]Row{}, upTo: s.upTo, index: s.index, view: true, scope: scope.Name}
 	for id, r := range s.rows {
 		if r.shared() || s.owns(scope, r) {
 			view.rows[id] = r

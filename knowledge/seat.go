@@ -70,10 +70,11 @@ type Seat struct {
 	since   map[events.MemoryKind]When    // see events.MemoryTrimmed
 	trimmed time.Time                     // when that was said last
 	calls   map[events.RowID]bool         // those of rows that are calls
-	others  map[events.RowID]bool         // the rows other than episodes; nil in a view, which find relies on
+	others  map[events.RowID]bool         // the rows other than episodes; nil in a view
 	upTo    uint64
 	scoped  bool   // some row has, or had, a scope
-	scope   string // of a view; see In
+	view    bool   // see In
+	scope   string // of a view
 	loose   bool   // some vectors may be of rows that are gone
 	// index finds rows by their words. It is made at the first question, so that a seat is not
 	// dark for it.

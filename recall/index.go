@@ -24,6 +24,7 @@ type Document struct {
 type Index struct {
 	slots     map[string]uint32 // by document ID
 	rows      []row             // by slot
+	lengths   []float64         // by slot, in words; apart from rows, because a search reads them all
 	free      []uint32          // slots without a document
 	terms     map[string]*term
 	numbered  []*term  // by number; nil if that is free
@@ -35,8 +36,7 @@ type Index struct {
 type row struct {
 	id     string
 	at     time.Time
-	length float64 // in words
-	terms  []byte  // their numbers as varints; nil in a free slot
+	terms  []byte // their numbers as varints; nil in a free slot
 	vector Vector
 
 	vectorLength float64
@@ -83,7 +83,11 @@ func (x *Index) Put(d Document) {
 		numbers = binary.AppendUvarint(numbers, uint64(t.number))
 		t.postings = slices.Insert(t.postings, find(t.postings, slot), newPosting(slot, count))
 	}
-	x.slots[d.ID], x.rows[slot] = slot, row{id: d.ID, at: d.At, length: length, terms: append([]byte{}, numbers...)}
+	x.slots[d.ID], x.rows[slot] = slot, row{id: d.ID, at: d.At, terms: append([]byte{}, numbers...)}
+	if int(slot) == len(x.lengths) {
+		x.lengths = append(x.lengths, 0)
+	}
+	x.lengths[slot] = length
 }
 
 // term returns the term of that name, which it adds if necessary.

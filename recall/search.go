@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sync"
 )
 
 // Hit is a document that was found.
@@ -37,11 +38,28 @@ type gain struct {
 type search struct {
 	*Index
 	query
-	kept       []bool // by slot
+	scratch
 	documents  int
 	meanLength float64
-	sums       []gain   // by slot; zero between uses
-	touched    []uint32 // the slots of sums that are in use
+}
+
+// scratch is the part of a search that is as large as the index. Each turn searches, so it is reused.
+type scratch struct {
+	kept    []bool   // by slot
+	sums    []gain   // by slot; zero between uses
+	touched []uint32 // the slots of sums that are in use
+	found   []match  // by slot
+	rank    []int32  // by slot, from 1
+	gains   []gain   // of all words
+}
+
+var searches = sync.Pool{New: func() any { return new(search) }}
+
+// zeroed returns n zero values, in the memory of s if that has room.
+func zeroed[T any](s []T, n int) []T {
+	s = slices.Grow(s[:0], n)[:n]
+	clear(s)
+	return s
 }
 
 // Search returns at most limit documents that keep accepts, the best first and the newest first
@@ -50,26 +68,70 @@ func (x *Index) Search(query string, limit int, keep func(id string) bool) []Hit
 	return x.SearchWith(query, Vector{}, limit, keep)
 }
 
-func (x *Index) newSearch(text string, keep func(id string) bool) *search {
-	s := &search{Index: x, kept: make([]bool, len(x.rows))}
-	length := 0.0
-	for slot := range x.rows {
-		if r := &x.rows[slot]; r.terms != nil && (keep == nil || keep(r.id)) {
+// SearchExcept is SearchWith over all documents but some. It is faster where those are few.
+func (x *Index) SearchExcept(query string, vector Vector, limit int, except []string) []Hit {
+	s := x.newSearch()
+	for _, id := range except {
+		if slot, known := x.slots[id]; known {
+			s.kept[slot] = false
+		}
+	}
+	return s.run(query, vector, limit)
+}
+
+// SearchAmong is SearchWith over some documents. It is faster where those are few.
+func (x *Index) SearchAmong(query string, vector Vector, limit int, among []string) []Hit {
+	s := x.newSearch()
+	clear(s.kept)
+	for _, id := range among {
+		if slot, known := x.slots[id]; known {
 			s.kept[slot] = true
+		}
+	}
+	return s.run(query, vector, limit)
+}
+
+// newSearch begins a search of all documents.
+func (x *Index) newSearch() *search {
+	s := searches.Get().(*search)
+	s.Index, s.kept = x, zeroed(s.kept, len(x.rows))
+	for slot := range s.kept {
+		s.kept[slot] = true
+	}
+	for _, slot := range x.free {
+		s.kept[slot] = false
+	}
+	return s
+}
+
+// run answers the query and ends the search.
+func (s *search) run(text string, vector Vector, limit int) (hits []Hit) {
+	length := 0.0
+	for slot, kept := range s.kept {
+		if kept {
 			s.documents++
-			length += r.length
+			length += s.lengths[slot]
 		}
 	}
 	if s.documents > 0 {
-		s.query, s.meanLength, s.sums = x.parse(text), max(1, length/float64(s.documents)), make([]gain, len(x.rows))
+		s.query, s.meanLength = s.parse(text), max(1, length/float64(s.documents))
+		s.sums, s.gains = zeroed(s.sums, len(s.rows)), s.gains[:0]
+		matches := s.byWords()
+		if len(vector.Values) > 0 {
+			matches = s.fuse(matches, s.near(vector, s.kept))
+		}
+		hits = s.hits(matches, limit)
 	}
-	return s
+	*s = search{scratch: s.scratch}
+	searches.Put(s)
+	return hits
 }
 
 // byWords scores the documents that match a word. A mail asks in one sentence and chats in the
 // others, so a document's best sentence counts for more than words scattered over all of them.
 func (s *search) byWords() []match {
-	found := make([]match, len(s.rows))
+	s.found = zeroed(s.found, len(s.rows))
+	found := s.found
 	for _, w := range s.words {
 		s.lookUp(w)
 	}
@@ -126,7 +188,7 @@ func (s *search) lookUp(w *word) {
 		for _, p := range t.postings {
 			if s.kept[p.slot()] {
 				count, sum := float64(p.count), s.sum(p.slot())
-				long := 1 - byLength + byLength*s.rows[p.slot()].length/s.meanLength
+				long := 1 - byLength + byLength*s.lengths[p.slot()]/s.meanLength
 				sum.score, sum.cover = max(sum.score, weight*count*(saturation+1)/(count+saturation*long)), max(sum.cover, weight)
 			}
 		}
@@ -138,8 +200,9 @@ func (s *search) lookUp(w *word) {
 		add(s.terms[name], ofRelated)
 	}
 	s.spellings.similar(w.stem, add)
-	w.gains = make([]gain, 0, len(s.touched))
-	s.drain(func(sum gain) { w.gains = append(w.gains, sum) })
+	first := len(s.gains)
+	s.drain(func(sum gain) { s.gains = append(s.gains, sum) })
+	w.gains = s.gains[first:]
 }
 
 // frequency counts the searched documents that have a term, which may be nil.
@@ -164,7 +227,8 @@ func (s *search) idf(n int) float64 {
 func (s *search) sum(slot uint32) *gain {
 	sum := &s.sums[slot]
 	if sum.score == 0 {
-		sum.slot, s.touched = slot, append(s.touched, slot)
+		sum.slot = slot
+		s.touched = append(s.touched, slot)
 	}
 	return sum
 }
@@ -181,7 +245,8 @@ func (s *search) drain(each func(gain)) {
 // hits returns the best matches, and says why each was found.
 func (s *search) hits(matches []match, limit int) (hits []Hit) {
 	matches = s.best(matches, limit)
-	rank := make([]int32, len(s.rows)) // by slot, from 1
+	s.rank = zeroed(s.rank, len(s.rows))
+	rank := s.rank
 	for _, m := range matches {
 		hits = append(hits, Hit{ID: s.rows[m.slot].id, Score: m.score, Weak: !m.strong && !m.near})
 		rank[m.slot] = int32(len(hits))

@@ -82,12 +82,13 @@ const Meaning = "meaning"
 // SearchWith is Search with the query's vector as well: documents are ranked by words and by
 // meaning, and the two ranks are joined. Vectors of another model or width are passed over.
 func (x *Index) SearchWith(query string, vector Vector, limit int, keep func(id string) bool) []Hit {
-	s := x.newSearch(query, keep)
-	matches := s.byWords()
-	if len(vector.Values) > 0 {
-		matches = x.fuse(matches, x.near(vector, s.kept))
+	s := x.newSearch()
+	if keep != nil {
+		for slot, used := range s.kept {
+			s.kept[slot] = used && keep(x.rows[slot].id)
+		}
 	}
-	return s.hits(matches, limit)
+	return s.run(query, vector, limit)
 }
 
 // fuse joins two rankings by reciprocal rank. Weak matches count half, so that a stray word does
