@@ -55,6 +55,9 @@ func Run(ctx context.Context, s Start) error {
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)
 	defer child.PrivateFiles()() // the stores make files of their own
+	if cfg.Stream.Type == config.StreamEmbedded {
+		addSyncThreads()
+	}
 	m, n, err := boot(ctx, s, log)
 	if err != nil && ctx.Err() != nil { // the stop caused the error
 		log.Info("node_stopped", "node", cfg.Node.ID, "while", "starting")
