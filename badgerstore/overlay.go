@@ -67,31 +67,51 @@ func (s *stored) Recall(key string) (any, bool) {
 // Absent spares the tally a look at what was there before.
 func (s *stored) Absent(key string) { s.seals[key] = sealed{} }
 
+// edit is the new state of a row. The zero value deletes it.
+type edit struct {
+	data []byte // nil if the row is deferred
+	// value is what the row was put as, where that is known: a fold that comes
+	// back to a row of its batch decodes nothing.
+	value any
+}
+
+func (e edit) deferred() bool { return e.data == nil && e.value != nil }
+
+// bytes returns the row as it is stored, nil for a deletion.
+func (e edit) bytes(key string) ([]byte, error) {
+	if e.deferred() {
+		return projections.Encode(key, e.value)
+	}
+	return e.data, nil
+}
+
+// cost is the most that the row takes of a transaction.
+func (e edit) cost(key string) int {
+	size := len(e.data)
+	if e.deferred() {
+		size = projections.MaxDeferred
+	}
+	return len(key) + size + sealSize + rowOverhead
+}
+
 // overlay holds changed rows over others: those of one event, so that an event
 // that fails leaves nothing, and those of many, so that a row that every event
-// changes is written once. A nil row is a deletion.
+// changes is written once.
 type overlay struct {
+	decoder
 	under readable
-	rows  map[string][]byte
-	// values are what rows were put as, where that is known: a fold that comes
-	// back to a row of its batch decodes nothing.
-	values map[string]any
+	rows  map[string]edit
 }
 
-func newOverlay(under readable) overlay {
-	return overlay{under: under, rows: map[string][]byte{}, values: map[string]any{}}
-}
+func newOverlay(under readable) overlay { return overlay{under: under, rows: map[string]edit{}} }
 
 // Remember implements projections.Remembering, for a row that was just put.
-func (o *overlay) Remember(key string, row any) { o.values[key] = row }
+func (o *overlay) Remember(key string, row any) { o.rows[key] = edit{o.rows[key].data, row} }
 
 // Recall implements projections.Remembering.
 func (o *overlay) Recall(key string) (any, bool) {
-	if row, ok := o.values[key]; ok {
-		return row, true
-	}
-	if _, ok := o.rows[key]; ok {
-		return nil, false // put as bytes, or deleted
+	if e, ok := o.rows[key]; ok {
+		return e.value, e.value != nil
 	}
 	return o.under.Recall(key)
 }
@@ -99,9 +119,13 @@ func (o *overlay) Recall(key string) (any, bool) {
 // Absent implements projections.Remembering.
 func (o *overlay) Absent(key string) { o.under.Absent(key) }
 
+// Defer implements projections.Deferring.
+func (o *overlay) Defer(key string, row any) { o.rows[key] = edit{value: row} }
+
 func (o *overlay) Get(key string) ([]byte, bool, error) {
-	if row, ok := o.rows[key]; ok {
-		return row, row != nil, nil
+	if e, ok := o.rows[key]; ok {
+		row, err := e.bytes(key)
+		return row, row != nil, err
 	}
 	return o.under.Get(key)
 }
@@ -110,14 +134,12 @@ func (o *overlay) Put(key string, row []byte) error {
 	if projections.StreamOf(key) == "" {
 		return fmt.Errorf("row %q belongs to no stream", key)
 	}
-	o.rows[key] = append(make([]byte, 0, len(row)), row...)
-	delete(o.values, key)
+	o.rows[key] = edit{data: append(make([]byte, 0, len(row)), row...)}
 	return nil
 }
 
 func (o *overlay) Delete(key string) error {
-	o.rows[key] = nil
-	delete(o.values, key)
+	o.rows[key] = edit{}
 	return nil
 }
 
@@ -139,7 +161,9 @@ func (o *overlay) Scan(prefix, after string, limit int) ([]projections.KeyRow, e
 		merged[kr.Key] = kr.Row
 	}
 	for _, key := range over {
-		merged[key] = o.rows[key]
+		if merged[key], err = o.rows[key].bytes(key); err != nil {
+			return nil, err
+		}
 	}
 	var page []projections.KeyRow
 	for _, key := range slices.Sorted(maps.Keys(merged)) {

@@ -58,7 +58,7 @@ func (t Table) write(rows []projections.KeyRow) error {
 	}
 	defer b.discard()
 	for _, r := range rows {
-		if err := b.add(Checkpoint{}, func(projections.Rows) error { b.event.rows[r.Key] = r.Row; return nil }); err != nil {
+		if err := b.add(Checkpoint{}, func(projections.Rows) error { b.event.rows[r.Key] = edit{data: r.Row}; return nil }); err != nil {
 			return err
 		}
 	}

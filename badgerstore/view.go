@@ -54,6 +54,7 @@ func notServed(why error) error {
 
 // snapshot is the rows of one read transaction.
 type snapshot struct {
+	decoder
 	store   *Store
 	txn     *badger.Txn
 	refused map[events.Stream]error

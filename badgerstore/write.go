@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 
 	"github.com/dgraph-io/badger/v4"
 
@@ -68,7 +67,6 @@ func (b *batch) discard() { b.txn.Discard() }
 func (b *batch) add(cp Checkpoint, fn func(projections.Rows) error) error {
 	o := &b.event
 	clear(o.rows)
-	clear(o.values)
 	o.under = &b.rows
 	if err := fn(o); err != nil {
 		return err
@@ -78,7 +76,7 @@ func (b *batch) add(cp Checkpoint, fn func(projections.Rows) error) error {
 	}
 	bytes := 0
 	for key, row := range o.rows {
-		cost := rowCost(key, row)
+		cost := row.cost(key)
 		if int64(cost) >= b.db.MaxBatchSize()/2 {
 			return fmt.Errorf("%w: %d bytes under %q", errRowTooLarge, cost, key)
 		}
@@ -94,13 +92,11 @@ func (b *batch) add(cp Checkpoint, fn func(projections.Rows) error) error {
 	}
 	for key, row := range o.rows {
 		if old, again := b.rows.rows[key]; again {
-			b.bytes -= rowCost(key, old)
+			b.bytes -= old.cost(key)
 		}
 		b.rows.rows[key] = row
-		delete(b.rows.values, key)
-		b.bytes += rowCost(key, row)
+		b.bytes += row.cost(key)
 	}
-	maps.Copy(b.rows.values, o.values)
 	b.pending, b.dirty = cp, true
 	return nil
 }
@@ -110,9 +106,13 @@ func (b *batch) fits(rows, bytes int) bool {
 	return int64(rows) < b.db.MaxBatchCount()/2 && int64(bytes) < b.db.MaxBatchSize()/2
 }
 
-// set writes or, for nil, deletes a row, and keeps the tally. In one transaction it
+// set writes or deletes a row, and keeps the tally. In one transaction it
 // is called once for a key.
-func (b *batch) set(key string, row []byte) error {
+func (b *batch) set(key string, e edit) error {
+	row, err := e.bytes(key)
+	if err != nil {
+		return damage(err)
+	}
 	was, err := b.stored.seal(key)
 	if err != nil {
 		return err
@@ -130,8 +130,8 @@ func (b *batch) set(key string, row []byte) error {
 	sealed, sum := seal(key, row)
 	b.tally.add(sum)
 	b.memory.forget(key)
-	if value, ok := b.rows.values[key]; ok && was.found { // changed a second time: mostly not the last
-		b.memory.keep(key, remembered{value, sum, len(sealed)})
+	if e.value != nil && was.found { // changed a second time: mostly not the last
+		b.memory.keep(key, remembered{e.value, sum, len(sealed)})
 	}
 	return damage(b.txn.Set([]byte(key), sealed))
 }
@@ -167,7 +167,7 @@ func (b *batch) end(cp Checkpoint) error {
 
 // note is called before rows are committed and noted after: in between a reader may
 // see them or not. A commit that failed needs neither undone, as the store is rebuilt.
-func (s *Store) note(rows map[string][]byte) {
+func (s *Store) note(rows map[string]edit) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for key := range rows {
@@ -184,7 +184,7 @@ func (s *Store) noted() {
 // commitLarge writes the rows of one event that no transaction can take, in
 // several. No reader sees a part of them, and a process that dies half-way
 // leaves a mark that has the store rebuilt.
-func (b *batch) commitLarge(rows map[string][]byte, cp Checkpoint) error {
+func (b *batch) commitLarge(rows map[string]edit, cp Checkpoint) error {
 	b.store.whole.Lock()
 	defer b.store.whole.Unlock()
 	b.store.note(rows)
@@ -196,11 +196,11 @@ func (b *batch) commitLarge(rows map[string][]byte, cp Checkpoint) error {
 	}
 	count, bytes := 0, 0
 	for key, row := range rows {
-		if count, bytes = count+1, bytes+rowCost(key, row); !b.fits(count, bytes) {
+		if count, bytes = count+1, bytes+row.cost(key); !b.fits(count, bytes) {
 			if err := b.next(); err != nil {
 				return err
 			}
-			count, bytes = 1, rowCost(key, row)
+			count, bytes = 1, row.cost(key)
 		}
 		if err := b.set(key, row); err != nil {
 			return err
@@ -232,5 +232,3 @@ func damage(err error) error {
 	}
 	return fmt.Errorf("%w: %w", errDamaged, err)
 }
-
-func rowCost(key string, row []byte) int { return len(key) + len(row) + sealSize + rowOverhead }

@@ -178,7 +178,10 @@ func (c Company) Nearest(handle string, n int) []string {
 // in which a revision's event carries it.
 func (c Company) Roster() []events.RosterSeat {
 	var roster []events.RosterSeat
-	for _, r := range c.AgentSeats() {
+	for _, r := range c.Roles {
+		if r.Kind != Agent {
+			continue
+		}
 		roster = append(roster, events.RosterSeat{
 			Handle:  r.Handle,
 			AgentID: AgentID(c.Name, r.Handle),

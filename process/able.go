@@ -83,7 +83,7 @@ func (a *able) Applied() {
 // run gives back the seats whose agents a new revision changed, if they cannot work here. It leaves the others
 // alone: while a vault does not answer, each seat would fail the check, on every node.
 func (a *able) run(ctx context.Context) error {
-	last, _ := a.n.roster.Current()
+	last, revision := a.n.roster.InForce()
 	var changed []string
 	pause := firstLook
 	for {
@@ -99,9 +99,11 @@ func (a *able) run(ctx context.Context) error {
 		case <-again:
 			pause = min(2*pause, mostLook)
 		}
-		now, _ := a.n.roster.Current()
-		changed = a.look(ctx, append(changed, company.Diff(last, now).Changed...))
-		last = now
+		if now, at := a.n.roster.InForce(); at != revision {
+			changed = append(changed, company.Diff(last, now).Changed...)
+			last, revision = now, at
+		}
+		changed = a.look(ctx, changed)
 	}
 }
 

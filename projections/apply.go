@@ -58,7 +58,7 @@ func applyFleet(rows Rows, r events.Recorded) error {
 	if first == 0 {
 		first = r.Seq
 	}
-	return put(rows, keyFleetHead, AsOf{Position: r.Seq, At: stamp(r), First: first})
+	return putHot(rows, keyFleetHead, AsOf{Position: r.Seq, At: stamp(r), First: first})
 }
 
 func applyFleetEvent(rows Rows, r events.Recorded) error {
@@ -150,7 +150,7 @@ func applyOnce(rows Rows, headKey string, r events.Recorded, apply func(Rows, ev
 	if err := apply(rows, r); err != nil {
 		return err
 	}
-	return put(rows, headKey, streamHead{Position: r.Seq})
+	return putHot(rows, headKey, streamHead{Position: r.Seq})
 }
 
 // stamp is the broker's time of r in the one form that rows keep.

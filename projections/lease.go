@@ -186,7 +186,7 @@ func putSeat(rows Rows, before, after Seat) error {
 	sum.Seats += is.Seats - was.Seats
 	sum.Held += is.Held - was.Held
 	sum.Established += is.Established - was.Established
-	return put(rows, keyCounts, sum)
+	return putHot(rows, keyCounts, sum)
 }
 
 // moveHeld keeps the list of seats by holding node.
@@ -218,7 +218,7 @@ func addLoad(rows Rows, node string, by int) error {
 		return err
 	}
 	l.Held += by
-	return put(rows, keyLoad+node, l)
+	return putHot(rows, keyLoad+node, l)
 }
 
 func holdingNode(s Seat) string {

@@ -1,10 +1,8 @@
 package projections
 
 import (
-	"bytes"
-	"encoding/json"
-	"fmt"
 	"math"
+	"strconv"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
@@ -98,53 +96,14 @@ func StreamOf(key string) events.Stream {
 }
 
 // ascending renders n so that keys sort as the numbers do.
-func ascending(n uint64) string { return fmt.Sprintf("%020d", n) }
+func ascending(n uint64) string {
+	const zeros = "00000000000000000000"
+	digits := strconv.FormatUint(n, 10)
+	return zeros[len(digits):] + digits
+}
 
 // descending renders n so that the largest comes first.
 func descending(n uint64) string { return ascending(math.MaxUint64 - n) }
-
-// get reads the row under key into a T; the zero T where there is none.
-func get[T any](rows Rows, key string) (row T, found bool, err error) {
-	memory, _ := rows.(Remembering)
-	if memory != nil {
-		if value, ok := memory.Recall(key); ok {
-			if row, ok := value.(T); ok {
-				return row, true, nil
-			}
-		}
-	}
-	data, found, err := rows.Get(key)
-	if err != nil || !found {
-		return row, false, err
-	}
-	row, err = decode[T](key, data)
-	return row, err == nil, err
-}
-
-func decode[T any](key string, data []byte) (row T, err error) {
-	if err := json.Unmarshal(data, &row); err != nil {
-		return row, fmt.Errorf("row %s: %w", key, err)
-	}
-	return row, nil
-}
-
-// put writes row under key. Encoding is canonical: struct fields in their
-// order, map keys sorted, nothing escaped that JSON does not ask for.
-func put(rows Rows, key string, row any) error {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(row); err != nil {
-		return fmt.Errorf("row %s: %w", key, err)
-	}
-	if err := rows.Put(key, bytes.TrimSuffix(b.Bytes(), []byte("\n"))); err != nil {
-		return err
-	}
-	if memory, ok := rows.(Remembering); ok {
-		memory.Remember(key, row)
-	}
-	return nil
-}
 
 // walk calls fn for each row under prefix after the key after, until it says stop.
 func walk(rows Rows, prefix, after string, fn func(KeyRow) (more bool, err error)) error {

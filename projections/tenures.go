@@ -1,5 +1,7 @@
 package projections
 
+import "errors"
+
 // A tenure's row is stored under its claim's position; two indexes lead to it.
 
 // beginTenure records the tenure that s.Holder has just begun.
@@ -16,20 +18,11 @@ func beginTenure(rows Rows, s Seat) error {
 		}
 		t.HadMemory = n.Answers
 	}
-	memory, _ := rows.(Remembering)
-	for key, row := range map[string]any{
-		keyTenures + at:                              t,
-		keySeatTenure + s.Handle + "/" + at:          struct{}{},
-		keyNodeTenure + s.Holder.NodeID() + "/" + at: struct{}{},
-	} {
-		if memory != nil {
-			memory.Absent(key) // it has the position of an event that is new
-		}
-		if err := put(rows, key, row); err != nil {
-			return err
-		}
-	}
-	return nil
+	return errors.Join(
+		putNew(rows, keyTenures+at, t),
+		putNew(rows, keySeatTenure+s.Handle+"/"+at, struct{}{}),
+		putNew(rows, keyNodeTenure+s.Holder.NodeID()+"/"+at, struct{}{}),
+	)
 }
 
 func endTenure(rows Rows, claimed uint64, how Ended) error {

@@ -56,7 +56,7 @@ func stampTime(rows Rows, r events.Recorded) error {
 		}
 		left = nil
 	}
-	return put(rows, keyNewTimes, slices.Concat(left, []timeStamp{{At: at, Position: r.Seq}}))
+	return putHot(rows, keyNewTimes, slices.Concat(left, []timeStamp{{At: at, Position: r.Seq}}))
 }
 
 // stampsBefore is the part of a page that is stamped before that time.

@@ -44,11 +44,11 @@ func complete(rows Rows, r events.Recorded, e events.TurnCompleted) error {
 		return err
 	}
 	for _, key := range turnKeys(c) {
-		if err := put(rows, key, id); err != nil {
+		if err := putNew(rows, key, id); err != nil {
 			return err
 		}
 	}
-	return put(rows, keyDoneBySeq+ascending(r.Seq), id)
+	return putNew(rows, keyDoneBySeq+ascending(r.Seq), id)
 }
 
 // forget drops the way to an earlier record of the same event. The subject is

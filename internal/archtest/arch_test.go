@@ -193,6 +193,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/nats-io/", []string{"broker", "bench"}, []string{"cmd", "internal/cli", "process", "sim", "internal/robust"}, natsWhy},
 	{"github.com/ThreeDotsLabs/watermill", []string{"broker"}, nil, "only broker/ knows watermill: its reordering after a Nack and its lost acks must not leak"},
 	{"github.com/dgraph-io/", []string{"badgerstore", "bench"}, nil, "only badgerstore/ knows Badger: rows and checkpoint share one transaction there"},
+	{"github.com/segmentio/encoding", []string{"badgerstore"}, nil, "it decodes disposable rows; events and input from outside go through the standard library"},
 	{"github.com/99designs/gqlgen", []string{"graph"}, nil, "GraphQL ends at graph/"},
 	{"github.com/vektah/gqlparser", []string{"graph"}, nil, "GraphQL ends at graph/"},
 	{"github.com/coder/websocket", []string{"graph"}, nil, "only the API speaks WebSocket"},

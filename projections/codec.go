@@ -1,0 +1,98 @@
+package projections
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+)
+
+// Unmarshaling is an optional interface of Rows that have a faster decoder than json.Unmarshal.
+type Unmarshaling interface {
+	Unmarshal(data []byte, row any) error
+}
+
+// Deferring is an optional interface of Rows that commit many events at once.
+type Deferring interface {
+	// Defer is Put and Remember for a row of at most MaxDeferred bytes, which the store encodes with Encode
+	// when it needs the bytes.
+	Defer(key string, row any)
+}
+
+// MaxDeferred bounds the encoding of a deferred row, in bytes.
+const MaxDeferred = 1 << 10
+
+// Encode returns the stored form of a row. It is canonical: struct fields in their
+// order, map keys sorted, nothing escaped that JSON does not ask for.
+func Encode(key string, row any) ([]byte, error) {
+	var b bytes.Buffer
+	enc := json.NewEncoder(&b)
+	enc.SetEscapeHTML(false)
+	if err := enc.Encode(row); err != nil {
+		return nil, fmt.Errorf("row %s: %w", key, err)
+	}
+	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
+}
+
+func decode[T any](key string, data []byte) (row T, err error) {
+	if err := json.Unmarshal(data, &row); err != nil {
+		return row, fmt.Errorf("row %s: %w", key, err)
+	}
+	return row, nil
+}
+
+// get reads the row under key into a T; the zero T where there is none.
+func get[T any](rows Rows, key string) (row T, found bool, err error) {
+	if memory, ok := rows.(Remembering); ok {
+		if value, ok := memory.Recall(key); ok {
+			if row, ok := value.(T); ok {
+				return row, true, nil
+			}
+		}
+	}
+	data, found, err := rows.Get(key)
+	if err != nil || !found {
+		return row, false, err
+	}
+	if fast, ok := rows.(Unmarshaling); ok {
+		if into := new(T); fast.Unmarshal(data, into) == nil {
+			return *into, true, nil
+		}
+	}
+	row, err = decode[T](key, data)
+	return row, err == nil, err
+}
+
+// put writes row under key.
+func put(rows Rows, key string, row any) error {
+	if row == (struct{}{}) {
+		return rows.Put(key, []byte("{}"))
+	}
+	data, err := Encode(key, row)
+	if err != nil {
+		return err
+	}
+	if err := rows.Put(key, data); err != nil {
+		return err
+	}
+	if memory, ok := rows.(Remembering); ok {
+		memory.Remember(key, row)
+	}
+	return nil
+}
+
+// putNew is put for a key that has the position of the present event, and so cannot have a row yet.
+func putNew(rows Rows, key string, row any) error {
+	if memory, ok := rows.(Remembering); ok {
+		memory.Absent(key)
+	}
+	return put(rows, key, row)
+}
+
+// putHot is put for a row of at most MaxDeferred bytes that most events write.
+func putHot(rows Rows, key string, row any) error {
+	if later, ok := rows.(Deferring); ok {
+		later.Defer(key, row)
+		return nil
+	}
+	return put(rows, key, row)
+}
