@@ -2,6 +2,7 @@ package placement
 
 import (
 	"cmp"
+	"math/bits"
 	"slices"
 	"strings"
 )
@@ -38,15 +39,16 @@ func (g *group) order(self string, handles []string, preferred map[string]string
 		seat := hash(h)
 		c := candidate{handle: h, class: g.class(self, preferred[h]), score: mix(own, seat)}
 		for _, rival := range rivals {
-			if mix(rival, seat) > c.score {
-				c.rank++
-			}
+			_, ahead := bits.Sub64(c.score, mix(rival, seat), 0) // a branch here is mispredicted half of the time
+			c.rank += int(ahead)
 		}
 		cs[i] = c
 	}
 	slices.SortFunc(cs, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(a.class, b.class), cmp.Compare(a.rank, b.rank),
-			cmp.Compare(b.score, a.score), strings.Compare(a.handle, b.handle))
+		if order := cmp.Or(a.class-b.class, a.rank-b.rank, cmp.Compare(b.score, a.score)); order != 0 {
+			return order
+		}
+		return strings.Compare(a.handle, b.handle)
 	})
 	sorted := make([]string, len(cs))
 	for i, c := range cs {

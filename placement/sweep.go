@@ -144,7 +144,7 @@ func (v View) planClaims(f *fleet, p *Plan) {
 		here[h] = true
 	}
 	var later []string
-	p.claimGroup = make(map[string]int)
+	p.claimGroup = make(map[string]int, len(f.of))
 	for i, g := range f.groups {
 		if g.Room <= g.Held {
 			continue
@@ -155,7 +155,8 @@ func (v View) planClaims(f *fleet, p *Plan) {
 				continue
 			}
 			p.claimGroup[h] = i
-			if _, live := f.nodes[v.Owner[h]]; live && v.Owner[h] != "" {
+			owner := v.Owner[h]
+			if _, live := f.nodes[owner]; live && owner != "" {
 				taken = append(taken, h)
 			} else {
 				free = append(free, h)

@@ -16,11 +16,10 @@ func (n *Node) keptIfAsked(role company.Role, program turn.Exec) turn.Runner {
 	}
 	return turn.KeptExec{
 		Exec: program, KeepAlive: role.Runner.Exec.KeepAlive, Acts: role.Runner.Acts, Programs: n.inboxes.Programs,
-		Current: func() bool {
-			c, _ := n.roster.Current()
+		Current: perRevision(n, func(c company.Company) bool {
 			now, _ := c.Role(role.Handle)
 			return reflect.DeepEqual(now, role)
-		},
+		}),
 		Scope: func(req turn.Request) string {
 			return n.memories.ScopeName(tool.Run{ID: rand.Text(), Seat: req.Seat, WorkKey: req.WorkKey, Baggage: req.Baggage})
 		},

@@ -19,10 +19,10 @@ import (
 // schedulerDuty is claimed only while the company has schedules, so other fleets pay nothing for it.
 func (n *Node) schedulerDuty() duty.Duty {
 	s := &schedule.Scheduler{Fleet: scheduledFleet{n}, Writer: n.shell, TTL: n.Store.LeaseTTL(), Now: time.Now, Log: n.Log}
-	return duty.Duty{Name: "scheduler", Every: schedule.Interval, Tick: s.Tick, Ready: func() bool {
-		c, _ := n.roster.Current()
-		return n.posture.State().Schedules() && slices.ContainsFunc(c.Roles, func(r company.Role) bool { return len(r.Schedules) > 0 })
-	}}
+	scheduled := perRevision(n, func(c company.Company) bool {
+		return slices.ContainsFunc(c.Roles, func(r company.Role) bool { return len(r.Schedules) > 0 })
+	})
+	return duty.Duty{Name: "scheduler", Every: schedule.Interval, Tick: s.Tick, Ready: func() bool { return n.posture.State().Schedules() && scheduled() }}
 }
 
 // alsoPruneRecords adds the records of schedules and integrations to a tick of the retention duty.

@@ -91,7 +91,8 @@ func (h *Host) ProtocolGate() *ProtocolGate { return &h.gate }
 // build that came up before the claim, and after the pass looked, is seen there.
 // One that came later finds the seat held.
 func (h *Host) gateClaim(ctx context.Context, position uint64) error {
-	ctx, cancel := context.WithTimeout(ctx, gateTimeout)
+	// To give up costs a release and another claim, which every view that is behind must read too.
+	ctx, cancel := context.WithTimeout(ctx, max(gateTimeout, h.cfg.TTL/3))
 	defer cancel()
 	seen, err := h.deps.Fleet.OlderNodes(ctx, position)
 	if err != nil {

@@ -330,6 +330,7 @@ func (w *sweeper) sweptAfter(s Sight, pass Pass, view placement.View, plan place
 		return Swept{}
 	case pass.Claimed+pass.Released > 0 || len(plan.Moved)+len(plan.Decommissioned) > 0:
 		view = w.view(s, reading{})
+		view.Behind = true // it is only counted, and to order the claims is most of a plan's cost
 		plan = placement.Sweep(view)
 	}
 	return w.count(SweepDone, view, plan)

@@ -134,8 +134,10 @@ func (w *sweeper) nextBatch(errs []error, took time.Duration) {
 		w.batch = 1
 	case !won:
 		w.batch = w.cfg.Limits.batch()
-	case took < w.cfg.SweepInterval/4:
+	case took < w.cfg.SweepInterval/2:
 		w.batch = min(2*w.batch, maxBatch)
+	case took < w.cfg.SweepInterval: // on a busy fleet most of that is round trips, which a larger batch shares
+		w.batch = min(w.batch+w.cfg.Limits.batch(), maxBatch)
 	}
 }
 
