@@ -29,6 +29,9 @@ func (s *Seat) Merged() []Merged {
 // MergedCount is how many rows Merged lists.
 func (s *Seat) MergedCount() int { return len(s.merged) }
 
+// EpisodeCount is how many episodes no summary stands for, including summaries and tombstones.
+func (s *Seat) EpisodeCount() int { return len(s.rows) - len(s.others) }
+
 // newest returns a row whether a summary stands for it or not.
 func (s *Seat) newest(id events.RowID) Row {
 	if r, is := s.merged[id]; is {

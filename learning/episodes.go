@@ -25,15 +25,13 @@ func (p pass) summaries() []knowledge.Change {
 	}
 	old, most := p.old, maxOld
 	if p.episodes-len(old) > maxEpisodes-maxOld {
-		old, most = p.Rows(p.now, events.KindEpisode), maxEpisodes
+		// Without the newest, to spare the conversations that are under way.
+		old, most = p.Rows(p.now, events.KindEpisode)[enoughEpisodes:], maxEpisodes-enoughEpisodes
 	}
 	// In this order a summary comes behind what is older than itself, so it is seldom merged again.
 	slices.SortFunc(old, func(a, b knowledge.Row) int { return cmp.Compare(a.Seq, b.Seq) })
 	groups, others := similar(old, peopleToolsAndOutcome)
 	fewer := over(len(others)+len(groups), most)
-	if most == maxEpisodes { // spare the conversations that are under way
-		others = others[:max(0, len(others)-enoughEpisodes)]
-	}
 	for _, scope := range byScope(others) {
 		for _, group := range oldest(scope, fewer) {
 			groups, fewer = append(groups, group), fewer-len(group)+1

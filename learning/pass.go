@@ -63,6 +63,11 @@ func Pass(seat *knowledge.Seat, handle string, now time.Time) Upkeep {
 	return plan
 }
 
+// Overgrown reports whether a seat has more episodes than a pass would leave. It takes constant time.
+func Overgrown(seat *knowledge.Seat) bool {
+	return seat.EpisodeCount() > maxEpisodes || seat.MergedCount() > maxMerged
+}
+
 // sort puts a row where the pass looks for it.
 func (p *pass) sort(r knowledge.Row) {
 	switch e := r.Event.(type) {

@@ -28,13 +28,33 @@ func (m *Memories) all() []*seat {
 	return slices.Collect(maps.Values(m.seats))
 }
 
-// learning makes the passes that Learn asks for, until ctx ends.
+// checkEvery is after how many turns a seat checks the bounds of its episodes.
+const checkEvery = 500
+
+// grew counts a turn. A busy seat gets a pass of its own, because by the daily one it could fill the node's memory.
+func (m *Memories) grew(s *seat) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.turns++; s.turns%checkEvery != 0 || !learning.Overgrown(&s.knows) {
+		return
+	}
+	s.overgrown.Store(true)
+	select {
+	case m.overgrown <- struct{}{}:
+	default:
+	}
+}
+
+// learning makes the passes that Learn and grew ask for, until ctx ends.
 func (m *Memories) learning(ctx context.Context) {
 	for {
+		daily := false
 		select {
 		case <-ctx.Done():
 			return
 		case <-m.due:
+			daily = true
+		case <-m.overgrown:
 		}
 		now := m.moment()
 		if ahead := m.began.ahead(now); ahead > maxAhead { // what is dropped for its age is gone for good
@@ -42,13 +62,15 @@ func (m *Memories) learning(ctx context.Context) {
 			continue
 		}
 		for _, s := range m.all() {
-			for more := true; more && ctx.Err() == nil; {
+			for more := s.overgrown.Swap(false) || daily; more && ctx.Err() == nil; {
 				var err error
 				if more, err = s.pass(ctx, now.wall); err != nil && s.life.Err() == nil && ctx.Err() == nil {
 					s.Log.Warn("memory_pass_failed", "err", err, "do", "nothing: the next pass goes on")
 				}
 			}
-			m.looksForSkill(ctx, s)
+			if daily {
+				m.looksForSkill(ctx, s)
+			}
 		}
 	}
 }

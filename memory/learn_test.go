@@ -89,6 +89,37 @@ func TestMemoryLearns(t *testing.T) {
 	})
 }
 
+// TestBusySeatStaysBounded: a seat that outgrows its bounds does not wait for the daily pass. Every turn still counts,
+// and the newest stay as they are.
+func TestBusySeatStaysBounded(t *testing.T) {
+	t.Parallel()
+	play(t, func(t *testing.T, f *seattest.Fleet) {
+		a := deskOf(t, f, "a").up()
+		ctx, stop := context.WithCancel(t.Context())
+		ended := make(chan error)
+		go func() { ended <- a.Run(ctx) }()
+		defer func() { stop(); <-ended }()
+		turns := 0
+		for _, step := range []struct{ turns, stored, searched int }{
+			{10_000, 10_000, 10_000},
+			{10_500, 10_500 + 100, 500 + 100},
+			{11_000, 4900 + 1000 + 100, 1000 + 100},
+		} {
+			for ; turns < step.turns; turns++ {
+				if err := a.turned(a.tenure, fmt.Sprint("w", turns), fmt.Sprint("r", turns), "restart the nightly build"); err != nil {
+					t.Fatal(err)
+				}
+			}
+			synctest.Wait()
+			if n := episodes(t, f); n != step.stored {
+				t.Errorf("after %d turns the log has %d episodes, want %d", turns, n, step.stored)
+			}
+			a.says("person", `{"handle":"ops"}`, fmt.Sprintf(`"turns":%d,`, turns))
+			a.says("recall", `{"query":"nightly build"}`, fmt.Sprintf(`"searched":%d}`, step.searched))
+		}
+	})
+}
+
 // TestWrongDateErasesNothing: nothing is dropped for its age while the wall clock alone says how old it is.
 func TestWrongDateErasesNothing(t *testing.T) {
 	t.Parallel()

@@ -77,15 +77,16 @@ type Memories struct {
 	seats map[string]*seat
 	warm  map[string]*copied // prepared for handoffs
 
-	due   chan struct{} // see Learn
-	began moment
+	due       chan struct{} // see Learn
+	overgrown chan struct{} // see grew
+	began     moment
 }
 
 // New returns the memories of a node that holds no seat yet.
 func New(d Deps) *Memories {
 	return &Memories{
 		Deps: d, openings: openings{shell: d.Shell, flight: make(chan struct{}, 1)}, meanings: meanings{endpoint: d.Embeddings, began: time.Now(), log: d.Log},
-		seats: map[string]*seat{}, warm: map[string]*copied{}, due: make(chan struct{}, 1), began: d.moment(),
+		seats: map[string]*seat{}, warm: map[string]*copied{}, due: make(chan struct{}, 1), overgrown: make(chan struct{}, 1), began: d.moment(),
 	}
 }
 

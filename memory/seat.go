@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
@@ -25,12 +26,15 @@ type seat struct {
 	end     context.CancelCauseFunc
 	writer  sync.WaitGroup // of the goroutines that write
 
+	overgrown atomic.Bool // a pass is due before the daily one
+
 	mu      sync.Mutex // guards what follows
 	knows   knowledge.Seat
 	jobs    jobRows
 	waiting []*change
 	writing bool
 	closed  bool
+	turns   int                            // that this tenure has recorded
 	used    map[events.RowID]events.RowUse // since writeUse
 	aside   map[events.RowID]time.Time     // rows whose text the endpoint refused then
 	unread  map[string]bool                // subjects of rows that this node cannot decode

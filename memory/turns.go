@@ -91,6 +91,7 @@ func (m *Memories) Record(ctx context.Context, tenure commands.Tenure, t turn.Tu
 		switch {
 		case err == nil && here:
 			s.recorded(row)
+			m.grew(s)
 			s.introduced(t, c)
 			m.looksBack(ctx, s)
 			return nil

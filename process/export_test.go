@@ -171,6 +171,3 @@ func OpenStreams(ctx context.Context, cfg config.Config, log *slog.Logger, serve
 
 // TraceWith has the node record its spans with tracer.
 func (g *Given) TraceWith(tracer tracing.Tracer) { g.tracer = tracer }
-
-// Learn runs the learning duty once.
-func (n *Node) Learn(ctx context.Context) error { return n.learning().Tick(ctx) }

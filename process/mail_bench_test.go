@@ -67,26 +67,36 @@ func BenchmarkMail(b *testing.B) {
 	}
 }
 
-// BenchmarkSoak logs what a whole node, with its broker, holds after each 10,000 turns of kept programs. Its
-// two seats soon remember as many turns as a seat may; the hourly pass that enforces this runs at each step.
+// BenchmarkSoak runs 100,000 turns of kept programs, and logs the most that the whole node, with its broker, holds
+// during each fifth of them. Its two seats soon remember as many turns as a seat may. From then on their memories
+// shrink and grow, about once in each fifth.
 func BenchmarkSoak(b *testing.B) {
-	const step = 10_000
+	const total, window, step = 100_000, 20_000, 1000
 	node, send := mailLoad(b, 2, keptSed)
-	for turns := step; b.Loop(); turns += step {
-		if err := node.Learn(b.Context()); err != nil {
-			b.Fatal(err)
+	var heap, files []int
+	for b.Loop() {
+		for range total / window {
+			var mostHeap, mostFiles, goroutines int
+			for range window / step {
+				send(step)
+				node.logs.Reset()
+				open, err := os.ReadDir("/proc/self/fd")
+				if err != nil {
+					b.Fatal(err)
+				}
+				var m runtime.MemStats
+				runtime.GC()
+				runtime.GC() // the first leaves what sync.Pools hold
+				runtime.ReadMemStats(&m)
+				mostHeap, mostFiles, goroutines = max(mostHeap, int(m.HeapAlloc>>20)), max(mostFiles, len(open)), max(goroutines, runtime.NumGoroutine())
+			}
+			heap, files = append(heap, mostHeap), append(files, mostFiles)
+			b.Logf("%d turns: heap %d MB, %d descriptors, %d goroutines", len(heap)*window, mostHeap, mostFiles, goroutines)
 		}
-		send(step)
-		open, err := os.ReadDir("/proc/self/fd")
-		if err != nil {
-			b.Fatal(err)
-		}
-		var m runtime.MemStats
-		runtime.GC()
-		runtime.GC() // the first leaves what sync.Pools hold
-		runtime.ReadMemStats(&m)
-		b.Logf("%d turns: heap %d MB, %d descriptors, %d goroutines", turns, m.HeapAlloc>>20, len(open), runtime.NumGoroutine())
 	}
+	last, middle := len(heap)-1, len(heap)/2
+	b.ReportMetric(float64(heap[last])/float64(heap[middle]), "heap-last/middle")
+	b.ReportMetric(float64(files[last])/float64(files[middle]), "descriptors-last/middle")
 }
 
 // BenchmarkRestart restarts a node of 3,000 seats, until all of them run.

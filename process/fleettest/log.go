@@ -26,6 +26,13 @@ func (l *Log) Add(line string) {
 	l.news = make(chan struct{})
 }
 
+// Reset drops the lines so far. Nobody may be waiting for a line.
+func (l *Log) Reset() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.all = nil
+}
+
 // From returns the lines from index i on, and a channel for the next one.
 func (l *Log) From(i int) ([]string, <-chan struct{}) {
 	l.mu.Lock()
