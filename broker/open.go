@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -242,7 +243,10 @@ func (j *JetStream) ask(ctx context.Context, subject string, request, answer any
 	var failed struct {
 		Error *apiError `json:"error"`
 	}
-	if err := errors.Join(json.Unmarshal(msg.Data, &failed), json.Unmarshal(msg.Data, answer)); err != nil {
+	if bytes.Contains(msg.Data, []byte(`"error"`)) {
+		err = json.Unmarshal(msg.Data, &failed)
+	}
+	if err := errors.Join(err, json.Unmarshal(msg.Data, answer)); err != nil {
 		return fmt.Errorf("%w: its answer cannot be read: %w", events.ErrUnavailable, err)
 	}
 	if failed.Error != nil {

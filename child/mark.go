@@ -36,7 +36,7 @@ func (m Mark) forRun(of string, epoch uint64) (string, error) {
 
 // ownerOf is whose run the mark names, see Program.Of.
 func ownerOf(mark string) string {
-	for range 2 { // without allocating: each turn asks this of every run
+	for range 2 {
 		mark = mark[strings.IndexByte(mark, '/')+1:]
 	}
 	owner, _, _ := strings.Cut(mark, "/")

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -30,7 +31,7 @@ type Started struct {
 	boot string
 
 	mu   sync.Mutex
-	runs map[string]*run // by mark
+	runs map[string]map[string]*run // by owner and mark
 }
 
 // run is what is remembered of one. Started.mu guards all but the mark.
@@ -84,9 +85,13 @@ func (s *Started) add(r *run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.runs == nil {
-		s.runs = map[string]*run{}
+		s.runs = map[string]map[string]*run{}
 	}
-	s.runs[r.mark] = r
+	owner := ownerOf(r.mark)
+	if s.runs[owner] == nil {
+		s.runs[owner] = map[string]*run{}
+	}
+	s.runs[owner][r.mark] = r
 }
 
 // begin remembers a run whose keeper is about to start its program.
@@ -172,7 +177,10 @@ func (s *Started) forget(r *run) {
 }
 
 func (s *Started) drop(r *run) {
-	delete(s.runs, r.mark)
+	owner := ownerOf(r.mark)
+	if delete(s.runs[owner], r.mark); len(s.runs[owner]) == 0 {
+		delete(s.runs, owner)
+	}
 	r.known = nil // a look under way must not follow the keeper to its next program
 	if r.file != "" {
 		_ = os.Remove(r.file) // a successor that reads it finds nothing of the run either
@@ -187,13 +195,7 @@ func (s *Started) drop(r *run) {
 func (s *Started) of(owner string) []*run {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var found []*run
-	for mark, r := range s.runs {
-		if ownerOf(mark) == owner {
-			found = append(found, r)
-		}
-	}
-	return found
+	return slices.Collect(maps.Values(s.runs[owner]))
 }
 
 // adopt remembers the runs that only marks tell of: a node that was killed in the moment
@@ -206,7 +208,7 @@ func (s *Started) adopt(dataDirID string) error {
 	delete(table, os.Getpid())
 	for pid := range table {
 		mark := markOf(pid)
-		if _, known := s.runs[mark]; !known && strings.HasPrefix(mark, dataDirID+"/") {
+		if _, known := s.runs[ownerOf(mark)][mark]; !known && strings.HasPrefix(mark, dataDirID+"/") {
 			s.add(&run{mark: mark})
 		}
 	}

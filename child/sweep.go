@@ -38,7 +38,11 @@ func SweepLeftovers(ctx context.Context, started *Started, dataDirID string) (en
 		return 0, err
 	}
 	defer removeGroups(dataDirID)
-	return started.end(ctx, sweepLimit, slices.Collect(maps.Values(started.runs))...)
+	var all []*run
+	for _, runs := range started.runs {
+		all = slices.AppendSeq(all, maps.Values(runs))
+	}
+	return started.end(ctx, sweepLimit, all...)
 }
 
 // EndChildren ends what is left of one owner's runs, also of runs that earlier processes

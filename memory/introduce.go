@@ -6,14 +6,32 @@ import (
 	"github.com/seat-tenure/tenure/turn"
 )
 
-// place returns a seat's place in the company, nil if it is unknown.
-func (m *Memories) place(handle string) *knowledge.Job {
+// introduction names a revision of the company, and a version of the row that says what a seat was told.
+type introduction struct{ revision, row uint64 }
+
+// newPlace returns the seat's place in the company, nil if that is unknown or the seat was told of it.
+func (m *Memories) newPlace(s *seat) *knowledge.Job {
 	if m.Place == nil {
 		return nil
 	}
-	if p, known := m.Place(handle); known {
-		return &p
+	var now, checked introduction
+	if m.Revision != nil {
+		now.revision = m.Revision()
 	}
+	s.ask(func(k *knowledge.Seat) { now.row, checked = k.IntroducedAt(), s.upToDate })
+	if now.revision != 0 && now == checked { // spares each turn a walk over its colleagues
+		return nil
+	}
+	place, known := m.Place(s.handle)
+	if !known {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, told := s.knows.Introduce(s.handle, place, events.Origin{}); !told {
+		return &place
+	}
+	s.upToDate = introduction{now.revision, s.knows.IntroducedAt()}
 	return nil
 }
 

@@ -17,10 +17,11 @@ import (
 func TestW3SeatIsIntroducedOnce(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
-		place := knowledge.Job{Company: "Acme", Title: "Developer"}
+		place, revision := knowledge.Job{Company: "Acme", Title: "Developer"}, uint64(1)
 		on := func(node string) *desk {
 			d := deskOf(t, f, node)
 			d.Place = func(string) (knowledge.Job, bool) { return place, true }
+			d.Revision = func() uint64 { return revision }
 			return d.up()
 		}
 		works := func(d *desk, work string, outcome events.TurnOutcome) (told bool) {
@@ -45,7 +46,11 @@ func TestW3SeatIsIntroducedOnce(t *testing.T) {
 		if works(b, "w4", events.OutcomeDone) {
 			t.Error("the next node tells it again")
 		}
+		if revision++; works(b, "w4b", events.OutcomeDone) {
+			t.Error("the seat is told again after a revision that left its place as it was")
+		}
 		place.Colleagues = []knowledge.Colleague{{Handle: "ops"}}
+		revision++
 		if !works(b, "w5", events.OutcomeDone) {
 			t.Error("the seat is not told that its place has changed")
 		}

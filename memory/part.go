@@ -41,6 +41,8 @@ type Deps struct {
 	Rows     *broker.Memories
 	// Place returns a seat's place in the company. If it is nil, seats are not told theirs.
 	Place func(handle string) (p knowledge.Job, known bool)
+	// Revision, if not nil, returns a number that changes whenever an answer of Place may.
+	Revision func() uint64
 	// Served returns the epoch of the last tenure that ran turns and is older than the epoch before, as far as this
 	// node has read the log. It returns 0 if there is none.
 	Served func(handle string, before uint64) uint64

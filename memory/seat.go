@@ -46,6 +46,7 @@ type seat struct {
 	skills     []string              // that the agent has read in the present turn
 	recent     []events.Recorded     // turns and notes that were recorded here, see announceRecent
 	told       *knowledge.Job        // in the present turn; nil: the seat had been told before
+	upToDate   introduction          // at which the seat knew its place
 	reminded   bool                  // mail that has the seat look back is on its way
 	back       *lookBack             // under way; nil: none is
 	lookedFrom uint64                // position behind which this tenure looks back

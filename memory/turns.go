@@ -48,13 +48,9 @@ func (m *Memories) opening(s *seat, t *turn.Turn) (told json.RawMessage) {
 	}
 	a := knowledge.Asking{Text: asked(mail, maxQuery), People: t.People(), Conversation: t.Conversation(), Now: t.Began}
 	a.Vector = m.meanings.of(s.life, a.Text)
-	place, scope := m.place(t.Seat), m.turnScope(t.Caller())
+	a.Place = m.newPlace(s)
+	scope := m.turnScope(t.Caller())
 	s.search(func(k *knowledge.Seat) {
-		if place != nil {
-			if _, known := k.Introduce(t.Seat, *place, events.Origin{}); !known {
-				a.Place = place
-			}
-		}
 		var opening knowledge.Opening
 		opening, t.Shown = k.In(scope).Open(a)
 		s.told = opening.Place

@@ -88,9 +88,12 @@ func (r reflecting) Agent(handle string) (turn.Agent, error) {
 
 // tools lists what the agent of a seat can call.
 func (n *Node) tools(ctx context.Context, handle string) []tool.Tool {
-	ours := append(n.memories.Tools(), tool.Send(n.meter.Guard(agents{n}.send)), tool.Ask(n.meter.Guard(agents{n}.ask)), tool.SeatStatus(agents{n}.seatStatus))
-	ours = append(ours, n.estate.Tools()...)
-	return append(ours, n.servers.Tools(ctx, handle)...)
+	return slices.Concat(n.commonTools, n.estate.Tools(), n.servers.Tools(ctx, handle))
+}
+
+// commonTools lists the tools that every agent has.
+func (a agents) commonTools() []tool.Tool {
+	return append(a.n.memories.Tools(), tool.Send(a.n.meter.Guard(a.send)), tool.Ask(a.n.meter.Guard(a.ask)), tool.SeatStatus(a.seatStatus))
 }
 
 // ask sends a question. It refuses while the fleet has a node of an older build, which could take the asked seat and

@@ -25,6 +25,7 @@ import (
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/seat"
 	"github.com/seat-tenure/tenure/servers"
+	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/transcript"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -59,6 +60,8 @@ type Node struct {
 	duties   *duty.Runner
 	retire   *duty.Mailboxes
 	stay     func() // see Start.Stay
+
+	commonTools []tool.Tool
 
 	slack         *slack.Connector
 	cachedSecrets *hook.SecretCache // of hooks and Slack apps

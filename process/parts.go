@@ -40,9 +40,10 @@ func (n *Node) wireSeats(ctx context.Context) {
 	rows := broker.NewMemories(n.Store)
 	rows.Foreign = n.foreign.passed
 	n.memories = memory.New(memory.Deps{
-		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Meter: n.meter, Place: agents{n}.place, Reflects: agents{n}.reflects, ScopeMode: agents{n}.scopeMode, Now: n.Now, Log: n.Log,
+		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Meter: n.meter, Place: agents{n}.place, Revision: n.roster.Applied, Reflects: agents{n}.reflects, ScopeMode: agents{n}.scopeMode, Now: n.Now, Log: n.Log,
 		Served: answers{n}.served, GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) }, // it may be leaving already
 	})
+	n.commonTools = agents{n}.commonTools()
 	n.able = newAble(n)
 	n.wireServers(ctx)
 	worker := &turn.Worker{
