@@ -35,6 +35,7 @@ func (s *Shell) ClaimEach(ctx context.Context, cs []Claiming, unseen Unseen) []C
 		out[0].Tenure, out[0].Err = s.Claim(ctx, cs[0].Lease, cs[0].Claim, unseen)
 		return out
 	}
+	cs = s.withHints(ctx, cs)
 	asked := make([]asking, len(cs))
 	atOnce(len(cs), func(i int) { asked[i], out[i].Err = s.ask(ctx, cs[i], unseen) })
 	var ws []events.Write

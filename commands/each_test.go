@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -56,8 +57,8 @@ func TestClaimEachIsClaim(t *testing.T) {
 				})
 				var asked []commands.Claiming
 				var which []string
-				for i := range 3 * len(names) {
-					name, handle := names[i/3], fmt.Sprintf("s%02d", i)
+				for i := range 5 * len(names) { // enough for hints to be read
+					name, handle := names[i/5], fmt.Sprintf("s%02d", i)
 					found[name].before(a, handle)
 					claim := b.ask()
 					claim.Seen = found[name].hint(a.standing(handle))
@@ -88,6 +89,51 @@ func lapsesFirst(name string) int {
 		return 0
 	}
 	return 1
+}
+
+// staleLog gives the same hints each time, and counts the reads of the leader.
+type staleLog struct {
+	*broker.Log
+	hints map[string]events.Message
+	reads atomic.Int64
+}
+
+func (l *staleLog) Hints(context.Context, events.Stream, []string) map[string]events.Message {
+	return l.hints
+}
+
+func (l *staleLog) Last(ctx context.Context, st events.Stream, filter string) (events.Message, error) {
+	if strings.Contains(filter, ".lease.") {
+		l.reads.Add(1)
+	}
+	return l.Log.Last(ctx, st, filter)
+}
+
+// TestClaimEachFromAStaleReplica: released leases are claimed without asking the leader, and an outdated release
+// wins no seat that is held.
+func TestClaimEachFromAStaleReplica(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := seattest.New(t, ttl)
+		a, b := boot(t, f, "a"), boot(t, f, "b")
+		var asked []commands.Claiming
+		var subjects []string
+		for i := range 20 {
+			lease := events.SeatLease(fmt.Sprintf("s%02d", i))
+			a.giveBack(lease.ID)
+			asked, subjects = append(asked, commands.Claiming{Lease: lease, Claim: b.ask()}), append(subjects, f.Subjects.Tenure(lease))
+		}
+		log := &staleLog{Log: broker.NewLog(b.conn)}
+		log.hints = log.Log.Hints(t.Context(), events.StreamFleet, subjects)
+		a.claim("s00")
+		for i, got := range commands.New(log, f.Subjects, b.Self()).ClaimEach(t.Context(), asked, b.clock.UnseenFor) {
+			if i == 0 && kind(got.Err) != "held" || i > 0 && (got.Err != nil || got.Tenure.Epoch != 2) {
+				t.Errorf("claim %d: got %+v", i, got)
+			}
+		}
+		if n := log.reads.Load(); n != 1 {
+			t.Errorf("the leader was asked for %d leases, want only the held one", n)
+		}
+	})
 }
 
 // TestClaimEachUnknown proves that of claims whose batch was sent and never

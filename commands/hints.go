@@ -2,7 +2,9 @@ package commands
 
 import (
 	"context"
+	"slices"
 
+	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
 )
 
@@ -60,4 +62,27 @@ func (s *Shell) cursorSubjects(handle string) (subjects []string) {
 
 func (s *Shell) memorySubjects(handle string) []string {
 	return []string{s.subjects.MemoryTenure(handle)}
+}
+
+// withHints gives the claims that have no hint the release that a replica has of their lease. A node that has
+// just restarted has seen none.
+func (s *Shell) withHints(ctx context.Context, cs []Claiming) []Claiming {
+	var subjects []string
+	for _, c := range cs {
+		if c.Claim.Seen == nil {
+			subjects = append(subjects, s.subjects.Tenure(c.Lease))
+		}
+	}
+	if s.hinter == nil || len(subjects) < minHinted {
+		return cs
+	}
+	hints := s.hinter.Hints(ctx, events.StreamFleet, subjects)
+	cs = slices.Clone(cs)
+	for i, c := range cs {
+		r, err := events.Decode(s.subjects, hints[s.subjects.Tenure(c.Lease)])
+		if _, released := r.Event.(events.LeaseReleased); err == nil && released {
+			cs[i].Claim.Seen = new(aggregates.EvolveLease(aggregates.Lease{}, r.Seq, r.Event))
+		}
+	}
+	return cs
 }
