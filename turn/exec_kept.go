@@ -22,6 +22,8 @@ type KeptExec struct {
 	KeepAlive time.Duration // how long the program may be idle
 	Acts      bool          // the program acts outside by itself
 	Programs  *Programs
+	// Recheck is how often the secrets of a program are read between its turns; 0 means each minute.
+	Recheck time.Duration
 	// Current reports whether the seat's role is still the one that this runner was made for.
 	Current func() bool
 	// Scope names the part of the seat's memory that a turn uses. A program only ever sees one.
@@ -66,7 +68,7 @@ func (k KeptExec) program(ctx context.Context, req Request) (*keptProgram, error
 		k.Programs.stop(req.Seat, err)
 		return nil, err
 	}
-	key := programKey{req.Epoch, k.Scope(req), fmt.Sprintf("%q %v", slices.Sorted(slices.Values(e.env.Vars)), e.env.User)}
+	key := programKey{req.Epoch, k.Scope(req), e.env.fingerprint()}
 	if p := k.Programs.of(req.Seat); p != nil && p.take(key) {
 		return p, nil
 	}
@@ -78,7 +80,29 @@ func (k KeptExec) program(ctx context.Context, req Request) (*keptProgram, error
 	if e, err = e.withFolders(); err != nil {
 		return nil, err
 	}
-	return k.Programs.start(ctx, e, req, key, k.Current)
+	p, err := k.Programs.start(ctx, e, req, key, k.Current)
+	if err == nil && e.env.Hide != nil {
+		p.watcher.Go(func() { k.watchSecrets(p) }) //nolint:contextcheck // it lasts as long as the program
+	}
+	return p, err
+}
+
+func (e Env) fingerprint() string {
+	return fmt.Sprintf("%q %v", slices.Sorted(slices.Values(e.Vars)), e.User)
+}
+
+// watchSecrets retires an idle program once its secrets have changed or cannot be read: its next turn may be a day away.
+func (k KeptExec) watchSecrets(p *keptProgram) {
+	for pause(p.retired, cmp.Or(k.Recheck, time.Minute)) {
+		if p.busy.Load() {
+			continue
+		}
+		reading, cancel := context.WithTimeout(p.retired, child.StartLimit)
+		if env, err := k.Env(reading); err != nil || env.fingerprint() != p.key.env {
+			p.retire()
+		}
+		cancel()
+	}
 }
 
 // errMissedTurn says that a program was exiting when it was handed a turn.

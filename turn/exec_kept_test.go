@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -98,6 +99,34 @@ func TestKeptProgramIsReplaced(t *testing.T) {
 			t.Errorf("%s: the old program got the turn", name)
 		}
 		w.allGone(1, 0)
+	}
+}
+
+func TestIdleProgramEndsWithItsSecret(t *testing.T) {
+	for value, failure := range map[string]error{"rotated": nil, "first": errors.New("revoked")} {
+		var changed atomic.Bool
+		read := make(chan struct{})
+		k := keptRunner(t, loop)
+		k.Recheck = time.Millisecond
+		k.Env = func(context.Context) (turn.Env, error) {
+			select {
+			case read <- struct{}{}:
+			default:
+			}
+			if changed.Load() {
+				return turn.Env{Vars: []string{"KEY=" + value}, Hide: strings.Clone}, failure
+			}
+			return turn.Env{Vars: []string{"KEY=first"}, Hide: strings.Clone}, nil
+		}
+		pid := pidOf(t, k, "writer")
+		w := pinned(t, pid)
+		<-read
+		<-read
+		if pidOf(t, k, "writer") != pid {
+			t.Fatal("the program was replaced although its secret is the same")
+		}
+		changed.Store(true)
+		w.allGone(1, time.Minute)
 	}
 }
 

@@ -36,6 +36,7 @@ type keptProgram struct {
 	request  atomic.Pointer[Request] // of its latest turn
 	turns    int                     // that it has done
 	busy     atomic.Bool             // a turn owns it
+	watcher  sync.WaitGroup          // of watchSecrets
 
 	// Once it is idle, retire ends it politely, and stop at once. Stopping implies retiring.
 	retired, stopped context.Context
@@ -198,6 +199,7 @@ func (p *keptProgram) end(ctx context.Context, how child.Farewell) error {
 	p.retire()
 	p.programs.setIdle(p, false)
 	err := endProgram(ctx, p.child, how)
+	p.watcher.Wait()
 	p.programs.mu.Lock()
 	defer p.programs.mu.Unlock()
 	delete(p.programs.bySeat, p.seat)
