@@ -98,8 +98,10 @@ func (x *holdings) fence(handle string, epoch uint64) error {
 
 // expired says whether the tenure's bought time is over by the holder's clocks.
 // The caller holds x.mu.
-func (x *holdings) expired(s *holding) bool {
-	return clock.HolderElapsed(s.good, x.deps.Now()) >= x.cfg.TTL
+func (x *holdings) expired(s *holding) bool { return x.expiredAt(s, x.deps.Now()) }
+
+func (x *holdings) expiredAt(s *holding, now clock.Instant) bool {
+	return clock.HolderElapsed(s.good, now) >= x.cfg.TTL
 }
 
 // StopTurn closes the fence of the seat's turn in flight on behalf of a person,

@@ -120,9 +120,9 @@ func (h *Host) drainTo(ctx context.Context, late bool) func(handle string) event
 func (h *Host) left() map[string]string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	left := map[string]string{}
+	left, now := make(map[string]string, len(h.held)), h.deps.Now()
 	for handle, s := range h.held {
-		if h.expired(s) {
+		if h.expiredAt(s, now) {
 			continue
 		}
 		if saga, open := h.handoffs.Open(handle); open {
