@@ -98,3 +98,6 @@ const (
 
 // SetMinFree changes what room the store asks for.
 func (s *Store) SetMinFree(bytes uint64) { s.opts.MinFree = bytes }
+
+// Decoder decodes the rows of a store.
+type Decoder = decoder

@@ -64,6 +64,35 @@ func TestAdaptiveLimits(t *testing.T) {
 	}
 }
 
+// distant takes three seconds for a batch of claims, whatever its size.
+type distant struct {
+	seat.Leases
+	sizes chan int
+}
+
+func (d distant) ClaimEach(ctx context.Context, cs []commands.Claiming, unseen commands.Unseen) []commands.Claimed {
+	d.sizes <- len(cs)
+	<-time.After(3 * time.Second)
+	return d.Leases.ClaimEach(ctx, cs, unseen)
+}
+
+func TestSlowBatchesGrowWhileTheyAreInTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const seats = 4 + 8 + 12 + 16
+		f, sizes := seattest.New(t, ttl), make(chan int, seats)
+		f.Seats(handles(seats)...)
+		f.Start(seattest.Config{
+			ID: "a", Limits: seat.Limits{Claim: 4, Release: 2, Adaptive: true},
+			Leases: func(l seat.Leases) seat.Leases { return distant{l, sizes} },
+		})
+		for _, want := range []int{4, 8, 12, 16} {
+			if got := <-sizes; got != want {
+				t.Fatalf("a batch had %d seats, want %d", got, want)
+			}
+		}
+	})
+}
+
 // quiet answers no claim of a seat: the log is away.
 type quiet struct {
 	seat.Leases

@@ -123,7 +123,7 @@ func (w *sweeper) notAcquired(handle string, err error, next time.Duration) (tim
 }
 
 // nextBatch chooses the size of the next batch: one after a timeout, of the log or of a
-// part; Limits.Claim if no seat was won; twice as many if it was quick. A batch that
+// part; Limits.Claim if no seat was won; twice as many if it was quick, a few more if it was in time. A batch that
 // times out has cost the log its writes, and their undoing, for nothing: a fleet that
 // went on with large ones would keep a busy log from ever catching up.
 func (w *sweeper) nextBatch(errs []error, took time.Duration) {
