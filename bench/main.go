@@ -39,7 +39,7 @@ var suites = []suite{
 
 func main() {
 	out := flag.String("out", "", "file to write the figures to, as JSON; figures of suites that are not run stay in it")
-	only := flag.String("only", "", "suites to run, by comma: leases, renew, takeover, rebuild, move, nodes; all when empty")
+	only := flag.String("only", "", "suites to run, by comma: leases, renew, takeover, rebuild, move, nodes; all when empty. With -base: restart")
 	base := flag.String("base", "", "measure this build against that of the commit, or the program at this absolute path, and nothing else")
 	short := flag.Bool("short", false, "small sizes and few rounds: whether it runs, not how fast")
 	flag.Parse()
@@ -47,7 +47,7 @@ func main() {
 	defer stop()
 	err := error(nil)
 	if *base != "" {
-		err = compare(ctx, *base, *short)
+		err = compare(ctx, *base, *only == "restart", *short)
 	} else {
 		err = run(ctx, *out, *only, *short)
 	}
@@ -89,7 +89,7 @@ func run(ctx context.Context, out, only string, short bool) error {
 }
 
 // compare measures the build of the checkout and that of a commit in turn.
-func compare(ctx context.Context, commit string, short bool) error {
+func compare(ctx context.Context, commit string, restart, short bool) error {
 	dir, err := os.MkdirTemp("", "tenure-bench-")
 	if err != nil {
 		return err
@@ -105,11 +105,16 @@ func compare(ctx context.Context, commit string, short bool) error {
 			return err
 		}
 	}
-	rounds, seats, mails := 3, 500, 200
+	rounds, seats, many, mails := 3, 500, 10_000, 200
 	if short {
-		rounds, seats, mails = 1, 20, 5
+		rounds, seats, many, mails = 1, 20, 20, 5
 	}
-	figures, err := nodes.Compare(ctx, this, base, rounds, seats, mails)
+	var figures []measure.Figure
+	if restart {
+		figures, err = nodes.CompareRestarts(ctx, this, base, rounds, many)
+	} else {
+		figures, err = nodes.Compare(ctx, this, base, rounds, seats, mails)
+	}
 	if err != nil {
 		return err
 	}
