@@ -17,6 +17,7 @@ import (
 // Bounds of one store.
 const (
 	memTable    = 16 << 20 // bytes; Badger bounds a transaction by 15 % of it
+	tableSize   = 8 << 20  // bytes; each table keeps a file open
 	blockCache  = 16 << 20 // bytes
 	valueLog    = 1 << 20  // bytes, the least there is: no row is large enough to go there
 	maxRebuilds = 3        // in one process; a disk that damages more is not to be trusted
@@ -75,7 +76,7 @@ func (o *Options) defaults() {
 func badgerOptions(dir string, log *slog.Logger) badger.Options {
 	return badger.DefaultOptions(dir).
 		WithLogger(badgerLog{log}).
-		WithMemTableSize(memTable).WithNumMemtables(3).
+		WithMemTableSize(memTable).WithNumMemtables(3).WithBaseTableSize(tableSize).
 		WithValueLogFileSize(valueLog).
 		WithBlockCacheSize(blockCache).WithNumCompactors(2).
 		WithMetricsEnabled(false).
@@ -95,7 +96,7 @@ func badgerOptions(dir string, log *slog.Logger) badger.Options {
 // others wait for it at a lock.
 func memoryOptions(o badger.Options) badger.Options {
 	const table = 4 << 20
-	return o.WithInMemory(true).WithMemTableSize(table).WithNumMemtables(1000).WithValueThreshold(table / 10).
+	return o.WithInMemory(true).WithMemTableSize(table).WithBaseTableSize(table / 2).WithNumMemtables(1000).WithValueThreshold(table / 10).
 		WithBlockCacheSize(0).WithCompression(options.None).
 		WithNumCompactors(0).WithNumLevelZeroTablesStall(math.MaxInt)
 }
