@@ -17,13 +17,13 @@ import (
 // PeerSeats is how many seats the peers have.
 const PeerSeats = 50
 
-// PeerRounds is how long peers are measured: some 40 seconds for each, or a few
+// PeerRounds is how long peers are measured: about a minute for each, or a few
 // to see whether it runs.
 func PeerRounds(short bool) measure.Rounds {
 	if short {
 		return measure.Rounds{Count: 1, Slot: time.Second, Workers: senders}
 	}
-	return measure.Rounds{Count: 3, Slot: 6 * time.Second, Workers: senders}
+	return measure.Rounds{Count: 5, Slot: 6 * time.Second, Workers: senders}
 }
 
 // Peer is a system that does the same work as a node: it stores a message to a seat,
