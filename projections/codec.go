@@ -33,9 +33,15 @@ func Encode(key string, row any) ([]byte, error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
-func decode[T any](key string, data []byte) (row T, err error) {
-	if err := json.Unmarshal(data, &row); err != nil {
-		return row, fmt.Errorf("row %s: %w", key, err)
+// decode reads a row that came from rows, with their decoder if they have one.
+func decode[T any](rows Rows, kr KeyRow) (row T, err error) {
+	if fast, ok := rows.(Unmarshaling); ok {
+		if into := new(T); fast.Unmarshal(kr.Row, into) == nil {
+			return *into, nil
+		}
+	}
+	if err := json.Unmarshal(kr.Row, &row); err != nil {
+		return row, fmt.Errorf("row %s: %w", kr.Key, err)
 	}
 	return row, nil
 }
@@ -53,12 +59,7 @@ func get[T any](rows Rows, key string) (row T, found bool, err error) {
 	if err != nil || !found {
 		return row, false, err
 	}
-	if fast, ok := rows.(Unmarshaling); ok {
-		if into := new(T); fast.Unmarshal(data, into) == nil {
-			return *into, true, nil
-		}
-	}
-	row, err = decode[T](key, data)
+	row, err = decode[T](rows, KeyRow{key, data})
 	return row, err == nil, err
 }
 

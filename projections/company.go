@@ -65,7 +65,7 @@ func putRoster(rows Rows, before, after Seat) error {
 func allSeats(rows Rows) ([]Seat, error) {
 	var all []Seat
 	err := walk(rows, keySeats, "", func(kr KeyRow) (bool, error) {
-		s, err := decode[Seat](kr.Key, kr.Row)
+		s, err := decode[Seat](rows, kr)
 		all = append(all, s)
 		return true, err
 	})
@@ -82,7 +82,7 @@ func (v View) CompanyRevision(revision uint64) (Company, bool, error) {
 // starts at the newest.
 func (v View) CompanyRevisions(before uint64, limit int) (Page[Company], error) {
 	return collect(v.rows, keyRevisions, "", afterPosition(before), limit, func(kr KeyRow) (Company, bool, error) {
-		c, err := decode[Company](kr.Key, kr.Row)
+		c, err := decode[Company](v.rows, kr)
 		return c, true, err
 	})
 }

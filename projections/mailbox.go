@@ -66,7 +66,7 @@ func (m Mailbox) State() MailboxState {
 // MailboxesIn lists registered mailboxes by handle; of any state when s is "".
 func (v View) MailboxesIn(s MailboxState, after string, limit int) (Page[Mailbox], error) {
 	return collect(v.rows, keyMailboxes, "", after, limit, func(kr KeyRow) (Mailbox, bool, error) {
-		m, err := decode[Mailbox](kr.Key, kr.Row)
+		m, err := decode[Mailbox](v.rows, kr)
 		return m, err == nil && m.Position > 0 && (s == "" || m.State() == s), err
 	})
 }

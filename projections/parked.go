@@ -119,7 +119,7 @@ func (v View) ParkedCount(handle string) (int, error) {
 	}
 	prefix := keyDecided + handle + "/"
 	err = walk(v.rows, prefix, "", func(kr KeyRow) (bool, error) {
-		d, err := decode[Decided](kr.Key, kr.Row)
+		d, err := decode[Decided](v.rows, kr)
 		if err != nil {
 			return false, err
 		}
@@ -135,7 +135,7 @@ func (v View) ParkedCount(handle string) (int, error) {
 // Parked lists a seat's parked mail, newest first.
 func (v View) Parked(handle string, decided bool, before uint64, limit int) (Page[Parked], error) {
 	return collect(v.rows, keyParked+handle+"/", "", afterPosition(before), limit, func(kr KeyRow) (Parked, bool, error) {
-		p, err := decode[Parked](kr.Key, kr.Row)
+		p, err := decode[Parked](v.rows, kr)
 		if err != nil {
 			return p, false, err
 		}

@@ -14,7 +14,7 @@ func (v View) Tenures(f TenureFilter, before uint64, limit int) (Page[Tenure], e
 	}
 	return collect(v.rows, prefix, "", afterPosition(before), limit, func(kr KeyRow) (Tenure, bool, error) {
 		if prefix == keyTenures {
-			t, err := decode[Tenure](kr.Key, kr.Row)
+			t, err := decode[Tenure](v.rows, kr)
 			return t, true, err
 		}
 		t, err := v.tenureAt(strings.TrimPrefix(kr.Key, prefix))

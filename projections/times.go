@@ -42,7 +42,7 @@ func stampTime(rows Rows, r events.Recorded) error {
 		if len(full) == 0 {
 			break // no event is stamped before this one
 		}
-		if page, err = decode[[]timeStamp](full[0].Key, full[0].Row); err != nil {
+		if page, err = decode[[]timeStamp](rows, full[0]); err != nil {
 			return err
 		}
 		if err := rows.Delete(full[0].Key); err != nil {
@@ -95,7 +95,7 @@ func positionAt(rows Rows, t time.Time) (uint64, error) {
 		if err != nil || len(full) == 0 {
 			return 0, err
 		}
-		if page, err = decode[[]timeStamp](full[0].Key, full[0].Row); err != nil {
+		if page, err = decode[[]timeStamp](rows, full[0]); err != nil {
 			return 0, err
 		}
 		page = stampsBefore(page, after) // the first is, by its key

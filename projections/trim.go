@@ -29,7 +29,7 @@ func trim(rows Rows, bySeq, headKey string, first uint64, limit int, drop func(R
 		if kr.Key >= bySeq+ascending(first) {
 			return false, trimHead(rows, headKey, first)
 		}
-		id, err := decode[string](kr.Key, kr.Row)
+		id, err := decode[string](rows, kr)
 		if err != nil {
 			return false, err
 		}

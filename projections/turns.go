@@ -90,7 +90,7 @@ func (v View) Turns(f TurnFilter, before uint64, limit int) (page Page[Completio
 }
 
 func (v View) indexedCompletion(kr KeyRow) (c Completion, err error) {
-	id, err := decode[string](kr.Key, kr.Row)
+	id, err := decode[string](v.rows, kr)
 	if err != nil {
 		return c, err
 	}

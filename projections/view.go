@@ -32,7 +32,7 @@ func (v View) Fleet() (Fleet, error) {
 		return Fleet{}, err
 	}
 	err = walk(v.rows, keyNodes, "", func(kr KeyRow) (bool, error) {
-		n, err := decode[Node](kr.Key, kr.Row)
+		n, err := decode[Node](v.rows, kr)
 		if err == nil {
 			n.SeatsHeld, err = v.held(n.ID)
 		}
@@ -43,7 +43,7 @@ func (v View) Fleet() (Fleet, error) {
 		return Fleet{}, err
 	}
 	err = walk(v.rows, keyDuties, "", func(kr KeyRow) (bool, error) {
-		d, err := decode[Duty](kr.Key, kr.Row)
+		d, err := decode[Duty](v.rows, kr)
 		f.Duties = append(f.Duties, d)
 		return true, err
 	})
@@ -103,7 +103,7 @@ func (v View) Seats(f SeatFilter, after string, limit int) (Page[Seat], error) {
 		if f.Node != "" {
 			s, _, err = v.Seat(strings.TrimPrefix(kr.Key, prefix))
 		} else {
-			s, err = decode[Seat](kr.Key, kr.Row)
+			s, err = decode[Seat](v.rows, kr)
 		}
 		if err != nil || !f.wants(s) {
 			return s, false, err
@@ -126,7 +126,7 @@ func (v View) Mailbox(handle string) (Mailbox, bool, error) {
 // Mailboxes lists registered mailboxes by handle.
 func (v View) Mailboxes(after string, limit int) (Page[Mailbox], error) {
 	return collect(v.rows, keyMailboxes, "", after, limit, func(kr KeyRow) (Mailbox, bool, error) {
-		m, err := decode[Mailbox](kr.Key, kr.Row)
+		m, err := decode[Mailbox](v.rows, kr)
 		return m, true, err
 	})
 }
