@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -118,7 +119,7 @@ func (w *turnWait) news(now turnProgress) (lines []string) {
 		return lines
 	}
 	e := now.WaitingMail.Edges[0].Node.LastError
-	if e.Attempt == nil || len(w.sent.Failures) > 0 && *w.sent.Failures[len(w.sent.Failures)-1].Attempt >= *e.Attempt {
+	if e.Attempt == nil || w.reported(e) {
 		return lines
 	}
 	if plain.Line(whyOf(e)) == w.hindered { // a cap cut the turn short, which is no failure
@@ -130,6 +131,14 @@ func (w *turnWait) news(now turnProgress) (lines []string) {
 		line += "; " + next
 	}
 	return append(lines, line)
+}
+
+// reported reports whether the failure, or a later one, is known already. An attempt that was refunded shares its
+// number with the next.
+func (w *turnWait) reported(e client.LastError) bool {
+	return slices.ContainsFunc(w.sent.Failures, func(known client.LastError) bool {
+		return *known.Attempt > *e.Attempt || *known.Attempt == *e.Attempt && whyOf(known) == whyOf(e)
+	})
 }
 
 // hindrance says why the seat starts no turn; "" when nothing is known to keep it from that.

@@ -1,0 +1,30 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+)
+
+// TestWaitReportsEachFailureOnce: a refunded attempt does not hide the failure of the next one, which has its number.
+func TestWaitReportsEachFailureOnce(t *testing.T) {
+	w := turnWait{cli: &cli{now: time.Now}, sent: &sendResult{}}
+	w.sent.MailSequence = "7"
+	var got []string
+	for _, seen := range []struct {
+		attempt int
+		why     string
+	}{{1, "late line"}, {1, "late line"}, {1, "exit 3"}, {1, "late line"}, {2, "exit 3"}, {1, "stale"}, {2, "exit 3"}} {
+		var now turnProgress
+		answer := fmt.Appendf(nil, `{"waitingMail":{"edges":[{"node":{"position":"7","lastError":{"attempt":%d,"why":%q}}}]}}`, seen.attempt, seen.why)
+		if err := json.Unmarshal(answer, &now); err != nil {
+			t.Fatal(err)
+		}
+		got = append(got, w.news(now)...)
+	}
+	if want := []string{"attempt 1 failed: late line", "attempt 1 failed: exit 3", "attempt 2 failed: exit 3"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
