@@ -18,8 +18,6 @@ type fold struct {
 	running bool
 	again   bool // something happened since the run began
 	timer   *time.Timer
-	dark    bool               // it has one of the places of dark seats
-	waits   bool               // for such a place
 	cool    context.CancelFunc // ends what warm prepared; nil: nothing
 	unready bool               // seat_target_not_ready was logged for this handoff
 }
@@ -117,7 +115,7 @@ func (r *Runner) fold(rec events.Recorded, handle string, handoff bool) {
 	f.state = sagas.EvolveHandoff(f.state, rec.Seq, rec.Event)
 	if open && !f.state.Open() {
 		r.Host.Over() // perhaps declined: a drain then needs another target
-		r.lit(f)
+		r.lit(handle)
 		f.end()
 		f.unready = false
 	}

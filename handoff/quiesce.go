@@ -72,48 +72,39 @@ func (r *Runner) targetLapsed(ctx context.Context, s sagas.Handoff) bool {
 func (r *Runner) darken(handle string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	f := r.folds[handle]
-	if !f.state.Open() {
+	if !r.folds[handle].state.Open() {
 		return false
 	}
-	f.dark = f.dark || r.places() > 0
-	f.waits = !f.dark
-	return f.dark
-}
-
-// places is how many more seats may be dark. The caller holds r.mu.
-func (r *Runner) places() int {
-	free := maxDark
-	for _, f := range r.folds {
-		if f.dark {
-			free--
-		}
+	if !r.dark[handle] && len(r.dark) >= maxDark {
+		r.queued[handle] = true
+		return false
 	}
-	return free
+	delete(r.queued, handle)
+	r.dark[handle] = true
+	return true
 }
 
 // giveWay gives the seat's place to others.
 func (r *Runner) giveWay(handle string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if f := r.folds[handle]; f != nil {
-		r.lit(f)
+	if r.folds[handle] != nil {
+		r.lit(handle)
 	}
 }
 
 // lit removes the seat from those that are dark or wait to be, and lets as many of the waiting
 // seats try again as there are places. The caller holds r.mu.
-func (r *Runner) lit(f *fold) {
-	f.dark, f.waits = false, false
-	free := r.places()
-	for handle, other := range r.folds {
+func (r *Runner) lit(handle string) {
+	delete(r.dark, handle)
+	delete(r.queued, handle)
+	free := maxDark - len(r.dark)
+	for next := range r.queued {
 		if free <= 0 {
 			return
 		}
-		if other.waits {
-			other.waits = false
-			free--
-			r.kick(handle, other)
-		}
+		delete(r.queued, next)
+		free--
+		r.kick(next, r.folds[next])
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -76,23 +77,80 @@ func (w *world) Handoff(_ context.Context, handle string, command func(sagas.Han
 func TestEndedHandoffTakesNoPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{late: []string{"dev", "ops"}}
-		w.runner = handoff.New(handoff.Deps{
-			Self: source, TTL: time.Minute, Host: w, Steps: w, Gates: w, Log: slog.New(slog.DiscardHandler),
-			Unseen: func(uint64) (time.Duration, bool) { return 0, false },
-		})
-		w.runner.Live()
-		ctx, stop := context.WithCancel(t.Context())
-		var running sync.WaitGroup
-		running.Go(func() { w.runner.Run(ctx) })
+		stop := w.start(t)
 		for _, handle := range []string{"dev", "ops", "qa"} {
 			w.read(events.HandoffRequested{HandoffBody: handoffOf(handle)})
 			w.read(events.HandoffWarmed{HandoffBody: handoffOf(handle)})
 			synctest.Wait()
 		}
 		stop()
-		running.Wait()
 		if !slices.Equal(w.quiesced, []string{"qa"}) {
 			t.Errorf("quiesced are %v, want qa alone", w.quiesced)
 		}
 	})
+}
+
+// start runs the Runner of the node that the seats leave.
+func (w *world) start(tb testing.TB) (stop func()) {
+	w.runner = handoff.New(handoff.Deps{
+		Self: source, TTL: time.Minute, Host: w, Steps: w, Gates: w, Log: slog.New(slog.DiscardHandler),
+		Unseen: func(uint64) (time.Duration, bool) { return 0, false },
+	})
+	w.runner.Live()
+	ctx, cancel := context.WithCancel(tb.Context())
+	var running sync.WaitGroup
+	running.Go(func() { w.runner.Run(ctx) })
+	return func() { cancel(); running.Wait() }
+}
+
+// TestEachEndLetsOneMoreSeatGoDark: two seats are dark at a time, and the end of one that only waited frees no place.
+func TestEachEndLetsOneMoreSeatGoDark(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{}
+		defer w.start(t)()
+		want := func(quiesced int) {
+			t.Helper()
+			if synctest.Wait(); len(w.quiesced) != quiesced {
+				t.Fatalf("quiesced are %v, want %d", w.quiesced, quiesced)
+			}
+		}
+		end := func(handle string) {
+			w.read(events.HandoffAbandoned{HandoffBody: handoffOf(handle), Step: events.StepWarmed, Cause: events.AbandonRecalled})
+		}
+		for i, handle := range []string{"a", "b", "c", "d", "e"} {
+			w.read(events.HandoffRequested{HandoffBody: handoffOf(handle)})
+			synctest.Wait()
+			w.read(events.HandoffWarmed{HandoffBody: handoffOf(handle)})
+			want(min(i+1, 2))
+		}
+		end("c")
+		want(2)
+		end("a")
+		want(3)
+		end("b")
+		want(4)
+		if slices.Contains(w.quiesced, "c") {
+			t.Errorf("quiesced are %v, with a handoff that had ended", w.quiesced)
+		}
+	})
+}
+
+// BenchmarkEnds reads the ends of many handoffs that were open at once, as when a whole fleet stops. The time for each
+// should not depend on their number.
+func BenchmarkEnds(b *testing.B) {
+	for _, open := range []int{100, 10_000} {
+		b.Run(strconv.Itoa(open), func(b *testing.B) {
+			for b.Loop() {
+				w := &world{}
+				w.runner = handoff.New(handoff.Deps{Self: "c:000000c1", Host: w})
+				for i := range open {
+					w.read(events.HandoffRequested{HandoffBody: handoffOf(strconv.Itoa(i))})
+				}
+				for i := range open {
+					w.read(events.HandoffAbandoned{HandoffBody: handoffOf(strconv.Itoa(i)), Cause: events.AbandonRecalled})
+				}
+			}
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*open), "ns/handoff")
+		})
+	}
 }

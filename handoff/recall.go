@@ -59,7 +59,7 @@ func (r *Runner) waiting(reason events.HandoffReason) (all []sagas.Handoff) {
 	defer r.mu.Unlock()
 	for _, f := range r.folds {
 		s := f.state
-		if s.Open() && s.From == r.Self && s.Reason == reason && !s.TornDown() && !f.dark {
+		if s.Open() && s.From == r.Self && s.Reason == reason && !s.TornDown() && !r.dark[s.Handle] {
 			all = append(all, s)
 		}
 	}

@@ -83,6 +83,8 @@ type Runner struct {
 	mu    sync.Mutex // guards what follows
 	folds map[string]*fold
 	due   []string // seats to run next
+	// dark has the seats that take up the places of dark seats, and queued those that wait for one. All have a fold.
+	dark, queued map[string]bool
 	// ended has, for each node id, the incarnation that ended last: it left, or its presence was
 	// taken over.
 	ended map[string]events.Incarnation
@@ -98,7 +100,7 @@ type Runner struct {
 // New returns a runner that knows of no handoff yet.
 func New(deps Deps) *Runner {
 	return &Runner{
-		Deps: deps, wake: make(chan struct{}, 1), folds: map[string]*fold{},
+		Deps: deps, wake: make(chan struct{}, 1), folds: map[string]*fold{}, dark: map[string]bool{}, queued: map[string]bool{},
 		ended: map[string]events.Incarnation{}, free: map[string]aggregates.Lease{},
 		refused: map[decline]time.Time{}, failing: map[events.Incarnation]failure{},
 	}
@@ -190,6 +192,7 @@ func (r *Runner) run(ctx context.Context, handle string, f *fold) {
 		if !f.again || r.closed {
 			f.running = false
 			if len(effects) == 0 && !state.Open() && !f.again {
+				r.lit(handle) // its end may have come by seed
 				delete(r.folds, handle)
 			}
 			r.later(handle, f, wait)
