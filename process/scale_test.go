@@ -141,6 +141,7 @@ func (f *scaleFleet) run() {
 		f.running.Go(func() { ended[i] = n.Run(ctx) })
 	}
 	f.tb.Cleanup(func() {
+		f.cordon(ctx)
 		end()
 		f.running.Wait()
 		for i, err := range ended {
@@ -149,6 +150,20 @@ func (f *scaleFleet) run() {
 			}
 		}
 	})
+}
+
+// cordon cordons all nodes. Otherwise each would offer its seats to peers that are about to stop, and the views of
+// all those handoffs do not fit one machine's memory.
+func (f *scaleFleet) cordon(ctx context.Context) {
+	var all sync.WaitGroup
+	for i, n := range f.nodes {
+		all.Go(func() {
+			if err := n.Host().Cordon(ctx, true); err != nil && i != f.lost {
+				f.tb.Logf("cordon node %d: %v", i, err)
+			}
+		})
+	}
+	all.Wait()
 }
 
 // await looks each half second until what the nodes hold and admit is as wanted.
