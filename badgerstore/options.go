@@ -74,7 +74,11 @@ func (o *Options) defaults() {
 // badgerOptions are small everywhere: the rows of a large fleet are tens of
 // megabytes, and everything can be rebuilt.
 func badgerOptions(dir string, log *slog.Logger) badger.Options {
-	return badger.DefaultOptions(dir).
+	// Each compaction holds up to 13 whole tables in memory, before compression. So that this does not grow with the
+	// store, tables have one size on all levels, and are not compressed.
+	o := badger.DefaultOptions(dir).WithCompression(options.None)
+	o.TableSizeMultiplier = 1
+	return o.
 		WithLogger(badgerLog{log}).
 		WithMemTableSize(memTable).WithNumMemtables(3).WithBaseTableSize(tableSize).
 		WithValueLogFileSize(valueLog).
@@ -97,7 +101,7 @@ func badgerOptions(dir string, log *slog.Logger) badger.Options {
 func memoryOptions(o badger.Options) badger.Options {
 	const table = 4 << 20
 	return o.WithInMemory(true).WithMemTableSize(table).WithBaseTableSize(table / 2).WithNumMemtables(1000).WithValueThreshold(table / 10).
-		WithBlockCacheSize(0).WithCompression(options.None).
+		WithBlockCacheSize(0).
 		WithNumCompactors(0).WithNumLevelZeroTablesStall(math.MaxInt)
 }
 
