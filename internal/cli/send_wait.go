@@ -134,10 +134,11 @@ func (w *turnWait) news(now turnProgress) (lines []string) {
 }
 
 // reported reports whether the failure, or a later one, is known already. An attempt that was refunded shares its
-// number with the next.
+// number with the next, so their times tell them apart.
 func (w *turnWait) reported(e client.LastError) bool {
 	return slices.ContainsFunc(w.sent.Failures, func(known client.LastError) bool {
-		return *known.Attempt > *e.Attempt || *known.Attempt == *e.Attempt && whyOf(known) == whyOf(e)
+		later := known.At != nil && e.At != nil && e.At.After(*known.At)
+		return *known.Attempt > *e.Attempt || *known.Attempt == *e.Attempt && !later
 	})
 }
 

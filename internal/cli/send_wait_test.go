@@ -14,11 +14,12 @@ func TestWaitReportsEachFailureOnce(t *testing.T) {
 	w.sent.MailSequence = "7"
 	var got []string
 	for _, seen := range []struct {
-		attempt int
-		why     string
-	}{{1, "late line"}, {1, "late line"}, {1, "exit 3"}, {1, "late line"}, {2, "exit 3"}, {1, "stale"}, {2, "exit 3"}} {
+		attempt, second int
+		why             string
+	}{{1, 1, "late line"}, {1, 1, "late line"}, {1, 2, "exit 3"}, {1, 1, "late line"}, {2, 4, "exit 3"}, {1, 3, "stale"}, {2, 4, "exit 3"}} {
 		var now turnProgress
-		answer := fmt.Appendf(nil, `{"waitingMail":{"edges":[{"node":{"position":"7","lastError":{"attempt":%d,"why":%q}}}]}}`, seen.attempt, seen.why)
+		answer := fmt.Appendf(nil, `{"waitingMail":{"edges":[{"node":{"position":"7","lastError":{"attempt":%d,"at":"2030-01-02T03:04:%02dZ","why":%q}}}]}}`,
+			seen.attempt, seen.second, seen.why)
 		if err := json.Unmarshal(answer, &now); err != nil {
 			t.Fatal(err)
 		}
