@@ -38,23 +38,32 @@ func TestIdleFleetLevelsOff(t *testing.T) {
 			}
 			return n
 		}
-		// Renewals are counted by themselves, because heartbeats have jitter.
-		measure := func() (map[events.Stream]uint64, uint64) {
+		// Renewals are counted by themselves, because heartbeats have jitter. So are the claims and releases of the
+		// integration's passes: one is due at the instant of the pruning, and either may come first.
+		measure := func() (_ map[events.Stream]uint64, renewed, passes uint64) {
 			f.Advance(half)
 			synctest.Wait()
 			sizes := map[events.Stream]uint64{}
 			for _, st := range streams.All() {
 				sizes[st] = must(f.Conn.Stream(st).Info(t.Context())).Messages
 			}
-			sizes[events.StreamFleet] -= renewals()
-			return sizes, renewals()
+			for subject, count := range must(f.Conn.Stream(events.StreamFleet).Subjects(t.Context(), "acme.fleet.>")) {
+				if events.OfPass(subject) && !strings.HasSuffix(subject, ".renewal") {
+					passes += count
+				}
+			}
+			sizes[events.StreamFleet] -= renewals() + passes
+			return sizes, renewals(), passes
 		}
-		before, renewed := measure()
-		after, renewedAfter := measure()
+		before, renewed, passes := measure()
+		after, renewedAfter, passesAfter := measure()
 		for st := range after {
 			if after[st] > before[st] {
 				t.Errorf("%s grew from %d to %d messages: %v", st, before[st], after[st], must(f.Conn.Stream(events.StreamFleet).Subjects(t.Context(), "acme.fleet.>")))
 			}
+		}
+		if passes == 0 || passesAfter > passes+2 {
+			t.Errorf("the events of passes went from %d to %d", passes, passesAfter)
 		}
 		if renewedAfter > renewed*3/2 {
 			t.Errorf("renewals grew from %d to %d", renewed, renewedAfter)
