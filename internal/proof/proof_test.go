@@ -1,6 +1,7 @@
 package proof_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,17 +13,19 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
 
 var (
 	run  = flag.Bool("proof.run", false, "run what has to catch each fault; without, only whether the faults still fit the source")
-	only = flag.String("proof.only", "", "name of the one fault to look at")
+	only = flag.String("proof.only", "", "look only at the faults whose names match this regular expression")
 )
 
-// patience bounds one run.
-const patience = 10 * time.Minute
+// patience bounds the tests of one run. The build gets as long again.
+const patience = 8 * time.Minute
 
 // fault is source that is wrong on purpose, and what has to notice.
 type fault struct {
@@ -136,16 +139,17 @@ func (f fault) narrowed(out string) fault {
 
 // test runs f's command, over the source that the build flags say.
 func (f fault) test(ctx context.Context, root string, build ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, 2*patience)
 	defer cancel()
-	args := slices.Concat([]string{"test", "-count=1", "-vet=off", "-run", f.tests}, build, strings.Split(f.pkg, ","), f.flags)
+	args := slices.Concat([]string{"test", "-count=1", "-vet=off", "-failfast", "-timeout", patience.String(), "-run", f.tests}, build, strings.Split(f.pkg, ","), f.flags)
 	if f.pkg == "./sim" {
 		args = append(args, "-sim.minimise=false")
 	}
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = root
+	cmd.WaitDelay = time.Second // a test binary that outlives go keeps the pipe open
 	out, err := cmd.CombinedOutput()
-	return string(out), err
+	return string(out), cmp.Or(ctx.Err(), err)
 }
 
 // caught says by which line of its output a run over the wrong source has caught the fault. A run
@@ -157,7 +161,7 @@ func caught(out string, err error) (string, error) {
 		return "", fmt.Errorf("nobody noticed:\n%s", out)
 	case strings.Contains(out, "[build failed]") || strings.Contains(out, "[setup failed]"):
 		return "", fmt.Errorf("it does not build:\n%s", out)
-	case strings.Contains(out, "panic: test timed out"):
+	case errors.Is(err, context.DeadlineExceeded) || strings.Contains(out, "panic: test timed out") || strings.Contains(out, "*** Test killed"):
 		return "", fmt.Errorf("the tests ran out of time, which proves nothing:\n%s", out)
 	case crashed(out):
 		return "", fmt.Errorf("the tests crashed, which proves nothing:\n%s", out)
@@ -192,6 +196,9 @@ func TestCaught(t *testing.T) {
 		"panic: test timed out after 10m0s":             {failed, false},
 		"FAIL	tenure/seat [build failed]":               {failed, false},
 		"signal: killed":                                {failed, false},
+		reported + "panic: test timed out after 10m0s":  {failed, false},
+		reported + "*** Test killed: ran too long":      {failed, false},
+		reported: {context.DeadlineExceeded, false},
 	} {
 		if _, err := caught(out, c.err); (err == nil) != c.caught {
 			t.Errorf("%q: %v", out, err)
@@ -199,9 +206,25 @@ func TestCaught(t *testing.T) {
 	}
 }
 
+// baselines runs each command once on the source without a fault, however many faults share it.
+type baselines struct {
+	root string
+	runs sync.Map // by command, a func() error
+}
+
+func (b *baselines) check(ctx context.Context, f fault) error {
+	once, _ := b.runs.LoadOrStore(f.command(), sync.OnceValue(func() error {
+		if out, err := f.test(ctx, b.root); err != nil {
+			return fmt.Errorf("%s: these tests fail without any fault, %w, so they catch none:\n%s", f.command(), err, out)
+		}
+		return nil
+	}))
+	return once.(func() error)()
+}
+
 // TestFaults proves that the proof can fail: each fault of this folder, put into
 // the source, is noticed. Without -proof.run it only proves that the faults are
-// still about the source as it is.
+// still about the source and the tests as they are. -parallel says how many run at a time.
 func TestFaults(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {
@@ -211,27 +234,44 @@ func TestFaults(t *testing.T) {
 	if err != nil || len(files) < 15 {
 		t.Fatalf("%d faults (%v), there are 15 at least", len(files), err)
 	}
-	if *only != "" && !slices.Contains(files, *only+".fault") {
-		t.Fatalf("there is no fault %q; there are %s", *only, strings.Join(files, ", "))
+	pattern, err := regexp.Compile(*only)
+	if err != nil {
+		t.Fatalf("-proof.only: %v", err)
 	}
-	type result struct {
-		out string
-		err error
-	}
-	without := map[string]result{} // of each command, on the source without a fault
+	var names []string
 	for _, file := range files {
-		name := strings.TrimSuffix(file, ".fault")
-		if *only != "" && *only != name {
-			continue
+		if name := strings.TrimSuffix(file, ".fault"); pattern.MatchString(name) {
+			names = append(names, name)
 		}
+	}
+	if len(names) == 0 {
+		t.Fatalf("no fault matches %q; there are %s", *only, strings.Join(files, ", "))
+	}
+
+	var ended, proven atomic.Int64
+	if *run {
+		t.Cleanup(func() { t.Logf("%d of %d faults caught", proven.Load(), len(names)) })
+	}
+	without := baselines{root: root}
+	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
-			text, err := os.ReadFile(file)
+			t.Parallel()
+			began, verdict := time.Now(), "NOT CAUGHT"
+			if *run {
+				defer func() {
+					t.Logf("[%d/%d] %s, %v: %s", ended.Add(1), len(names), name, time.Since(began).Round(time.Second), verdict)
+				}()
+			}
+			text, err := os.ReadFile(name + ".fault")
 			if err != nil {
 				t.Fatal(err)
 			}
 			f, err := parse(string(text))
 			if err != nil {
-				t.Fatalf("%s: %v", file, err)
+				t.Fatalf("%s.fault: %v", name, err)
+			}
+			if err := f.findTests(os.DirFS(root)); err != nil {
+				t.Fatalf("%s.fault: %v", name, err)
 			}
 			overlay, err := f.overlay(root, t.TempDir())
 			if err != nil {
@@ -240,22 +280,17 @@ func TestFaults(t *testing.T) {
 			if !*run {
 				return
 			}
-			began := time.Now()
 			out, err := f.test(t.Context(), root, "-overlay", overlay)
 			how, err := caught(out, err)
 			if err != nil {
 				t.Fatalf("%s%s: %v", f.why, f.command(), err)
 			}
 			f = f.narrowed(out)
-			with := f.command()
-			if _, known := without[with]; !known {
-				out, err := f.test(t.Context(), root)
-				without[with] = result{out, err}
+			if err := without.check(t.Context(), f); err != nil {
+				t.Fatal(err)
 			}
-			if r := without[with]; r.err != nil {
-				t.Fatalf("%s: these tests fail without any fault, %v, so they catch none:\n%s", with, r.err, r.out)
-			}
-			t.Logf("%scaught by %s in %v: %s", f.why, with, time.Since(began).Round(time.Second), how)
+			proven.Add(1)
+			verdict = fmt.Sprintf("caught by %s: %s", f.command(), how)
 		})
 	}
 }
