@@ -1,6 +1,6 @@
 # Everything that is built, tested or released goes through here; CI runs
 # `make ci` and nothing else. Needs Go and gcc (for the race detector); the
-# other tools are pinned in tools/go.mod and built once into .cache/bin.
+# other tools are pinned, here or in tools/go.mod, and built once into .cache/bin.
 
 .DEFAULT_GOAL := help
 SHELL := /bin/bash
@@ -17,15 +17,15 @@ BIN     := $(CURDIR)/.cache/bin
 LINT    := $(BIN)/golangci-lint
 GQLGEN  := $(BIN)/gqlgen
 TEMPORAL := $(BIN)/temporal
+VULNCHECK := $(BIN)/govulncheck
 TOOLMOD := tools/go.mod tools/go.sum
 STAGE   := tools/stage
 
 # Per package: a test that hangs must die with its stacks printed, before the
 # stage's budget ends it without a word.
-TEST_TIMEOUT  ?= 18m
+TEST_TIMEOUT  ?= 10m
+RACE_TIMEOUT  ?= 28m
 CASES_TIMEOUT ?= 90m
-# Tests with a full count that are no field case.
-FULL          := NothingIsLeft|LoseNoMail|LevelOff|IdleNode|MovingSeat|DrainsUnderMail|SurplusSpreads|QuorumLost|MailUnderChaos|LosesANode|Year|P9Fleets|Estate|ClaimsWhileLeadersDie
 FUZZTIME      ?= 30s
 BENCH         ?= .
 BENCHTIME     ?= 1s
@@ -36,12 +36,13 @@ SEATS         ?= 10000
 # Seconds after the start of `make ci` by which each stage has ended; what one does not
 # use, the next ones have. They leave room for a busy machine with empty caches.
 CI_BUILD_LINT := 700
-CI_TEST       := 1900
-CI_SIM        := 2050
-CI_ROBUST     := 2200
-CI_AGENTS     := 2500
-CI_WEB        := 2600
-CI_COMPAT     := 2700
+CI_TEST       := 1150
+CI_RACE       := 2800
+CI_SIM        := 2950
+CI_ROBUST     := 3100
+CI_AGENTS     := 3400
+CI_WEB        := 3500
+CI_COMPAT     := 4080
 
 # Seeds that `make sim` plays, and the first of them. The stage of `make ci` plays
 # for SIM_FOR, and fails if that is less than SIM_LEAST.
@@ -55,6 +56,9 @@ SIM_LEAST := 60
 ROBUST_SHORT := 100
 ROBUST_LONG  := 1800
 ROBUST_CI    := 36
+
+# Drops the progress lines of `go test -v` and the subtests that passed.
+QUIET := { grep --line-buffered -vE '^(=== | +--- PASS)' || true; }
 
 GQLGEN_CONFIG := $(wildcard graph/gqlgen.yml)
 GO_SOURCES     = $$(find . \( -name '.?*' -o -name node_modules -o -path ./data -o -path ./bin \) -prune -o -name '*.go' -print)
@@ -94,29 +98,38 @@ run: build ## build, then one node on this machine with its data in ./data
 	bin/tenure dev --data-dir ./data
 
 # Tests of fleets mostly wait for leases: more of them at once than there are processors.
-PARALLEL ?= 3
+PARALLEL      ?= 4
+RACE_PARALLEL ?= 3
 
 # Packages whose tests wait the longest, to begin with: others compute meanwhile.
 LONGEST := ./internal/cli ./broker ./process ./sim ./turn ./internal/jobhost ./seat ./duty
 
+# Without cgo, to share what `make build` compiled.
+.PHONY: test
+test: export GOGC := 200
+test: ## every package, with long tests in their short forms; in CI, NO_CONFINE='reason' lets it pass where programs cannot be kept apart
+	$(if $(NO_CONFINE),@echo 'test: programs are not kept apart because: $(NO_CONFINE)')
+	@echo 'test: compiling and testing; with a cold cache the first result takes minutes'
+	@CGO_ENABLED=0 go test -short -shuffle=on -p $(PARALLEL) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
+
 # Of the race detector's default, each of the programs would sleep for a second before it
 # ends.
-.PHONY: test
-test: export GORACE := atexit_sleep_ms=50
-test: export GOGC := 200
-test: ## every test but the long runs, with the race detector (Go and gcc only); in CI, NO_CONFINE='reason' lets it pass where programs cannot be kept apart
-	$(if $(NO_CONFINE),@echo 'test: programs are not kept apart because: $(NO_CONFINE)')
-	@echo 'test: compiling and testing with the race detector; with a cold cache the first result takes minutes'
-	@CGO_ENABLED=1 go test -race -shuffle=on -p $(PARALLEL) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
+.PHONY: test-race
+test-race: export GORACE := atexit_sleep_ms=50
+test-race: export GOGC := 200
+test-race: ## every package at its default depth, with the race detector (gcc); NO_CONFINE as for test
+	$(if $(NO_CONFINE),@echo 'test-race: programs are not kept apart because: $(NO_CONFINE)')
+	@echo 'test-race: compiling and testing with the race detector; with a cold cache the first result takes minutes'
+	@CGO_ENABLED=1 go test -race -shuffle=on -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
 # Without the race detector, under which 20 nodes in one process come to nothing on
-# two cores: `make test` plays the short forms with it.
+# two cores. It selects no tests by name, so that none with a full form is left out.
 .PHONY: cases
-cases: ## field cases, schedules and fleets at their full counts (long)
-	TENURE_CASES=full go test -count=1 -v -timeout $(CASES_TIMEOUT) -run 'Case|Schedule|$(FULL)' ./...
+cases: ## every package, with field cases, schedules and fleets at their full counts (long)
+	TENURE_CASES=full go test -count=1 -v -timeout $(CASES_TIMEOUT) ./... | $(QUIET)
 
 # Without the race detector, under which a fleet takes five times as long: `make
-# test` plays a few seeds with it. Of -v only the sum and what failed is shown.
+# test-race` plays a few seeds with it. Of -v only the sum and what failed is shown.
 # A panic in a fleet ends them all: then it is one of the last seeds that began.
 SIM_SHOWS = awk '/^=== RUN/ {began[n++ % 2] = $$3; next} /^(=== |    --- PASS)/ {next} {print} /^panic:/ {print "in one of", began[0], began[1]}'
 SIM = GOGC=400 go test -count=1 -v -timeout 120m -run '^TestSeeds$$' ./sim
@@ -133,9 +146,12 @@ sim-budget: ## as many of them as the stage of `make ci` has time for
 model: ## the models in docs/model, checked with spin, and their unsafe variants (Debian: spin, gcc)
 	tools/model
 
+PROOF_PARALLEL ?= 2
+
 .PHONY: proof
-proof: ## puts each fault of internal/proof/ into the source, one at a time, and shows what notices it; FAULT=name for one
-	@GOGC=400 go test -count=1 -v -timeout 120m ./internal/proof -proof.run $(if $(FAULT),-proof.only=$(FAULT)) | { grep --line-buffered -vE '^(=== |    --- PASS)' || true; }
+proof: export FAULT := $(value FAULT)
+proof: ## puts each fault of internal/proof/ into a build of its own, and shows what notices it; FAULT=pattern chooses
+	@GOGC=400 go test -count=1 -v -parallel $(PROOF_PARALLEL) -timeout 120m ./internal/proof -proof.run -proof.only="$$FAULT" | $(QUIET)
 
 ROBUST_RUN = $(BIN)/robust -test.run '^TestRobust$$' -test.timeout 0 2>&1 | tools/expect '[0-9] violations'
 ROBUST = CGO_ENABLED=0 go test -c -o $(BIN)/robust ./internal/robust && ROBUST_SEED=$(SEED) ROBUST_KEEP=$(if $(KEEP),$(abspath $(KEEP)))
@@ -151,6 +167,22 @@ robust-budget: ## a short run for `make ci`; where namespaces are not allowed, p
 .PHONY: agents
 agents: ## Claude Code, Codex and the agents of the how-to pages at work, with a scripted model (npm, Node.js, Python); NO_AGENTS='reason' leaves them out
 	@$(if $(NO_AGENTS),echo 'agents: left out because: $(NO_AGENTS)',tools/agents/run $(CURDIR)/.cache/agents)
+
+# Each part is a target interop-NAME. They take too long for CI.
+INTEROP := agents
+
+.PHONY: interop
+interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
+	@$(MAKE) --no-print-directory ONLY= $(addprefix interop-,$(or $(shell tr , ' ' <<<'$(ONLY)'),$(INTEROP)))
+
+.PHONY: interop-agents
+interop-agents:
+	@tools/agents/run $(CURDIR)/.cache/agents
+
+# Outside CI, since a new advisory would fail a commit that changed nothing.
+.PHONY: govulncheck
+govulncheck: $(VULNCHECK) ## known vulnerabilities in the code that the program calls; asks vuln.go.dev, or VULNDB=url
+	CGO_ENABLED=0 $(VULNCHECK) $(if $(VULNDB),-db '$(VULNDB)') ./...
 
 .PHONY: compat
 compat: ## this build against the released ones: Go API, commands, data, rolling upgrades (needs the git history); ONLY=pattern
@@ -254,9 +286,10 @@ fmt: ## gofmt every Go file
 
 .PHONY: ci
 ci: export CI_BEGAN := $(shell date +%s)
-ci: ## all that must pass before a change lands, in less than 45 minutes
+ci: ## all that must pass before a change lands, in less than 70 minutes
 	@$(STAGE) build+lint $(CI_BUILD_LINT) $(MAKE) --no-print-directory build lint generate-check web-check web-lint
 	@$(STAGE) test $(CI_TEST) $(MAKE) --no-print-directory test
+	@$(STAGE) race $(CI_RACE) $(MAKE) --no-print-directory test-race
 	@$(STAGE) sim $(CI_SIM) $(MAKE) --no-print-directory sim-budget
 	@$(STAGE) robust $(CI_ROBUST) $(MAKE) --no-print-directory robust-budget
 	@$(STAGE) agents $(CI_AGENTS) $(MAKE) --no-print-directory agents
@@ -274,3 +307,6 @@ $(LINT): $(TOOLMOD)
 $(GQLGEN): $(TOOLMOD)
 	cd tools && CGO_ENABLED=0 GOBIN=$(BIN) go install github.com/99designs/gqlgen
 	@touch $@
+
+$(VULNCHECK):
+	CGO_ENABLED=0 GOBIN=$(BIN) go install golang.org/x/vuln/cmd/govulncheck@v1.10.0
