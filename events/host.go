@@ -69,7 +69,8 @@ const (
 	SkipCompleted    SkipReason = "already_completed" // the ledger has it (K1)
 	SkipBrokeOutside SkipReason = "broke_after_acting"
 	SkipPanicked     SkipReason = "panicked"
-	SkipParked       SkipReason = "parked" // it is in DEAD
+	SkipParked       SkipReason = "parked"   // it is in DEAD
+	SkipOutdated     SkipReason = "outdated" // its task has been closed or reassigned since
 )
 
 // MailboxRegistered: the seat's mailbox exists from here on (U1, R2).
