@@ -120,20 +120,21 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 	enc := json.NewEncoder(&line)
 	enc.SetEscapeHTML(false)
 	err := enc.Encode(struct {
-		Type    string          `json:"type"`
-		Seat    string          `json:"seat"`
-		AgentID string          `json:"agent_id"`
-		Epoch   uint64          `json:"epoch"`
-		WorkKey string          `json:"work_key"`
-		Attempt int             `json:"attempt"`
-		Run     string          `json:"run,omitempty"`
-		Trace   string          `json:"traceparent,omitempty"`
-		Events  []TriggerEvent  `json:"events"`
-		Thread  json.RawMessage `json:"thread,omitempty"`
-		Memory  json.RawMessage `json:"memory,omitempty"`
-		Before  []tool.Past     `json:"before,omitempty"`
-		Resume  *Resume         `json:"resume,omitempty"`
-	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, req.run, req.traceParent, events, req.Thread, memory, tool.Shown(req.Before), req.Resume})
+		Type    string `json:"type"`
+		Seat    string `json:"seat"`
+		AgentID string `json:"agent_id"`
+		Epoch   uint64 `json:"epoch"`
+		WorkKey string `json:"work_key"`
+		Attempt int    `json:"attempt"`
+		Run     string `json:"run,omitempty"`
+		Trace   string `json:"traceparent,omitempty"`
+		Briefing
+		Events []TriggerEvent  `json:"events"`
+		Thread json.RawMessage `json:"thread,omitempty"`
+		Memory json.RawMessage `json:"memory,omitempty"`
+		Before []tool.Past     `json:"before,omitempty"`
+		Resume *Resume         `json:"resume,omitempty"`
+	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, req.run, req.traceParent, req.Briefing, events, req.Thread, memory, tool.Shown(req.Before), req.Resume})
 	if err != nil {
 		return nil, fmt.Errorf("the turn of seat %s cannot be written as JSON: %w", req.Seat, err)
 	}
