@@ -13,7 +13,7 @@ import (
 // fleet's feature level. Other problems are left to Parse.
 func CheckLevel(doc []byte, fleet int) error {
 	check := levelCheck{fleet: fleet}
-	_, err := parse("", doc, func(root strictyaml.Place) { check.walk(root, "") })
+	_, err := parse("", doc, func(root strictyaml.Place) { check.walk(root, "", level.Base) })
 	if err != nil {
 		return nil
 	}
@@ -31,24 +31,34 @@ type levelCheck struct {
 	found []string
 }
 
-// walk checks n and all below it. pattern is n's path as package level spells it, such as roles[].env.*.
-func (c *levelCheck) walk(n strictyaml.Place, pattern string) {
+// walk checks n and all below it. pattern is n's path as package level spells it, such as roles[].env.*,
+// and covered is the level of the nearest key on that path.
+func (c *levelCheck) walk(n strictyaml.Place, pattern string, covered int) {
 	if n.Level() > c.fleet {
 		c.add(n, n.Level(), "the spelling of ")
 	}
 	_, anyKey := level.Declared(level.Key, pattern+".*")
 	for key, child := range n.Children() {
-		switch below := strings.TrimPrefix(pattern+"."+key, "."); {
+		below := strings.TrimPrefix(pattern+"."+key, ".")
+		switch needs := keyLevel(below, covered); {
 		case anyKey:
-			c.walk(child, pattern+".*")
+			c.walk(child, pattern+".*", covered)
 		case key == "":
-			c.walk(child, pattern+"[]")
-		case level.Of(level.Key, below) > c.fleet:
-			c.add(child, level.Of(level.Key, below), "")
+			c.walk(child, pattern+"[]", covered)
+		case needs > c.fleet:
+			c.add(child, needs, "")
 		default:
-			c.walk(child, below)
+			c.walk(child, below, needs)
 		}
 	}
+}
+
+// keyLevel returns the level that a key needs. Above the base level, a key covers the undeclared ones below it.
+func keyLevel(pattern string, covered int) int {
+	if _, ok := level.Declared(level.Key, pattern); !ok && covered > level.Base {
+		return covered
+	}
+	return level.Of(level.Key, pattern)
 }
 
 func (c *levelCheck) add(n strictyaml.Place, needs int, prefix string) {

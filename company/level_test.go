@@ -21,7 +21,14 @@ func TestEveryKeyDeclaresItsLevel(t *testing.T) {
 			t.Errorf("add `key %s` to a file in internal/level/features/%d", key, level.Max)
 		}
 	}
-	for _, key := range level.Names(level.Key, level.Base) {
+	for _, key := range keys {
+		parent := key[:strings.LastIndex(key, "*")+1]
+		_, declared := level.Declared(level.Key, key)
+		if _, ok := level.Declared(level.Key, parent); declared && parent != "" && !ok {
+			t.Errorf("declare `key %s`, without which %s matches nothing", parent, key)
+		}
+	}
+	for _, key := range slices.Concat(level.Names(level.Key, level.Base), level.Names(level.Key, level.Two)) {
 		if !strings.HasSuffix(key, "*") && !slices.Contains(keys, key) {
 			t.Errorf("the released key %s is gone", key)
 		}
@@ -50,7 +57,12 @@ roles:
 	if err := company.CheckLevel([]byte(released), level.Base); err != nil {
 		t.Error(err)
 	}
-	if err := company.CheckLevel([]byte(newer), level.Two); err != nil {
+	// A key of level 2 covers what lies below it, also the names that users choose.
+	const nested = newer + "    schedules: [{name: s, every: 1h, data: {any: {key: 1}}}]\n"
+	if _, err := company.Parse("", []byte(nested)); err != nil {
+		t.Fatal(err)
+	}
+	if err := company.CheckLevel([]byte(nested), level.Two); err != nil {
 		t.Error(err)
 	}
 	err := company.CheckLevel([]byte(newer), level.Base)

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -33,13 +32,18 @@ it again changes nothing. It needs a token with the role admin.`,
 
 // levelRows returns a row about the feature level while some node supports a higher one.
 func (f apiFleet) levelRows() [][]string {
-	newer := func(n apiNode) bool { return f.Level != nil && n.Level != nil && *n.Level > *f.Level }
-	if !slices.ContainsFunc(f.Nodes, newer) {
+	highest := 0
+	for _, n := range f.Nodes {
+		if n.Level != nil {
+			highest = max(highest, *n.Level)
+		}
+	}
+	if f.Level == nil || highest <= *f.Level {
 		return nil
 	}
 	var older []string
 	for _, n := range f.Nodes {
-		if !newer(n) && n.State != "LAPSED" {
+		if (n.Level == nil || *n.Level < highest) && n.State != "LAPSED" {
 			older = append(older, plain.Text(n.ID))
 		}
 	}

@@ -18,7 +18,8 @@ const (
 	Event FeatureKind = "event"
 	Mail  FeatureKind = "mail"
 	Tool  FeatureKind = "tool"
-	// Key is a path in the company file, such as roles[].env.*. Above the base level it covers the keys below it.
+	// Key is a path in the company file, such as roles[].env.*. Above the base level it covers the
+	// undeclared keys below it.
 	Key FeatureKind = "key"
 )
 

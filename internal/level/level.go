@@ -14,10 +14,11 @@ import (
 
 // The feature levels. A release adds at most one.
 const (
-	Base = 1 // builds up to b510d6b4, which report no level
-	Two  = 2
+	Base  = 1 // builds up to b510d6b4, which report no level
+	Two   = 2 // 630c4d3c
+	Three = 3
 
-	Max = Two // the highest that this build supports
+	Max = Three // the highest that this build supports
 )
 
 // Reported returns the level that a stored field stands for. Builds of the base level leave the field out.

@@ -25,12 +25,14 @@ func TestEveryEventDeclaresItsLevel(t *testing.T) {
 
 // A feature that is added to a released level would reach nodes that cannot read it.
 func TestReleasedLevelIsFrozen(t *testing.T) {
-	var all []string
-	for _, kind := range []level.FeatureKind{level.Event, level.Mail, level.Tool, level.Key} {
-		all = append(all, level.Names(kind, level.Base)...)
-	}
-	if got := events.DigestAll(all...)[:16]; got != "8bfb62d7fcbbcc0a" {
-		t.Errorf("the features of level 1 changed (digest %s): declare new ones at level %d", got, level.Max)
+	for released, want := range map[int]string{level.Base: "8bfb62d7fcbbcc0a", level.Two: "d76debac39189df5"} {
+		var all []string
+		for _, kind := range []level.FeatureKind{level.Event, level.Mail, level.Tool, level.Key} {
+			all = append(all, level.Names(kind, released)...)
+		}
+		if got := events.DigestAll(all...)[:16]; got != want {
+			t.Errorf("the features of level %d changed (digest %s): declare new ones at level %d", released, got, level.Max)
+		}
 	}
 }
 
