@@ -44,7 +44,7 @@ import (
 
 // ErrFenced ends a turn because its tenure no longer holds the seat. Calls returns it
 // (wrapped or not) to stop a runner, and the runner returns it.
-var ErrFenced = errors.New("the seat moved, this turn may do nothing more")
+var ErrFenced = errors.New("this node no longer holds the seat, so the turn may do nothing more")
 
 // TriggerEvent is one constituent of a turn's trigger. The JSON form is the one
 // programs see.

@@ -86,6 +86,8 @@ type Worker struct {
 	// Parked, if not nil, finds the record of a parked message by its key, so that dropped mail which is not
 	// settled yet runs no turn. Set it whenever Deliver is set.
 	Parked func(ctx context.Context, handle, key string) (p events.MailParked, ok bool, err error)
+	// Refresh, if not nil, is asked about inbox mail before each attempt.
+	Refresh RefreshFunc
 	// Takes says whether mail of a type runs a turn; nil: what the ledger records does.
 	Takes func(mailType string) bool
 	Log   *slog.Logger
@@ -249,7 +251,7 @@ func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, all []trigger, 
 		switch taken, err := w.takenByJob(ctx, t); {
 		case err != nil:
 			return nil, w.jobFailed(in, err)
-		case taken:
+		case taken, w.skipOutdated(ctx, in, &t, w.Refresh):
 			ack, last = append(ack, t.seq), t.seq
 		default:
 			todo = append(todo, t)
