@@ -63,6 +63,8 @@ type Deps struct {
 	Confirm func(context.Context) error
 	// Retired reports whether a handle that the company lacks has no mailbox left.
 	Retired func(handle string) bool
+	// RetiredAt, if not nil, returns when a retirement last deleted the handle's mail, or the zero time.
+	RetiredAt func(handle string) time.Time
 	// Peers lists the other live data nodes, with the state that their presence reports.
 	Peers func() ([]records.CopyStatus, error)
 	// AdmitMail counts mail towards the loop limit of its chain, or refuses it.
