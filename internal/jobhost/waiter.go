@@ -28,7 +28,8 @@ type WaiterDeps struct {
 }
 
 // Waiter is the duty sandbox-waiter. It polls the fleet's running sandboxes, which keeps them alive, and tells their
-// seats by control mail when a launch ends. It writes no records, so two waiters at once do no harm.
+// seats by control mail when a launch ends. It stops a launch that is past its timeout if no holder does. It writes no
+// records, so two waiters at once do no harm.
 type Waiter struct {
 	WaiterDeps
 	leaseTTL time.Duration
@@ -53,6 +54,9 @@ type watch struct {
 	failure error          // of the latest poll
 	silence time.Duration  // since that answer, counting only time in which the waiter worked
 
+	overdue bool // an earlier round found it past its timeout, so a holder has had time to stop it
+	over    bool // it is overdue, and known not to run
+
 	reported  sandbox.Event
 	reportSeq uint64 // in MAIL
 }
@@ -60,7 +64,14 @@ type watch struct {
 type pollResult struct {
 	watch  *watch
 	status sandbox.Status
+	over   bool
 	err    error
+}
+
+// timedOut reports whether the launch is past its timeout without having exited. It takes one poll to tell.
+func (w *watch) timedOut(now time.Time) bool {
+	polled := w.status.State != "" || w.failure != nil
+	return polled && w.status.State != sandbox.Exited && now.Sub(w.since) >= w.ref.Spec.Timeout.Duration()
 }
 
 // due returns what the seat must be told, or "" for nothing.
@@ -72,7 +83,7 @@ func (w *watch) due(now time.Time, leaseTTL time.Duration) (sandbox.Event, sandb
 	case w.state == events.JobWaiting:
 	case w.status.State == sandbox.Exited:
 		return sandbox.EventExited, w.status
-	case age >= spec.Timeout.Duration():
+	case w.timedOut(now):
 		return sandbox.EventTimeout, w.status
 	case w.status.State == sandbox.Missing:
 		return sandbox.EventLost, w.status
@@ -132,12 +143,13 @@ func (w *Waiter) Run(ctx context.Context) error {
 func (w *Waiter) round(ctx context.Context, polls *sync.WaitGroup) error {
 	err := w.refresh(ctx)
 	for _, x := range w.watches {
-		// A launch past its timeout is left unpolled, so that it ends even if its seat has no holder.
-		if x.state == events.JobRunning && !x.polling && x.reported != sandbox.EventTimeout {
+		timedOut := x.timedOut(time.Now())
+		if x.state == events.JobRunning && !x.polling && !x.over {
 			x.polling = true
-			slots := w.slotsFor(x.ref)
-			polls.Go(func() { w.poll(ctx, x, slots) })
+			slots, stop := w.slotsFor(x.ref), timedOut && x.overdue
+			polls.Go(func() { w.poll(ctx, x, slots, stop) })
 		}
+		x.overdue = timedOut
 		if err == nil {
 			x.silence += w.Interval()
 			err = w.report(ctx, x)
@@ -184,21 +196,38 @@ func (w *Waiter) slotsFor(ref sandbox.Ref) chan struct{} {
 	return w.slots[key]
 }
 
-func (w *Waiter) poll(ctx context.Context, x *watch, slots chan struct{}) {
+func (w *Waiter) poll(ctx context.Context, x *watch, slots chan struct{}, stop bool) {
 	select {
 	case slots <- struct{}{}:
 	case <-ctx.Done():
 		return
 	}
-	status, err := w.Sandboxes.Poll(ctx, x.ref, sandbox.LostAfter(x.ref.Spec, w.leaseTTL))
+	r := pollResult{watch: x}
+	if stop {
+		r.status, r.over, r.err = w.stop(ctx, x.ref)
+	} else {
+		r.status, r.err = w.Sandboxes.Poll(ctx, x.ref, sandbox.LostAfter(x.ref.Spec, w.leaseTTL))
+	}
 	<-slots
 	if ctx.Err() != nil {
 		return
 	}
 	select {
-	case w.results <- pollResult{x, status, err}:
+	case w.results <- r:
 	case <-ctx.Done():
 	}
+}
+
+// stop ends a launch if it still runs, and returns its last status. The sandbox of one that has exited holds the
+// result, and may be running a later launch.
+func (w *Waiter) stop(ctx context.Context, ref sandbox.Ref) (_ sandbox.Status, over bool, err error) {
+	status, err := w.Sandboxes.Poll(ctx, ref, time.Second) // if the stop fails, the sandbox must still expire
+	if err == nil && status.State == sandbox.Running {
+		if err = w.Sandboxes.Stop(ctx, ref); err != nil {
+			return sandbox.Status{}, false, fmt.Errorf("stop it at its timeout: %w", err)
+		}
+	}
+	return status, err == nil && status.State != sandbox.Exited, err
 }
 
 // record takes in the result of a poll, and reports whether the state of a current launch has changed.
@@ -212,7 +241,7 @@ func (w *Waiter) record(r pollResult) (changed bool) {
 		return false
 	}
 	changed = x.status.State != r.status.State && w.watches[x.ref.Job] == x
-	x.status, x.silence = r.status, 0
+	x.status, x.silence, x.over = r.status, 0, r.over
 	return changed
 }
 

@@ -124,6 +124,9 @@ func (k *keeper) start(ctx context.Context, dir string) (*child.Child, error) {
 	k.expiry = time.AfterFunc(time.Until(k.deadline), func() {
 		k.end(fmt.Errorf("no node polled the sandbox for %v, so it ended its command", spec.LostAfter.Duration()))
 	})
+	if timeout := spec.Timeout.Duration(); timeout > 0 { // also while no node runs
+		time.AfterFunc(timeout, func() { k.end(fmt.Errorf("the command did not exit within %v", timeout)) })
+	}
 	go k.serve(listener)
 	return command, nil
 }
