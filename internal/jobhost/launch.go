@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -19,10 +21,35 @@ const (
 	restartWithin = 10 * time.Second
 )
 
-// inNewSandbox records a launch of j in a sandbox that has never been used.
+// nextSpec returns the spec for the next launch of j, which is the one that the role has now, or why there is none.
+func (s *seat) nextSpec(j job.Record) (_ *events.SandboxSpec, refused string) {
+	role, _ := s.Company().Role(s.handle())
+	switch now := role.Sandbox; {
+	case now == nil:
+		return nil, "the command was not started, because the role has no sandbox any more"
+	case j.Sandbox.Launch > 0 && (!slices.Equal(now.Provider, j.Spec.Provider) || !maps.Equal(now.ProviderEnv, j.Spec.ProviderEnv)):
+		// A record has one spec, and the earlier sandboxes have to be stopped where they are.
+		return nil, "the command was not started again, because the role's sandbox has another provider now; run it anew"
+	}
+	return role.Sandbox, ""
+}
+
+// sameFiles reports whether a launch under one spec can go on in the directory of a launch under the other.
+func sameFiles(a, b *events.SandboxSpec) bool {
+	return slices.Equal(a.Command, b.Command) && a.User == b.User && a.Confine == b.Confine
+}
+
+// inNewSandbox records a launch of j in a sandbox that has never been used, or fails j if its role no longer allows one.
 func (s *seat) inNewSandbox(j job.Record) job.Record {
+	spec, refused := s.nextSpec(j)
+	if refused != "" {
+		log := j.Log // of the last launch
+		j = job.Finish(j, job.Exit{Outcome: events.JobFailed, Why: refused}, utcNow())
+		j.Log = log
+		return j
+	}
 	node := ""
-	if j.Spec != nil && j.Spec.Local() {
+	if j.Spec = spec; spec.Local() {
 		node = s.tenure.Owner.NodeID()
 	}
 	return job.Launch(j, sandbox.NewID(), node, utcNow())
@@ -31,6 +58,9 @@ func (s *seat) inNewSandbox(j job.Record) job.Record {
 // Launch implements turn.DueJob.
 func (d *dueJob) Launch(ctx context.Context) error {
 	defer d.occupy(d.j.Key)()
+	if _, known := d.Company().Role(d.handle()); !known { // the job waits for the seat's return or retirement
+		return fmt.Errorf("the company has no seat %q any more", d.handle())
+	}
 	in, err := d.input(ctx, d.j)
 	if errors.Is(err, events.ErrNotFound) { // retrying would block the seat's other control mail
 		return d.Stick(ctx, err.Error())
@@ -46,11 +76,14 @@ func (d *dueJob) Launch(ctx context.Context) error {
 	if ctx.Err() != nil { // the poll proves nothing
 		return context.Cause(ctx)
 	}
+	spec, refused := d.nextSpec(d.j)
+	reuse = reuse && refused == "" && sameFiles(spec, d.j.Spec)
 	in.Reseeded = last.Launch > 0 && !reuse
 	writing, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	current, err := d.change(writing, func(j job.Record) job.Record {
 		if reuse {
+			j.Spec = spec
 			return job.Launch(j, last.ID, last.Node, utcNow())
 		}
 		return d.inNewSandbox(j)
