@@ -24,17 +24,18 @@ func stillKept(err error) error {
 }
 
 // forgetMemory asks the holder first, since it may be a newer build that can read the row. If no
-// node serves the seat, an unreadable row is dropped from here.
+// node serves the seat, an unreadable row is dropped from here: it may be what keeps the seat from
+// starting, or a removed one from being retired.
 func (o *Operator) forgetMemory(ctx context.Context, by graph.Act, op graph.ForgetMemory) (graph.Done, error) {
 	args := busArgs{Handle: op.Handle, Row: op.Row}
 	done, refused := o.onHolder(ctx, op.Handle, cmdForget, by, args)
-	if !refusal.Is(refused, refusal.NotHeld) && !refusal.Is(refused, refusal.HolderUnavailable) {
-		return done, stillKept(refused)
+	if !refusal.Is(refused, refusal.NotHeld, refusal.HolderUnavailable, refusal.UnknownSeat) {
+		return done, refused
 	}
 	return o.here(ctx, cmdForget, func(ctx context.Context, _ graph.Act, a busArgs) (graph.Done, error) {
 		position, err := o.Memories.DropUnreadable(ctx, a.Handle, a.Row)
 		if position == 0 && err == nil {
-			err = refused
+			err = stillKept(refused)
 		}
 		return graph.Done{Position: position}, err
 	}, by, args)

@@ -263,7 +263,7 @@ func TestWaitingJobsCostNothing(t *testing.T) {
 
 var retireDev = graph.RetireMailbox{Handle: "dev", Now: true}
 
-// TestRetirementEndsJobsInEveryState: sandboxes are stopped, askers are answered, and no record is left (R1, R7).
+// TestRetirementEndsJobsInEveryState: sandboxes are stopped, askers are answered, and only the ends of jobs are left (R1, R7).
 func TestRetirementEndsJobsInEveryState(t *testing.T) {
 	withSandboxFleet(t, "seats workers", func(t *testing.T, f *sandboxFleet) {
 		running := f.job(f.launch("dev"))
@@ -298,12 +298,14 @@ func TestRetirementEndsJobsInEveryState(t *testing.T) {
 		}
 		f.Advance(time.Minute)
 		for filter, st := range map[string]events.Stream{
-			f.Subjects.Job("dev", "*"): events.StreamMemories, f.Subjects.JobPart("dev", "*", "*"): events.StreamMemories,
-			f.Subjects.Mail("dev", events.Control): events.StreamMail,
+			f.Subjects.JobPart("dev", "*", "*"): events.StreamMemories, f.Subjects.Mail("dev", events.Control): events.StreamMail,
 		} {
 			if n := f.count(st, filter); n > 0 {
 				t.Errorf("%d messages are left under %s", n, filter)
 			}
+		}
+		if n := f.count(events.StreamMemories, f.Subjects.Job("dev", "*")); n != 5 {
+			t.Errorf("%d records are left, want one for each of the 5 jobs that were open", n)
 		}
 		if n := f.a.Log.Count("sandbox_run_failed", "reason=seat_removed"); n != 5 {
 			t.Errorf("%d jobs were announced as failed, want 5", n)

@@ -3,11 +3,16 @@ package jobhost
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
@@ -86,8 +91,8 @@ type retiring struct {
 	memory *commands.MemoryFence
 }
 
-// EndJobs ends every job of the tenure's seat, does what each still owes, and drops its record. After an error, the
-// next call or the seat's next holder continues from the stored records.
+// EndJobs ends every job of the tenure's seat, does what each still owes, and erases its contents. After an error,
+// the next call or the seat's next holder continues from the stored records.
 func (r *Retirer) EndJobs(ctx context.Context, t commands.Tenure) error {
 	// The takeover comes first, so that a former holder can add no job after the scan.
 	opened := r.shell.OpenMemories(ctx, []commands.Tenure{t})[0]
@@ -113,13 +118,24 @@ func (r *Retirer) EndJobs(ctx context.Context, t commands.Tenure) error {
 // endAll stores the end of every open job, and returns all records.
 func (x *retiring) endAll(ctx context.Context) (map[string]job.Record, error) {
 	reader, jobs, next := Reader{x.deps.Store}, map[string]job.Record{}, map[string]string{}
-	_, err := reader.scan(ctx, x.tenure.Lease.ID, func(msg events.Message) {
-		if j, err := reader.decode(msg); err == nil { // nobody polls the sandbox of an unreadable record, so it has ended
-			jobs[j.Key], next[j.Previous] = j, j.ID()
+	handle, unreadable := x.tenure.Lease.ID, map[string]error{}
+	_, err := reader.scan(ctx, handle, func(msg events.Message) {
+		key := msg.Subject[strings.LastIndexByte(msg.Subject, '.')+1:]
+		j, err := reader.decode(msg)
+		if err != nil {
+			unreadable[key] = err
+			return
 		}
+		delete(unreadable, key)
+		jobs[j.Key], next[j.Previous] = j, j.ID()
 	})
 	if err != nil {
 		return nil, err
+	}
+	if len(unreadable) > 0 { // its sandbox may run, and seats may wait for its answer
+		key := slices.Min(slices.Collect(maps.Keys(unreadable)))
+		id := job.Record{Key: key}.ID()
+		return nil, fmt.Errorf("this node cannot read %s (%w): update the node if a newer build wrote it, or drop it with `tenure memory forget %s %s`", id, unreadable[key], handle, id)
 	}
 	for key, j := range jobs {
 		if !job.Open(j) {
@@ -139,7 +155,8 @@ func (x *retiring) endAll(ctx context.Context) (map[string]job.Record, error) {
 	return jobs, nil
 }
 
-// windUp performs what an ended job owes, and then erases it.
+// windUp performs what an ended job owes, and then erases it. Of a job that the retirement ended, a record without
+// contents stays, so that the loss can be seen.
 func (x *retiring) windUp(ctx context.Context, j job.Record) (err error) {
 	for _, e := range job.Owed(j) {
 		if e.Kind == job.Stop {
@@ -160,7 +177,45 @@ func (x *retiring) windUp(ctx context.Context, j job.Record) (err error) {
 	if err := erase(ctx, store, store.Subjects().JobPart(j.Handle, j.Key, "*")); err != nil {
 		return err
 	}
-	return erase(ctx, store, store.Subjects().Job(j.Handle, j.Key))
+	subject := store.Subjects().Job(j.Handle, j.Key)
+	if j.End != events.JobSeatRemoved {
+		return erase(ctx, store, subject)
+	}
+	if len(j.Mail) > 0 { // else an earlier attempt has done this
+		if err := x.store(ctx, withoutContents(j)); err != nil {
+			return err
+		}
+	}
+	return eraseReplaced(ctx, store, subject)
+}
+
+// withoutContents returns what is kept of an ended job that owes nothing: no text of mail, agents or commands.
+func withoutContents(j job.Record) job.Record {
+	kept := job.Record{
+		Handle: j.Handle, Key: j.Key, Kind: j.Kind, State: j.State, Outcome: j.Outcome, End: j.End, Failure: j.Failure, Closed: true,
+		To: j.To, By: j.By, Created: j.Created, Since: j.Since, Tool: j.Tool, Approved: j.Approved, Spent: j.Spent,
+	}
+	if j.Spec != nil {
+		kept.Spec = &events.SandboxSpec{} // a sandbox job is not valid without one
+	}
+	return kept
+}
+
+// eraseReplaced erases all messages under a subject but the newest.
+func eraseReplaced(ctx context.Context, store broker.Store, subject string) error {
+	stream := store.Stream(events.StreamMemories)
+	newest, err := Reader{store}.facts().Last(ctx, subject)
+	for from := uint64(1); err == nil; {
+		var msg events.Message
+		if msg, err = stream.Next(ctx, subject, from); err != nil || msg.Seq >= newest.Seq {
+			break
+		}
+		if err = stream.Erase(ctx, msg.Seq); errors.Is(err, events.ErrNotFound) {
+			err = nil
+		}
+		from = msg.Seq + 1
+	}
+	return err
 }
 
 func (x *retiring) store(ctx context.Context, j job.Record) error {
