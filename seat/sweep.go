@@ -66,7 +66,8 @@ type sweeper struct {
 	late  []*acquisition // that outlasted their pass
 	slow  bool           // the newest batch had seats that outlasted it, and none that came up
 
-	lagging int // see checkCopies
+	lagging  int       // see checkCopies
+	lagAlarm time.Time // when watchLag warns next; zero while the view is level
 
 	withheld bool // the last pass could not claim, because the view or the company lagged
 	started  bool // some pass could
@@ -158,6 +159,7 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	w.presence.reportOwed(ctx)
 	w.beat.Waits(claimTimeout)
 	sight, err := w.look(ctx)
+	w.watchLag(err == nil && sight.Behind || errors.Is(err, projections.ErrNotServed))
 	if errors.Is(err, projections.ErrNotServed) { // not level with the log yet (P10)
 		w.log.Debug(logClaimsWithheld, keyErr, err)
 		return Pass{swept: Swept{End: SweepWithheld}}

@@ -77,6 +77,13 @@ groups:
         annotations:
           summary: 'Node {{ $labels.instance }} has stopped reading the stream {{ $labels.stream }}.'
 
+      - alert: TenureViewLags
+        expr: min_over_time(tenure_projection_lag_events[1m]) > 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.instance }} stays {{ $value }} events behind the stream {{ $labels.stream }}.'
+
       - alert: TenureForeignMessages
         expr: max by (job, stream) (increase(tenure_foreign_messages_total[1h])) > 0
         labels: {severity: critical}
