@@ -32,6 +32,18 @@ type claimState struct {
 // unsettledClaim is a claim that may still be stored.
 type unsettledClaim struct{ op, task string }
 
+func (s *Service) claim(ctx context.Context, q records.Request) (res records.Result, err error) {
+	if q.ID == "" {
+		res, err = s.claimNext(ctx, q)
+	} else {
+		res, err = s.route(ctx, q)
+	}
+	if err != nil {
+		return res, err
+	}
+	return records.OwnClaim(q, res)
+}
+
 // claimNext claims any ready task. The asker picks the candidates, not the copy: a copy that timed out may still
 // claim its task, so the next one must try that same task.
 func (s *Service) claimNext(ctx context.Context, claim records.Request) (records.Result, error) {
@@ -40,6 +52,7 @@ func (s *Service) claimNext(ctx context.Context, claim records.Request) (records
 	list := claim
 	list.Method, claim.Picked = records.Candidates, true
 	defer s.claims.enter(ctx)()
+	refused := map[string]bool{} // a task that was taken from this operation may be ready, but not for it
 	for lost := false; ; {
 		res, err := s.route(ctx, list)
 		if err != nil || res.Task != nil {
@@ -51,6 +64,9 @@ func (s *Service) claimNext(ctx context.Context, claim records.Request) (records
 				return res, err
 			}
 		}
+		for i, ids := range res.Candidates {
+			res.Candidates[i] = slices.DeleteFunc(ids, func(id string) bool { return refused[id] })
+		}
 		group := slices.IndexFunc(res.Candidates, func(ids []string) bool { return len(ids) > 0 })
 		if group < 0 {
 			return res, nil
@@ -61,6 +77,7 @@ func (s *Service) claimNext(ctx context.Context, claim records.Request) (records
 			if res, err := s.tryClaim(ctx, claim); !lostRace(err) {
 				return res, err
 			}
+			refused[claim.ID] = true
 			ids, lost = slices.DeleteFunc(ids, func(id string) bool { return id == claim.ID || s.changedAfter(id, res.Position) }), true
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/records"
 	"github.com/seat-tenure/tenure/refusal"
@@ -31,11 +32,48 @@ func (s *Service) Maintain(ctx context.Context) error {
 	}
 	for _, q := range res.Chores {
 		_, err := s.route(ctx, q)
-		if err != nil && !refusal.Is(err, refusal.StaleVersion, refusal.TaskTaken, refusal.TaskClosed, refusal.UnknownRecord) {
+		if err != nil && !overtaken(err) {
 			return errors.Join(err, s.purgeDeleted(ctx, res))
 		}
 	}
 	return s.purgeDeleted(ctx, res)
+}
+
+// overtaken reports whether a chore was refused because its task has changed.
+func overtaken(err error) bool { return lostRace(err) || refusal.Is(err, refusal.StaleVersion) }
+
+// ReopenTasks reopens the tasks of a seat whose mailbox is being retired, and with it their wake-ups. A failure does
+// not hold up the retirement, because Maintain finds the tasks that are left.
+func (s *Service) ReopenTasks(ctx context.Context, handle string) {
+	if !s.On() {
+		return
+	}
+	if err := errors.Join(s.reopenAll(ctx, handle, records.Doing), s.reopenAll(ctx, handle, records.Open)); err != nil {
+		s.Log.Warn("tasks_not_reopened", "seat", handle, "err", err)
+	}
+}
+
+func (s *Service) reopenAll(ctx context.Context, owner, state string) error {
+	for after := new(""); after != nil; {
+		page, err := s.route(ctx, records.Request{Method: records.ListTasks, Owner: &owner, State: state, Limit: new(records.MaxLimit), After: *after})
+		if err != nil {
+			return err
+		}
+		for _, t := range page.Tasks {
+			if _, err := s.route(ctx, reopening(t.ID, t.Version, owner)); err != nil && !overtaken(err) {
+				return err
+			}
+		}
+		after = page.Next
+	}
+	return nil
+}
+
+func reopening(id string, version int, owner string) records.Request {
+	return records.Request{
+		Method: records.Update, Kind: events.EstateTask, ID: id, Version: version, State: records.Open,
+		By: records.BySeat(owner), Op: records.OpID("retired", id, strconv.Itoa(version)),
+	}
 }
 
 // chores lists the mail that is due, the tasks of retired seats, and the tombstones that have expired.
@@ -43,28 +81,23 @@ func (r *replica) chores(ctx context.Context) (res records.Result, err error) {
 	if err := r.Confirm(ctx); err != nil { // else a new seat could pass for a retired one
 		return res, err
 	}
-	c, orphans := r.Company(), map[string][]*records.Entry{}
+	c, waiting := r.Company(), map[string][]*records.Entry{} // by owner
 	r.view(func() {
 		for e := range r.catalog.All() {
 			if e.Task.Owner == "" || !records.Unclosed(e.Record) {
 				continue
 			}
-			if _, ok := c.Role(e.Task.Owner); !ok {
-				orphans[e.Task.Owner] = append(orphans[e.Task.Owner], e)
-			} else if len(res.Chores) < maxChores && r.mailIsDue(c, e) {
+			if !r.mailIsDue(c, e) {
+				waiting[e.Task.Owner] = append(waiting[e.Task.Owner], e)
+			} else if len(res.Chores) < maxChores {
 				res.Chores = append(res.Chores, notification(e.ID))
 			}
 		}
 	})
-	for owner, tasks := range orphans {
-		if !r.Retired(owner) {
-			continue
-		}
+	for owner, tasks := range waiting {
+		tasks = r.orphans(c, owner, tasks)
 		for _, e := range tasks[:min(len(tasks), maxChores-len(res.Chores))] {
-			res.Chores = append(res.Chores, records.Request{
-				Method: records.Update, Kind: events.EstateTask, ID: e.ID, Version: e.Version, State: records.Open,
-				By: records.BySeat(owner), Op: records.OpID("retired", e.ID, strconv.Itoa(e.Version)),
-			})
+			res.Chores = append(res.Chores, reopening(e.ID, e.Version, owner))
 		}
 	}
 	var permanent []records.Tombstone
@@ -76,6 +109,20 @@ func (r *replica) chores(ctx context.Context) (res records.Result, err error) {
 		}
 	}
 	return res, nil
+}
+
+// orphans returns those of an owner's tasks that its retirement has left behind. If the seat is back, these are the
+// tasks whose last mail was sent before, and so was deleted or is forgotten.
+func (r *replica) orphans(c company.Company, owner string, tasks []*records.Entry) []*records.Entry {
+	_, listed := c.Role(owner)
+	switch {
+	case !listed && r.Retired(owner):
+		return tasks
+	case !listed || r.RetiredAt == nil:
+		return nil
+	}
+	retired := r.RetiredAt(owner)
+	return slices.DeleteFunc(tasks, func(e *records.Entry) bool { return !e.At.Before(retired) || !records.LastMailSent(e.Record) })
 }
 
 // expiredTombstones returns the tombstones that are older than retention.tombstones. Those of promoted skills are

@@ -31,8 +31,8 @@ func (s *Service) Do(ctx context.Context, q records.Request) (records.Result, er
 	if err := cmp.Or(s.requireOn(ctx), q.Validate()); err != nil {
 		return records.Result{}, err
 	}
-	if q.Method == records.Claim && q.ID == "" {
-		return s.claimNext(ctx, q)
+	if q.Method == records.Claim {
+		return s.claim(ctx, q)
 	}
 	res, err := s.route(ctx, q)
 	if err != nil || q.Method != records.Get || res.Task != nil || res.Page != nil || res.File != nil {

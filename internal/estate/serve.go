@@ -193,7 +193,7 @@ func (r *replica) nextVersion(ctx context.Context, a anchor, k records.Key, from
 func (r *replica) candidates(ctx context.Context, q records.Request) (res records.Result, err error) {
 	var claimed string
 	r.view(func() {
-		claimed = r.catalog.ClaimedBy(q.Op)
+		claimed = r.catalog.ClaimedBy(q.Op, *q.Owner)
 		res.Candidates = [][]string{r.catalog.Candidates(*q.Owner, q.Label), r.catalog.Candidates("", q.Label)}
 	})
 	if claimed != "" {

@@ -46,7 +46,7 @@ type Totals struct{ Records, Text, Files int64 }
 type Catalog struct {
 	Totals
 	entries    map[Key]*Entry
-	claims     map[string]string // task ids by claiming operation
+	claims     map[claim]string // task ids
 	tasks      sorted
 	paths      sorted
 	open       sorted // open tasks, each owner's in the order of claiming
@@ -111,7 +111,7 @@ func byOwner(a, b *Entry) int {
 // NewCatalog returns an empty catalog.
 func NewCatalog() *Catalog {
 	return &Catalog{
-		entries: map[Key]*Entry{}, claims: map[string]string{},
+		entries: map[Key]*Entry{}, claims: map[claim]string{},
 		tasks: sorted{compare: byAge}, paths: sorted{compare: byPath}, open: sorted{compare: byOwner},
 		tombstones: sorted{compare: func(a, b *Entry) int { return cmp.Compare(a.Position, b.Position) }},
 	}
@@ -164,12 +164,12 @@ func (c *Catalog) replace(old, next *Entry) {
 	c.Records = int64(len(c.tasks.entries) + len(c.paths.entries))
 	if old != nil {
 		c.Text, c.Files = c.Text-old.textSize, c.Files-old.Size
-		delete(c.claims, old.Task.ClaimOp)
+		delete(c.claims, claimOf(old.Record))
 	}
 	if next != nil {
 		c.Text, c.Files = c.Text+next.textSize, c.Files+next.Size
-		if next.Task.ClaimOp != "" {
-			c.claims[next.Task.ClaimOp] = next.ID
+		if held := claimOf(next.Record); held != (claim{}) {
+			c.claims[held] = next.ID
 		}
 	}
 }
@@ -196,8 +196,8 @@ func (c *Catalog) Ready(t *events.TaskFields) bool {
 	})
 }
 
-// ClaimedBy returns the id of the task that an operation claimed, or "".
-func (c *Catalog) ClaimedBy(op string) string { return c.claims[op] }
+// ClaimedBy returns the id of the task that an operation claimed for a seat, or "" if that claim no longer stands.
+func (c *Catalog) ClaimedBy(op, seat string) string { return c.claims[claim{op, seat}] }
 
 // Candidates returns the first ready tasks of an owner ("" for nobody), in the order of claiming.
 func (c *Catalog) Candidates(owner, label string) (ids []string) {

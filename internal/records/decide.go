@@ -62,8 +62,10 @@ func Decide(r Record, q Request, s Situation) (next Record, changed bool, err er
 	switch {
 	case repeated && r.Deleted && q.Method != Delete:
 		return r, false, refusal.New(refusal.UnknownRecord, "%s was deleted by %s", q.Key(), r.By)
-	case repeated:
+	case repeated && (q.Method != Claim || claimOf(r) == claim{q.Op, *q.Owner}):
 		return r, false, nil
+	case repeated && Unclosed(r) && r.Task.Owner != *q.Owner:
+		return r, false, claimLapsed(r.ID, r.Task.Owner)
 	case !Exists(r) && !creates:
 		return r, false, refusal.New(refusal.UnknownRecord, "there is no %s", q.Key())
 	case s.NoSuchSeat:
@@ -130,6 +132,36 @@ func taken(r Record) error {
 	return refusal.New(refusal.TaskTaken, "%s belongs to %s; you can still add a note", KeyOf(r), r.Task.Owner)
 }
 
+// claim is an operation that made a task a seat's.
+type claim struct{ op, seat string }
+
+// claimOf returns the claim that still holds the task, or under which its owner closed it. It is zero if there is none.
+// Earlier builds kept ClaimOp when the task changed hands, so it counts only together with the owner.
+func claimOf(r Record) claim {
+	if r.Task.ClaimOp == "" || r.Task.State == Open {
+		return claim{}
+	}
+	return claim{r.Task.ClaimOp, r.Task.Owner}
+}
+
+// claimLapsed returns the refusal for a repeated claim of a task that has since been reopened or handed over.
+func claimLapsed(id, owner string) error {
+	return refusal.New(refusal.TaskTaken, "task %s is no longer yours: since this call claimed it, it has passed to %s; do not work on it", id, cmp.Or(owner, "nobody"))
+}
+
+// OwnClaim returns the result of a claim, unless its task is not the claimant's. A copy of an earlier build answers a
+// repeated claim with the task, whoever has it by now.
+func OwnClaim(q Request, res Result) (Result, error) {
+	t := res.Task
+	if t == nil || valueOr(t.Owner, "") == *q.Owner {
+		return res, nil
+	}
+	if res.Task = nil; q.ID == "" {
+		return res, nil
+	}
+	return res, claimLapsed(t.ID, valueOr(t.Owner, ""))
+}
+
 // checkClaim says why a new claim cannot take the task.
 func checkClaim(r Record, q Request, blocking []string) error {
 	switch t := r.Task; {
@@ -170,7 +202,9 @@ func edit(r Record, q Request, now time.Time) (Record, error) {
 	if owner := valueOr(q.Owner, t.Owner); owner != t.Owner {
 		t.State, t.Owner, t.Assigned, t.Baggage = Open, owner, r.Version+1, q.Baggage
 	}
-	t.State = cmp.Or(q.State, t.State)
+	if t.State = cmp.Or(q.State, t.State); t.State == Open || q.State != "" && q.By != BySeat(t.Owner) {
+		t.ClaimOp = "" // a turn that runs again must not get the task back
+	}
 	argument := "text"
 	if q.Note != nil {
 		argument, t.Notes = "note", slices.Concat(t.Notes, []events.TaskNote{{By: q.By, At: now, Text: string(*q.Note)}})

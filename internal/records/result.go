@@ -11,7 +11,8 @@ type Result struct {
 	Task     *Task       `json:"task,omitempty"`
 	Page     *Page       `json:"page,omitempty"`
 	File     *File       `json:"file,omitempty"`
-	Object   string      `json:"object,omitempty"` // that has File's bytes
+	Object   string      `json:"object,omitempty"`   // that has File's bytes
+	Assigned int         `json:"assigned,omitempty"` // the version that gave Task its owner; 0 if that is not known
 	Tasks    []*Task     `json:"tasks,omitzero"`
 	Paths    []*Path     `json:"paths,omitzero"`
 	Cursors  []string    `json:"cursors,omitempty"` // one for each of Tasks or Paths
@@ -113,7 +114,7 @@ func Show(r Record, unblocked bool) (res Result) {
 	switch {
 	case r.Deleted:
 	case r.Kind == events.EstateTask:
-		res.Task = summary(r, unblocked)
+		res.Task, res.Assigned = summary(r, unblocked), r.Task.Assigned
 		res.Task.Text, res.Task.Notes = &r.Text, append([]events.TaskNote{}, r.Task.Notes...)
 	case r.Kind == events.EstatePage:
 		res.Page = &Page{r.ID, r.Text, stampOf(r)}
