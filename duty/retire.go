@@ -7,18 +7,15 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
-	"github.com/seat-tenure/tenure/clock"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/borrow"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/sagas"
 )
 
 // ErrTooLong means that the retirement can no longer rely on its tenure (R6).
 var ErrTooLong = errors.New("the retirement took longer than its budget, or than half the lease TTL; a later tick goes on with it")
-
-// bound is how long one retirement may act, from before its claim was sent (R6).
-func (m *Mailboxes) bound() time.Duration { return min(m.timings.Budget, m.cfg.TTL/2) }
 
 // terms are the caller's options for one retirement.
 type terms struct {
@@ -30,36 +27,27 @@ type terms struct {
 // end, under a tenure of the seat's lease. *RetirementHeldError when something holds it.
 // The caller has called enter.
 func (m *Mailboxes) retire(ctx context.Context, roster Roster, s sagas.Retirement, by terms) (sagas.Retirement, error) {
-	if err := m.gate(ctx, roster, s, 0); err != nil {
-		return s, err
+	err := borrow.Seat(ctx, s.Handle, borrow.Terms{
+		Leases: m.deps.Leases, Unseen: m.deps.Unseen, Now: m.deps.Now, TTL: m.cfg.TTL, Protocol: m.cfg.Protocol, Reason: events.ReasonRetirement,
+		Limit:  m.timings.Budget,
+		Finish: true, // a stop of the node does not cut it short: it is over soon in any case
+		Gate:   func(ctx context.Context, upTo uint64) error { return m.gate(ctx, roster, s, upTo) },
+		NotReleased: func(t commands.Tenure, err error) {
+			m.log.Warn(logNotReleased, keySeat, t.Lease.ID, keyEpoch, t.Epoch, keyErr, err)
+		},
+	}, func(ctx context.Context, lease borrow.Lease) error {
+		r := &retirement{m: m, roster: roster, tenure: lease, state: s, by: by, unseen: m.sight(s.Handle, s).unseen}
+		err := r.run(ctx)
+		if s = r.state; err != nil {
+			m.log.Warn(logRetirementEnded, keySeat, s.Handle, keyEpoch, lease.Epoch, "step", s.Step, keyErr, err)
+		}
+		return err
+	})
+	var held *borrow.HeldError
+	if errors.As(err, &held) {
+		return s, m.hold(ctx, roster, s, events.RefusedHeld, string(held.By))
 	}
-	began := m.deps.Now()
-	// A stop of the node does not cut it short: it is over soon in any case.
-	acting, cancel := context.WithTimeout(context.WithoutCancel(ctx), m.bound())
-	defer cancel()
-	t, err := m.deps.Leases.Claim(acting, events.SeatLease(s.Handle), commands.Claim{TTL: m.cfg.TTL, Protocol: m.cfg.Protocol}, m.deps.Unseen)
-	var held *aggregates.HeldError
-	var reserved *aggregates.ReservedError
-	switch {
-	case errors.As(err, &held):
-		return s, m.hold(ctx, roster, s, events.RefusedHeld, string(held.Owner))
-	case errors.As(err, &reserved):
-		return s, m.hold(ctx, roster, s, events.RefusedHeld, string(reserved.Successor))
-	case err != nil:
-		return s, fmt.Errorf("claim seat %s to retire its mailbox: %w", s.Handle, err)
-	}
-	defer m.letGo(ctx, t)
-	// An older node that came up before the claim, and after it was looked for, is
-	// seen there; one that comes later finds the seat held (ADR 0018).
-	if err := m.gate(acting, roster, s, t.Claimed); err != nil {
-		return s, err
-	}
-	r := &retirement{m: m, roster: roster, tenure: t, began: began, state: s, by: by, unseen: m.sight(s.Handle, s).unseen}
-	if err := r.run(acting); err != nil {
-		m.log.Warn(logRetirementEnded, keySeat, s.Handle, keyEpoch, t.Epoch, "step", r.state.Step, keyErr, err)
-		return r.state, err
-	}
-	return r.state, nil
+	return s, err
 }
 
 // gate judges the protocol gate (V1, R6): *RetirementHeldError while a lease of a lower
@@ -90,23 +78,11 @@ func (m *Mailboxes) hold(ctx context.Context, roster Roster, s sagas.Retirement,
 	return &RetirementHeldError{s.Handle, refused, by}
 }
 
-// letGo releases the seat's lease. If that is not answered it lapses.
-func (m *Mailboxes) letGo(ctx context.Context, t commands.Tenure) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
-	defer cancel()
-	err := m.deps.Leases.Release(ctx, t, events.ReasonRetirement, "")
-	var ended *aggregates.EndedError
-	if err != nil && !errors.As(err, &ended) {
-		m.log.Warn(logNotReleased, keySeat, t.Lease.ID, keyEpoch, t.Epoch, keyErr, err)
-	}
-}
-
 // retirement is one mailbox being retired under a tenure.
 type retirement struct {
 	m      *Mailboxes
 	roster Roster
-	tenure commands.Tenure
-	began  clock.Instant
+	tenure borrow.Lease
 	state  sagas.Retirement
 	by     terms
 	unseen time.Duration
@@ -119,7 +95,7 @@ const maxSteps = 8
 // that was paused for long goes on no further.
 func (r *retirement) run(ctx context.Context) error {
 	for range maxSteps {
-		if clock.HolderElapsed(r.began, r.m.deps.Now()) >= r.m.bound() {
+		if r.tenure.Err() != nil {
 			return ErrTooLong
 		}
 		effect := sagas.NextRetirement(r.state, sagas.RetirementView{
@@ -184,7 +160,7 @@ func (r *retirement) endJobs(ctx context.Context) error {
 	deadline, _ := ctx.Deadline()
 	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline)*2/3)
 	defer cancel()
-	if err := r.m.deps.EndJobs(ctx, r.tenure); err != nil {
+	if err := r.m.deps.EndJobs(ctx, r.tenure.Tenure); err != nil {
 		return refusal.New(refusal.JobsRemain, "the mail of %s is kept until all its jobs are wound up; try again: %v", r.state.Handle, err)
 	}
 	return nil

@@ -21,7 +21,7 @@ import (
 func (n *Node) handler() http.Handler {
 	n.Metrics.Read(metrics.State{
 		Host: n.host, Copies: answers{n}, Streams: followed, Foreign: n.foreign.Count, LogClock: n.logClock,
-		Connected: n.answered, StoreStopped: n.StoreStopped, NotReady: n.NotReady, MissingReplicas: n.operator.LogServers.Missing,
+		Connected: n.answered, StoreStopped: n.StoreStopped, NotReady: n.NotReady, MissingReplicas: n.logServers.Missing,
 	})
 	n.Metrics.ReadBudgets(n.meter.Overview)
 	deps := n.apiDeps()
@@ -42,12 +42,13 @@ func (n *Node) handler() http.Handler {
 
 func (n *Node) apiDeps() graph.Deps {
 	a := answers{n}
-	return graph.Deps{
-		Estate: n.estate, Posture: n.Posture, Integrations: n.integrations, Duties: n.listDuties, Backup: n.Backup, LogServers: n.operator.LogServers,
-		Node: n.Config.Node.ID, Self: n.self, LeaseTTL: n.Store.LeaseTTL(), Subjects: n.Store.Subjects(), Level: n.fleetLevel,
-		Views: a, Leases: a, Company: a, Inboxes: a, Mailboxes: a, Completions: a, Events: a, Feed: n.feed, Jobs: n.jobAccess(), Usage: n.meter,
-		Mail: n.shell, Schedules: n.shell, Host: n.host, Operator: n.operator, Memories: n.asker, Transcripts: n.written, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,
+	deps := graph.Deps{
+		Node: n.Config.Node.ID, Self: n.self, LeaseTTL: n.Store.LeaseTTL(), Subjects: n.Store.Subjects(),
+		Views: a, Leases: a, Company: a, Inboxes: a, Mailboxes: a, Completions: a, Events: a, Feed: n.feed, Duties: n.listDuties,
+		Mail: n.shell, Host: n.host, Operator: n.operator, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,
 	}
+	n.modules.api(&deps)
+	return deps
 }
 
 // answers reads what the API asks for: this node's views and, where they do not have it,

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/projections"
@@ -26,37 +25,22 @@ const (
 // roleWorkers is the role of nodes that tick duties.
 const roleWorkers = "workers"
 
-// wireDuties makes what this node may do for the whole fleet. Retirements claim seats as an
-// incarnation of their own, so that the host does not take such a lease for one it forgot.
-func (n *Node) wireDuties() error {
-	self, err := n.Mint()
-	if err != nil {
-		return err
+// assembleDuties makes what this node may do for the whole fleet: the duties that modules share, and their own.
+func (n *Node) assembleDuties() {
+	shared := []duty.Duty{
+		{Name: dutyMaintenance, Every: n.Config.Mailbox.Tick, Tick: n.modules.steps(func(m module) task { return m.maintain })},
+		{Name: dutyRetention, Every: cmp.Or(n.Prune, n.Config.Retention.Tick), Tick: n.modules.steps(func(m module) task { return m.retain })},
+		{Name: dutyLearning, Every: learningEvery, Tick: n.modules.steps(func(m module) task { return m.learn })},
 	}
-	cfg := duty.Config{NodeID: n.Config.Node.ID, TTL: n.Store.LeaseTTL(), Protocol: seat.Protocol, Local: n.local(), DeadOwners: n.deadOwners()}
-	shell := commands.New(n.gate.Log(n.Store), n.Store.Subjects(), self)
-	n.retire = duty.NewMailboxes(cfg, n.timings(), duty.MailboxesDeps{
-		Self: self, Leases: shell, Steps: shell, Boxes: n.cursorsOf(shell), Mail: n.mail, Fleet: n.sight(), EndJobs: n.wireJobRetirement(shell),
-		Unseen: n.logClock.UnseenFor, Watched: n.logClock.Watched, Now: n.Now, Log: n.Log,
-	})
-	renewals := &duty.Renewals{
-		TTL: cfg.TTL, Before: n.logClock.Before, Log: n.Log,
-		Purge: func(ctx context.Context, below uint64) error {
-			return n.Store.Stream(events.StreamFleet).Purge(ctx, n.Store.Subjects().Renewals(), below)
-		},
-	}
-	n.duties = duty.NewRunner(cfg, duty.Deps{
+	n.duties = duty.NewRunner(n.dutyConfig(), duty.Deps{
 		Leases: n.shell, Unseen: n.logClock.UnseenFor, Now: n.Now, Log: n.Log,
 		Watch: n.Watchdog.Watch, Renewed: n.Started.Renewed,
-	}, n.withEstateDuties(
-		n.integrationDuty(),
-		duty.Duty{Name: dutyMaintenance, Every: n.Config.Mailbox.Tick, Tick: n.alsoExpireAsks(n.retire.Tick)},
-		n.waiterDuty(),
-		duty.Duty{Name: dutyRetention, Every: cmp.Or(n.Prune, n.Config.Retention.Tick), Tick: n.alsoPruneRecords(renewals.Tick)},
-		n.schedulerDuty(),
-		duty.Duty{Name: dutyLearning, Every: learningEvery, Tick: n.learning().Tick},
-	)...)
-	return nil
+	}, append(shared, n.modules.duties()...)...)
+	n.lastPass().Serve()
+}
+
+func (n *Node) dutyConfig() duty.Config {
+	return duty.Config{NodeID: n.Config.Node.ID, TTL: n.Store.LeaseTTL(), Protocol: seat.Protocol, Local: n.local(), DeadOwners: n.deadOwners()}
 }
 
 // runDuties ticks the duties once this node's views have caught up.
@@ -66,8 +50,8 @@ func (n *Node) runDuties(ctx context.Context) error {
 		return context.Cause(ctx)
 	case <-n.Views.Ready():
 	}
-	n.estate.AwaitStart(ctx)
-	return n.integrations.Run(ctx, n.duties.Run)
+	n.modules.awaitStart(ctx)
+	return n.modules.aroundDuties(n.duties.Run)(ctx)
 }
 
 // older names a live lease, of a node or a seat, at an older protocol, "" for none (V1, R6).
@@ -90,18 +74,4 @@ func (n *Node) older(ctx context.Context, upTo uint64) (string, error) {
 		return alive.Lease.String() + " (" + string(alive.Owner) + ")", nil
 	}
 	return "", err
-}
-
-// sight is how the duties see the fleet.
-func (n *Node) sight() duty.LiveFleet {
-	return duty.LiveFleet{
-		Shell: n.shell, Store: n.Store, Mail: n.mail, Views: n.Views,
-		Applied: n.roster.Applied, OlderOf: n.older,
-	}
-}
-
-// timings are the node file's settings for retirements.
-func (n *Node) timings() duty.Timings {
-	m := n.Config.Mailbox
-	return duty.Timings{Grace: m.Grace, Tick: m.Tick, Budget: m.RetireBudget, ResumeAfter: m.ResumeAfter}
 }

@@ -69,9 +69,17 @@ func (n *Node) URL() string              { return n.API.URL() }
 func (n *Node) LogClock() broker.Moments { return n.logClock }
 func (n *Node) Shell() *commands.Shell   { return n.shell }
 func (n *Node) Deps() graph.Deps         { return n.apiDeps() }
-func (n *Node) Tools() []tool.Tool       { return n.tools(context.Background(), "") }
+func (n *Node) Tools() []tool.Tool       { return n.modules.tools(context.Background(), "") }
 func (n *Node) Writes() turn.Transcript  { return n.transcripts }
 func (n *Node) Converged() bool          { return n.roster.Converged() }
+
+// PartNames lists the parts of a seat in the order in which they come up.
+func (n *Node) PartNames() (names []string) {
+	for _, p := range n.seatParts() {
+		names = append(names, p.Name())
+	}
+	return names
+}
 
 // StandStill makes the node look as if it stood still for so long after each command came.
 func (n *Node) StandStill(pause time.Duration) {
@@ -142,7 +150,6 @@ var (
 	Insist      = insist
 	ReadTokens  = readTokens
 	MintedToken = mintedToken
-	WatchCopies = watchCopies
 
 	Followed = followed
 )

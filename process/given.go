@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -90,6 +91,17 @@ type Given struct {
 	tracer        tracing.Tracer
 	spoolDir      string // for backups
 	usageSnapshot string // a file; "" for none
+}
+
+// withDefaults fills in what programs that build a Given by hand may leave out.
+func (g Given) withDefaults() Given {
+	cfg, defaults := &g.Config, config.Default()
+	cfg.Estate, cfg.Retention = cmp.Or(cfg.Estate, defaults.Estate), cmp.Or(cfg.Retention, defaults.Retention)
+	cfg.Embeddings.Tick = cmp.Or(cfg.Embeddings.Tick, defaults.Embeddings.Tick)
+	if g.Started == nil {
+		g.Started = &child.Started{}
+	}
+	return g
 }
 
 // API is where a node serves its API, and for whom.

@@ -7,7 +7,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
@@ -15,9 +14,10 @@ import (
 	"github.com/seat-tenure/tenure/internal/backup"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/hook"
-	"github.com/seat-tenure/tenure/internal/integration"
+	"github.com/seat-tenure/tenure/internal/jobhost"
 	"github.com/seat-tenure/tenure/internal/meter"
 	"github.com/seat-tenure/tenure/internal/posture"
+	"github.com/seat-tenure/tenure/internal/sandbox"
 	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/internal/upgrade"
 	"github.com/seat-tenure/tenure/memory"
@@ -33,93 +33,117 @@ import (
 // Node is one assembled node. It works while Run does.
 type Node struct {
 	Given
-	self events.Incarnation
-	sandboxParts
+	self    events.Incarnation
+	modules modules
 
 	mail     *broker.Mailboxes
 	logClock *broker.LogClock
+	gate     backup.Gate
 	shell    *commands.Shell
 	cursors  *commands.Cursors
-	fencer   *upgrade.Fencer
+	bus      *broker.Bus
+	feed     *graph.Feed
 	foreign  *foreign
 	roster   *roster.Keeper
 	inboxes  *turn.Inboxes
-	memories *memory.Memories
-	meter    *meter.Meter
-	able     *able
-	servers  *servers.Servers
-	old      removal // of what those servers left
-	asker    *memory.Asker
-	host     *seat.Host
-	operator *operate.Operator
 	pauses   *turn.Pauses
-	bus      *broker.Bus
-	feed     *graph.Feed
+	host     *seat.Host
+	duties   *duty.Runner
+	operator *operate.Operator
 	failing  failing
 	twin     twin
-	duties   *duty.Runner
-	retire   *duty.Mailboxes
 	stay     func() // see Start.Stay
 
-	commonTools []tool.Tool
-
+	// Each of these is set by a module, for others to use.
+	fencer        *upgrade.Fencer
+	posture       *posture.Monitor
+	logServers    *operate.LogServers
+	backups       *backup.Service
+	cachedSecrets *hook.SecretCache
+	transcripts   *transcript.Transcripts // what agents wrote here
+	servers       *servers.Servers
+	old           removal // of what those servers left
+	sandboxes     sandbox.Provider
 	slack         *slack.Connector
-	cachedSecrets *hook.SecretCache // of hooks and Slack apps
-
-	posture      *posture.Monitor
-	estate       *estate.Service
-	integrations *integration.Service
-
-	gate    backup.Gate
-	backups *backup.Service
-
-	// transcripts has what agents wrote here, and written what they wrote anywhere.
-	transcripts *transcript.Transcripts
-	written     *transcript.Collector
+	meter         *meter.Meter
+	memories      *memory.Memories
+	commonTools   []tool.Tool
+	asker         *memory.Asker
+	jobs          *jobhost.Host
+	retire        *duty.Mailboxes
+	estate        *estate.Service
 }
 
 // Assemble makes a node from what it is given. It reads the log and claims nothing yet.
 func Assemble(ctx context.Context, g Given) (*Node, error) {
-	n := &Node{Given: g, twin: make(twin, 1)}
-	var err error
-	if n.self, err = g.Mint(); err != nil {
+	n := &Node{Given: g.withDefaults(), twin: make(twin, 1)}
+	if err := n.join(ctx); err != nil {
 		return nil, err
+	}
+	retirer, err := n.Mint()
+	if err != nil {
+		return nil, err
+	}
+	lasting := context.WithoutCancel(ctx) // what a seat does outlives the start
+	worker := n.newWorker(lasting)
+	// While it is made, a module may use those before it. The host, the inboxes, the duties and later modules exist only
+	// once the node runs, so it reaches them through functions. Seat parts, tools, checks, steps of duties and the
+	// wrappers of a turn all keep this order.
+	n.modules = modules{
+		n.wireLevel(),
+		n.wirePosture(),
+		n.wireLogServers(),
+		n.wireBackups(),
+		n.wireRetention(),
+		n.wireHooks(),
+		n.wireTranscripts(),
+		n.wireTracing(worker),
+		n.wirePreflight(),
+		n.wireMCP(lasting),
+		n.wireSandboxes(),
+		n.wireSlack(worker),
+		n.wireBudget(worker),
+		n.wireMemory(lasting, worker),
+		n.wireJobs(worker),
+		n.wireLearning(),
+		n.wireRetirement(retirer),
+		n.wireAskTimeout(),
+		n.wireSchedules(),
+		n.wireIntegrations(),
+		n.wireEstate(),
+	}
+	n.modules.servePeers()
+	n.assembleSeats(worker)
+	n.assembleDuties()
+	n.operator = n.newOperator()
+	return n, insist(ctx, func(ctx context.Context) error { return n.host.OpenHandoffs(ctx, n.Store) })
+}
+
+// join makes what every module builds on: the node's name, its access to the log and to other nodes, and the company.
+func (n *Node) join(ctx context.Context) (err error) {
+	if n.self, err = n.Mint(); err != nil {
+		return err
 	}
 	if err := n.markLog(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	n.shell = commands.New(n.gate.Log(n.Store), n.Store.Subjects(), n.self)
-	n.fencer = upgrade.NewFencer(&upgrade.Fleet{Store: n.Store, Shell: n.shell, Views: n.Views, Unseen: n.logClock.UnseenFor}, n.Log)
 	n.feed = graph.NewFeed(n.Store.Subjects())
 	n.mail = broker.NewMailboxes(n.Store)
 	n.mail.Wakes = n.Wakes
 	n.foreign = newForeign(n.Log)
 	n.cursors = n.cursorsOf(n.shell)
-	n.transcripts = transcript.New()
 	if n.Runner == nil {
 		n.Runner = n.runner
 	}
-	if n.Started == nil {
-		n.Started = &child.Started{}
-	}
 	n.roster = n.newRoster()
-	n.posture = n.newPosture()
-	n.wireEstate()
-	if err := insist(ctx, func(ctx context.Context) error { return n.roster.Start(ctx, g.Company) }); err != nil {
-		return nil, err
+	if err := insist(ctx, func(ctx context.Context) error { return n.roster.Start(ctx, n.Company) }); err != nil {
+		return err
 	}
-	n.wireSandboxes()
-	n.meter = meter.New(n.Store, n.shell, n.roster.Current, n.Log)
-	n.wireSeats(ctx)
-	if err := n.wireDuties(); err != nil {
-		return nil, err
-	}
-	if n.operator, err = n.newOperator(); err != nil {
-		return nil, err
-	}
-	n.wireIntegrations()
-	n.wireBackups()
-	return n, insist(ctx, func(ctx context.Context) error { return n.host.OpenHandoffs(ctx, n.Store) })
+	n.bus, err = broker.NewBus(broker.BusConfig{
+		Over: n.Bus, Prefix: n.Config.Stream.Prefix, Self: n.self, Moments: n.logClock, Now: n.Now, Log: n.Log,
+	})
+	return err
 }
 
 // cursorsOf returns a shell's side of the mailboxes, which logs what it finds.
@@ -157,7 +181,7 @@ func (n *Node) Run(ctx context.Context) error {
 	serving, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
 	g, serving := errgroup.WithContext(serving)
-	// When a part fails, the node gives its seats back in order, too.
+	// When a loop fails, the node gives its seats back in order, too.
 	hosting, leave := context.WithCancelCause(ctx)
 	defer leave(nil)
 	defer context.AfterFunc(serving, func() { leave(context.Cause(serving)) })()
@@ -165,11 +189,11 @@ func (n *Node) Run(ctx context.Context) error {
 		_ = n.Watchdog.Run(hosting)
 		return nil
 	})
-	for _, part := range n.parts() {
-		g.Go(func() error { return part(serving) })
+	for _, loop := range n.loops() {
+		g.Go(func() error { return loop(serving) })
 	}
 	g.Go(func() error {
-		n.estate.AwaitStart(hosting)
+		n.modules.awaitStart(hosting)
 		err := n.host.Run(hosting)
 		if n.Config.Clustered() {
 			upgrade.AwaitSuccessors(serving, n.Views, n.self)

@@ -8,26 +8,36 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/streams"
-	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/seat"
-	"github.com/seat-tenure/tenure/transcript"
 	"github.com/seat-tenure/tenure/turn"
 )
 
 // followed are the streams of which a node keeps a copy.
 var followed = streams.Projected()
 
-// wireSeats makes what runs seats: the host, and each seat's parts.
-func (n *Node) wireSeats(ctx context.Context) {
-	ctx = context.WithoutCancel(ctx) // what a seat does outlives the start
+// newWorker makes what runs turns. Modules add to it.
+func (n *Node) newWorker(ctx context.Context) *turn.Worker {
+	return &turn.Worker{
+		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.shell, Parked: n.shell.Parked, Unrecorded: (&unrecorded{n: n}).proves,
+		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Observe: n.Metrics.Turns(), Log: n.Log,
+		// Given back for its mail, the seat is claimed anew and refused at the takeover,
+		// in every pass: the alarm stays as long as the stream is wrong. Given back for a
+		// program that does not end, it is undead until that is gone (H6).
+		GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) },
+	}
+}
+
+// assembleSeats makes the inboxes, and the host that runs seats.
+func (n *Node) assembleSeats(worker *turn.Worker) {
 	cfg := seat.Config{
 		NodeID: n.Config.Node.ID, Facts: events.NodeFacts{Roles: n.Config.Node.Roles, Labels: n.Config.Node.Labels, Answers: true},
 		TTL: n.Store.LeaseTTL(), SweepInterval: n.Config.Seat.SweepInterval,
@@ -37,28 +47,6 @@ func (n *Node) wireSeats(ctx context.Context) {
 		},
 		RunsSeats: slices.Contains(n.Config.Node.Roles, events.RoleSeats), Protocol: seat.Protocol, Local: n.local(), DeadOwners: n.deadOwners(),
 	}
-	rows := broker.NewMemories(n.Store)
-	rows.Foreign = n.foreign.passed
-	n.memories = memory.New(memory.Deps{
-		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Meter: n.meter, Place: agents{n}.place, Revision: n.roster.Applied, Reflects: agents{n}.reflects, ScopeMode: agents{n}.scopeMode, Now: n.Now, Log: n.Log,
-		Served: answers{n}.served, GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) }, // it may be leaving already
-	})
-	n.commonTools = agents{n}.commonTools()
-	n.able = newAble(n)
-	n.wireServers(ctx)
-	worker := &turn.Worker{
-		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.shell, Parked: n.shell.Parked,
-		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Memory: n.memories, Scope: n.memories.ScopeOf, Observe: n.Metrics.Turns(), Log: n.Log,
-		// Given back for its mail, the seat is claimed anew and refused at the takeover,
-		// in every pass: the alarm stays as long as the stream is wrong. Given back for a
-		// program that does not end, it is undead until that is gone (H6).
-		GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) },
-	}
-	n.wireJobs(worker)
-	worker.Unrecorded = (&unrecorded{n: n}).proves
-	n.wireSlack(worker)
-	n.wireBudget(worker)
-	worker.Trace(n.tracer, agents{n}.provider)
 	n.inboxes = turn.NewInboxes(worker, n.mail, n.Started, n.Log)
 	n.inboxes.Watch = n.Watchdog.Watch
 	n.pauses = &turn.Pauses{Inboxes: n.inboxes, View: n.Views.View}
@@ -72,7 +60,7 @@ func (n *Node) wireSeats(ctx context.Context) {
 				return broker.FactsOf(n.Store, events.StreamFleet).LastPerSubject(ctx, n.Store.Subjects().Families(events.KindNode))
 			},
 			Behind: func() bool {
-				return answers{n}.Copy(events.StreamFleet).State != projections.CopyCurrent || n.estate.CatchingUp()
+				return answers{n}.Copy(events.StreamFleet).State != projections.CopyCurrent || n.modules.behind()
 			},
 			Converged: n.roster.Converged,
 			Reached: func(ctx context.Context, position uint64) error {
@@ -90,7 +78,18 @@ func (n *Node) wireSeats(ctx context.Context) {
 
 // seatParts lists the parts of a seat, in the order in which they come up.
 func (n *Node) seatParts() []part.Part {
-	return append(slices.Clone(n.Parts), n.able, n.servers, n.memories, n.jobs, n.inboxes)
+	return slices.Concat(n.Parts, n.modules.parts(), []part.Part{n.inboxes})
+}
+
+// copyReport is what the node's presence says of its copies of the fleet's data.
+func (n *Node) copyReport() (r seat.CopyReport) {
+	n.modules.report(&r)
+	for _, st := range followed {
+		if n.Views.Copy(st).State != projections.CopyCurrent {
+			r.Lagging++
+		}
+	}
+	return r
 }
 
 // renewed is told which seats' leases were renewed.
@@ -121,7 +120,7 @@ func (n *Node) newRoster() *roster.Keeper {
 					updater.Applied()
 				}
 			}
-			n.estate.Revised()
+			n.modules.revised()
 			n.host.Applied(ctx, revision)
 		},
 		Now: n.Now, Log: n.Log,
@@ -129,31 +128,12 @@ func (n *Node) newRoster() *roster.Keeper {
 }
 
 // newOperator makes what carries out operators' commands.
-func (n *Node) newOperator() (*operate.Operator, error) {
-	bus, err := broker.NewBus(broker.BusConfig{
-		Over: n.Bus, Prefix: n.Config.Stream.Prefix, Self: n.self, Moments: n.logClock, Now: n.Now, Log: n.Log,
-	})
-	if err != nil {
-		return nil, err
-	}
-	n.asker = &memory.Asker{Here: n.memories, Self: n.self, Bus: bus, Seen: answers{n}.holding, Holds: n.holds}
-	n.asker.Serve()
-	n.written = &transcript.Collector{Here: n.transcripts, Self: n.self, Bus: bus, View: n.view}
-	n.written.Serve()
-	n.sandboxRouter.Serve(bus, n.self)
-	n.estate.Serve(bus)
-	n.bus = bus
-	n.learns()
-	n.lastPass().Serve()
-	n.seatBlocked().Serve()
-	n.expireOnHolder().Serve()
+func (n *Node) newOperator() *operate.Operator {
 	return operate.New(operate.Deps{
-		LogServers: n.newLogServers(),
-
-		Self: n.self, Bus: bus, Host: n.host, Store: n.Store, Shell: n.shell, Views: n.Views,
+		Self: n.self, Bus: n.bus, Host: n.host, Store: n.Store, Shell: n.shell, Views: n.Views, LogServers: n.logServers,
 		Copy: answers{n}.Copy, Company: n.roster.Current, Lapsed: answers{n}.lapsed, Unseen: n.logClock.UnseenFor, Retire: n.retire.Retire,
 		Progress: n.progress, Mail: answers{n}, Memories: n.memories, Pauses: n.pauses, Jobs: n.jobAccess(), Now: n.Now, Log: n.Log,
-	}), nil
+	})
 }
 
 // progress logs what a shutdown or a drain still waits for, once for each change.
@@ -174,55 +154,40 @@ func (n *Node) view(fn func(projections.Reader) error) error {
 	return n.Views.View(func(v projections.View) error { return fn(v) })
 }
 
-// parts lists what runs beside the host.
-func (n *Node) parts() []func(context.Context) error {
-	parts := []func(context.Context) error{
+// company returns the company in force here, which is empty until the fleet has one.
+func (n *Node) company() company.Company {
+	c, _ := n.roster.Current()
+	return c
+}
+
+// loops lists what runs beside the host.
+func (n *Node) loops() []task {
+	loops := append(n.modules.loops(),
 		n.runLogClock,
-		n.fencer.Run,
 		func(ctx context.Context) error {
 			return n.marks().Run(ctx, func(err error) { n.Log.Warn("stream_mark_failed", "err", err) })
 		},
-		n.able.run,
-		n.memories.Run,
-		n.meter.Run,
-		n.transcripts.Run,
-		n.localSandboxes.Run,
-		n.waiter.Run,
-		n.jobRetirer.Run,
-		n.jobs.Run,
-		n.slack.Outbox.Run,
 		n.inboxes.Run,
 		n.Started.ReuseKeepers,
 		n.roster.Run,
-		n.posture.Run,
-		n.estate.Run,
 		n.operator.Run,
-	}
+	)
 	if slices.Contains(n.Config.Node.Roles, roleWorkers) {
-		parts = append(parts, n.runDuties)
-	}
-	if n.Config.Clustered() {
-		parts = append(parts, n.twin.await, func(ctx context.Context) error { return watchCopies(ctx, n.Store, n.nodeIDs, n.Log) })
-	}
-	if n.Metrics != nil && n.operator.LogServers.Wanted > 1 {
-		parts = append(parts, n.operator.LogServers.Run)
-	}
-	if n.Hooks != nil {
-		parts = append(parts, n.serveHooks)
+		loops = append(loops, n.runDuties)
 	}
 	if n.Gateway != nil {
-		parts = append(parts, n.Gateway.Serve)
+		loops = append(loops, n.Gateway.Serve)
 	}
 	for _, st := range followed {
-		parts = append(parts, func(ctx context.Context) error {
+		loops = append(loops, func(ctx context.Context) error {
 			return n.Views.Project(ctx, &viewSource{n: n, stream: st}, st)
 		})
 	}
 	if n.API != nil {
 		handler := n.handler()
-		parts = append(parts, func(ctx context.Context) error { return graph.Serve(ctx, n.API.Listener, handler, n.Log) })
+		loops = append(loops, func(ctx context.Context) error { return graph.Serve(ctx, n.API.Listener, handler, n.Log) })
 	}
-	return parts
+	return loops
 }
 
 // NotReady implements graph.Readiness. A node is ready when the broker answers, its

@@ -3,7 +3,8 @@
 //   - given.go: what a node is assembled from. machine.go opens that on a machine; tests and the
 //     simulator have it in memory.
 //   - node.go: the order in which a node is assembled, and how it runs and stops.
-//   - parts.go and duties.go: how the other packages are connected.
+//   - module.go: what a capability can add to a node. Each wire_*.go makes one module.
+//   - parts.go and duties.go: the host and the duties, which run what the modules add.
 //   - api.go, api_mail.go and agents.go: what the API and the seats' turns read from the node.
 //
 // A node claims nothing before everything is open. A start that fails leaves nothing behind. At a

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/asktimeout"
+	"github.com/seat-tenure/tenure/internal/borrow"
 	"github.com/seat-tenure/tenure/internal/peer"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
@@ -17,10 +18,11 @@ import (
 	"github.com/seat-tenure/tenure/turn"
 )
 
-// alsoExpireAsks adds the timeout of questions between seats to a duty's tick.
-func (n *Node) alsoExpireAsks(tick func(context.Context) error) func(context.Context) error {
+// wireAskTimeout fails the questions between seats that wait too long.
+func (n *Node) wireAskTimeout() module {
+	m := module{peers: []func(){n.seatBlocked().Serve, n.expireOnHolder().Serve}}
 	if n.Config.Mailbox.AskTimeout == 0 { // a Config that was not made from the defaults
-		return tick
+		return m
 	}
 	s := &asktimeout.Sweeper{
 		Timeout: n.Config.Mailbox.AskTimeout, Interval: n.Config.Mailbox.Tick, Subjects: n.Store.Subjects(), Mail: n.mail,
@@ -30,7 +32,8 @@ func (n *Node) alsoExpireAsks(tick func(context.Context) error) func(context.Con
 			return c.CursorSnapshot, found && !c.Lost, err
 		},
 	}
-	return func(ctx context.Context) error { return errors.Join(tick(ctx), s.Tick(ctx)) }
+	m.maintain = s.Tick
+	return m
 }
 
 // seatBlocked asks a holder whether a seat waits for a job, a cap or a usage limit.
@@ -104,48 +107,41 @@ func (n *Node) expireAsks(ctx context.Context, s asktimeout.Seat, seqs []uint64)
 	return err
 }
 
-// expireUnheld borrows the lease of a seat that no node runs, because only a holder can settle mail (D4). Like a
-// retirement, it claims under an incarnation of its own, checks the protocol gate twice, and takes half a TTL at most.
-func (n *Node) expireUnheld(ctx context.Context, handle string, seqs []uint64, reason string) (err error) {
-	if older, err := n.older(ctx, 0); err != nil || older != "" {
-		return err
-	}
+// expireUnheld parks the questions of a seat that no node runs. It does nothing while a node of an older protocol is alive.
+func (n *Node) expireUnheld(ctx context.Context, handle string, seqs []uint64, reason string) error {
 	self, err := n.Mint()
 	if err != nil {
 		return err
 	}
-	ttl, shell := n.Store.LeaseTTL(), commands.New(broker.NewLog(n.Store), n.Store.Subjects(), self)
-	ctx, cancel := context.WithTimeout(ctx, ttl/2)
-	defer cancel()
-	t, err := shell.Claim(ctx, events.SeatLease(handle), commands.Claim{TTL: ttl, Protocol: seat.Protocol}, n.logClock.UnseenFor)
-	if err != nil {
-		return err
+	shell := commands.New(broker.NewLog(n.Store), n.Store.Subjects(), self)
+	var notReleased error
+	err = borrow.Seat(ctx, handle, borrow.Terms{
+		Leases: shell, Unseen: n.logClock.UnseenFor, Now: n.Now, TTL: n.Store.LeaseTTL(), Protocol: seat.Protocol, Reason: events.ReasonAskTimeout,
+		Gate: n.noOlder, NotReleased: func(_ commands.Tenure, err error) { notReleased = err },
+	}, func(ctx context.Context, lease borrow.Lease) error {
+		cursors := n.cursorsOf(shell)
+		boxes, err := cursors.TakeOver(ctx, lease.Tenure)
+		if err != nil {
+			return err
+		}
+		worker := &turn.Worker{
+			Subjects: n.Store.Subjects(), Admission: lease, Cursors: cursors, Ledger: shell,
+			Send: agents{n}.send, Observe: n.Metrics.Turns(), Log: n.Log,
+		}
+		return worker.Expire(ctx, n.mail, boxes[events.Inbox], seqs, reason)
+	})
+	if errors.Is(err, errOlderNode) {
+		err = nil
 	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ttl/4)
-		defer cancel()
-		err = errors.Join(err, shell.Release(ctx, t, events.ReasonAskTimeout, ""))
-	}()
-	if older, err := n.older(ctx, t.Claimed); err != nil || older != "" {
-		return err
-	}
-	cursors := n.cursorsOf(shell)
-	boxes, err := cursors.TakeOver(ctx, t)
-	if err != nil {
-		return err
-	}
-	worker := &turn.Worker{
-		Subjects: n.Store.Subjects(), Admission: borrowedLease{t.Epoch, ctx.Err}, Cursors: cursors, Ledger: shell,
-		Send: agents{n}.send, Observe: n.Metrics.Turns(), Log: n.Log,
-	}
-	return worker.Expire(ctx, n.mail, boxes[events.Inbox], seqs, reason)
+	return errors.Join(err, notReleased)
 }
 
-// borrowedLease implements turn.Admission for a lease that is never renewed.
-type borrowedLease struct {
-	epoch   uint64
-	expired func() error
-}
+var errOlderNode = errors.New("a node of an older protocol is alive")
 
-func (b borrowedLease) MayStart(string) (uint64, error) { return b.epoch, b.expired() }
-func (b borrowedLease) Fence(string, uint64) error      { return b.expired() }
+func (n *Node) noOlder(ctx context.Context, upTo uint64) error {
+	older, err := n.older(ctx, upTo)
+	if older != "" {
+		return errOlderNode
+	}
+	return err
+}

@@ -9,18 +9,21 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/backup"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/projections"
 )
 
-func (n *Node) wireBackups() {
+// wireBackups takes backups, and pauses this node's writes for those of other nodes.
+func (n *Node) wireBackups() module {
 	source := backup.Source{Store: n.Store, Self: n.self, Dir: n.spoolDir}
 	if n.API != nil && n.API.Log != nil {
 		source.Store = n.API.Log
 	}
 	n.backups = backup.NewService(source, &n.gate, n.bus, n.unlapsedNodes)
+	return module{api: func(d *graph.Deps) { d.Backup = n.Backup }}
 }
 
 // spoolDirOf prefers the data directory, because the system's temporary directory is often in memory.

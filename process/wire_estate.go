@@ -1,20 +1,17 @@
 package process
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"path/filepath"
 	"slices"
 
 	"github.com/seat-tenure/tenure/badgerstore"
 	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/records"
-	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/seat"
 )
@@ -43,11 +40,9 @@ func (m *machine) prepareEstate(store *broker.JetStream) {
 	}
 }
 
-func (n *Node) wireEstate() {
-	// Programs that build a Config by hand may leave these out.
-	cfg, defaults := &n.Config, config.Default()
-	cfg.Estate, cfg.Retention = cmp.Or(cfg.Estate, defaults.Estate), cmp.Or(cfg.Retention, defaults.Retention)
-	cfg.Embeddings.Tick = cmp.Or(cfg.Embeddings.Tick, defaults.Embeddings.Tick)
+// wireEstate serves the company's shared tasks, pages and files.
+func (n *Node) wireEstate() module {
+	cfg := &n.Config
 	deps := estate.Deps{
 		Timings: estate.Timings{
 			Sweep: cfg.Seat.SweepInterval, Heartbeat: n.Store.LeaseTTL() / 3,
@@ -55,7 +50,7 @@ func (n *Node) wireEstate() {
 			RemindAfter: cfg.Estate.RemindAfter, ObjectGrace: cfg.Estate.ObjectGrace, Tombstones: cfg.Retention.Tombstones,
 		},
 		Store: n.Store, Shell: n.shell, Embeddings: n.Embeddings, Log: n.Log, Dial: n.dialFiles, Backups: n.backupTerms,
-		Company: func() company.Company { c, _ := n.roster.Current(); return c },
+		Company: n.company,
 		Confirm: func(ctx context.Context) error {
 			_, revision := n.roster.InForce()
 			return n.posture.Confirm(ctx, revision)
@@ -68,7 +63,23 @@ func (n *Node) wireEstate() {
 	if slices.Contains(cfg.Node.Roles, roleData) {
 		deps.OpenDisk = n.openEstate
 	}
-	n.estate = estate.New(deps)
+	e := estate.New(deps)
+	n.estate = e
+	return module{
+		loops: []task{e.Run},
+		tools: e.Tools,
+		duties: []duty.Duty{
+			{Name: "embeddings", Every: cfg.Embeddings.Tick, Tick: e.Embed, Ready: func() bool { return n.Embeddings != nil && e.Level() }},
+			{Name: "object-collector", Every: cfg.Estate.CollectEvery, Tick: e.Collect, Ready: e.Level},
+		},
+		maintain: e.Maintain, retain: e.Retain, learn: n.promoteSkills,
+		api:        func(d *graph.Deps) { d.Estate = e },
+		peers:      []func(){func() { e.Serve(n.bus) }},
+		awaitStart: e.AwaitStart, revised: e.Revised, behind: e.CatchingUp,
+		report: func(r *seat.CopyReport) {
+			r.Estate, r.Unserviceable = string(e.State()), e.Unserviceable(answers{n}.Copy(events.StreamFleet).State)
+		},
+	}
 }
 
 func (n *Node) openEstate(ctx context.Context) (estate.Disk, error) {
@@ -102,30 +113,6 @@ func (n *Node) dataPeers() (peers []records.CopyStatus, err error) {
 		return err
 	})
 	return peers, err
-}
-
-func (n *Node) copyReport() seat.CopyReport {
-	r := seat.CopyReport{Estate: string(n.estate.State()), Unserviceable: n.estate.Unserviceable(answers{n}.Copy(events.StreamFleet).State)}
-	for _, st := range followed {
-		if n.Views.Copy(st).State != projections.CopyCurrent {
-			r.Lagging++
-		}
-	}
-	return r
-}
-
-// withEstateDuties adds the estate's work to the duties that share it, and its own two duties.
-func (n *Node) withEstateDuties(duties ...duty.Duty) []duty.Duty {
-	shared := map[string]func(context.Context) error{dutyMaintenance: n.estate.Maintain, dutyRetention: n.estate.Retain, dutyLearning: n.promoteSkills}
-	for i, d := range duties {
-		if also := shared[d.Name]; also != nil {
-			duties[i].Tick = func(ctx context.Context) error { return errors.Join(d.Tick(ctx), also(ctx)) }
-		}
-	}
-	return append(duties,
-		duty.Duty{Name: "embeddings", Every: n.Config.Embeddings.Tick, Tick: n.estate.Embed, Ready: func() bool { return n.Embeddings != nil && n.estate.Level() }},
-		duty.Duty{Name: "object-collector", Every: n.Config.Estate.CollectEvery, Tick: n.estate.Collect, Ready: n.estate.Level},
-	)
 }
 
 func (n *Node) promoteSkills(ctx context.Context) error {

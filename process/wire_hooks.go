@@ -6,13 +6,20 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/hook"
-	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/reload"
 )
+
+// wireHooks receives webhooks, and what comes by the routes of other modules.
+func (n *Node) wireHooks() module {
+	n.cachedSecrets = &hook.SecretCache{Read: n.Secrets.Get}
+	if n.Hooks == nil {
+		return module{}
+	}
+	return module{loops: []task{n.serveHooks}, routes: map[string]hookRoute{"hooks": hook.Webhook}}
+}
 
 // hooksCertificate reads the certificate of the hooks listener; nil if it has none.
 func hooksCertificate(files config.TLSSection, reloaded func(error)) (*reload.Value[*tls.Certificate], error) {
@@ -54,7 +61,7 @@ func (m *machine) listenForHooks(ctx context.Context) error {
 func (n *Node) serveHooks(ctx context.Context) error {
 	return hook.NewReceiver(hook.Deps{
 		Self: n.self, Company: n.roster.Current, Secret: n.cachedSecrets.Get, Send: n.shell.Send, Count: n.Metrics.HookRequest, Log: n.Log,
-		Routes:    map[string]func(company.Company, string) (hook.Route, bool){"hooks": hook.Webhook, "slack": slack.Route},
+		Routes:    n.modules.routes(),
 		Ready:     func() bool { return len(n.NotReady()) == 0 },
 		Withdrawn: func() bool { return n.posture.State().Withdrawn() },
 	}).Serve(ctx, n.Hooks)

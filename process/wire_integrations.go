@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/integration"
 	"github.com/seat-tenure/tenure/internal/posture"
 )
@@ -15,20 +16,22 @@ import (
 // workerOwner, followed by the name of a worker lease, owns the programs that run under that lease. No handle has a dot.
 const workerOwner = "worker."
 
-func (n *Node) wireIntegrations() {
-	n.integrations = integration.NewService(&integration.Reconciler{
-		Shell: n.shell, Leases: n.duties, Company: n.roster.InForce, Confirm: n.posture.Confirm, Check: n.checkIntegration, Log: n.Log,
+// wireIntegrations runs the passes of the company's integrations.
+func (n *Node) wireIntegrations() module {
+	s := integration.NewService(&integration.Reconciler{
+		Shell: n.shell, Company: n.roster.InForce, Confirm: n.posture.Confirm, Check: n.checkIntegration, Log: n.Log,
 	}, n.bus, slices.Contains(n.Config.Node.Roles, roleWorkers))
-}
-
-func (n *Node) integrationDuty() duty.Duty {
-	return duty.Duty{
-		Name: integration.Duty, Every: integration.TickInterval,
-		Tick: func(ctx context.Context) error { return n.integrations.Tick(ctx) },
-		Ready: func() bool {
-			c, _ := n.roster.Current()
-			return len(c.Integrations) > 0 && n.posture.State() == posture.Current
+	ready := func() bool { return len(n.company().Integrations) > 0 && n.posture.State() == posture.Current }
+	return module{
+		duties: []duty.Duty{{Name: integration.Duty, Every: integration.TickInterval, Tick: s.Tick, Ready: ready}},
+		aroundDuties: func(ctx context.Context, run task) error {
+			s.Leases = n.duties // made after the modules; no pass starts before Run
+			return s.Run(ctx, run)
 		},
+		retain: func(ctx context.Context) error {
+			return integration.Prune(ctx, n.Store.Stream(events.StreamFleet), n.Store.Subjects())
+		},
+		api: func(d *graph.Deps) { d.Integrations = s },
 	}
 }
 

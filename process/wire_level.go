@@ -4,9 +4,17 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/upgrade"
 	"github.com/seat-tenure/tenure/tool"
 )
+
+// wireLevel follows the fleet's feature level, and finishes a raise of it.
+func (n *Node) wireLevel() module {
+	n.fencer = upgrade.NewFencer(&upgrade.Fleet{Store: n.Store, Shell: n.shell, Views: n.Views, Unseen: n.logClock.UnseenFor}, n.Log)
+	return module{loops: []task{n.fencer.Run}, api: func(d *graph.Deps) { d.Level = n.fleetLevel }}
+}
 
 // fleetLevel returns the fleet's feature level. It asks the log only while that can still rise.
 func (n *Node) fleetLevel(ctx context.Context) (int, error) {
@@ -27,7 +35,7 @@ func (n *Node) createStreams(ctx context.Context) error {
 
 // leveledTools lists a seat's tools. Those above the fleet's level refuse their calls.
 func (n *Node) leveledTools(ctx context.Context, handle string) []tool.Tool {
-	tools := n.tools(ctx, handle)
+	tools := n.modules.tools(ctx, handle)
 	if n.shell.Level() < level.Max {
 		for i, t := range tools {
 			tools[i] = tool.Leveled(t, n.shell.Require)

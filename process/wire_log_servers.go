@@ -1,16 +1,41 @@
 package process
 
 import (
+	"context"
+
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/replicas"
 	"github.com/seat-tenure/tenure/operate"
+	"github.com/seat-tenure/tenure/projections"
 )
 
-func (n *Node) newLogServers() *operate.LogServers {
-	js, ok := n.Store.(*broker.JetStream)
-	if !ok { // in memory there are neither servers nor replicas
-		return &operate.LogServers{}
+// wireLogServers watches and reports on the servers of the event log.
+func (n *Node) wireLogServers() module {
+	n.logServers = &operate.LogServers{} // in memory there are neither servers nor replicas
+	if js, ok := n.Store.(*broker.JetStream); ok {
+		n.logServers = &operate.LogServers{
+			Server: n.server, Wanted: n.Config.Stream.Replicas, Current: js.CurrentReplicas, Level: n.shell.Level, Nodes: n.nodeIDs,
+		}
 	}
-	return &operate.LogServers{
-		Server: n.server, Wanted: n.Config.Stream.Replicas, Current: js.CurrentReplicas, Level: n.shell.Level, Nodes: n.nodeIDs,
+	m := module{api: func(d *graph.Deps) { d.LogServers = n.logServers }}
+	if n.Config.Clustered() {
+		m.loops = append(m.loops, n.twin.await, func(ctx context.Context) error { return replicas.Watch(ctx, n.Store, n.nodeIDs, n.Log) })
 	}
+	if n.Metrics != nil && n.logServers.Wanted > 1 {
+		m.loops = append(m.loops, n.logServers.Run)
+	}
+	return m
+}
+
+// nodeIDs lists the nodes that the fleet has had, as far as this one has read the log.
+func (n *Node) nodeIDs() (ids []string) {
+	_ = n.view(func(r projections.Reader) error { // without a view none is known
+		fleet, err := r.Fleet()
+		for _, node := range fleet.Nodes {
+			ids = append(ids, node.ID)
+		}
+		return err
+	})
+	return ids
 }

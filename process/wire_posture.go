@@ -4,11 +4,13 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/posture"
 )
 
-func (n *Node) newPosture() *posture.Monitor {
-	return &posture.Monitor{
+// wirePosture judges how this node stands to the newest revision of the company.
+func (n *Node) wirePosture() module {
+	n.posture = &posture.Monitor{
 		Revisions: func() posture.Revisions {
 			return posture.Revisions{Failed: n.roster.Failed(), Applied: n.roster.Applied(), Peer: n.host.PeerRevision()}
 		},
@@ -25,6 +27,7 @@ func (n *Node) newPosture() *posture.Monitor {
 		},
 		Retry: n.roster.Retry, Log: n.Log,
 	}
+	return module{loops: []task{n.posture.Run}, api: func(d *graph.Deps) { d.Posture = n.Posture }}
 }
 
 // Posture returns the node's config posture: current, behind, shed, stuck or isolated.

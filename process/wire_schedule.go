@@ -10,26 +10,25 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/integration"
+	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/schedule"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/roster"
 )
 
-// schedulerDuty is claimed only while the company has schedules, so other fleets pay nothing for it.
-func (n *Node) schedulerDuty() duty.Duty {
+// wireSchedules fires schedules. Its duty is claimed only while the company has some, so other fleets pay nothing for it.
+func (n *Node) wireSchedules() module {
 	s := &schedule.Scheduler{Fleet: scheduledFleet{n}, Writer: n.shell, TTL: n.Store.LeaseTTL(), Now: time.Now, Log: n.Log}
 	scheduled := perRevision(n, func(c company.Company) bool {
 		return slices.ContainsFunc(c.Roles, func(r company.Role) bool { return len(r.Schedules) > 0 })
 	})
-	return duty.Duty{Name: "scheduler", Every: schedule.Interval, Tick: s.Tick, Ready: func() bool { return n.posture.State().Schedules() && scheduled() }}
-}
-
-// alsoPruneRecords adds the records of schedules and integrations to a tick of the retention duty.
-func (n *Node) alsoPruneRecords(tick func(context.Context) error) func(context.Context) error {
-	return func(ctx context.Context) error {
-		fleet, subjects := n.Store.Stream(events.StreamFleet), n.Store.Subjects()
-		return errors.Join(tick(ctx), schedule.Prune(ctx, fleet, subjects), integration.Prune(ctx, fleet, subjects))
+	ready := func() bool { return n.posture.State().Schedules() && scheduled() }
+	return module{
+		duties: []duty.Duty{{Name: "scheduler", Every: schedule.Interval, Tick: s.Tick, Ready: ready}},
+		retain: func(ctx context.Context) error {
+			return schedule.Prune(ctx, n.Store.Stream(events.StreamFleet), n.Store.Subjects())
+		},
+		api: func(d *graph.Deps) { d.Schedules = n.shell },
 	}
 }
 

@@ -4,14 +4,13 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/seat-tenure/tenure/internal/hook"
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/turn"
 )
 
-// wireSlack shows turns their threads, and posts their replies.
-func (n *Node) wireSlack(w *turn.Worker) {
-	n.cachedSecrets = &hook.SecretCache{Read: n.Secrets.Get}
+// wireSlack receives Slack's events, shows turns their threads, and posts their replies.
+func (n *Node) wireSlack(w *turn.Worker) module {
 	api := &slack.WebAPI{URL: n.Config.Slack.URL, Transport: n.SlackTransport, Secret: n.cachedSecrets.Get}
 	if api.Transport == nil {
 		api.Transport = http.DefaultTransport
@@ -22,12 +21,12 @@ func (n *Node) wireSlack(w *turn.Worker) {
 	}
 	w.Around = append(w.Around, n.slack.ShowThread)
 	w.Deliver, w.SecondKey = n.slack.Deliver, slack.ChatKey
+	return module{loops: []task{n.slack.Outbox.Run}, preflight: n.checkSlackToken, routes: map[string]hookRoute{"slack": slack.Route}}
 }
 
 // checkSlackToken fails if the seat has a Slack app whose token this node lacks.
-func (n *Node) checkSlackToken(ctx context.Context, handle string) (err error) {
-	c, _ := n.roster.Current()
-	if role, _ := c.Role(handle); role.Slack != nil {
+func (n *Node) checkSlackToken(ctx context.Context, role company.Role) (err error) {
+	if role.Slack != nil {
 		_, err = n.cachedSecrets.Get(ctx, role.Slack.Token)
 	}
 	return err

@@ -11,7 +11,14 @@ import (
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/reload"
+	"github.com/seat-tenure/tenure/turn"
 )
+
+// wireTracing records a span for each attempt of the worker.
+func (n *Node) wireTracing(worker *turn.Worker) module {
+	worker.Trace(n.tracer, agents{n}.provider)
+	return module{}
+}
 
 // openTracing starts the export of spans, if the node file names a collector.
 func (m *machine) openTracing(ctx context.Context) error {

@@ -15,6 +15,39 @@ var violations = map[string]struct {
 		broken: map[string]string{"extras/a.go": "package extras"},
 		fine:   map[string]string{"broker/deep/a.go": "package deep", "natstest/a.go": "package natstest", "root.go": "package tenure"},
 	},
+	"core wiring": {
+		broken: map[string]string{
+			"process/parts.go":        `package process; func (n *Node) f() { n.estate.Revised() }`,
+			"process/duties.go":       `package process; var d = withSandboxWaiter()`,
+			"internal/preflight/a.go": `package preflight; import "github.com/seat-tenure/tenure/internal/slack"`,
+		},
+		fine: map[string]string{
+			"process/parts.go":      `package process; var theState = n.modules.parts()`,
+			"process/wire_slack.go": `package process; var s = slack.Route`,
+		},
+	},
+	"modules": {
+		broken: map[string]string{
+			"process/wire_none.go":     `package process; func helper() {}`,
+			"process/wire_two.go":      `package process; func a() module; func b() module`,
+			"process/wire_unlisted.go": `package process; func (n *Node) wireUnlisted() module`,
+			"process/stray.go":         `package process; func (n *Node) wireStray() module`,
+		},
+		fine: map[string]string{
+			"process/wire_a.go": `package process; func (n *Node) wireA() module; func helper() error`,
+			"process/node.go":   `package process; func Assemble() { n.modules = modules{n.wireA()} }`,
+		},
+	},
+	"borrowing": {
+		broken: map[string]string{
+			"process/a.go": `package process; import "github.com/seat-tenure/tenure/commands"; var c = commands.Claim{}`,
+			"duty/a.go":    `package duty; import "github.com/seat-tenure/tenure/commands"; var c = &commands.Claim{}`,
+		},
+		fine: map[string]string{
+			"internal/borrow/borrow.go": `package borrow; import "github.com/seat-tenure/tenure/commands"; var c = commands.Claim{}`,
+			"duty/a.go":                 `package duty; import "github.com/seat-tenure/tenure/commands"; type claim func(commands.Claim)`,
+		},
+	},
 	"stream lists": {
 		broken: map[string]string{
 			"audit/a.go": `package audit; var a = []events.Stream{events.StreamFleet, events.StreamWork}`,

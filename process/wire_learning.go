@@ -15,6 +15,11 @@ import (
 // cmdLearn tells a node to look through what its seats remember.
 const cmdLearn = "memory-learn"
 
+// wireLearning has the nodes look through their seats' memories and jobs once a day.
+func (n *Node) wireLearning() module {
+	return module{learn: n.learning().Tick, peers: []func(){n.learns}}
+}
+
 // learns has this node obey the duty, whichever node has it.
 func (n *Node) learns() {
 	n.bus.Handle(cmdLearn, func(context.Context, broker.Request) (json.RawMessage, error) {

@@ -1,4 +1,5 @@
-package process
+// Package replicas raises an alarm while a server that hosts a replica of the event log is missing.
+package replicas
 
 import (
 	"context"
@@ -8,17 +9,15 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/internal/streams"
-	"github.com/seat-tenure/tenure/projections"
 )
 
-// copiesEvery is how often a node that carries the log looks whether all its copies are there. A server that is
-// missing twice in a row is more than restarted.
-const copiesEvery = 5 * time.Minute
+// interval is how often the replicas are checked. A server that is missing twice in a row is more than restarted.
+const interval = 5 * time.Minute
 
-// watchCopies raises an alarm as long as a server is missing that has a copy of the log: the others work on, but may
-// not survive the next loss.
-func watchCopies(ctx context.Context, store broker.Store, nodes func() []string, log *slog.Logger) error {
-	tick := time.NewTicker(copiesEvery)
+// Watch logs an error at each check while a server is missing: the others work on, but may not survive the next loss.
+// nodes lists the ids of the fleet's nodes. Watch returns when ctx ends.
+func Watch(ctx context.Context, store broker.Store, nodes func() []string, log *slog.Logger) error {
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	var before []string
 	for {
@@ -27,7 +26,7 @@ func watchCopies(ctx context.Context, store broker.Store, nodes func() []string,
 			return context.Cause(ctx)
 		case <-tick.C:
 		}
-		now, err := missingCopies(ctx, store)
+		now, err := missing(ctx, store)
 		if err != nil {
 			continue // other lines tell of a log that does not answer
 		}
@@ -41,7 +40,7 @@ func watchCopies(ctx context.Context, store broker.Store, nodes func() []string,
 	}
 }
 
-func missingCopies(ctx context.Context, store broker.Store) (servers []string, err error) {
+func missing(ctx context.Context, store broker.Store) (servers []string, err error) {
 	fleet, err := broker.FleetLevel(ctx, store)
 	if err != nil {
 		return nil, err
@@ -65,16 +64,4 @@ func nodeOf(server string, nodes []string) string {
 		}
 	}
 	return "the one of stream.cluster.routes that does not run"
-}
-
-// nodeIDs lists the nodes that the fleet has had, as far as this one has read the log.
-func (n *Node) nodeIDs() (ids []string) {
-	_ = n.view(func(r projections.Reader) error { // without a view none is known
-		fleet, err := r.Fleet()
-		for _, node := range fleet.Nodes {
-			ids = append(ids, node.ID)
-		}
-		return err
-	})
-	return ids
 }

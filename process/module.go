@@ -1,0 +1,184 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/duty"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/hook"
+	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/seat"
+	"github.com/seat-tenure/tenure/tool"
+)
+
+// A module is what one capability adds to a node. Each wire_*.go has one function that returns a module, and
+// Assemble lists them. Any field may be left out. Where several modules set a field, they take effect in the order of
+// the list.
+type module struct {
+	// loops run as long as the node does, also while it releases its seats. One that fails stops the node.
+	loops []task
+	// parts come up with each seat, before its inbox, and go down in reverse.
+	parts []part.Part
+	// preflight returns what this node lacks to run a seat, which it then refuses or releases (H8).
+	preflight func(context.Context, company.Role) error
+
+	// tools lists tools that every agent has. Those of seatTools follow them all.
+	tools     func() []tool.Tool
+	seatTools func(ctx context.Context, handle string) []tool.Tool
+
+	// duties each run on one node of the fleet.
+	duties []duty.Duty
+	// maintain, retain and learn are steps of the duties that modules share. A failed step does not stop the next.
+	maintain, retain, learn task
+	// aroundDuties calls run, which ticks the duties and renews their leases, on a node that has the role workers.
+	aroundDuties func(ctx context.Context, run task) error
+
+	// routes are those of the hooks listener, by the first element of their path.
+	routes map[string]hookRoute
+	// api sets what the API reads from the module.
+	api func(*graph.Deps)
+	// peers register the methods that other nodes call. They are called before the bus runs.
+	peers []func()
+
+	// awaitStart delays the node's first sweep and first duties, for a bounded time.
+	awaitStart func(context.Context)
+	// revised is called when a revision of the company has been applied. It must not block.
+	revised func()
+	// behind reports whether the module's copy of some data is catching up. The node claims no seat meanwhile.
+	behind func() bool
+	// report adds the state of that copy to the node's presence.
+	report func(*seat.CopyReport)
+}
+
+type (
+	task      = func(context.Context) error
+	hookRoute = func(c company.Company, name string) (hook.Route, bool)
+)
+
+// modules are a node's capabilities. Their methods combine one field of all.
+type modules []module
+
+func (ms modules) loops() (all []task) {
+	for _, m := range ms {
+		all = append(all, m.loops...)
+	}
+	return all
+}
+
+func (ms modules) parts() (all []part.Part) {
+	for _, m := range ms {
+		all = append(all, m.parts...)
+	}
+	return all
+}
+
+func (ms modules) preflight(ctx context.Context, role company.Role) error {
+	for _, m := range ms {
+		if m.preflight == nil {
+			continue
+		}
+		if err := m.preflight(ctx, role); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (ms modules) tools(ctx context.Context, handle string) []tool.Tool {
+	var common, own []tool.Tool
+	for _, m := range ms {
+		if m.tools != nil {
+			common = append(common, m.tools()...)
+		}
+		if m.seatTools != nil {
+			own = append(own, m.seatTools(ctx, handle)...)
+		}
+	}
+	return append(common, own...)
+}
+
+func (ms modules) duties() (all []duty.Duty) {
+	for _, m := range ms {
+		all = append(all, m.duties...)
+	}
+	return all
+}
+
+// steps returns the tick of a shared duty, which runs that step of each module.
+func (ms modules) steps(of func(module) task) task {
+	return func(ctx context.Context) error {
+		var errs []error
+		for _, m := range ms {
+			if step := of(m); step != nil {
+				errs = append(errs, step(ctx))
+			}
+		}
+		return errors.Join(errs...)
+	}
+}
+
+// aroundDuties wraps run, the first module outermost.
+func (ms modules) aroundDuties(run task) task {
+	for _, m := range slices.Backward(ms) {
+		if inner := run; m.aroundDuties != nil {
+			run = func(ctx context.Context) error { return m.aroundDuties(ctx, inner) }
+		}
+	}
+	return run
+}
+
+func (ms modules) routes() map[string]hookRoute {
+	all := map[string]hookRoute{}
+	for _, m := range ms {
+		maps.Copy(all, m.routes)
+	}
+	return all
+}
+
+func (ms modules) api(deps *graph.Deps) {
+	for _, m := range ms {
+		if m.api != nil {
+			m.api(deps)
+		}
+	}
+}
+
+func (ms modules) servePeers() {
+	for _, m := range ms {
+		for _, serve := range m.peers {
+			serve()
+		}
+	}
+}
+
+func (ms modules) awaitStart(ctx context.Context) {
+	for _, m := range ms {
+		if m.awaitStart != nil {
+			m.awaitStart(ctx)
+		}
+	}
+}
+
+func (ms modules) revised() {
+	for _, m := range ms {
+		if m.revised != nil {
+			m.revised()
+		}
+	}
+}
+
+func (ms modules) behind() bool {
+	return slices.ContainsFunc(ms, func(m module) bool { return m.behind != nil && m.behind() })
+}
+
+func (ms modules) report(r *seat.CopyReport) {
+	for _, m := range ms {
+		if m.report != nil {
+			m.report(r)
+		}
+	}
+}

@@ -1,0 +1,33 @@
+package process
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/preflight"
+	"github.com/seat-tenure/tenure/part"
+)
+
+// wirePreflight keeps seats off this node that fail a module's check, or their runner's.
+func (n *Node) wirePreflight() module {
+	checker := preflight.New(preflight.Deps{
+		Company: n.roster.InForce, Check: n.checkSeat, Log: n.Log,
+		Held:    func() []string { return n.host.Held() },
+		Release: func(ctx context.Context, handle string) error { return n.host.GiveBackUnprepared(ctx, handle) },
+	})
+	return module{loops: []task{checker.Run}, parts: []part.Part{checker}}
+}
+
+func (n *Node) checkSeat(ctx context.Context, handle string) error {
+	role, ok := n.company().Role(handle)
+	if !ok || role.Kind != company.Agent {
+		return nil // the seat is leaving the company
+	}
+	if err := n.modules.preflight(ctx, role); err != nil {
+		return err
+	}
+	if runner, ok := n.Runner(role).(interface{ Check(context.Context) error }); ok {
+		return runner.Check(ctx)
+	}
+	return nil
+}

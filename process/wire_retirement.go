@@ -1,0 +1,34 @@
+package process
+
+import (
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/duty"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/jobhost"
+)
+
+// wireRetirement retires the mailboxes of removed seats, and ends their jobs. It claims seats as self, an incarnation of
+// its own, so that the host does not take such a lease for one it forgot.
+func (n *Node) wireRetirement(self events.Incarnation) module {
+	shell := commands.New(n.gate.Log(n.Store), n.Store.Subjects(), self)
+	jobs := jobhost.NewRetirer(n.jobs, shell)
+	n.retire = duty.NewMailboxes(n.dutyConfig(), n.timings(), duty.MailboxesDeps{
+		Self: self, Leases: shell, Steps: shell, Boxes: n.cursorsOf(shell), Mail: n.mail, Fleet: n.sight(), EndJobs: jobs.EndJobs,
+		Unseen: n.logClock.UnseenFor, Watched: n.logClock.Watched, Now: n.Now, Log: n.Log,
+	})
+	return module{loops: []task{jobs.Run}, maintain: n.retire.Tick}
+}
+
+// sight is how retirements see the fleet.
+func (n *Node) sight() duty.LiveFleet {
+	return duty.LiveFleet{
+		Shell: n.shell, Store: n.Store, Mail: n.mail, Views: n.Views,
+		Applied: n.roster.Applied, OlderOf: n.older,
+	}
+}
+
+// timings are the node file's settings for retirements.
+func (n *Node) timings() duty.Timings {
+	m := n.Config.Mailbox
+	return duty.Timings{Grace: m.Grace, Tick: m.Tick, Budget: m.RetireBudget, ResumeAfter: m.ResumeAfter}
+}

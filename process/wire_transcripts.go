@@ -1,0 +1,17 @@
+package process
+
+import (
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/transcript"
+)
+
+// wireTranscripts keeps what agents write on this node, and collects for the API what they wrote on any.
+func (n *Node) wireTranscripts() module {
+	n.transcripts = transcript.New()
+	collector := &transcript.Collector{Here: n.transcripts, Self: n.self, Bus: n.bus, View: n.view}
+	return module{
+		loops: []task{n.transcripts.Run},
+		api:   func(d *graph.Deps) { d.Transcripts = collector },
+		peers: []func(){collector.Serve},
+	}
+}
