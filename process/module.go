@@ -34,6 +34,9 @@ type module struct {
 	duties []duty.Duty
 	// maintain, retain and learn are steps of the duties that modules share. A failed step does not stop the next.
 	maintain, retain, learn task
+	// retiring is called, at least once, under the borrowed lease of a removed seat: after its jobs have ended, and before
+	// its mail is deleted.
+	retiring func(ctx context.Context, handle string)
 	// aroundDuties calls run, which ticks the duties and renews their leases, on a node that has the role workers.
 	aroundDuties func(ctx context.Context, run task) error
 
@@ -118,6 +121,14 @@ func (ms modules) steps(of func(module) task) task {
 			}
 		}
 		return errors.Join(errs...)
+	}
+}
+
+func (ms modules) retiring(ctx context.Context, handle string) {
+	for _, m := range ms {
+		if m.retiring != nil {
+			m.retiring(ctx, handle)
+		}
 	}
 }
 

@@ -110,7 +110,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wireAskTimeout(),
 		n.wireSchedules(),
 		n.wireIntegrations(),
-		n.wireEstate(),
+		n.wireEstate(worker),
 	}
 	n.modules.servePeers()
 	n.assembleSeats(worker)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/badgerstore"
 	"github.com/seat-tenure/tenure/broker"
@@ -14,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/records"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/seat"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 const (
@@ -41,7 +43,7 @@ func (m *machine) prepareEstate(store *broker.JetStream) {
 }
 
 // wireEstate serves the company's shared tasks, pages and files.
-func (n *Node) wireEstate() module {
+func (n *Node) wireEstate(worker *turn.Worker) module {
 	cfg := &n.Config
 	deps := estate.Deps{
 		Timings: estate.Timings{
@@ -58,13 +60,13 @@ func (n *Node) wireEstate() module {
 		AdmitMail: func(ctx context.Context, m events.Mail) error {
 			return n.meter.Guard(func(context.Context, events.Mail) error { return nil })(ctx, m)
 		},
-		Retired: n.mailboxRetired, Peers: n.dataPeers, Changed: func() { n.host.Wake() },
+		Retired: n.mailboxRetired, RetiredAt: n.retiredAt, Peers: n.dataPeers, Changed: func() { n.host.Wake() },
 	}
 	if slices.Contains(cfg.Node.Roles, roleData) {
 		deps.OpenDisk = n.openEstate
 	}
 	e := estate.New(deps)
-	n.estate = e
+	n.estate, worker.Refresh = e, e.Refresh
 	return module{
 		loops: []task{e.Run},
 		tools: e.Tools,
@@ -72,7 +74,7 @@ func (n *Node) wireEstate() module {
 			{Name: "embeddings", Every: cfg.Embeddings.Tick, Tick: e.Embed, Ready: func() bool { return n.Embeddings != nil && e.Level() }},
 			{Name: "object-collector", Every: cfg.Estate.CollectEvery, Tick: e.Collect, Ready: e.Level},
 		},
-		maintain: e.Maintain, retain: e.Retain, learn: n.promoteSkills,
+		maintain: e.Maintain, retain: e.Retain, learn: n.promoteSkills, retiring: e.ReopenTasks,
 		api:        func(d *graph.Deps) { d.Estate = e },
 		peers:      []func(){func() { e.Serve(n.bus) }},
 		awaitStart: e.AwaitStart, revised: e.Revised, behind: e.CatchingUp,
@@ -100,6 +102,18 @@ func (n *Node) mailboxRetired(handle string) (retired bool) {
 		return err
 	})
 	return err == nil && retired
+}
+
+// retiredAt returns when the handle's newest retirement ended, if that deleted its mail.
+func (n *Node) retiredAt(handle string) (at time.Time) {
+	_ = n.Views.View(func(v projections.View) error { // after a failure, the next tick asks again
+		box, _, err := v.Mailbox(handle)
+		if r := box.Retirement; r != nil && (r.Step == events.RetireCompleted || r.Step == events.RetireTakenOver) {
+			at = r.LastAt
+		}
+		return err
+	})
+	return at
 }
 
 func (n *Node) dataPeers() (peers []records.CopyStatus, err error) {

@@ -1,6 +1,8 @@
 package process
 
 import (
+	"context"
+
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
@@ -12,8 +14,15 @@ import (
 func (n *Node) wireRetirement(self events.Incarnation) module {
 	shell := commands.New(n.gate.Log(n.Store), n.Store.Subjects(), self)
 	jobs := jobhost.NewRetirer(n.jobs, shell)
+	windUp := func(ctx context.Context, t commands.Tenure) error {
+		if err := jobs.EndJobs(ctx, t); err != nil {
+			return err
+		}
+		n.modules.retiring(ctx, t.Lease.ID)
+		return nil
+	}
 	n.retire = duty.NewMailboxes(n.dutyConfig(), n.timings(), duty.MailboxesDeps{
-		Self: self, Leases: shell, Steps: shell, Boxes: n.cursorsOf(shell), Mail: n.mail, Fleet: n.sight(), EndJobs: jobs.EndJobs,
+		Self: self, Leases: shell, Steps: shell, Boxes: n.cursorsOf(shell), Mail: n.mail, Fleet: n.sight(), EndJobs: windUp,
 		Unseen: n.logClock.UnseenFor, Watched: n.logClock.Watched, Now: n.Now, Log: n.Log,
 	})
 	return module{loops: []task{jobs.Run}, maintain: n.retire.Tick}
