@@ -34,8 +34,9 @@ type api struct {
 	anonymous   *quota // sockets that have not shown a token yet
 	subscribers *quota
 
-	unread *quota // bytes of large answers that are being sent
-	asked  *quota // bytes of the requests under way
+	unread  *quota // bytes of large answers that are being sent
+	asked   *quota // bytes of the requests under way
+	decoded *quota // bytes that their variables take
 
 	spoolRoom func(dir string) (int64, error) // bytes of its disk that an export may take
 }
@@ -51,6 +52,7 @@ func newAPI(deps Deps) *api {
 		running: newGate(maxRunning), costly: newGate(maxCostly),
 		exports: newQuota("exports", maxExports), followers: newQuota("followers", maxFollowers), sockets: newQuota("clients with subscriptions", maxSockets), subscribers: newQuota("subscriptions", maxSubscribers),
 		unread: newQuota("bytes of unread answers", maxUnread), asked: newQuota("bytes of requests under way", maxAsked),
+		decoded:   newQuota("bytes of decoded variables", maxDecoded),
 		spoolRoom: spool.Room, anonymous: newQuota("sockets without a token", maxAnonymous),
 	}
 	a.resolver = &resolver{
@@ -68,6 +70,7 @@ func newAPI(deps Deps) *api {
 	a.exec.SetParserTokenLimit(maxTokens)
 	a.exec.SetQueryCache(&queries{})
 	a.exec.Use(&limits{})
+	a.exec.AroundRootFields(whileAdmitted)
 	a.exec.AroundFields(code.resolved)
 	return a
 }
@@ -146,6 +149,9 @@ func (a *api) fail(w http.ResponseWriter, r *http.Request, err error) {
 	switch e.Code {
 	case model.BadRequest, model.TooComplex, model.Refused:
 		status = http.StatusBadRequest
+	case model.Unauthenticated:
+		w.Header().Set("WWW-Authenticate", `Bearer realm="tenure"`)
+		status = http.StatusUnauthorized
 	case model.BeforeHistory:
 		status = http.StatusGone
 	case model.Unavailable:

@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"context"
 	"errors"
 	"io"
 	"maps"
@@ -18,7 +19,7 @@ import (
 
 const (
 	filesPath    = "/files/"
-	maxTransfers = 8 // files in memory at once; further requests wait
+	maxTransfers = 8 // files in memory at once, half of them one token's; further requests wait
 )
 
 var fileStatus = map[refusal.Code]int{
@@ -29,17 +30,17 @@ var fileStatus = map[refusal.Code]int{
 
 // withFiles serves the estate's files in front of the mux, which would redirect a path with .. to another file.
 func (a *api) withFiles(mux http.Handler) http.Handler {
-	transfers := make(chan struct{}, maxTransfers)
+	transfers := newGate(maxTransfers)
 	files := a.only(a.authorize(func(w http.ResponseWriter, r *http.Request) {
-		select {
-		case transfers <- struct{}{}:
-			defer func() { <-transfers }()
-			a.file(w, r)
-		case <-r.Context().Done():
-			a.fail(w, r, r.Context().Err())
-		case <-time.After(queryTimeout):
-			a.fail(w, r, model.Unavailablef("%d files are being transferred; try again", maxTransfers))
+		queued, cancel := context.WithTimeout(r.Context(), queryTimeout)
+		defer cancel()
+		leave := transfers.enter(queued)
+		if leave == nil {
+			a.fail(w, r, model.Unavailablef("too many files are being transferred: a node takes %d at once, and half from one token; try again", maxTransfers))
+			return
 		}
+		defer leave()
+		a.file(w, r)
 	}), http.MethodGet, http.MethodHead, http.MethodPut)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, filesPath) {

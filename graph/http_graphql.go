@@ -38,8 +38,19 @@ func (a *api) graphql(w http.ResponseWriter, r *http.Request) {
 	}
 	body := &held{Reader: http.MaxBytesReader(w, r.Body, maxBody), all: a.asked, by: callerOf(r.Context()).name}
 	defer body.free()
-	params := a.params(w, r, body)
-	if params == nil {
+	text, ok := a.readBody(w, r, body)
+	if !ok {
+		return
+	}
+	release, err := a.reserve(r.Context(), text)
+	if err != nil {
+		a.fail(w, r, err)
+		return
+	}
+	defer release()
+	params, err := decodeParams(text)
+	if err != nil {
+		a.fail(w, r, err)
 		return
 	}
 	media := mediaFor(r)
@@ -188,45 +199,49 @@ func (a *api) run(ctx context.Context, op *graphql.OperationContext) *graphql.Re
 	return next(ctx)
 }
 
-// params reads the request; nil when it was refused.
-func (a *api) params(w http.ResponseWriter, r *http.Request, in io.Reader) *graphql.RawParams {
+// readBody reads the request, or refuses it.
+func (a *api) readBody(w http.ResponseWriter, r *http.Request, in io.Reader) (body []byte, ok bool) {
 	// Browsers ask before they send this type to another origin, and get no
 	// permission here.
 	if media, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || media != mediaJSON {
 		a.refuse(w, http.StatusUnsupportedMediaType, &model.Error{
 			Code: model.BadRequest, Message: "send Content-Type: application/json",
 		})
-		return nil
+		return nil, false
 	}
 	body, err := io.ReadAll(in)
 	var large *http.MaxBytesError
 	switch {
 	case errors.As(err, &large):
 		a.refuse(w, http.StatusRequestEntityTooLarge, badBody("the body is over %d bytes", large.Limit))
-		return nil
+		return nil, false
 	case errors.As(err, new(*model.Error)): // from held
 		a.fail(w, r, err)
-		return nil
+		return nil, false
 	case err != nil:
 		a.refuse(w, http.StatusBadRequest, badBody("the body could not be read"))
-		return nil
+		return nil, false
 	}
 	if !utf8.Valid(body) { // the decoder would replace what it cannot read, and mail would say something else
 		a.refuse(w, http.StatusBadRequest, badBody("the body is not UTF-8; send it in that encoding"))
-		return nil
+		return nil, false
 	}
+	return body, true
+}
+
+// decodeParams decodes a request whose weight has been checked.
+func decodeParams(body []byte) (*graphql.RawParams, error) {
 	var params graphql.RawParams
 	dec := json.NewDecoder(bytes.NewReader(body))
 	dec.UseNumber() // 64 bits do not fit into a float
 	if err := dec.Decode(&params); err != nil {
-		a.refuse(w, http.StatusBadRequest, badBody("the body is not {\"query\": ..., \"variables\": {...}}: %v", err))
-		return nil
+		return nil, badBody("the body is not {\"query\": ..., \"variables\": {...}}: %v", err)
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		a.refuse(w, http.StatusBadRequest, badBody("the body holds more than one JSON object"))
-		return nil
+		return nil, badBody("the body holds more than one JSON object")
 	}
-	return &params
+	params.Extensions = nil // none is supported, and a subscription would keep them
+	return &params, nil
 }
 
 func badBody(format string, args ...any) *model.Error {

@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"context"
 	"net"
 	"net/http"
 	"net/netip"
@@ -87,7 +88,8 @@ func (a *api) authorize(next http.HandlerFunc) http.HandlerFunc {
 			})
 			return
 		}
-		next(w, withCaller(r, who))
+		admitted := context.WithValue(r.Context(), admittedKey{}, func() bool { return a.admits(r) })
+		next(w, withCaller(r.WithContext(admitted), who))
 	}
 }
 

@@ -190,6 +190,8 @@ func (a *api) awaitCompletion(ctx context.Context, handle, id string, q mailQuer
 	defer cancel()
 	c, found, err := a.deps.awaitWork(ctx, handle, id, q.follow)
 	switch cause := context.Cause(ctx); {
+	case !stillAdmitted(ctx):
+		return projections.Completion{}, false, errWithdrawn
 	case found, errors.Is(cause, errWaitedOut):
 		err = nil
 	case errors.Is(cause, errStopping):

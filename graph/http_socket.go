@@ -1,7 +1,6 @@
 package graph
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -24,6 +23,7 @@ const protocolSocket = "graphql-transport-ws"
 // The protocol's reasons for closing a socket.
 var (
 	closeInvalid      = &websocket.CloseError{Code: 4400, Reason: "Invalid message"}
+	closeTooComplex   = &websocket.CloseError{Code: 4400, Reason: "Too many values in one message"}
 	closeUnauthorized = &websocket.CloseError{Code: 4401, Reason: "Unauthorized"}
 	closeForbidden    = &websocket.CloseError{Code: 4403, Reason: `Forbidden: send a valid token as connectionParams {"Authorization": "Bearer TOKEN"}`}
 	closeInitTimeout  = &websocket.CloseError{Code: 4408, Reason: "Connection initialisation timeout"}
@@ -128,6 +128,9 @@ func (s *socketConn) handle(ctx context.Context, text []byte) *websocket.CloseEr
 	if json.Unmarshal(text, &m) != nil {
 		return closeInvalid
 	}
+	if weight(m.Payload) > light {
+		return closeTooComplex
+	}
 	switch m.Type {
 	case "connection_init":
 		return s.init(ctx, m.Payload)
@@ -184,11 +187,9 @@ func tokenIn(params map[string]any) string {
 }
 
 func (s *socketConn) subscribe(ctx context.Context, m socketMessage) *websocket.CloseError {
-	var params graphql.RawParams
-	dec := json.NewDecoder(bytes.NewReader(m.Payload))
-	dec.UseNumber()
+	params, err := decodeParams(m.Payload)
 	switch {
-	case m.ID == "" || dec.Decode(&params) != nil:
+	case m.ID == "" || err != nil:
 		return closeInvalid
 	case !s.acked.Load():
 		return closeUnauthorized
@@ -201,7 +202,7 @@ func (s *socketConn) subscribe(ctx context.Context, m socketMessage) *websocket.
 		stop()
 		return closeIDInUse
 	}
-	op, errs := s.exec.CreateOperationContext(running, &params)
+	op, errs := s.exec.CreateOperationContext(running, params)
 	if len(errs) == 0 && op.Operation.Operation != ast.Subscription { // POST has the limits and the snapshot for those
 		errs = gqlerror.List{coded(badBody("send queries and mutations with POST"))}
 	}
@@ -251,8 +252,3 @@ func (s *socketConn) write(ctx context.Context, m socketMessage) {
 
 // close closes the socket. Only the first call has an effect.
 func (s *socketConn) close(why *websocket.CloseError) { _ = s.conn.Close(why.Code, why.Reason) }
-
-type admittedKey struct{}
-
-// stillAdmitted says whether the subscriber's token is taken now.
-func stillAdmitted(ctx context.Context) bool { return ctx.Value(admittedKey{}).(func() bool)() }

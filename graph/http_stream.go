@@ -26,7 +26,7 @@ func (a *api) stream(w http.ResponseWriter, r *http.Request, op *graphql.Operati
 		return
 	}
 	defer leave()
-	ctx, cancel := untilStopping(context.WithValue(r.Context(), admittedKey{}, func() bool { return a.admits(r) }))
+	ctx, cancel := untilStopping(r.Context())
 	defer cancel()
 	var ended atomic.Pointer[gqlerror.Error]
 	ctx = context.WithValue(graphql.StartOperationTrace(ctx), endedKey{}, ended.Store)

@@ -268,7 +268,11 @@ func (m mutationResolver) DraftSkill(ctx context.Context, name string, like []st
 	if err := cmp.Or(err, unread); err != nil {
 		return "", err
 	}
-	return m.deps.Memories.Draft(ctx, name, texts)
+	draft, err := m.deps.Memories.Draft(ctx, name, texts)
+	if !stillAdmitted(ctx) {
+		return "", errWithdrawn
+	}
+	return draft, err
 }
 
 // skillTexts asks each seat's holder.

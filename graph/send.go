@@ -211,6 +211,8 @@ func (m mutationResolver) await(ctx context.Context, handle, eventID string, wai
 	defer cancel()
 	c, err := m.deps.Completions.Await(waiting, handle, eventID)
 	switch {
+	case !stillAdmitted(ctx):
+		err = errWithdrawn
 	case err == nil:
 		return completionOf(c)
 	case errors.Is(err, errWaitedOut), errors.Is(context.Cause(waiting), errWaitedOut):

@@ -1,0 +1,36 @@
+package graph
+
+import (
+	"bytes"
+	"encoding/json"
+	"testing"
+)
+
+// FuzzWeight: the weight covers every value and map that the decoder makes, and nothing that is within a string.
+func FuzzWeight(f *testing.F) {
+	f.Add([]byte(`{"a\\":[1,{ },{ "\"":{"b":[[]]}}],"c":"{[,:"}`))
+	var least func(v any) int
+	least = func(v any) (n int) {
+		switch v := v.(type) {
+		case []any:
+			for _, item := range v {
+				n += weightOfValue + least(item)
+			}
+		case map[string]any:
+			for _, item := range v {
+				n += 2*weightOfValue + least(item)
+			}
+			n += min(len(v), 1) * weightOfMap
+		}
+		return n
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		var v any
+		if got := weight(text); json.NewDecoder(bytes.NewReader(text)).Decode(&v) == nil && got < least(v) {
+			t.Errorf("got %d, want at least %d", got, least(v))
+		}
+		if got := weight(encoded(string(text))); got != 0 {
+			t.Errorf("as a string it weighs %d", got)
+		}
+	})
+}
