@@ -99,7 +99,7 @@ func (c *cli) writeReport(cmd *cobra.Command, r audit.Report) error {
 	case formatJSON:
 		err = out.json(r)
 	case formatJSONL:
-		err = r.WriteJSON(out.w)
+		err = r.WriteJSON(verbatim(out.w))
 	}
 	if err == nil && !r.OK() {
 		err = fmt.Errorf("the history is not legal; violations: %d", r.ViolationCount)

@@ -150,7 +150,7 @@ func (t *tail) show(m events.Message) error {
 		return nil
 	}
 	if t.out.format == formatJSONL {
-		_, err := t.out.w.Write(append(audit.AppendMessage(nil, m), '\n'))
+		_, err := verbatim(t.out.w).Write(append(audit.AppendMessage(nil, m), '\n'))
 		return err
 	}
 	_, err := fmt.Fprintf(t.out.w, "%8d  %s  %-20s  %-18s  %s\n", m.Seq,

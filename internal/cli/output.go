@@ -71,12 +71,20 @@ func terminalWidth(f *os.File) int {
 
 // json writes v as one document, indented, or as one line for jsonl.
 func (o output) json(v any) error {
-	enc := json.NewEncoder(o.w)
+	enc := json.NewEncoder(plain.JSONWriter(o.w))
 	enc.SetEscapeHTML(false)
 	if o.format == formatJSON {
 		enc.SetIndent("", "  ")
 	}
 	return enc.Encode(v)
+}
+
+// verbatim returns where to write JSON whose bytes count, as those of an export do. Only a terminal gets them escaped.
+func verbatim(w io.Writer) io.Writer {
+	if plain.Terminal(w) {
+		return plain.JSONWriter(w)
+	}
+	return w
 }
 
 // table writes rows in columns. It pads by itself since text/tabwriter counts
