@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -25,7 +26,6 @@ import (
 )
 
 const (
-	maxConnections  = 1024
 	maxHeaderBytes  = 32 << 10
 	readTimeout     = 10 * time.Second
 	writeTimeout    = 30 * time.Second // covers reading the body and storing it
@@ -78,35 +78,28 @@ type Receiver struct {
 	deps     Deps
 	buffered atomic.Int64 // bytes of large bodies
 	logging  rate.Sometimes
+	conns    connections
+	guesses  *rate.Limiter
+	short    sync.Map // names of the secrets that were warned of
 }
 
 // NewReceiver returns the handler of the listener.
 func NewReceiver(deps Deps) *Receiver {
-	return &Receiver{deps: deps, logging: rate.Sometimes{Interval: time.Second}}
+	return &Receiver{
+		deps: deps, logging: rate.Sometimes{Interval: time.Second},
+		conns: connections{open: map[net.Conn]connection{}}, guesses: rate.NewLimiter(promptGuesses, promptGuesses),
+	}
 }
 
 // Serve answers on l until ctx ends, and closes l.
 func (s *Receiver) Serve(ctx context.Context, l net.Listener) error {
-	slots := make(chan struct{}, maxConnections)
 	server := &http.Server{
 		Handler: s, ReadTimeout: readTimeout, WriteTimeout: writeTimeout, MaxHeaderBytes: maxHeaderBytes,
 		DisableGeneralOptionsHandler: true, ErrorLog: slog.NewLogLogger(s.deps.Log.Handler(), slog.LevelDebug),
-		// StateNew is reported by the accept loop, so further connections wait in the kernel's backlog.
-		ConnState: func(_ net.Conn, state http.ConnState) {
-			switch state {
-			case http.StateNew:
-				select {
-				case slots <- struct{}{}:
-				case <-ctx.Done():
-				}
-			case http.StateClosed:
-				select {
-				case <-slots:
-				case <-ctx.Done():
-				}
-			default:
-			}
+		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
+			return context.WithValue(ctx, connKey{}, conn)
 		},
+		ConnState: func(conn net.Conn, state http.ConnState) { s.conns.track(ctx, conn, state) },
 	}
 	defer server.Close()
 	failed := make(chan error, 1)
@@ -155,6 +148,9 @@ func (s *Receiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		})
 	}
 	s.deps.Count(route.Label, status)
+	if status == http.StatusUnauthorized {
+		s.delayGuess(r.Context())
+	}
 	respond(w, r, status, append(Marshal(response), '\n'))
 }
 
@@ -195,6 +191,7 @@ func (s *Receiver) receive(r *http.Request, route Route) (Accepted, *refusal) {
 	if refused != nil {
 		return Accepted{}, refused
 	}
+	defer s.conns.protect(r)()
 	// GitHub never retries, so a delivery is stored even if its sender has stopped waiting.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), route.Timeout)
 	defer cancel()
@@ -202,6 +199,7 @@ func (s *Receiver) receive(r *http.Request, route Route) (Accepted, *refusal) {
 	if err != nil {
 		return Accepted{}, unavailable(err)
 	}
+	s.warnIfShort(route, secret)
 	if refused := verify(route, secret, r.Header, body); refused != nil {
 		return Accepted{}, refused
 	}
