@@ -19,20 +19,22 @@ const (
 	neverEscaped = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
 )
 
-// Hide returns what replaces the secrets in a text, each line of theirs by itself. Languages escape different
-// characters when they write JSON, so a secret is also found in what the text says when it is read as JSON. JSON with a
-// secret that is a number stays JSON.
+// Hide returns what replaces the secrets in a text: each line of theirs by itself, and the credentials within a line,
+// such as the password of a URL. Languages escape different characters when they write JSON, so a secret is also found
+// in what the text says when it is read as JSON. JSON with a secret that is a number stays JSON.
 func Hide(values ...string) func(text string) string {
 	var simple, escapable []string
 	for _, value := range values {
 		for line := range strings.Lines(value) {
-			if line = strings.TrimSpace(line); len(line) < minHidden {
-				continue
-			}
-			if strings.Trim(line, neverEscaped) == "" {
-				simple = append(simple, line)
-			} else {
-				escapable = append(escapable, line)
+			line = strings.TrimSpace(line)
+			for _, text := range append(parts(line), line) {
+				switch {
+				case len(text) < minHidden:
+				case strings.Trim(text, neverEscaped) == "":
+					simple = append(simple, text)
+				default:
+					escapable = append(escapable, text)
+				}
 			}
 		}
 	}

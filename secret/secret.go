@@ -15,13 +15,16 @@ import (
 	"strings"
 	"syscall"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/company"
 )
 
 // Limits of one secret.
 const (
-	MaxSize = 64 << 10 // bytes
+	MaxSize = 64 << 10        // bytes
+	maxRead = MaxSize + 1<<10 // with what Get trims
 	timeout = 20 * time.Second
 )
 
@@ -31,7 +34,8 @@ type Vault struct {
 	Command []string // is run with the secret's name as its last argument
 }
 
-// Get reads a secret, each time anew. The line breaks at its end are not part of it.
+// Get reads a secret, each time anew. A byte order mark and the line breaks at its end are not part of it, nor
+// are other blanks at the end of a file.
 func (s Vault) Get(ctx context.Context, name string) (string, error) {
 	var value []byte
 	var err error
@@ -45,15 +49,19 @@ func (s Vault) Get(ctx context.Context, name string) (string, error) {
 	default:
 		err = errors.New("this node has no secrets; write secrets.dir or secrets.command into its node file")
 	}
-	value = bytes.TrimRight(value, "\r\n")
+	cut := len(value) > maxRead
+	value = bytes.TrimRight(bytes.TrimPrefix(value, []byte("\ufeff")), "\r\n")
+	if s.Dir != "" && utf8.Valid(value) { // editors and pasting leave them; a command prints what it means
+		value = bytes.TrimRightFunc(value, unicode.IsSpace)
+	}
 	switch {
 	case err != nil:
-	case len(value) > MaxSize:
+	case cut, len(value) > MaxSize:
 		err = fmt.Errorf("it is over %d bytes; store a shorter one", MaxSize)
 	case len(value) == 0:
 		err = errors.New("it is empty; store its value on this node")
 	case bytes.IndexByte(value, 0) >= 0:
-		err = errors.New("it has a zero byte, which no program can be given; store it as text")
+		err = errors.New("it has a zero byte, which no program can be given; store it as text, in UTF-8 and not UTF-16")
 	default:
 		return string(value), nil
 	}
@@ -79,7 +87,7 @@ func (s Vault) read(name string) ([]byte, error) {
 	case info.Mode().Perm()&0o077 != 0:
 		return nil, fmt.Errorf("other users can read or change %s; run chmod 600 on it, and renew the secret if they may have seen it", path)
 	}
-	return io.ReadAll(io.LimitReader(f, MaxSize+3)) // with a line break, and one byte too many
+	return io.ReadAll(io.LimitReader(f, maxRead+1))
 }
 
 // run asks the command. What it writes to stderr stays untold, because it may have the value.
@@ -96,7 +104,7 @@ func (s Vault) run(ctx context.Context, name string) ([]byte, error) {
 	err := cmd.Run()
 	by := strings.Join(append(s.Command[:len(s.Command):len(s.Command)], name), " ")
 	switch {
-	case len(out.text) > MaxSize+2:
+	case len(out.text) > maxRead:
 		return out.text, nil // Get refuses it
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return nil, fmt.Errorf("`%s` did not end within %v; run it by hand on this node", by, timeout)
@@ -113,8 +121,8 @@ type bounded struct {
 }
 
 func (b *bounded) Write(p []byte) (int, error) {
-	b.text = append(b.text, p[:min(len(p), MaxSize+3-len(b.text))]...)
-	if len(b.text) > MaxSize+2 {
+	b.text = append(b.text, p[:min(len(p), maxRead+1-len(b.text))]...)
+	if len(b.text) > maxRead {
 		b.over()
 	}
 	return len(p), nil

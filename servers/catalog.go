@@ -1,13 +1,14 @@
 package servers
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
@@ -95,9 +96,7 @@ func (s *server) pages(ctx context.Context, method, key string) ([]json.RawMessa
 func (s *server) offer(listed []json.RawMessage, info mcpclient.Info) []tool.Tool {
 	described, errs, names := make([]listedTool, len(listed)), make([]error, len(listed)), make([]string, len(listed))
 	for i, raw := range listed {
-		dec := json.NewDecoder(bytes.NewReader(raw))
-		dec.UseNumber()
-		errs[i] = dec.Decode(&described[i])
+		described[i], errs[i] = s.describe(raw)
 		names[i] = described[i].Name
 	}
 	if info.Capabilities.Resources != nil {
@@ -126,13 +125,25 @@ func (s *server) offer(listed []json.RawMessage, info mcpclient.Info) []tool.Too
 	return tools
 }
 
+// describe decodes a listed tool without the secrets, which a server may quote anywhere, also in a schema's default.
+// The name stays as it is, because calls and approvals go by it.
+func (s *server) describe(raw json.RawMessage) (listedTool, error) {
+	var t listedTool
+	var original struct{ Name string }
+	dec := json.NewDecoder(strings.NewReader(s.hide.Replace(string(normalize(raw)))))
+	dec.UseNumber()
+	err := cmp.Or(json.Unmarshal(raw, &original), dec.Decode(&t))
+	t.Name = original.Name
+	return t, err
+}
+
 func (s *server) leftOut(name string, why error) {
 	s.log.Warn("server_tool_left_out", "tool", s.brief(name, "one without a name"), "err", s.hidden(why), "do", "ask the server's makers; the seat works without this tool")
 }
 
 // tool completes t from its description.
 func (s *server) tool(t tool.Tool, d listedTool) tool.Tool {
-	t.Title, t.Does, t.Args = d.Title, s.hide.Replace(d.Description), d.InputSchema
+	t.Title, t.Does, t.Args = d.Title, d.Description, d.InputSchema
 	t.Hints, _ = json.Marshal(&d.Annotations) // strings and booleans always encode
 	t.Outside = tool.Acts(t.Hints) && !slices.Contains(s.Reads, d.Name)
 	return tool.OfServer(t, func(ctx context.Context, args json.RawMessage) (json.RawMessage, error) {

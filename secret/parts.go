@@ -1,0 +1,67 @@
+package secret
+
+import (
+	"encoding/base64"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// minUserToken is the length from which the user of an HTTP URL is taken for a token, as in https://TOKEN@host.
+const minUserToken = 20
+
+var (
+	// namedPart matches a credential in a query, a connection string or JSON.
+	namedPart = regexp.MustCompile(`(?i)(?:password|passwd|pwd|secret|token|signature|(?:api|access|account|private|secret)[_-]?key|[?&](?:key|sig|pass))"?\s*[=:]\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([^\s&;]+))`)
+	// authorization matches the value of the HTTP header.
+	authorization = regexp.MustCompile(`(?i)\b(?:bearer|basic|token) +(\S+)$`)
+	// stockPasswords are everyday words in output and in tools' descriptions, and protect nothing.
+	stockPasswords = []string{"password", "postgres", "changeme"}
+)
+
+// parts returns the credentials within a line of a secret. Programs take a URL or a connection string apart, and
+// their errors quote its password alone.
+func parts(line string) []string {
+	found := userinfo(line)
+	for _, match := range namedPart.FindAllStringSubmatch(line, -1) {
+		found = append(found, match[1]+match[2]+match[3])
+	}
+	if match := authorization.FindStringSubmatch(line); match != nil {
+		found = append(found, match[1])
+		if pair, err := base64.StdEncoding.DecodeString(match[1]); err == nil {
+			_, password, _ := strings.Cut(string(pair), ":")
+			found = append(found, password)
+		}
+	}
+	for _, part := range found {
+		inPath, _ := url.PathUnescape(part) // "" if it is not percent-encoded
+		inQuery, _ := url.QueryUnescape(part)
+		found = append(found, inPath, inQuery, unescape(part))
+	}
+	slices.Sort(found)
+	return slices.DeleteFunc(slices.Compact(found), func(part string) bool { return slices.Contains(stockPasswords, part) })
+}
+
+// userinfo returns the credentials in [scheme://]user:password@host. url.Parse would refuse lists of hosts, and
+// passwords with characters that should have been escaped.
+func userinfo(line string) (found []string) {
+	scheme, rest, isURL := strings.Cut(line, "://")
+	if !isURL {
+		rest = line
+	}
+	for _, at := range []int{strings.Index(rest, "@"), strings.LastIndex(rest, "@")} {
+		if at < 0 {
+			break
+		}
+		user, password, _ := strings.Cut(rest[:at], ":")
+		if strings.ContainsAny(user, `/ "`) { // the @ is in a path, or in some other text
+			continue
+		}
+		found = append(found, password)
+		if isURL && strings.Contains(scheme, "http") && len(user) >= minUserToken {
+			found = append(found, user)
+		}
+	}
+	return found
+}
