@@ -26,7 +26,7 @@ func (w *Worker) Trace(tracer tracing.Tracer, agent func(handle string) (provide
 		reply, err := next(ctx)
 		failure = errorType(err)
 		if t.Usage.Input+t.Usage.Output > 0 {
-			span.SetUsage(t.Usage.Input, t.Usage.Output)
+			span.SetUsage(t.Usage.Input, t.Usage.Cached, t.Usage.Output)
 		}
 		return reply, err
 	}
@@ -75,10 +75,10 @@ func errorType(err error) string {
 
 // tracedAnswer asks the model in a span.
 func tracedAnswer(ctx context.Context, chat *openai.Chat, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
-	ctx, span := tracing.StartChat(ctx, chat.Model)
+	ctx, span := tracing.StartChat(ctx, chat.Model, chat.URL)
 	answer, err := chat.Answer(ctx, said, functions)
 	if used := answer.Usage; used != nil && used.Reported {
-		span.SetUsage(used.Input, used.Output)
+		span.SetUsage(used.Input, used.Cached, used.Output)
 	}
 	span.End(errorType(err))
 	return answer, err

@@ -8,6 +8,8 @@ package tracing
 import (
 	"context"
 	"net/http"
+	"net/url"
+	"strconv"
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
@@ -61,14 +63,28 @@ func (t Tracer) StartAttempt(ctx context.Context, a Attempt) (context.Context, S
 	return start(ctx, t.Provider, "invoke_agent "+a.Seat, trace.WithAttributes(attrs...), trace.WithLinks(links...))
 }
 
-// StartChat starts the span of a request to a model that speaks OpenAI's protocol.
-func StartChat(ctx context.Context, model string) (context.Context, Span) {
+// StartChat starts the span of a request to a model that speaks OpenAI's protocol. Of the endpoint's URL, only the host
+// and port are recorded.
+func StartChat(ctx context.Context, model, endpoint string) (context.Context, Span) {
 	parent := trace.SpanFromContext(ctx)
 	if !parent.IsRecording() {
 		return ctx, Span{}
 	}
 	return start(ctx, parent.TracerProvider(), "chat "+model, trace.WithSpanKind(trace.SpanKindClient),
-		trace.WithAttributes(semconv.GenAIOperationNameChat, semconv.GenAIProviderNameOpenAI, semconv.GenAIRequestModel(model)))
+		trace.WithAttributes(semconv.GenAIOperationNameChat, semconv.GenAIProviderNameOpenAI, semconv.GenAIRequestModel(model)),
+		trace.WithAttributes(server(endpoint)...))
+}
+
+func server(endpoint string) []attribute.KeyValue {
+	u, err := url.Parse(endpoint)
+	if err != nil || u.Hostname() == "" {
+		return nil
+	}
+	port, err := strconv.Atoi(u.Port())
+	if err != nil {
+		port = map[string]int{"http": 80, "https": 443}[u.Scheme]
+	}
+	return []attribute.KeyValue{semconv.ServerAddress(u.Hostname()), semconv.ServerPort(port)}
 }
 
 // StartTool starts the span of a tool call. name is "" for a tool that does not exist: an agent made that name up, so
@@ -89,10 +105,15 @@ func start(ctx context.Context, provider trace.TracerProvider, name string, opti
 	return ctx, Span{span}
 }
 
-// SetUsage records the tokens that were used.
-func (s Span) SetUsage(input, output int64) {
-	if s.span != nil {
-		s.span.SetAttributes(semconv.GenAIUsageInputTokensKey.Int64(input), semconv.GenAIUsageOutputTokensKey.Int64(output))
+// SetUsage records the tokens that were used. input includes cached, which is left out if it is 0: many endpoints do
+// not report it.
+func (s Span) SetUsage(input, cached, output int64) {
+	if s.span == nil {
+		return
+	}
+	s.span.SetAttributes(semconv.GenAIUsageInputTokensKey.Int64(input), semconv.GenAIUsageOutputTokensKey.Int64(output))
+	if cached > 0 {
+		s.span.SetAttributes(semconv.GenAIUsageCacheReadInputTokensKey.Int64(cached))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"os"
 	"regexp"
 	"strings"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/seat-tenure/tenure/internal/tracing"
+	"github.com/seat-tenure/tenure/secret"
 )
 
 const (
@@ -38,8 +40,13 @@ type Collector struct {
 	Log           *slog.Logger
 }
 
-// Open returns a tracer that exports to the collector, and a function that flushes and ends it.
+// Open returns a tracer that exports to the collector, and a function that flushes and ends it. With
+// OTEL_SDK_DISABLED=true, the tracer records nothing.
 func (c Collector) Open(ctx context.Context) (_ tracing.Tracer, shutdown func(), _ error) {
+	if strings.EqualFold(strings.TrimSpace(os.Getenv("OTEL_SDK_DISABLED")), "true") { // the Go SDK ignores it
+		c.Log.Info("tracing_disabled", "by", "OTEL_SDK_DISABLED")
+		return tracing.Tracer{}, func() {}, nil
+	}
 	endpoint, err := url.Parse(c.URL)
 	if err != nil {
 		return tracing.Tracer{}, nil, err
@@ -81,7 +88,35 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.RawQuery = t.query; t.headers != nil {
 		maps.Copy(r.Header, t.headers())
 	}
+	if sent, ok := r.Context().Value(sentKey{}).(*[]string); ok {
+		*sent = append(*sent, credentials(r)...)
+	}
 	return http.DefaultTransport.RoundTrip(r)
+}
+
+// sentKey holds the credentials that one export has sent. The current ones would not do: they may have been rotated.
+type sentKey struct{}
+
+// credentials returns all of a request that may be a key, whether it came from the node file or the environment.
+func credentials(r *http.Request) (values []string) {
+	for name, some := range r.Header {
+		if name != "Content-Type" && name != "Content-Encoding" && name != "User-Agent" {
+			values = append(values, some...)
+		}
+	}
+	for _, some := range r.URL.Query() {
+		values = append(values, some...)
+	}
+	for pair := range strings.SplitSeq(r.URL.RawQuery, "&") {
+		_, escaped, _ := strings.Cut(pair, "=")
+		values = append(values, escaped)
+	}
+	for _, value := range values {
+		if _, key, ok := strings.Cut(value, " "); ok { // after a scheme, such as ApiKey
+			values = append(values, key)
+		}
+	}
+	return values
 }
 
 // loggingExporter reports failures in the node's log, which the SDK would print to stderr, and gives up when life ends.
@@ -96,9 +131,14 @@ func (e *loggingExporter) ExportSpans(ctx context.Context, spans []sdktrace.Read
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(e.life, cancel)() //nolint:contextcheck // the node's shutdown ends it too
-	if err := e.SpanExporter.ExportSpans(ctx, spans); err != nil {
+	if e.life.Err() != nil { // AfterFunc cancels in a goroutine, which a request could overtake
+		cancel()
+	}
+	var sent []string
+	if err := e.SpanExporter.ExportSpans(context.WithValue(ctx, sentKey{}, &sent), spans); err != nil {
 		e.warn.Do(func() {
-			e.log.Warn("trace_export_failed", "spans", len(spans), "err", fmt.Sprintf("%.500v", err), "do", "check the collector, tracing.url and tracing.headers_file; work goes on without these spans")
+			text := secret.Hide(sent...)(err.Error()) // it has the collector's answer, which may quote a key
+			e.log.Warn("trace_export_failed", "spans", len(spans), "err", fmt.Sprintf("%.500s", text), "do", "check the collector, tracing.url and tracing.headers_file; work goes on without these spans")
 		})
 	}
 	return nil
