@@ -15,7 +15,12 @@ const maxRoles = MaxDocument / len("{handle:a}")
 // Parse reads a company document, YAML or JSON; name is what problems call it.
 // The error is always Problems and then the Company is zero: nothing of a
 // document with a problem is used.
-func Parse(name string, doc []byte) (Company, error) { return parse(name, doc, refuseSecrets) }
+func Parse(name string, doc []byte) (Company, error) {
+	return parse(name, doc, func(root strictyaml.Place) {
+		refuseSecrets(root)
+		refuseDottedCounts(root)
+	})
+}
 
 // ParseApplied is Parse for a document from the log. It takes what earlier builds took and Parse refuses now.
 func ParseApplied(name string, doc []byte) (Company, error) {
@@ -74,6 +79,7 @@ func (c *Company) readSettings(n strictyaml.Place) {
 	}
 	c.Name = readName(fields)
 	c.readSpending(fields)
+	warnOfDottedDollars(fields)
 	if n, ok := fields.Get("timezone"); ok {
 		c.Timezone = readTimezone(n)
 	}
@@ -182,6 +188,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers 
 	}
 	readProgramOf(&role, fields)
 	role.readSpending(fields)
+	warnOfDottedDollars(fields)
 	readTriggersOf(&role, fields)
 	if names, has := fields.Get("servers"); has {
 		role.Servers = serversOf(names, role, servers)

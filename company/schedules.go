@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/cron"
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 // Limits of schedules.
@@ -60,8 +61,17 @@ func (c Company) Location() *time.Location {
 
 func readTimezone(n strictyaml.Place) string {
 	name, ok := n.Text()
-	if _, err := cron.Zone(name); ok && (err != nil || name == "") {
-		n.Refuse(strictyaml.Quote(name)+" is not a known time zone", "write an IANA name with its capitals, such as Europe/Berlin, America/New_York or UTC")
+	zone, err := cron.Zone(name)
+	switch {
+	case !ok:
+	case err != nil || name == "":
+		n.Refuse(strictyaml.Quote(name)+" is not a known time zone", "write an IANA name, such as Europe/Berlin, America/New_York or UTC")
+	case zone != time.UTC:
+		if zone.String() != name {
+			n.NeedsLevel(level.Three)
+		}
+		name = zone.String()
+		warnOfZone(n, name)
 	}
 	return name
 }
@@ -138,6 +148,10 @@ func readTiming(n strictyaml.Place, fields strictyaml.Map) (t Timing) {
 		if ok && d < minEvery {
 			every.Refuse(strictyaml.ShortDuration(d)+" is too short", "write 5s or more")
 		}
+		warnOfEvery(every, d)
+		if at, ok := fields.Get("timezone"); ok {
+			at.Warn("has no effect on every", "remove it, or write cron")
+		}
 		t = Timing{Every: d}
 	default:
 		n.Refuse("has neither cron nor every", `write cron: "0 9 * * mon-fri" or every: 10m`)
@@ -153,6 +167,10 @@ func readCron(n strictyaml.Place) string {
 		n.Refuse(strictyaml.Quote(expr)+" never fires", "write a day that the month has")
 	case err != nil:
 		n.Refuse(fmt.Sprintf("%s is not a cron expression: %v", strictyaml.Quote(expr), err), `write minute, hour, day, month and weekday, such as "0 9 * * mon-fri"`)
+	case cron.IsMacro(expr):
+		n.NeedsLevel(level.Three)
+	default:
+		warnOfCron(n, expr)
 	}
 	return expr
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/internal/upgrade"
@@ -43,7 +45,7 @@ func (r *Keeper) Start(ctx context.Context, doc *Document) error {
 func (r *Keeper) bring(ctx context.Context, doc *Document) error {
 	_, next, err := Pack(doc.Name, doc.Text)
 	if err != nil {
-		return &exit.Error{Code: exit.BadConfig, Err: err}
+		return r.refuseUnlessApplied(ctx, doc, err)
 	}
 	ctx = commands.Acting(ctx, "start:"+r.Node, doc.reason())
 	for range bringTries {
@@ -57,6 +59,21 @@ func (r *Keeper) bring(ctx context.Context, doc *Document) error {
 		return &exit.Error{Code: exit.BadConfig, Err: &wrongCompanyError{doc.Name, other}}
 	}
 	return err
+}
+
+// refuseUnlessApplied lets a node restart with a file that an earlier build applied and this one refuses.
+func (r *Keeper) refuseUnlessApplied(ctx context.Context, doc *Document, problems error) error {
+	if _, err := company.ParseApplied(doc.Name, doc.Text); err == nil {
+		had, err := r.hadCompany(ctx, company.Digest(doc.Text), math.MaxUint64)
+		if err != nil {
+			return err
+		}
+		if had {
+			r.Log.Warn("company_file_outdated", "file", doc.Name, "err", problems, "do", "correct the file and apply it; until then the stored revision stays in force")
+			return nil
+		}
+	}
+	return &exit.Error{Code: exit.BadConfig, Err: problems}
 }
 
 // bringTries bounds how often others may apply a revision while this start judges one.

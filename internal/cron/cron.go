@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-	"sync"
 	"time"
-	_ "time/tzdata" // zones must resolve on machines that have no zone files
 
 	gocron "github.com/netresearch/go-cron"
 )
@@ -16,7 +14,8 @@ import (
 // ErrNever is returned by Parse for a valid expression that matches no date, such as 30 February.
 var ErrNever = errors.New("it never fires")
 
-// parser combines day of month and weekday as crontab does: either may match. Leap days can be eight years apart.
+// parser combines day of month and weekday so that either may match. Unlike crontab, it does so for a step such as */2
+// too; stored schedules rely on that. Leap days can be eight years apart.
 var parser = gocron.MustNewParser(gocron.Minute | gocron.Hour | gocron.Dom | gocron.Month | gocron.Dow | gocron.DowOrDom).WithMaxSearchYears(9)
 
 // listItem is crontab's syntax. The library reads "*-5" as "*" and "," as nothing, and answers L and # with the names
@@ -24,6 +23,15 @@ var parser = gocron.MustNewParser(gocron.Minute | gocron.Hour | gocron.Dom | goc
 var listItem = regexp.MustCompile(`^([*?]|` + value + `(-` + value + `)?)(/\d+)?$`)
 
 const value = `(\d+|sun|mon|tue|wed|thu|fri|sat|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)`
+
+// macros are crontab's names for common expressions.
+var macros = map[string]string{
+	"@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0",
+	"@monthly": "0 0 1 * *", "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *",
+}
+
+// IsMacro reports whether expr has the form of a name such as @daily.
+func IsMacro(expr string) bool { return strings.HasPrefix(strings.TrimSpace(expr), "@") }
 
 // A Timetable is an endless sequence of due times.
 type Timetable struct {
@@ -37,11 +45,16 @@ type Timetable struct {
 // Every returns the timetable of the multiples of d since the Unix epoch. d must be positive.
 func Every(d time.Duration) Timetable { return Timetable{every: d, zone: time.UTC} }
 
-// Parse returns the timetable of a five-field crontab expression in a zone.
+// Parse returns the timetable of a five-field crontab expression, or of a macro such as @daily, in a zone.
 //
 // If the hour field is *, the timetable follows real time through clock changes. Otherwise a local time that
 // occurs twice is due on its first pass, and skipped times are due once, at the end of the gap.
 func Parse(expr string, zone *time.Location) (Timetable, error) {
+	if IsMacro(expr) {
+		if expr = macros[strings.ToLower(strings.TrimSpace(expr))]; expr == "" {
+			return Timetable{}, errors.New("the names are @hourly, @daily, @weekly, @monthly and @yearly")
+		}
+	}
 	fields := strings.Fields(expr)
 	switch {
 	case strings.Contains(expr, "="):
@@ -148,26 +161,4 @@ func (tt Timetable) Between(after, until time.Time) (newest time.Time, count int
 		newest, count = due, count+1
 	}
 	return newest, count
-}
-
-// zones caches *time.Location by name, because loading one reads a file.
-var zones sync.Map
-
-// Zone returns the IANA time zone with that name; "" is UTC.
-func Zone(name string) (*time.Location, error) {
-	if name == "" || strings.EqualFold(name, "UTC") {
-		return time.UTC, nil
-	}
-	if zone, ok := zones.Load(name); ok {
-		return zone.(*time.Location), nil
-	}
-	// "Local", "localtime", "posix/…" and paths that only a file system resolves differ from node to node.
-	if name == "Local" || name[0] < 'A' || name[0] > 'Z' || strings.Contains(name, "//") || strings.Contains(name, ".") {
-		return nil, fmt.Errorf("unknown time zone %s", name)
-	}
-	zone, err := time.LoadLocation(name)
-	if err == nil {
-		zones.Store(name, zone)
-	}
-	return zone, err
 }

@@ -34,6 +34,12 @@ func TestNext(t *testing.T) {
 		{"half an hour", "Australia/Lord_Howe", "15 2 * * *", "2027-10-02T00:00 2027-10-02T15:30 2027-10-03T15:15"},
 		{"no midnight", "America/Santiago", "0 0 * * *", "2027-09-04T12:00 2027-09-05T04:00 2027-09-06T03:00"},
 		{"day or weekday", "", "0 0 13 * FRI", "2027-01-07T00:00 2027-01-08T00:00 2027-01-13T00:00 2027-01-15T00:00"},
+		{"a step restricts", "", "0 0 1-2 * */7", "2027-01-01T00:00 2027-01-02T00:00 2027-01-03T00:00 2027-01-10T00:00"},
+		{"hourly", "", "@hourly", "2027-01-01T00:00 2027-01-01T01:00"},
+		{"daily", "Europe/Berlin", "@Daily", "2027-01-01T00:00 2027-01-01T23:00 2027-01-02T23:00"},
+		{"weekly", "", "@weekly", "2027-01-01T00:00 2027-01-03T00:00 2027-01-10T00:00"},
+		{"monthly", "", "@monthly", "2027-01-01T00:00 2027-02-01T00:00"},
+		{"yearly", "", "@yearly", "2027-01-01T00:00 2028-01-01T00:00"},
 		{"7 is Sunday", "", "0 0 * * 7", "2027-01-01T00:00 2027-01-03T00:00"},
 		{"whole steps", "", "*/60 */24 1 */12 *", "2027-01-01T00:00 2028-01-01T00:00"},
 		{"full names", "", "0 0 * March Saturday-Sunday", "2027-01-01T00:00 2027-03-06T00:00 2027-03-07T00:00 2027-03-13T00:00"},
@@ -94,7 +100,7 @@ func TestClockChanges(t *testing.T) {
 }
 
 func TestRefused(t *testing.T) {
-	for _, expr := range []string{"", "@daily", "* * * * * *", "60 * * * *", ", * * * *", "TZ=UTC * * * *", "0 0 30 2 *"} {
+	for _, expr := range []string{"", "@reboot", "@daily 9", "* * * * * *", "60 * * * *", ", * * * *", "TZ=UTC * * * *", "0 0 30 2 *"} {
 		if _, err := cron.Parse(expr, time.UTC); err == nil || errors.Is(err, cron.ErrNever) != (expr == "0 0 30 2 *") {
 			t.Errorf("%q: %v", expr, err)
 		}
