@@ -131,7 +131,7 @@ func (e *loggingExporter) ExportSpans(ctx context.Context, spans []sdktrace.Read
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(e.life, cancel)() //nolint:contextcheck // the node's shutdown ends it too
-	if e.life.Err() != nil { // AfterFunc cancels in a goroutine, which a request could overtake
+	if e.life.Err() != nil {                  // AfterFunc cancels in a goroutine, which a request could overtake
 		cancel()
 	}
 	var sent []string
