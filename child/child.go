@@ -272,7 +272,7 @@ func (p Program) Start() (*Child, error) {
 		return nil, err
 	}
 	if p.Confined != nil {
-		if path, p.Command, err = p.Confined.wrap(path, p.Command); err != nil {
+		if path, p.Command, err = p.Confined.wrap(path, p.Command, p.User); err != nil {
 			return nil, err
 		}
 	}

@@ -2,11 +2,8 @@ package child
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
-	"strings"
 )
 
 // Confinement is what a program sees of the machine when bubblewrap runs it: its own processes and temporary
@@ -14,6 +11,12 @@ import (
 type Confinement struct {
 	Hidden []string // files and folders; what is not there is passed over
 	Own    []string // folders that the program can change, also below hidden ones
+	// ReadOnly are files and folders that the program cannot change, although they are below Own.
+	ReadOnly []string
+	// Frozen are folders in which the program sees only the entries that were there at its start. A hidden file in
+	// any other folder shows once it is replaced or created. No confined program may be able to change them: it
+	// could put a link in the place of an entry while that is mounted.
+	Frozen []string
 }
 
 // CanConfine returns why programs cannot be confined here, nil if they can.
@@ -34,94 +37,11 @@ func bubblewrap() (path string, err error) {
 	return path, nil
 }
 
-// wrap returns the command line that runs a program in its confinement.
-func (c Confinement) wrap(path string, command []string) (wrapped string, args []string, err error) {
+// wrap returns the command line that runs a program in its confinement, as user unless that is nil.
+func (c Confinement) wrap(path string, command []string, user *User) (wrapped string, args []string, err error) {
 	if wrapped, err = bubblewrap(); err != nil {
 		return "", nil, err
 	}
 	args = []string{"bwrap", "--die-with-parent", "--unshare-pid", "--unshare-ipc", "--cap-drop", "ALL"}
-	for _, m := range c.mounts() {
-		args = append(args, m.args...)
-	}
-	return wrapped, append(append(args, "--", path), command[1:]...), nil
-}
-
-// mount is a part of what a program sees.
-type mount struct {
-	at    string
-	args  []string
-	empty bool // it hides all that is below
-	way   bool // it leads to something hidden
-}
-
-// mounts lists what a program sees, each folder before what is below it: a mount covers the earlier ones there.
-func (c Confinement) mounts() []mount {
-	all := []mount{
-		{at: "/", args: []string{"--ro-bind", "/", "/"}},
-		{at: "/dev", args: []string{"--dev", "/dev"}},
-		{at: "/proc", args: []string{"--proc", "/proc"}},
-		empty("/tmp"), empty("/var/tmp"),
-		empty("/run"), // its sockets lead to services that would do for the program what it cannot do itself
-		{at: "/run/systemd/resolve", args: []string{"--ro-bind-try", "/run/systemd/resolve", "/run/systemd/resolve"}},
-	}
-	own, hidden := targets(c.Own), targets(c.Hidden)
-	for _, dir := range own {
-		all = append(all, mount{at: dir, args: []string{"--bind", dir, dir}})
-	}
-	for _, path := range hidden {
-		for _, dir := range own {
-			all = append(all, ways(dir, path)...)
-		}
-	}
-	for _, path := range hidden {
-		if info, err := os.Stat(path); err == nil && info.IsDir() {
-			all = append(all, empty(path))
-		} else {
-			all = append(all, mount{at: path, empty: true, args: []string{"--ro-bind", "/dev/null", path}})
-		}
-	}
-	slices.SortStableFunc(all, func(a, b mount) int { return strings.Compare(a.at, b.at) }) // what is hidden stays last
-	var needed []mount
-	for _, m := range all {
-		if !m.empty && !m.way || !covered(needed, m.at) {
-			needed = append(needed, m)
-		}
-	}
-	return needed
-}
-
-// targets follows links, on which bwrap mounts nothing. It leaves out what is not there.
-func targets(paths []string) (all []string) {
-	for _, path := range paths {
-		if target, err := filepath.EvalSymlinks(path); err == nil {
-			all = append(all, target)
-		}
-	}
-	return all
-}
-
-func empty(dir string) mount { return mount{at: dir, empty: true, args: []string{"--tmpfs", dir}} }
-
-// ways mounts the folders between top, which the program can change, and a hidden path below it. Else the program
-// could rename them, and its next turn would find there what was hidden.
-func ways(top, hidden string) (all []mount) {
-	for dir := filepath.Dir(hidden); dir != top && within(dir, top); dir = filepath.Dir(dir) {
-		all = append(all, mount{at: dir, way: true, args: []string{"--bind", dir, dir}})
-	}
-	return all
-}
-
-// covered says whether these mounts hide a path already. To hide it again would show its name.
-func covered(mounts []mount, path string) bool {
-	for _, m := range slices.Backward(mounts) {
-		if within(path, m.at) {
-			return m.empty
-		}
-	}
-	return false
-}
-
-// within says whether path is dir or below it.
-func within(path, dir string) bool {
-	return strings.HasPrefix(path+"/", strings.TrimSuffix(dir, "/")+"/")
+	return wrapped, slices.Concat(args, c.mounts(path, user), []string{"--", path}, command[1:]), nil
 }

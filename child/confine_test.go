@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/isolation/isolationtest"
 )
 
 // TestCIKeepsProgramsApart: the tests that confine programs, or run them as other users, leave that out where the
@@ -30,7 +31,7 @@ func TestConfinedProgramCannotMoveWhatIsHidden(t *testing.T) {
 	if err := child.CanConfine(); err != nil {
 		t.Skip(err)
 	}
-	top := t.TempDir()
+	top := isolationtest.Dir(t)
 	data := filepath.Join(top, "node", "data")
 	token := filepath.Join(data, "token")
 	if err := os.MkdirAll(data, 0o700); err != nil {

@@ -45,8 +45,10 @@ func Living(table []Row, program Row, known []Row, hidden int) []int {
 
 // Wrap returns the command line that runs a program in a confinement.
 func Wrap(c Confinement, path string, command ...string) (wrapped string, args []string, err error) {
-	return c.wrap(path, command)
+	return c.wrap(path, command, nil)
 }
+
+var WrapFor = Confinement.wrap
 
 type Cgroup = cgroup
 

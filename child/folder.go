@@ -23,6 +23,8 @@ type Folder struct {
 	Tmp string
 	// Home: also programs of this process's user get a HOME of their own.
 	Home bool
+	// Group: of another user's programs, only those that also have the same group reach the folders. See User.Apart.
+	Group bool
 }
 
 // userFolder and a number name the folder of another user's programs.
@@ -59,7 +61,7 @@ func (f Folder) Open(user *User) (Home, error) {
 	}
 	h.All = dirs
 	if user != nil {
-		if err := f.letThrough(root); err != nil {
+		if err := f.admit(user, root); err != nil {
 			return h, err
 		}
 	}
@@ -108,6 +110,14 @@ func (f Folder) ofAllUsers(pattern string) (paths []string) {
 		}
 	}
 	return paths
+}
+
+// admit lets the user pass through root, which stays the node's.
+func (f Folder) admit(user *User, root string) error {
+	if !f.Group {
+		return f.letThrough(root)
+	}
+	return errors.Join(os.Chown(root, -1, int(user.GID)), os.Chmod(root, 0o710), f.letThrough(filepath.Dir(root)))
 }
 
 // letThrough opens the way to dir.

@@ -64,6 +64,21 @@ func newUser(name string, uid, gid uint32, groups []uint32) (*User, error) {
 	return &User{name, uid, gid, groups}, nil
 }
 
+// firstSpareGroup begins numbers that neither distributions nor systemd assign, and that a container with 65,536 ids has.
+const firstSpareGroup = 61000
+
+// Apart returns the same user with a primary group that the machine does not use. Linux lets a process read another's
+// memory and environment only if their users and groups both match, so u's programs cannot read those of the result.
+// It keeps u's groups, and with them its rights to files.
+func (u User) Apart() *User {
+	u.Groups = append(slices.Clone(u.Groups), u.GID)
+	for u.GID = firstSpareGroup; ; u.GID++ {
+		if _, err := user.LookupGroupId(strconv.FormatUint(uint64(u.GID), 10)); err != nil && !slices.Contains(u.Groups, u.GID) {
+			return &u
+		}
+	}
+}
+
 // commonVariables are those of a node that any program gets.
 var commonVariables = strings.Fields("PATH LANG LC_ALL LC_CTYPE TZ HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY " +
 	"http_proxy https_proxy all_proxy no_proxy SSL_CERT_FILE SSL_CERT_DIR NODE_EXTRA_CA_CERTS")

@@ -1,0 +1,181 @@
+package child
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// maxFrozen is how many entries a frozen folder may have. Each costs a mount at every start, and a larger folder,
+// such as /etc, has files whose replacements programs need to see.
+const maxFrozen = 64
+
+// temporary are the folders that a confined program finds empty. The sockets in /run lead to services that would do
+// for the program what it cannot do itself.
+var temporary = []string{"/tmp", "/var/tmp", "/run"}
+
+// A rule is what a confinement asks for at a path. At the same path they apply in this order.
+type rule int
+
+const (
+	ruleTemporary rule = iota
+	ruleProgram        // the program, or a link to it, shows although it is in a temporary folder
+	ruleOwn
+	rulePinned // a folder on the way to something protected cannot be renamed
+	ruleHidden
+	ruleReadOnly
+	ruleLinks // a folder has a link on that way, so its entries cannot be replaced
+	ruleFrozen
+)
+
+// A step is a rule for a path whose folders are not links.
+type step struct {
+	at   string
+	rule rule
+}
+
+// steps lists the rules for running a program, each folder before what is below it.
+func (c Confinement) steps(program string, user *User) (all []step) {
+	for _, dir := range temporary {
+		all = append(all, step{dir, ruleTemporary})
+	}
+	if target, links := resolve(program); target != "" {
+		for _, path := range append(links, target) {
+			all = append(all, step{path, ruleProgram})
+		}
+	}
+	for rule, paths := range map[rule][]string{ruleOwn: c.Own, ruleReadOnly: c.ReadOnly, ruleFrozen: c.Frozen, ruleHidden: c.Hidden} {
+		for _, path := range paths {
+			target, links := resolve(path)
+			if target != "" {
+				all = append(all, step{target, rule})
+			}
+			if rule != ruleReadOnly && rule != ruleHidden {
+				continue
+			}
+			// Else the program could change where the path leads, and its next turn would find what was protected.
+			all = append(all, pins(target)...)
+			for _, link := range links {
+				all = append(append(all, pins(link)...), step{filepath.Dir(link), ruleLinks})
+			}
+		}
+	}
+	for i, s := range all {
+		// bwrap runs as the user, and cannot mount below such a folder. Hiding it whole takes nothing from the user.
+		if closed := user.stoppedAt(s.at); closed != "" && s.rule == ruleHidden {
+			all[i].at = closed
+		}
+	}
+	slices.SortFunc(all, func(a, b step) int { return cmp.Or(strings.Compare(a.at, b.at), cmp.Compare(a.rule, b.rule)) })
+	return slices.DeleteFunc(slices.Compact(all), func(s step) bool { return s.rule != ruleOwn && user.stoppedAt(s.at) != "" })
+}
+
+func pins(path string) (all []step) {
+	for _, dir := range above(path) {
+		all = append(all, step{dir, rulePinned})
+	}
+	return all
+}
+
+// access is what a program finds below a mount.
+type access int
+
+const (
+	readable access = iota
+	writable
+	emptied // a temporary folder
+	masked  // nothing of the machine's
+)
+
+// A mountTable is what a program sees, and the arguments of bwrap that build it.
+type mountTable struct {
+	access map[string]access // by mount point
+	args   []string
+	last   []string // arguments that must follow all mounts
+}
+
+// mounts returns the arguments that make bwrap confine a program.
+func (c Confinement) mounts(program string, user *User) []string {
+	t := mountTable{access: map[string]access{}}
+	t.mount("/", readable, "--ro-bind", "/")
+	t.mount("/dev", masked, "--dev")
+	t.mount("/proc", masked, "--proc")
+	steps := c.steps(program, user)
+	for _, s := range steps {
+		switch now := t.at(s.at); {
+		case s.rule == ruleTemporary:
+			t.mount(s.at, emptied, "--tmpfs")
+			if resolver := "/run/systemd/resolve"; s.at == "/run" {
+				t.mount(resolver, readable, "--ro-bind-try", resolver)
+			}
+		case s.rule == ruleProgram && now == emptied && !hides(steps, s.at):
+			t.show(s.at, readable)
+		case s.rule == ruleOwn, s.rule == rulePinned && now == writable:
+			t.mount(s.at, writable, "--bind", s.at)
+		case s.rule == ruleReadOnly && now == writable:
+			t.mount(s.at, readable, "--ro-bind", s.at)
+		case s.rule == ruleLinks && now == writable:
+			t.freeze(s.at, steps)
+		case s.rule == ruleFrozen && now == readable && s.at != "/" && user.may(s.at, mayList|mayEnter):
+			t.freeze(s.at, steps)
+		case s.rule == ruleHidden && (now == readable || now == writable): // to hide it again would show its name
+			if info, err := os.Stat(s.at); err == nil && info.IsDir() {
+				t.mount(s.at, masked, "--tmpfs")
+			} else {
+				t.mount(s.at, masked, "--ro-bind", "/dev/null")
+			}
+		}
+	}
+	return append(t.args, t.last...)
+}
+
+func hides(steps []step, path string) bool {
+	return slices.ContainsFunc(steps, func(s step) bool { return s.rule == ruleHidden && within(path, s.at) })
+}
+
+func (t *mountTable) mount(at string, a access, args ...string) {
+	t.access[at] = a
+	t.args = append(append(t.args, args...), at)
+}
+
+// at returns what the program finds at a path, given the mounts so far.
+func (t *mountTable) at(path string) access {
+	for ; ; path = filepath.Dir(path) {
+		if a, ok := t.access[path]; ok {
+			return a
+		}
+	}
+}
+
+// show mounts a file or folder at its own path. It copies a link, because mounting one would show its target.
+func (t *mountTable) show(path string, a access) {
+	if target, err := os.Readlink(path); err == nil {
+		t.args = append(t.args, "--symlink", target, path)
+	} else if a == writable {
+		t.mount(path, a, "--bind-try", path)
+	} else {
+		t.mount(path, a, "--ro-bind-try", path)
+	}
+}
+
+// freeze replaces a folder with a read-only one that has its present entries, except the hidden ones. The entries stay
+// as writable as they were. If it cannot do that, it makes the folder read-only with all that is in it.
+func (t *mountTable) freeze(dir string, steps []step) {
+	was := t.at(dir)
+	entries, err := os.ReadDir(dir)
+	if err != nil || len(entries) > maxFrozen {
+		if was == writable {
+			t.mount(dir, readable, "--ro-bind", dir)
+		}
+		return
+	}
+	t.mount(dir, masked, "--tmpfs")
+	t.last = append(t.last, "--remount-ro", dir)
+	for _, e := range entries {
+		if path := filepath.Join(dir, e.Name()); !slices.Contains(steps, step{path, ruleHidden}) {
+			t.show(path, was)
+		}
+	}
+}
