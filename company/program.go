@@ -20,7 +20,12 @@ func readProgramOf(role *Role, fields strictyaml.Map) {
 	if role.Runner.Echo || role.Runner.Model.Prompt != "" {
 		refuseProgram(fields, "is only for programs and agents", "dir")
 		if _, ok := fields.Get("sandbox"); !ok { // a sandbox and its provider are programs
-			refuseProgram(fields, "is only for programs and agents", "env", "limits", "confine")
+			refuseProgram(fields, "is only for programs and agents", "env", "limits")
+			if _, ok := fields.Get("servers"); !ok {
+				refuseProgram(fields, "is only for programs and agents", "confine")
+			} else if n, ok := fields.Get("confine"); ok {
+				n.NeedsLevel(level.Three)
+			}
 		}
 	}
 	if n, ok := fields.Get("env"); ok {

@@ -2,6 +2,7 @@ package company
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
@@ -14,9 +15,11 @@ func Warnings(name string, doc []byte) Problems {
 	if !ok {
 		return nil
 	}
-	warnOfExposure(root, readCompany(root))
+	c := readCompany(root)
+	warnOfExposure(root, c)
+	warnOfRisks(root, c)
 	root.EachText(warnOfPlaceholders)
-	return report.Warnings()
+	return slices.Compact(report.Warnings())
 }
 
 var (
