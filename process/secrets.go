@@ -2,11 +2,12 @@ package process
 
 import (
 	"context"
-	"path/filepath"
+	"slices"
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/process/statedir"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/isolation"
 	"github.com/seat-tenure/tenure/secret"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -40,23 +41,38 @@ func userOf(role company.Role) (*child.User, error) {
 	return child.FindUser(role.User)
 }
 
-// hidden is what a confined program does not see: the files that have a secret of this node, and the data
-// directory.
-func (n *Node) hidden() []string {
-	c := n.Config
-	files := []string{
-		c.File, c.DataDir, c.Secrets.Dir, c.API.Tokens, c.API.TLS.Key, c.Hooks.TLS.Key, c.Stream.TLS.Key, c.Stream.Credentials, c.Embeddings.KeyFile, c.Chat.KeyFile, c.Tracing.HeadersFile, c.Logging.File,
+// hidden is what a confined program does not see.
+func (n *Node) hidden() []string { return isolation.Hidden(n.Config) }
+
+// frozen are the folders in which hidden files stay hidden when they are replaced.
+func (n *Node) frozen() []string {
+	c, _ := n.roster.Current()
+	return isolation.Frozen(n.hidden(), c)
+}
+
+// readOnly is what a confined program cannot change, even in its role's dir.
+func (n *Node) readOnly() []string {
+	var file string
+	if n.Company != nil {
+		file = n.Company.Name
 	}
-	if tokens, err := statedir.Path(); err == nil {
-		files = append(files, tokens)
+	return isolation.ReadOnly(n.Config, file)
+}
+
+// warnOfRisks logs how agents could get around their limits here. If warned, the user has been told already of what
+// follows from the company alone.
+func (n *Node) warnOfRisks(warned bool) {
+	c, _ := n.roster.Current()
+	var risks []company.Risk
+	if !warned {
+		risks = c.Risks()
 	}
-	hidden := []string{}
-	for _, file := range files {
-		if path, err := filepath.Abs(file); file != "" && err == nil {
-			hidden = append(hidden, path)
-		}
+	if slices.Contains(n.Config.Node.Roles, events.RoleSeats) {
+		risks = append(risks, isolation.Risks(n.Config, c)...)
 	}
-	return hidden
+	for _, r := range risks {
+		n.Log.Warn("isolation_incomplete", "seat", r.Handle, "key", r.Key, "why", r.Message, "do", r.Fix)
+	}
 }
 
 // env reads what a role's program runs with.
@@ -71,6 +87,10 @@ func (n *Node) env(role company.Role) func(context.Context) (turn.Env, error) {
 		for name, value := range env {
 			vars = append(vars, name+"="+value)
 		}
-		return turn.Env{Vars: vars, Hide: hide, User: user}, err
+		full := turn.Env{Vars: vars, Hide: hide, User: user}
+		if role.Confine {
+			full.ReadOnly, full.Frozen = n.readOnly(), n.frozen()
+		}
+		return full, err
 	}
 }

@@ -10,13 +10,14 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/isolation"
 	"github.com/seat-tenure/tenure/servers"
 )
 
 // wireServers makes the part that runs the MCP servers of seats.
 func (n *Node) wireServers(ctx context.Context) {
 	n.servers = servers.New(ctx, agents{n}.servers, n.mark(), n.Log)
-	n.servers.Gone = func(handle string) { n.old.start(serversFolder(n.SeatsDir, handle).Empty()) }
+	n.servers.Gone = func(handle string) { n.old.start(isolation.EmptyServerFolders(folderOf(n.SeatsDir, handle))) }
 	// Another node may reach the server. Where none does the seat fails to start, which operators see, and its mail waits.
 	n.servers.Unreachable = func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) } // it may be leaving already
 }
@@ -31,19 +32,12 @@ func (n *Node) serversStartTime(handle string) (longest time.Duration) {
 	return longest
 }
 
-// serversFolder is where the MCP servers of a seat have their files.
-func serversFolder(seats, handle string) child.Folder {
-	folder := folderOf(seats, handle)
-	folder.Tmp = "tmp-servers"
-	return folder
-}
-
 // emptyServersFolders moves the temporary files that a dead node's servers left, and returns the folders that are to be
 // removed. None of these servers may run any more.
 func emptyServersFolders(seats string) (old []string) {
 	left, _ := os.ReadDir(seats) // there is none before the first program
 	for _, seat := range left {
-		old = append(old, serversFolder(seats, seat.Name()).Empty()...)
+		old = append(old, isolation.EmptyServerFolders(folderOf(seats, seat.Name()))...)
 	}
 	return old
 }
@@ -59,21 +53,19 @@ func (a agents) servers(ctx context.Context, handle string) ([]servers.Spec, err
 	if err != nil {
 		return nil, err
 	}
-	folder := serversFolder(a.n.SeatsDir, handle)
-	folder.Home = role.Confine
-	home, err := folder.Open(user)
-	if err != nil {
-		return nil, err
-	}
-	var confined *child.Confinement
-	if role.Confine {
-		confined = &child.Confinement{Hidden: a.n.hidden(), Own: home.All}
-	}
-	at := strings.NewReplacer(company.SeatDir, home.Work)
 	specs := make([]servers.Spec, len(role.Servers))
 	for i, s := range role.Servers {
+		place, err := isolation.PlaceServer(folderOf(a.n.SeatsDir, handle), role, s, user)
+		if err != nil {
+			return nil, err
+		}
+		var confined *child.Confinement
+		if role.Confine && s.URL == "" {
+			confined = &child.Confinement{Hidden: a.n.hidden(), Frozen: a.n.frozen(), Own: place.Home.All}
+		}
+		at := strings.NewReplacer(company.SeatDir, place.SeatDir)
 		spec := servers.Spec{
-			Name: s.Name, Dir: home.Work, Env: home.Env, User: user, URL: s.URL, Here: s.Here, Reads: s.Reads,
+			Name: s.Name, Dir: place.Home.Work, Env: place.Home.Env, User: place.User, URL: s.URL, Here: s.Here, Reads: s.Reads,
 			Timeout: s.Timeout, Result: int(s.Result), Calls: s.Calls, Limits: child.Limits(role.Limits), Confined: confined,
 			StartTimeout: s.StartTimeout, Tools: s.Tools,
 		}

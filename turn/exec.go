@@ -67,6 +67,8 @@ type Env struct {
 	Vars []string                 // NAME=value
 	Hide func(text string) string // removes the role's secrets from what the program writes; nil: it has none
 	User *child.User              // runs the program, in folders of its own; nil: the node's user
+
+	ReadOnly, Frozen []string // complete Exec.Hidden, see child.Confinement
 }
 
 // Check returns what the program needs and this machine does not have, nil if it has all. It starts nothing.
@@ -116,7 +118,7 @@ func (e Exec) withFolders() (_ Exec, err error) {
 	}
 	e.Dir = cmp.Or(e.Dir, e.home.Work)
 	if e.Hidden != nil {
-		e.confined = &child.Confinement{Hidden: e.Hidden, Own: append(e.home.All, e.Dir)}
+		e.confined = &child.Confinement{Hidden: e.Hidden, Own: append(e.home.All, e.Dir), ReadOnly: e.env.ReadOnly, Frozen: e.env.Frozen}
 	}
 	e.env.Vars = append(e.home.Env, e.env.Vars...)
 	return e, nil

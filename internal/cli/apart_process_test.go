@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/isolation/isolationtest"
 )
 
 // thief tries all that another user's program should not reach, and answers with what it got.
@@ -57,12 +58,9 @@ func TestProgramsAreKeptApart(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can run programs as another user")
 	}
-	dir := t.TempDir()
-	if err := os.Chmod(filepath.Dir(dir), 0o711); err != nil { // a test's folders are closed to others
-		t.Fatal(err)
-	}
-	data := filepath.Join(dir, "data")
-	names := strings.NewReplacer("DATA", data, "STATE", os.Getenv("XDG_STATE_HOME"))
+	dir := isolationtest.Dir(t)
+	data, state := filepath.Join(dir, "data"), filepath.Join(dir, "state")
+	names := strings.NewReplacer("DATA", data, "STATE", state)
 	script := names.Replace(thief)
 	quoted, err := json.Marshal(script)
 	if err != nil {
@@ -91,7 +89,7 @@ roles:
 		t.Fatal(err)
 	}
 	writeFile(t, filepath.Join(data, "node.yaml"), "data_dir: "+data+"\napi: {listen: 127.0.0.1:0}\n")
-	p := launchIn(t, dir, []string{"NODE_SECRET=1"}, "run", "--config", filepath.Join(data, "node.yaml"), "--company", "company.yaml")
+	p := launchIn(t, dir, []string{"NODE_SECRET=1", "XDG_STATE_HOME=" + state}, "run", "--config", filepath.Join(data, "node.yaml"), "--company", "company.yaml")
 	p.url = apiLine.FindStringSubmatch(p.await(startLimit, apiLine.String()))[1]
 	const own = "own-home own-tmp own-work own-stderr"
 	want := map[string]string{"writer": "54321 54321 54321 got " + own}
@@ -104,11 +102,11 @@ roles:
 		want["above"] = want["confined"] // it works in the folder that has the data directory
 	}
 	p.awaitHeld(0, 1+len(want), startLimit)
-	if said := p.must(nil, "send", "reviewer", "--id", "a", "--wait"); !strings.Contains(said, data+"/seats/reviewer/user-54322/work") {
+	if said := p.must(nil, "--token-file", data+"/token", "send", "reviewer", "--id", "a", "--wait"); !strings.Contains(said, data+"/seats/reviewer/user-54322/work") {
 		t.Errorf("the reviewer works in %s", said)
 	}
 	for seat, got := range want {
-		if said := p.must(nil, "send", seat, "--id", seat, "--wait"); !strings.Contains(said, got) {
+		if said := p.must(nil, "--token-file", data+"/token", "send", seat, "--id", seat, "--wait"); !strings.Contains(said, got) {
 			t.Errorf("%s says: %s", seat, said)
 		}
 	}

@@ -31,7 +31,10 @@ reach each other on PORT+2. Both need the cluster's secret, except that on a loo
 address anybody may send mail through PORT+1 (see stream.require_secret).
 
 DIR must be new or empty. Keep it: it has admin.token, and the authority (ca.pem, ca.key)
-that --add needs to issue a replacement server. Certificates are valid for five years.`,
+that --add needs to issue a replacement server. Certificates are valid for five years.
+
+Only you can enter DIR. If a role names a user, set data_dir to a path outside it that this
+user can reach, such as /var/lib/tenure.`,
 		Example: "  tenure init laptop\n" +
 			"  tenure init fleet --server a=10.0.0.1 --server b=10.0.0.2 --server c=10.0.0.3\n" +
 			"  tenure init fleet --add d=10.0.0.4 --replace c",

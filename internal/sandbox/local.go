@@ -28,6 +28,7 @@ type LocalConfig struct {
 	DataDir string // above Dir; other users are allowed to pass through it
 	Secrets Secrets
 	Hidden  func() []string // from confined commands
+	Frozen  func() []string // for them, see child.Confinement; nil: no folder is
 	// Send sends the report that a launch has ended.
 	Send func(context.Context, events.Mail) (uint64, error)
 	// InUse reports whether an open job still has the sandbox.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/isolation/isolationtest"
 	"github.com/seat-tenure/tenure/internal/sandbox"
 )
 
@@ -102,7 +103,8 @@ func TestLocalSandboxIsRestricted(t *testing.T) {
 			if unavailable != nil {
 				t.Skip(unavailable)
 			}
-			dir := t.TempDir()
+			dir := isolationtest.Dir(t) + "/data"
+			os.Mkdir(dir, 0o700)
 			os.WriteFile(dir+"/private", []byte("private"), 0o600)
 			ref := shell(`echo mine >file; cat file ` + dir + `/private; ln -sf ` + dir + `/private "$JOB_QUESTION_FILE"`)
 			if ref.Spec.Confine = name == "confine"; name == "user" {

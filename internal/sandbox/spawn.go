@@ -61,6 +61,9 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	}
 	if ref.Spec.Confine {
 		plan.Confined = &child.Confinement{Hidden: l.Hidden(), Own: plan.Home.All}
+		if l.Frozen != nil {
+			plan.Confined.Frozen = l.Frozen()
+		}
 	}
 	env.describe(ref, in)
 	env.command["PWD"] = plan.Home.Work

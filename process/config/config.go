@@ -33,6 +33,7 @@ type Config struct {
 	Embeddings   EmbeddingsSection
 	Chat         EndpointSection // of a language model, for seats and their learning
 	Secrets      SecretsSection
+	Confine      ConfineSection
 	Logging      LoggingSection
 	Tracing      TracingSection
 }
@@ -121,6 +122,12 @@ type EmbeddingsSection struct {
 type SecretsSection struct {
 	Dir     string
 	Command []string
+}
+
+// ConfineSection names files and folders to protect from confined programs, beside those that the node knows of.
+type ConfineSection struct {
+	Hide     []string
+	ReadOnly []string // also in a role's dir
 }
 
 // LoggingSection is where the log goes.

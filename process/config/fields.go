@@ -77,6 +77,8 @@ var everyField = []field{
 	{path: "chat.key_file", at: func(c *Config) any { return &c.Chat.KeyFile }, usage: "file of the endpoint's key"},
 	{path: "secrets.dir", at: func(c *Config) any { return &c.Secrets.Dir }, usage: "folder of the seats' secrets, one file each; empty for none"},
 	{path: "secrets.command", at: func(c *Config) any { return &c.Secrets.Command }, usage: "program and arguments that print the secret whose name is added"},
+	{path: "confine.hide", at: func(c *Config) any { return &c.Confine.Hide }, usage: "further files and folders that confined programs do not see"},
+	{path: "confine.read_only", at: func(c *Config) any { return &c.Confine.ReadOnly }, usage: "files and folders that they cannot change, even in their role's dir"},
 	{path: "tracing.url", at: func(c *Config) any { return &c.Tracing.URL }, usage: "URL of an OTLP/HTTP endpoint for traces; empty for none"},
 	{path: "tracing.headers_file", at: func(c *Config) any { return &c.Tracing.HeadersFile }, usage: "file of headers to send to it, one Name: value a line"},
 	{path: "tracing.sample", at: func(c *Config) any { return &c.Tracing.Sample }, usage: "share of new traces that is recorded, from 0 to 1"},

@@ -10,7 +10,7 @@ import (
 
 var (
 	// namesFile matches the keys whose values are paths.
-	namesFile  = regexp.MustCompile(`[._](dir|file|cert|key|ca|credentials|tokens)$`)
+	namesFile  = regexp.MustCompile(`[._](dir|file|cert|key|ca|credentials|tokens|hide|read_only)$`)
 	homePrefix = regexp.MustCompile(`^(~|\$HOME|\$\{HOME\})(/|$)`)
 )
 
@@ -39,16 +39,31 @@ func (l *loader) expandPaths(env []string) {
 		}
 	}
 	for _, f := range everyField {
-		path, ok := f.at(&l.config).(*string)
-		if !ok || !namesFile.MatchString(f.path) {
-			continue
-		}
-		if *path, ok = ExpandHome(*path, home); !ok {
-			from := l.sources[f.path]
-			l.refuse(strictyaml.Problem{
-				Source: from.name, Line: from.line, Column: from.column, Path: f.path,
-				Message: strictyaml.Quote(*path) + " cannot be expanded: only ~/ and $HOME/ are, and only if HOME is set", Fix: "write the full path",
-			})
+		for _, path := range f.paths(&l.config) {
+			var ok bool
+			if *path, ok = ExpandHome(*path, home); !ok {
+				from := l.sources[f.path]
+				l.refuse(strictyaml.Problem{
+					Source: from.name, Line: from.line, Column: from.column, Path: f.path,
+					Message: strictyaml.Quote(*path) + " cannot be expanded: only ~/ and $HOME/ are, and only if HOME is set", Fix: "write the full path",
+				})
+			}
 		}
 	}
+}
+
+// paths returns the parts of the field's value that name files.
+func (f field) paths(c *Config) (paths []*string) {
+	if !namesFile.MatchString(f.path) {
+		return nil
+	}
+	switch at := f.at(c).(type) {
+	case *string:
+		paths = append(paths, at)
+	case *[]string:
+		for i := range *at {
+			paths = append(paths, &(*at)[i])
+		}
+	}
+	return paths
 }

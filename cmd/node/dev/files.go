@@ -47,7 +47,7 @@ func members(plan *fleetPlan, f fleetStart) ([]*member, error) {
 			id: set["node.id"], dir: set["data_dir"], file: filepath.Join(set["data_dir"], "node.yaml"),
 			carriesLog: plan.carriesLog(i + 1), url: make(chan string, 1),
 		}
-		if n.text, err = nodeFileText(plan, n, set); err != nil {
+		if n.text, err = nodeFileText(plan, n, set, f.doc); err != nil {
 			return nil, err
 		}
 		nodes[i] = n
@@ -84,7 +84,7 @@ func writeFleet(dir string, plan *fleetPlan, nodes []*member, doc *roster.Docume
 func fleetCompanyFile(dir string) string { return filepath.Join(dir, "company.yaml") }
 
 // nodeFileText is a node file that sets what set does, after it was validated.
-func nodeFileText(plan *fleetPlan, n *member, set map[string]string) (string, error) {
+func nodeFileText(plan *fleetPlan, n *member, set map[string]string, doc *roster.Document) (string, error) {
 	flags := map[string]string{}
 	for path, text := range set {
 		flags[config.FlagName(path)] = text
@@ -93,9 +93,17 @@ func nodeFileText(plan *fleetPlan, n *member, set map[string]string) (string, er
 	if err != nil {
 		return "", &exit.Error{Code: exit.Usage, Err: ofDev(err, set["api.listen"])}
 	}
+	paths := slices.Collect(maps.Keys(set))
+	if doc != nil && !doc.First { // the nodes are started with a copy, and the next start reads the user's file again
+		file, err := filepath.Abs(doc.Name)
+		if err != nil {
+			return "", err
+		}
+		cfg.Confine.ReadOnly, paths = []string{file}, append(paths, "confine.read_only")
+	}
 	var b strings.Builder
 	fmt.Fprintf(&b, fleetFileHead, n.id, plan.Nodes, shellQuote(n.file))
-	err = config.Write(&b, cfg, slices.Collect(maps.Keys(set)), fleetFileNotes)
+	err = config.Write(&b, cfg, paths, fleetFileNotes)
 	return b.String(), err
 }
 
@@ -127,7 +135,7 @@ var fleetFileNotes = map[string]string{
 func fleetEnviron(environ []string) []string {
 	ours := map[string]bool{}
 	for _, path := range config.Paths() {
-		left := path == "node.labels" || strings.HasPrefix(path, "seat.") || strings.HasPrefix(path, "tracing.")
+		left := path == "node.labels" || strings.HasPrefix(path, "seat.") || strings.HasPrefix(path, "tracing.") || path == "confine.hide"
 		ours[config.EnvName(path)] = !left
 	}
 	var kept []string
