@@ -92,7 +92,11 @@ func (r *Restorer) fleetConfig(ctx context.Context) (cfg jetstream.StreamConfig,
 	return cfg, err
 }
 
-func notEmpty(stream string) error {
+func (r *Restorer) notEmpty(stream string) error {
+	if r.peers.servers > 0 {
+		return refusal.New(refusal.NotEmpty, "the cluster still has the stream %s; stop the nodes of all servers, move their data directories aside, and run the restore again. "+
+			"Until then, do not start the nodes of the emptied servers", stream)
+	}
 	return refusal.New(refusal.NotEmpty, "the broker already has the stream %s; restore only onto servers without this fleet's streams", stream)
 }
 
@@ -111,7 +115,7 @@ func (r *Restorer) Begin(ctx context.Context) error {
 	// A FLEET whose upload was interrupted may be listed although no server has it.
 	interrupted := fleet.Name == "" && slices.Equal(names, []string{r.fleetName()})
 	if len(names) > 0 && fleet.Metadata[metaFormat] != formatRestoring && !interrupted {
-		return notEmpty(names[0])
+		return r.notEmpty(names[0])
 	}
 	if err := r.peers.await(ctx, peerPresent); err != nil {
 		return err
@@ -232,7 +236,7 @@ func (r *Restorer) Join(ctx context.Context) (Restoration, error) {
 			r.peers.leave(ctx)
 			return readRestoration(fleet.Metadata)
 		case format:
-			return Restoration{}, notEmpty(fleet.Name)
+			return Restoration{}, r.notEmpty(fleet.Name)
 		}
 		if !wait(ctx, openRetry) {
 			return Restoration{}, context.Cause(ctx)

@@ -78,6 +78,8 @@ type ClusterConfig struct {
 	Name   string
 	Listen string   // host:port for the other servers
 	Routes []string // nats-route://host:port of all, itself may be among them
+	// Join is how the server enters the cluster if its store is empty. Except for JoinAtOnce, Routes must name all servers.
+	Join JoinPolicy
 }
 
 // Server is a NATS server in this process. It flushes every acknowledged write
@@ -92,20 +94,36 @@ type Server struct {
 }
 
 // StartServer starts a server and waits until it takes connections. It does not
-// wait for a cluster to elect leaders: Open does.
+// wait for a cluster to elect leaders: Open does. With an empty store it may first wait for
+// other servers, see JoinPolicy.
 func StartServer(ctx context.Context, cfg ServerConfig) (*Server, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	opts, err := cfg.options()
+	if _, err := cfg.options(); err != nil {
+		return nil, err
+	}
+	member, err := cfg.claimStore()
+	if err == nil && !member && cfg.Cluster != nil && cfg.Cluster.Join != JoinAtOnce {
+		err = cfg.awaitJoin(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if err := cfg.claimStore(); err != nil {
+	return cfg.start(ctx, false)
+}
+
+// start starts the server. A scout has routes to the others, but neither a store nor a vote.
+func (c ServerConfig) start(ctx context.Context, scout bool) (*Server, error) {
+	opts, err := c.options()
+	if err != nil {
 		return nil, err
 	}
+	if scout {
+		opts.Tags.Add(tagJoining)
+	}
 	var systemSecret string
-	if cfg.Cluster != nil {
+	if c.Cluster != nil {
 		if systemSecret, err = addSystemUser(opts); err != nil {
 			return nil, err
 		}
@@ -114,7 +132,10 @@ func StartServer(ctx context.Context, cfg ServerConfig) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the embedded broker: %w", err)
 	}
-	log := &serverLog{log: cfg.Log, failed: make(chan struct{}), conns: rate.NewLimiter(connLines, connLinesAtOnce)}
+	// Only now, so that a scout still announces JetStream: servers without a leader would take one that does not for
+	// a permanent non-voter, and lower their quorum.
+	opts.JetStream = !scout
+	log := &serverLog{log: c.Log, failed: make(chan struct{}), conns: rate.NewLimiter(connLines, connLinesAtOnce)}
 	ns.SetLoggerV2(log, false, false, false)
 	s := &Server{ns: ns, log: log, secret: opts.Users[0].Password, scheme: "nats://", systemSecret: systemSecret}
 	if opts.TLSConfig != nil {
@@ -135,10 +156,10 @@ func StartServer(ctx context.Context, cfg ServerConfig) (*Server, error) {
 	case <-log.failed:
 	case <-ctx.Done():
 	}
-	if err := errors.Join(log.failure(), ctx.Err()); err != nil || !ns.Running() || ns.JetStreamConfig() == nil {
+	if err := errors.Join(log.failure(), ctx.Err()); err != nil || !ns.Running() || !scout && ns.JetStreamConfig() == nil {
 		s.Shutdown()
 		<-ready
-		return nil, cfg.explain(err)
+		return nil, c.explain(err)
 	}
 	return s, nil
 }

@@ -70,12 +70,18 @@ func (l *LogServers) List(ctx context.Context) ([]*model.LogServer, error) {
 	for _, id := range l.Nodes() {
 		names[broker.ServerID(id)] = id
 	}
+	behind, err := l.Server.Behind(ctx)
+	if err != nil {
+		return nil, err
+	}
 	current, list := l.byStream(ctx), make([]*model.LogServer, len(members))
 	for i, m := range members {
 		list[i] = &model.LogServer{ID: cmp.Or(m.Name, names[m.ID], m.ID), Online: m.Online}
-		if current != nil || !m.Online {
+		if !m.Online || slices.Contains(behind, m.ID) {
+			list[i].Current = new(false)
+		} else if current != nil {
 			lacks := func(ids []string) bool { return !slices.Contains(ids, m.ID) }
-			list[i].Current = new(m.Online && !slices.ContainsFunc(current, lacks))
+			list[i].Current = new(!slices.ContainsFunc(current, lacks))
 		}
 	}
 	slices.SortFunc(list, func(a, b *model.LogServer) int { return cmp.Compare(a.ID, b.ID) })

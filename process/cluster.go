@@ -27,7 +27,7 @@ func logFiles(s config.StreamSection) error {
 
 // clusterServer is how the embedded server joins the others.
 func clusterServer(k config.ClusterSection) *broker.ClusterConfig {
-	cluster := &broker.ClusterConfig{Name: k.Name, Listen: k.Listen}
+	cluster := &broker.ClusterConfig{Name: k.Name, Listen: k.Listen, Join: broker.JoinWhenSafe}
 	for _, route := range k.Routes {
 		if !strings.Contains(route, "://") {
 			route = "nats-route://" + route

@@ -82,6 +82,11 @@ func Restore(ctx context.Context, cfg config.Config, plan *backup.Plan, file io.
 }
 
 func (m *machine) restore(ctx context.Context, plan *backup.Plan, file io.Reader, waiting func(string)) (done broker.Restoration, err error) {
+	if plan == nil {
+		waiting("for the server that has the file")
+	} else if m.Config.Clustered() {
+		waiting("for `tenure backup restore --join` on the other servers")
+	}
 	conn, err := m.connectOffline(ctx, !m.Config.Clustered())
 	if err != nil {
 		return done, err
@@ -100,11 +105,7 @@ func (m *machine) restore(ctx context.Context, plan *backup.Plan, file io.Reader
 	defer stop()
 	defer func() { err = cmp.Or(context.Cause(ctx), err) }()
 	if plan == nil {
-		waiting("for the server that has the file")
 		return to.Join(ctx)
-	}
-	if cfg.Servers > 0 {
-		waiting("for `tenure backup restore --join` on the other servers")
 	}
 	if err := to.Begin(ctx); err != nil {
 		return done, err
@@ -145,6 +146,9 @@ func (m *machine) connectOffline(ctx context.Context, noSync bool) (_ *broker.Co
 	if m.embedded() {
 		cfg := m.serverConfig()
 		cfg.Listen, cfg.NoSync = "", noSync
+		if cfg.Cluster != nil { // only a restore opens a cluster offline
+			cfg.Cluster.Join = broker.JoinToRestore
+		}
 		if m.server, err = broker.StartServer(ctx, cfg); err != nil {
 			return nil, err
 		}
