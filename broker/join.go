@@ -91,7 +91,10 @@ func (v survey) having(stream string, last uint64) (names []string) {
 
 // mayRestore refuses if a server has the log of a fleet, and not just what an unfinished restore left.
 func (v survey) mayRestore(fleet string) error {
-	names := slices.DeleteFunc(v.having(fleet, 1), func(name string) bool { return v[name].streams[fleet].format == formatRestoring })
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(v)), func(name string) bool {
+		c, has := v[name].streams[fleet]
+		return !has || c.format == formatRestoring
+	})
 	if len(names) == 0 {
 		return nil
 	}
