@@ -54,6 +54,7 @@ type ConnectConfig struct {
 // nothing arrives late without its sender knowing (design §2).
 type Conn struct {
 	nc     *nats.Conn
+	server *Server       // nil unless it is in this process
 	closed chan struct{} // closed by the client when it has given up everything
 
 	wakes   *wakes
@@ -68,7 +69,7 @@ type Conn struct {
 
 // Connect opens a connection, trying until ctx ends.
 func Connect(ctx context.Context, cfg ConnectConfig) (*Conn, error) {
-	c := &Conn{closed: make(chan struct{}), wakes: newWakes(), watchers: map[chan struct{}]struct{}{}}
+	c := &Conn{server: cfg.Server, closed: make(chan struct{}), wakes: newWakes(), watchers: map[chan struct{}]struct{}{}}
 	urls, opts, err := c.options(cfg)
 	if err != nil {
 		return nil, err

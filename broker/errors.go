@@ -118,6 +118,8 @@ const (
 var errAccountFull = fmt.Errorf("%w: the log has no room: the NATS account is full; raise its max_file and reload the server, and the nodes go on by themselves (code %d)",
 	events.ErrBusy, codeAccountFull)
 
+var errLogFull = fmt.Errorf("%w: the log has no room: %s (code %d)", events.ErrBusy, storeStoppedDo, codeInsufficient)
+
 // apiError is the error part of every JetStream answer.
 type apiError struct {
 	Code        int    `json:"code"`
@@ -153,7 +155,7 @@ func writeError(e *apiError, check *events.Check) error {
 	case codeAccountFull:
 		return errAccountFull
 	case codeInsufficient:
-		return fmt.Errorf("%w: the log has no room: %s (code %d)", events.ErrBusy, storeStoppedDo, e.ErrCode)
+		return errLogFull
 	}
 	return &RefusedError{Code: e.ErrCode, Why: e.Description}
 }

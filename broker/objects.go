@@ -38,7 +38,7 @@ type StoredObject struct {
 // ObjectsOf returns the objects of the store's fleet, over the store's connection.
 func ObjectsOf(store Store) Objects { return store.objects() }
 
-// jsObjects is a NATS object store. nats.go writes it. Reads go to the stream's leader instead, because nats.go asks
+// jsObjects is a NATS object store. Reads go to the stream's leader, because nats.go asks
 // any replica, where a new object looks lost, and waits for missing chunks until its deadline.
 type jsObjects struct {
 	bucket string
@@ -54,32 +54,6 @@ func (o jsObjects) chunks(upload string) string { return "$O." + o.bucket + ".C.
 
 func (o jsObjects) meta(name string) string {
 	return "$O." + o.bucket + ".M." + base64.URLEncoding.EncodeToString([]byte(name))
-}
-
-func (o jsObjects) Put(ctx context.Context, name string, data []byte) error {
-	js, err := jetstream.New(o.stream.js.conn.nc)
-	if err != nil {
-		return err
-	}
-	var bucket jetstream.ObjectStore
-	err = o.stream.js.retry(ctx, o.stream.name, func(ctx context.Context) (err error) {
-		if bucket, err = js.ObjectStore(ctx, o.bucket); errors.Is(err, jetstream.ErrBucketNotFound) {
-			bucket, err = js.CreateObjectStore(ctx, jetstream.ObjectStoreConfig{Bucket: o.bucket, Replicas: o.stream.js.replicas})
-		}
-		if err == nil { // a new bucket answers reads a moment later, and Put begins with one
-			if _, err = bucket.GetInfo(ctx, name); errors.Is(err, jetstream.ErrObjectNotFound) {
-				return nil
-			}
-		}
-		return err
-	})
-	if err == nil {
-		_, err = bucket.PutBytes(ctx, name, data)
-	}
-	if err != nil {
-		return fmt.Errorf("%w: upload to bucket %s: %w", events.ErrUnavailable, o.bucket, err)
-	}
-	return nil
 }
 
 // absent reports whether a read failed because there is no bucket.

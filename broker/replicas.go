@@ -19,7 +19,7 @@ const (
 )
 
 // CurrentReplicas returns the ServerIDs of the servers that keep up with a replicated stream, as its leader sees them.
-// The stream "FILES" is the estate's bucket, for which it returns events.ErrNotFound until a file has been stored.
+// The stream "FILES" is the estate's bucket, for which it returns events.ErrNotFound until that exists.
 func (j *JetStream) CurrentReplicas(ctx context.Context, st events.Stream) ([]string, error) {
 	var info struct{ Cluster server.ClusterInfo }
 	name, bucket := j.Subjects().StreamName(st), j.objects().(jsObjects)

@@ -96,7 +96,8 @@ func (w *worker) stop() {
 
 // run returns when ctx ends or the company drops its estate.
 func (r *replica) run(ctx context.Context) {
-	var waker worker
+	var waker, bucket worker
+	bucket.ensure(ctx, r.createBucket)
 	waker.ensure(ctx, r.wakeOwners)
 	tick := time.NewTicker(min(r.Sweep, r.Heartbeat, r.StallAfter/2))
 	defer tick.Stop()
@@ -116,6 +117,7 @@ func (r *replica) run(ctx context.Context) {
 		}
 	}
 	waker.stop()
+	bucket.stop()
 	r.baseline.stop()
 	r.indexer.stop()
 	r.follower.stop()

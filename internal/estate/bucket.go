@@ -1,0 +1,27 @@
+package estate
+
+import (
+	"context"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+)
+
+// createBucket creates the bucket for files as soon as the company has an estate, while all servers are likely to run.
+// It returns once the bucket exists, or ctx ends.
+func (s *Service) createBucket(ctx context.Context) {
+	var warned time.Time
+	for {
+		err := broker.CreateBucket(ctx, s.Store)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		if time.Since(warned) >= alarmInterval {
+			warned = time.Now()
+			s.Log.Warn("estate_bucket_unavailable", "err", err, "do", "start all servers of the event log; until then, files cannot be stored")
+		}
+		if !sleep(ctx, s.Heartbeat) {
+			return
+		}
+	}
+}
