@@ -57,7 +57,10 @@ func (q queryResolver) ExplainPlacement(ctx context.Context, handle string, with
 		v.RosterKnown = false
 		x = placement.Explain(v, handle)
 	}
-	if x.Verdict == placement.SeatFree && seat.Ended != nil && seat.Ended.End == projections.EndFenced {
+	switch fenced := seat.Ended != nil && seat.Ended.End == projections.EndFenced; {
+	case fenced && seat.Ended.By == events.RestoreActor: // whatever the verdict: the nodes wait for their presences, too
+		x.Why += "; it was held when the restored backup was taken, so it waits for that lease to lapse, about " + q.deps.LeaseTTL.String() + " from the nodes' start"
+	case fenced && x.Verdict == placement.SeatFree:
 		// Placement knows no holder, and the lease may not be free yet (L6).
 		x.Why += "; its last tenure was fenced, so a node can take it once the old holder has given it back or the lease has lapsed"
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/internal/backup"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/refusal"
@@ -119,12 +120,15 @@ func (m *machine) refuseUnfinished(context.Context) error {
 	return nil
 }
 
-// adoptRestore discards the node's copies of the log if they are from before a restore.
-func (m *machine) adoptRestore(context.Context) error {
+// adoptRestore discards the node's copies of the log if they are from before a restore, and says if seats wait because of it.
+func (m *machine) adoptRestore(ctx context.Context) error {
 	if m.restoring() {
 		if err := m.clearRestoring(); err != nil {
 			return err
 		}
+	}
+	if wait, _ := backup.SeatsWait(ctx, m.Store); wait { // only a notice: the node starts without it
+		m.Log.Info("restored_seats_waiting", "wait", m.Store.LeaseTTL(), "do", "nothing: seats start once the leases that were held at the backup have lapsed")
 	}
 	r := broker.RestorationOf(m.Store)
 	if known, _ := os.ReadFile(m.inDataDir(restoredFile)); r.ID == "" || r.ID == string(known) {

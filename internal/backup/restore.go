@@ -23,8 +23,6 @@ import (
 // MaxEpochFloor leaves epochs room to rise and still be exact as JSON numbers.
 const MaxEpochFloor = 1 << 52
 
-const restoreActor = "restore"
-
 // Target is an empty broker. *broker.Restorer and *broker.Memory implement it.
 type Target interface {
 	broker.Store
@@ -55,7 +53,7 @@ func (f *File) Plan(prefix, reason string, minFloor uint64, now time.Time) (*Pla
 	return &Plan{
 		Restoration: broker.Restoration{ID: rand.Text(), TakenAt: takenAt, EpochFloor: max(uint64(now.UnixMilli()), f.highest+1, minFloor)},
 		file:        f, now: now.UTC(),
-		meta: events.Meta{Source: restoreActor + ":00000000", Actor: restoreActor, Reason: reason},
+		meta: events.Meta{Source: events.RestoreActor + ":00000000", Actor: events.RestoreActor, Reason: reason},
 	}, nil
 }
 
@@ -135,7 +133,7 @@ func (p *Plan) closeTenures(fleet audit.StreamHeader, add func(events.Message) e
 	byName := func(a, b events.Lease) int { return strings.Compare(a.String(), b.String()) }
 	for _, lease := range slices.SortedFunc(maps.Keys(p.file.leases), byName) {
 		if l := p.file.leases[lease]; l.Status == aggregates.LeaseHeld {
-			added = append(added, events.LeaseFenced{Lease: lease, Epoch: l.Epoch, Owner: l.Owner, Reason: p.meta.Reason, By: restoreActor})
+			added = append(added, events.LeaseFenced{Lease: lease, Epoch: l.Epoch, Owner: l.Owner, Reason: p.meta.Reason, By: events.RestoreActor})
 		}
 	}
 	for _, e := range added {

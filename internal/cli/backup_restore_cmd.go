@@ -92,6 +92,7 @@ func (c *cli) restore(cmd *cobra.Command, r *restoreFlags) error {
 	}
 	if r.dryRun {
 		fmt.Fprintln(cmd.ErrOrStderr(), "dry run: nothing was restored")
+		noteWait(cmd.ErrOrStderr(), plan, cfg)
 		return c.printRestore(cmd, plan.TakenAt, plan.EpochFloor)
 	}
 	if err := c.confirm(cmd, &r.act, "are all nodes of the old fleet stopped"); err != nil {
@@ -156,7 +157,16 @@ func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Pla
 	if dir, err := filepath.Abs(cfg.DataDir); err == nil && cfg.Stream.Type == config.StreamEmbedded {
 		fmt.Fprintln(stderr, "restored into", plain.Text(dir))
 	}
+	if plan != nil {
+		noteWait(stderr, plan, cfg)
+	}
 	return c.printRestore(cmd, done.TakenAt, done.EpochFloor)
+}
+
+func noteWait(w io.Writer, plan *backup.Plan, cfg config.Config) {
+	if wait := plan.Wait(cfg.TTL()); wait > 0 {
+		fmt.Fprintf(w, "note: once the nodes are started, seats wait about %v for the leases that were held at the backup to lapse; mail is accepted meanwhile\n", wait)
+	}
 }
 
 func (c *cli) printRestore(cmd *cobra.Command, takenAt time.Time, floor uint64) error {
