@@ -35,6 +35,7 @@ type Start struct {
 	Company *roster.Document // nil: the company that the log has
 	Version string           // of this program, for logs and metrics
 	Stderr  io.Writer        // gets the log, if the configuration says so
+	Warned  bool             // the user has seen the company's warnings, so the node does not log them
 
 	// Stay, unless nil, is called once the seats are given back. The node serves the log and
 	// its API until Stay returns.
@@ -68,6 +69,7 @@ func Run(ctx context.Context, s Start) error {
 		return err
 	}
 	log.Info("node_started", "node", cfg.Node.ID, "owner", string(n.self), "api", n.API.URL(), "data_dir", cfg.DataDir, "version", s.Version)
+	n.warnOfRisks(s.Warned)
 	if logFile != nil {
 		m.renew = append(m.renew, func() { reopenLogFile(logFile, log) })
 	}

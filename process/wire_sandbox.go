@@ -24,7 +24,7 @@ const (
 // wireSandboxes runs the sandboxes of jobs, and the duty that polls them.
 func (n *Node) wireSandboxes() module {
 	reader := jobhost.Reader{Store: n.Store}
-	cfg := sandbox.LocalConfig{Secrets: n.Secrets.Get, Hidden: n.hidden, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
+	cfg := sandbox.LocalConfig{Secrets: n.Secrets.Get, Hidden: n.hidden, Frozen: n.frozen, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
 	if n.SeatsDir != "" {
 		cfg.Dir, cfg.DataDir = filepath.Join(n.SeatsDir, sandboxesDir), filepath.Dir(n.SeatsDir)
 	}
