@@ -18,6 +18,7 @@ import (
 
 const (
 	sessionHeader = "Mcp-Session-Id"
+	versionHeader = "Mcp-Protocol-Version"
 	eventStream   = "text/event-stream"
 	maxErrorBody  = 64 << 10
 )
@@ -47,7 +48,7 @@ func (t *streamable) roundTrip(ctx context.Context, request message) (message, e
 	defer hangUp()
 	response, err := t.post(ctx, request)
 	if err != nil {
-		if refused, ok := errors.AsType[*RefusedError](err); ok && t.forgotten(ctx, refused.Status) {
+		if refused, ok := errors.AsType[*RefusedError](err); ok && request.Method != methodDiscover && t.forgotten(ctx, refused.Status) {
 			t.session.lost.Store(true)
 			refused.Retry = true
 		}
@@ -75,14 +76,16 @@ func (t *streamable) roundTrip(ctx context.Context, request message) (message, e
 
 // forgotten reports whether a refusal with this status means that the server no longer knows the session. The protocol
 // prescribes 404. Many servers answer 400, as they do to bad arguments; a harmless request tells the two apart.
+// A server without sessions answers so once it has gone back to a revision that has them.
 func (t *streamable) forgotten(ctx context.Context, status int) bool {
-	if t.id.Load() == nil {
+	if t.id.Load() == nil && !t.session.sessionless.Load() {
 		return false
 	}
 	if status != http.StatusBadRequest {
 		return status == http.StatusNotFound
 	}
-	refused, ok := errors.AsType[*RefusedError](t.send(ctx, t.session.request(methodProbe, struct{}{})))
+	probe, _ := t.session.request(methodProbe, struct{}{}) // an empty object always encodes
+	refused, ok := errors.AsType[*RefusedError](t.send(ctx, probe))
 	return ok && refused.Status == status
 }
 
@@ -102,6 +105,9 @@ func readJSON(id string, body io.Reader) (message, error) {
 }
 
 func (t *streamable) send(ctx context.Context, m message) error {
+	if m.ID == nil && t.session.sessionless.Load() { // hanging up cancels a request, and ids are not unique among clients
+		return nil
+	}
 	response, err := t.post(ctx, m)
 	if err != nil {
 		return err
@@ -115,11 +121,22 @@ func (t *streamable) post(ctx context.Context, m message) (*http.Response, error
 	if err != nil {
 		return nil, err
 	}
-	response, err := t.do(ctx, http.MethodPost, body, http.Header{"Content-Type": {"application/json"}, "Accept": {"application/json, " + eventStream}})
+	header, sessionless := http.Header{"Content-Type": {"application/json"}, "Accept": {"application/json, " + eventStream}}, t.session.sessionless.Load()
+	if sessionless {
+		mirror(ctx, header, m)
+	}
+	response, err := t.do(ctx, http.MethodPost, body, header)
 	if err != nil || response.StatusCode/100 == 2 {
 		return response, err
 	}
 	defer response.Body.Close()
+	if sessionless && (response.StatusCode == http.StatusBadRequest || response.StatusCode == http.StatusNotFound) {
+		body, _ := io.ReadAll(io.LimitReader(response.Body, maxErrorBody)) // the status alone will do
+		if answer := answeredWith(m, body); answer != nil {
+			return nil, answer
+		}
+		response.Body = io.NopCloser(bytes.NewReader(body))
+	}
 	err = t.statusError(response)
 	// A redirect such as 303 turns the request into a GET, whose status says nothing about the POST.
 	if status := response.StatusCode; refuses(status) && response.Request.Method == http.MethodPost {
@@ -167,7 +184,11 @@ func (t *streamable) do(ctx context.Context, method string, body []byte, header 
 		r.Header.Set(sessionHeader, id)
 	}
 	if version, ok := t.version.Load().(string); ok {
-		r.Header.Set("Mcp-Protocol-Version", version)
+		r.Header.Set(versionHeader, version)
+	}
+	if t.session.sessionless.Load() {
+		r.Header.Del(sessionHeader)
+		r.Header.Set(versionHeader, sessionlessVersion)
 	}
 	response, err := (&http.Client{Transport: t.Endpoint}).Do(r)
 	return response, simplify(err)

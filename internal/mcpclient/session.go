@@ -24,10 +24,13 @@ const (
 	// MaxMessage is the size of the largest message that is read, in bytes.
 	MaxMessage = 8 << 20
 
-	protocolVersion = "2025-11-25" // the newest that begins with a handshake, which every server knows
+	protocolVersion = "2025-11-25"    // the newest that begins with a handshake, which most servers know
+	discoverTimeout = 5 * time.Second // older servers may ignore that request, and why they refused matters more
 	notifyTimeout   = 2 * time.Second
 	maxNotifying    = 32 // one-way messages in flight; more are dropped
 )
+
+var clientInfo = map[string]string{"name": "tenure", "version": "1"}
 
 // transport carries the messages of one session.
 type transport interface {
@@ -56,6 +59,7 @@ type Session struct {
 	toolsChanged func()
 	lastID       atomic.Int64
 	lost         atomic.Bool
+	sessionless  atomic.Bool // the handshake was refused
 
 	mu        sync.Mutex // orders the start of one-way messages with Close
 	closed    bool
@@ -73,13 +77,16 @@ func (s *Session) initialize(ctx context.Context) (*Session, error) {
 	result, err := s.Call(ctx, methodInitialize, map[string]any{
 		"protocolVersion": protocolVersion,
 		"capabilities":    struct{}{},
-		"clientInfo":      map[string]string{"name": "tenure", "version": "1"},
+		"clientInfo":      clientInfo,
 	})
 	if err == nil && (json.Unmarshal(result, &s.Info) != nil || s.Info.ProtocolVersion == "") {
 		err = errors.New("its reply to initialize is not that of an MCP server")
 	}
 	if err == nil {
 		err = s.transport.send(ctx, message{Method: "notifications/initialized", Params: struct{}{}})
+	}
+	if handshakeRefused(err) {
+		err = s.discover(ctx, err)
 	}
 	if err != nil {
 		s.Close(ctx)
@@ -93,11 +100,16 @@ func (s *Session) Call(ctx context.Context, method string, params any) (json.Raw
 	if ctx.Err() != nil {
 		return nil, &RefusedError{Err: context.Cause(ctx)}
 	}
-	request := s.request(method, params)
+	request, err := s.request(method, params)
+	if err != nil {
+		return nil, &RefusedError{Err: err}
+	}
 	response, err := s.transport.roundTrip(ctx, request)
 	switch {
 	case err == nil && response.Error != nil:
 		return nil, response.Error
+	case err == nil && s.sessionless.Load():
+		return complete(response.Result)
 	case err == nil:
 		return response.Result, nil
 	case ctx.Err() == nil || errors.As(err, new(*RefusedError)):
@@ -108,8 +120,11 @@ func (s *Session) Call(ctx context.Context, method string, params any) (json.Raw
 	return nil, context.Cause(ctx)
 }
 
-func (s *Session) request(method string, params any) message {
-	return message{ID: fmt.Append(nil, s.lastID.Add(1)), Method: method, Params: params}
+func (s *Session) request(method string, params any) (m message, err error) {
+	if s.sessionless.Load() {
+		params, err = withMeta(params)
+	}
+	return message{ID: fmt.Append(nil, s.lastID.Add(1)), Method: method, Params: params}, err
 }
 
 // Responds reports whether the server answers a request before ctx ends, if only to refuse it.
