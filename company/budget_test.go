@@ -50,3 +50,12 @@ func TestDollarCapsNeedPrices(t *testing.T) {
 		}
 	}
 }
+
+func TestPriceOfCacheWrites(t *testing.T) {
+	for key, want := range map[string]float64{"": 2.5, ", cache_write: 4": 4, ", cache_write: 0": 0} {
+		c, err := company.Parse("c.yaml", []byte("company: {name: Acme}\nroles:\n  - {handle: a, runner: {exec: [sh]}, price: {input: 2, output: 10"+key+"}}"))
+		if err != nil || c.Roles[0].Price.Written != want {
+			t.Errorf("%q: got %+v, %v; want %v", key, c.Roles, err, want)
+		}
+	}
+}

@@ -52,6 +52,17 @@ func (f *failure) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
+// How providers say that the account cannot pay. A message counts only by its beginning, for it may quote the mail.
+var (
+	creditKind    = regexp.MustCompile(`insufficient_quota|billing_error|billing_hard_limit`)
+	creditMessage = regexp.MustCompile(`^(Your credit balance is too low|You have reached your specified (workspace )?API usage limits)`)
+)
+
+// outOfCredit reports whether every request fails until somebody pays, which is no fault of this one.
+func (f failure) outOfCredit() bool {
+	return f.Code == http.StatusPaymentRequired || creditKind.MatchString(f.Kind) || creditMessage.MatchString(f.Message)
+}
+
 // failureIn reads the body of an error response. Gemini wraps it in a list, and vLLM and others omit the key "error".
 func failureIn(body []byte) failure {
 	var list []json.RawMessage
@@ -115,11 +126,11 @@ func (e *Endpoint) refused(f failure, after time.Duration) error {
 	}
 	err := fmt.Errorf("%s answers %s", e.where(), what)
 	tooLarge := f.Code == http.StatusRequestEntityTooLarge || contextLength.MatchString(f.Kind+" "+f.Message)
-	limited := f.Code == http.StatusTooManyRequests || strings.Contains(f.Kind, "rate_limit")
+	limited := f.Code == http.StatusTooManyRequests || strings.Contains(f.Kind, "rate_limit") || f.outOfCredit()
 	if limited { // OpenAI's words for a request that alone exceeds the tokens per minute: no wait helps
 		tooLarge = strings.HasPrefix(f.Message, "Request too large")
 	}
-	if tooLarge || slices.Contains([]int{http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity}, f.Code) {
+	if tooLarge || !f.outOfCredit() && slices.Contains([]int{http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity}, f.Code) {
 		return &refusedError{err, tooLarge}
 	}
 	refused := f.Code >= 400 && f.Code < 500 && f.Code != http.StatusRequestTimeout && !limited

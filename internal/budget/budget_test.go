@@ -132,3 +132,24 @@ func TestEncodingKeepsTheWholeLedger(t *testing.T) {
 		}
 	})
 }
+
+// TestCacheWrites: they are part of the input, so they change its price, and neither its count nor a stated cost.
+func TestCacheWrites(t *testing.T) {
+	for _, c := range []struct {
+		report  budget.Report
+		earlier events.Usage // of its session
+		want    int64
+	}{
+		{budget.Report{Input: 100, Cached: 50, Written: 20}, events.Usage{}, 30*2 + 50 + 20*3},
+		{budget.Report{Input: 100, Cached: 50, Written: 900}, events.Usage{}, 50 + 50*3},
+		{budget.Report{Input: 100, Written: -5}, events.Usage{}, 200},
+		{budget.Report{Input: 100, Written: 20, USD: 1, Priced: true}, events.Usage{}, 1e6},
+		{budget.Report{Input: 300, Written: 60}, events.Usage{Input: 200}, 80*2 + 20*3},
+	} {
+		tally := budget.Tally{Price: &budget.Price{Input: 2, Cached: 1, Written: 3}}
+		tally.Set(c.report.Since(c.earlier, true))
+		if got := tally.Total(); got.MicroUSD != c.want || got.Input != 100 {
+			t.Errorf("%+v: got %+v, want 100 tokens for %d", c.report, got, c.want)
+		}
+	}
+}

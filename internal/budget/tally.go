@@ -13,13 +13,17 @@ import (
 )
 
 // Price is in dollars per million tokens, which is microdollars per token.
-type Price struct{ Input, Cached, Output float64 }
+type Price struct{ Input, Cached, Output, Written float64 }
+
+// WriteSurcharge is what Anthropic and OpenAI ask for a write to the prompt cache, as a multiple of the input price.
+const WriteSurcharge = 1.25
 
 // Report is usage as a model, an agent or a program states it.
 type Report struct {
 	Input, Cached, Output int64 // Input includes Cached
 	USD                   float64
-	Priced                bool // USD was stated
+	Priced                bool  // USD was stated
+	Written               int64 // of the input that was not cached, what went into the cache; it affects only the cost
 }
 
 // maxFigure bounds each figure of a report; more is taken for a mistake.
@@ -30,6 +34,9 @@ func (r Report) Plausible() bool {
 	return min(r.Cached, r.Output) >= 0 && r.Cached <= r.Input && max(r.Input, r.Output) <= maxFigure && r.USD >= 0 && r.USD <= maxFigure
 }
 
+// written bounds Written, so that a wrong figure does not void the others.
+func (r Report) written() int64 { return max(0, min(r.Written, r.Input-r.Cached)) }
+
 // Usage returns the figures as they are stored.
 func (r Report) Usage() events.Usage {
 	return events.Usage{Input: r.Input, Cached: r.Cached, Output: r.Output, MicroUSD: rounded(r.USD * 1e6)}
@@ -38,9 +45,15 @@ func (r Report) Usage() events.Usage {
 // Since returns what an agent's totals add to the earlier ones of its session. Totals that have shrunk, or that have
 // not grown although the agent worked, do not include the earlier ones.
 func (r Report) Since(earlier events.Usage, worked bool) Report {
-	more := Report{r.Input - earlier.Input, r.Cached - earlier.Cached, r.Output - earlier.Output, max(0, r.USD-USD.Float(earlier.MicroUSD)), r.Priced}
+	more := Report{
+		Input: r.Input - earlier.Input, Cached: r.Cached - earlier.Cached, Output: r.Output - earlier.Output,
+		USD: max(0, r.USD-USD.Float(earlier.MicroUSD)), Priced: r.Priced,
+	}
 	if !more.Plausible() || worked && more.Input == 0 {
 		return r
+	}
+	if fresh := r.Input - r.Cached; fresh > 0 { // earlier writes are not stored, so they are taken to be spread evenly
+		more.Written = r.written() * min(more.Input-more.Cached, fresh) / fresh
 	}
 	return more
 }
@@ -89,7 +102,7 @@ func (t *Tally) Add(r Report) {
 	case r.Priced:
 		t.cost += r.USD * 1e6
 	case p != nil:
-		t.cost += float64(r.Input-r.Cached)*p.Input + float64(r.Cached)*p.Cached + float64(r.Output)*p.Output
+		t.cost += float64(r.Input-r.Cached-r.written())*p.Input + float64(r.written())*p.Written + float64(r.Cached)*p.Cached + float64(r.Output)*p.Output
 	default:
 		t.used.Unpriced += r.Input + r.Output
 	}

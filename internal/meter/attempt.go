@@ -165,7 +165,11 @@ func (a *Attempt) Answered(u *openai.TokenUsage) {
 		return
 	}
 	a.change(func() {
-		if r := (budget.Report{Input: u.Input, Cached: u.Cached, Output: u.Output}); u.Reported && r.Plausible() {
+		r := budget.Report{Input: u.Input, Cached: u.Cached, Output: u.Output, Written: u.Written}
+		if stated := (budget.Report{USD: u.USD}); u.USD > 0 && stated.Plausible() { // proxies state 0 for models that they do not know
+			r.USD, r.Priced = u.USD, true
+		}
+		if u.Reported && r.Plausible() {
 			a.tally.Add(r)
 			a.final = true
 		} else {
@@ -173,6 +177,9 @@ func (a *Attempt) Answered(u *openai.TokenUsage) {
 		}
 	})
 }
+
+// Unreported notes that the attempt uses more than its figures will say.
+func (a *Attempt) Unreported() { a.change(func() { a.gap = true }) }
 
 // Provisional charges an increment that an agent's totals will replace.
 func (a *Attempt) Provisional(r budget.Report) {

@@ -105,6 +105,9 @@ func TestWhatAttemptsCount(t *testing.T) {
 	}{
 		"no figures":         {attempts{func(*meter.Attempt) {}}, events.Usage{Unreported: 1}},
 		"a rejected request": {attempts{func(a *meter.Attempt) { a.Answered(nil); a.Answered(answer) }}, events.Usage{Input: 9, Output: 1, Unpriced: 10}},
+		"a stated cost":      {attempts{func(a *meter.Attempt) { a.Answered(&openai.TokenUsage{Reported: true, Input: 9, USD: 0.5}) }}, events.Usage{Input: 9, MicroUSD: 5e5}},
+		"an absurd cost":     {attempts{func(a *meter.Attempt) { a.Answered(&openai.TokenUsage{Reported: true, Input: 9, USD: 1e30}) }}, events.Usage{Input: 9, Unpriced: 9}},
+		"a sub-agent":        {attempts{func(a *meter.Attempt) { a.Unreported(); a.Totals("", some, true) }}, events.Usage{Input: 10, MicroUSD: 1e6, Unreported: 1}},
 		"bad figures": {attempts{
 			func(a *meter.Attempt) { a.Answered(&openai.TokenUsage{}); a.Answered(answer) },
 			func(a *meter.Attempt) { a.Answered(&openai.TokenUsage{Reported: true, Input: -5}) },
