@@ -44,13 +44,14 @@ func (r *Role) readSpending(fields strictyaml.Map) {
 	}
 }
 
-// checkBudgets reports caps that could never bind. roles is where c.Roles were read.
+// checkBudgets reports caps that could never bind, and agents' settings that have no effect. roles is where c.Roles were read.
 func (c *Company) checkBudgets(roles strictyaml.Place) {
 	if len(c.Roles) == 0 {
 		return
 	}
 	places, _ := roles.List(maxRoles)
 	for i, r := range c.Roles {
+		r.warnAgent(places[i])
 		covers := func(u budget.Unit) bool {
 			return slices.ContainsFunc(slices.Concat(c.Budget, r.Budget), func(c budget.Cap) bool { return c.Unit == u })
 		}
@@ -86,7 +87,7 @@ func readBudget(n strictyaml.Place) (caps []budget.Cap) {
 
 func readPrice(n strictyaml.Place) *budget.Price {
 	var p budget.Price
-	fields, ok := n.Fields("input", "cached", "output")
+	fields, ok := n.Fields("input", "cached", "cache_write", "output")
 	if !ok {
 		return &p
 	}
@@ -96,7 +97,10 @@ func readPrice(n strictyaml.Place) *budget.Price {
 	if n, ok := fields.Require("output", "write the dollars per million output tokens"); ok {
 		p.Output = readAmount(n, true)
 	}
-	p.Cached = p.Input
+	p.Cached, p.Written = p.Input, p.Input*budget.WriteSurcharge
+	if n, ok := fields.Get("cache_write"); ok {
+		p.Written = readAmount(n, true)
+	}
 	if n, ok := fields.Get("cached"); ok {
 		p.Cached = readAmount(n, true)
 	}

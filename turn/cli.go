@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -48,9 +49,11 @@ type CLIKind struct {
 	// Plain: the lines together are what it says, and not the last alone.
 	Plain bool
 
-	event         func(line []byte) agentEvent // nil: it reports no usage
-	interruptible bool                         // on SIGINT it stops and reports its totals
-	dollarFlag    string                       // limits what one run spends
+	event         func(line []byte) agentEvent                        // nil: it reports no usage
+	interruptible bool                                                // on SIGINT it stops and reports its totals
+	dollarFlag    string                                              // limits what one run spends
+	defaults      []string                                            // variables that a role's env overrides, unlike those of Env
+	forSeat       func(k CLIKind, args []string, scoped bool) CLIKind // see ForSeat; it may change args
 }
 
 // maxPlain is how much of a plain output is kept, in bytes: its end, where the answer is.
@@ -195,7 +198,7 @@ func (c CLI) Run(ctx context.Context, req Request, calls Calls) (reply Reply, er
 	if err := proc.AwaitStart(ctx); err != nil && ctx.Err() == nil {
 		return Reply{}, errors.Join(&StartError{c.String(), err}, endProgram(ctx, proc, farewellTerminate))
 	}
-	said, failed := c.listen(ctx, proc, append([]byte(c.Task+"\n\n"), first...), r)
+	said, failed := c.listen(ctx, proc, append([]byte(c.Task+"\n\n"), withoutMentions(first)...), r)
 	how := farewellPolite
 	if ctx.Err() != nil {
 		how = farewellTerminate
@@ -208,6 +211,12 @@ func (c CLI) Run(ctx context.Context, req Request, calls Calls) (reply Reply, er
 	reply, err = c.outcome(ctx, r, open.Listed(), strings.TrimRight(said, "\n"), failed, Trace{Program: c.String(), Stderr: proc.LastWords()}, proc.Exit())
 	reply, err = usage.explain(reply, err, r.wrote)
 	return reply, errors.Join(err, alive)
+}
+
+// withoutMentions escapes each @ of a turn line, which leaves its value as JSON unchanged. Claude Code and others replace
+// @path in their input with that file, before any permission is checked, and the line has strangers' words.
+func withoutMentions(line []byte) []byte {
+	return bytes.ReplaceAll(line, []byte("@"), []byte(`\u0040`))
 }
 
 // named has the error of a start name the agent alone: its arguments are ours.
@@ -232,7 +241,7 @@ func (c CLI) prepare(token string) (Exec, error) {
 	}
 	direct := strings.TrimPrefix(cmp.Or(os.Getenv("NO_PROXY"), os.Getenv("no_proxy"))+",127.0.0.1", ",") // the gateway is on this machine
 	e.Program, e.token = fill(c.Kind.Program), strings.NewReplacer(token, "[token]").Replace
-	e.env.Vars = slices.Concat(e.env.Vars, fill(c.Kind.Env), []string{"NO_PROXY=" + direct, "no_proxy=" + direct})
+	e.env.Vars = slices.Concat(c.Kind.defaults, e.env.Vars, fill(c.Kind.Env), []string{"NO_PROXY=" + direct, "no_proxy=" + direct})
 	if c.Kind.Config == nil {
 		return e, nil
 	}

@@ -21,6 +21,8 @@ type agentEvent struct {
 	tools       []string       // that the agent is about to use
 	denied      []string       // tools that it was not permitted to use
 	limited     bool           // a rate or usage limit is reached
+	unpaid      bool           // the account is out of credit; the result that follows does not say so
+	unreported  bool           // it has started work whose usage it does not report
 	resets      time.Time      // when, if the line says so
 	text        string         // that the agent itself says
 	finished    bool           // its last message ended the turn
@@ -30,6 +32,7 @@ type agentEvent struct {
 func claudeEvent(line []byte) (e agentEvent) {
 	var l struct {
 		Type, Subtype, Result string
+		Error                 any
 		Session               string `json:"session_id"`
 		Parent                string `json:"parent_tool_use_id"` // set on delegated work
 		StopReason            string `json:"stop_reason"`
@@ -59,10 +62,11 @@ func claudeEvent(line []byte) (e agentEvent) {
 		return e
 	}
 	e.session, e.limited = l.Session, l.Status == http.StatusTooManyRequests || l.RetryStatus == http.StatusTooManyRequests
+	e.unpaid = l.Error == "billing_error" || l.Status == http.StatusPaymentRequired
 	switch l.Type {
 	case "assistant":
 		u := l.Message.Usage
-		e.message, e.provisional = l.Message.ID, budget.Report{Input: u.Input + u.Read + u.Written, Cached: u.Read, Output: u.Output}
+		e.message, e.provisional = l.Message.ID, budget.Report{Input: u.Input + u.Read + u.Written, Cached: u.Read, Written: u.Written, Output: u.Output}
 		e.worked = e.provisional.Input > 0 // it also writes its errors as messages, without usage
 		for _, block := range l.Message.Content {
 			if block.Type == "tool_use" {
@@ -78,6 +82,7 @@ func claudeEvent(line []byte) (e agentEvent) {
 		for _, u := range l.ModelUsage { // unlike usage, this includes delegated work
 			e.totals.Input += u.InputTokens + u.CacheReadInputTokens + u.CacheCreationInputTokens
 			e.totals.Cached += u.CacheReadInputTokens
+			e.totals.Written += u.CacheCreationInputTokens
 			e.totals.Output += u.OutputTokens
 		}
 		for _, d := range l.Denials {
@@ -93,7 +98,7 @@ func claudeEvent(line []byte) (e agentEvent) {
 
 // Codex reports a limit in prose alone.
 var (
-	codexLimit = regexp.MustCompile(`(?i)(usage|rate)[ _]limit|status:? 429|quota exceeded`)
+	codexLimit = regexp.MustCompile(`(?i)(usage|rate)[ _]limit|status:? (402|429)|quota exceeded|out of credits`)
 	codexReset = regexp.MustCompile(`(?i)try again at (?:(\w{3} \d+)\w*(, \d{4}) )?(\d+:\d\d [AP]M)`)
 )
 
@@ -104,9 +109,10 @@ func codexEvent(line []byte) (e agentEvent) {
 		Item   struct{ Type string }
 		Error  struct{ Message string }
 		Usage  struct {
-			Input  int64 `json:"input_tokens"`
-			Cached int64 `json:"cached_input_tokens"`
-			Output int64 `json:"output_tokens"`
+			Input   int64 `json:"input_tokens"`
+			Cached  int64 `json:"cached_input_tokens"`
+			Written int64 `json:"cache_write_input_tokens"`
+			Output  int64 `json:"output_tokens"` // includes reasoning
 		}
 	}
 	if json.Unmarshal(line, &l) != nil {
@@ -114,11 +120,11 @@ func codexEvent(line []byte) (e agentEvent) {
 	}
 	switch e.session = l.Thread; {
 	case l.Type == "turn.completed":
-		e.worked, e.totals = true, &budget.Report{Input: l.Usage.Input, Cached: l.Usage.Cached, Output: l.Usage.Output}
+		e.worked, e.totals = true, &budget.Report{Input: l.Usage.Input, Cached: l.Usage.Cached, Written: l.Usage.Written, Output: l.Usage.Output}
 	case l.Type == "turn.failed":
 		e.limited, e.resets = codexLimit.MatchString(l.Error.Message), codexResets(l.Error.Message, time.Now())
 	case strings.HasPrefix(l.Type, "item.") && !slices.Contains([]string{"agent_message", "reasoning", "error"}, l.Item.Type):
-		e.tools = []string{l.Item.Type}
+		e.tools, e.unreported = []string{l.Item.Type}, l.Item.Type == "collab_tool_call"
 	}
 	return e
 }

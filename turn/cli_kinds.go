@@ -18,6 +18,11 @@ var CLIKinds = map[string]CLIKind{
 		},
 		Env:    []string{"ENABLE_TOOL_SEARCH=false", "CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC=1"}, // the model is shown all tools
 		Config: claudeConfig, Says: claudeSays, event: claudeEvent, interruptible: true, dollarFlag: "--max-budget-usd",
+		defaults: []string{
+			"CLAUDE_CODE_DISABLE_FILE_MENTIONS=1", noAutoMemory,
+			"CLAUDE_CODE_MAX_MCP_DESCRIPTION_LENGTH=65536", // the instructions of all servers are one text, which it would cut at 4,096
+		},
+		forSeat: claudeForSeat,
 	},
 	"codex": {
 		Program: []string{
@@ -25,9 +30,13 @@ var CLIKinds = map[string]CLIKind{
 			"-c", "mcp_servers.seat.url={url}", "-c", "mcp_servers.seat.bearer_token_env_var=SEAT_MCP_TOKEN", "-c", "mcp_servers.seat.required=true",
 			"-c", "mcp_servers.seat.tool_timeout_sec=900", "-c", `mcp_servers.seat.default_tools_approval_mode="approve"`,
 			"-c", `shell_environment_policy.exclude=["SEAT_*"]`, "-c", "analytics.enabled=false", "--disable", "plugins",
+			"-c", `mcp_servers.seat.omit_tools_from=["deferred","code_mode"]`, // else only its JavaScript reaches them, which rounds numbers
+			"-c", "agents.enabled=false", // it does not report what sub-agents use
+			"-c", "tools.experimental_request_user_input.enabled=false", // nobody would get the question
+			"-c", "features.unbounded_connection_retries=false", // unlike --disable, this yields to the role's --enable
 		},
 		Env:  []string{"SEAT_MCP_TOKEN={token}", "RUST_BACKTRACE=0"}, // its errors come first, and matter
-		Says: codexSays, event: codexEvent,
+		Says: codexSays, event: codexEvent, forSeat: codexForSeat,
 	},
 }
 
@@ -103,6 +112,8 @@ func codexSays(line []byte) (text, failed string) {
 	switch {
 	case said.Type == "item.completed" && said.Item.Type == "agent_message":
 		return said.Item.Text, ""
+	case said.Type == "turn.failed" && strings.Contains(said.Error.Message, "status 401"):
+		return "", said.Error.Message + "; unless it is logged in, Codex takes OpenAI's key from CODEX_API_KEY, not from OPENAI_API_KEY"
 	case said.Type == "turn.failed":
 		return "", cmp.Or(said.Error.Message, "it reports an error and does not say which")
 	}

@@ -34,6 +34,7 @@ type agentUsage struct {
 	worked      bool
 	acted       bool
 	limited     bool
+	unpaid      bool
 	interrupted bool
 	ourDollars  bool // the agent's dollar limit is what a cap has left
 
@@ -68,6 +69,10 @@ func (u *agentUsage) read(ctx context.Context, line []byte) (interrupt bool) {
 	u.session, u.resets = cmp.Or(e.session, u.session), cmp.Or(e.resets, u.resets)
 	u.worked, u.acted = u.worked || e.worked, u.acted || len(e.tools) > 0
 	u.limited = e.limited || u.limited && !e.worked && e.totals == nil
+	u.unpaid = e.unpaid || u.unpaid && !e.worked
+	if e.unreported {
+		u.attempt.Unreported()
+	}
 	if e.message != "" && !u.seen[e.message] {
 		u.seen[e.message] = true
 		u.attempt.Provisional(e.provisional)
@@ -117,7 +122,7 @@ func (u *agentUsage) explain(reply Reply, err error, wrote func(line string, cut
 	case err == nil:
 	case u.stopped() != nil:
 		err = errors.Join(u.stopped(), err)
-	case u.limited:
+	case u.limited, u.unpaid:
 		limit := &rateLimitError{err: err, backoff: agentBackoff, idle: !u.acted}
 		if time.Until(u.resets) < maxLimitWait {
 			limit.until = u.resets

@@ -2,6 +2,7 @@ package turn
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -24,8 +25,11 @@ func init() {
 func ReadLine(agent, line string) string {
 	e := CLIKinds[agent].event([]byte(line))
 	_, failed := CLIKinds[agent].Says([]byte(line))
-	return fmt.Sprintln(e.provisional, e.totals, "limited", e.limited, e.resets.Format(time.DateTime), e.denied, failed)
+	return fmt.Sprintln(e.provisional, e.totals, "limited", e.limited, e.resets.Format(time.DateTime), e.denied, failed, "unreported", e.unreported)
 }
+
+// IsLimit reports whether a run ended at a provider's limit.
+func IsLimit(err error) bool { return errors.As(err, new(*rateLimitError)) }
 
 // The scheduler, for its property test.
 type (

@@ -1,0 +1,27 @@
+package company
+
+import (
+	"regexp"
+	"slices"
+
+	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/events"
+)
+
+// fileMention matches what Claude Code takes for a file, where it looks more like one than like a person.
+var fileMention = regexp.MustCompile(`(?:^|\s)(@[\w~.-]*[./][\w./-]*\w)`)
+
+// warnAgent reports what a role asks of Claude Code or Codex, and nodes turn off. n is where the role was read.
+func (r Role) warnAgent(n strictyaml.Place) {
+	agent := r.Runner.Agent
+	const mentions = "CLAUDE_CODE_DISABLE_FILE_MENTIONS"
+	if _, decided := r.Env[mentions]; agent.Name == "claude-code" && !decided {
+		if m := fileMention.FindStringSubmatch(agent.Prompt); m != nil {
+			n.Warn("the prompt of "+r.Handle+" has "+strictyaml.Quote(m[1])+", and Claude Code is told to attach no files", "if that is a file, write env: {"+mentions+`: "0"}`)
+		}
+	}
+	resuming := map[string][]string{"claude-code": {"--continue", "-c"}, "codex": {"--last"}}[agent.Name]
+	if i := slices.IndexFunc(agent.Args, func(arg string) bool { return slices.Contains(resuming, arg) }); i >= 0 && r.MemoryScope != events.ScopeSeat {
+		n.Warn(agent.Args[i]+" would show "+r.Handle+" a session of another memory scope, so every turn begins a new one", "remove it from args")
+	}
+}
