@@ -1,5 +1,12 @@
 package turn
 
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+)
+
 // Briefing is what the turn line says about the circumstances of an attempt. It changes from turn to turn, so it is
 // kept out of a model's instructions, which endpoints cache.
 type Briefing struct {
@@ -7,4 +14,53 @@ type Briefing struct {
 	Weekday  string `json:"weekday,omitempty"`
 	Timezone string `json:"timezone,omitempty"` // the company's
 	Readers  string `json:"readers,omitempty"`  // who reads the reply, in words for a model
+}
+
+// Brief sets the turn's Briefing. now is in the company's zone. postedIn describes where the reply is posted, such as
+// "a Slack channel", and is "" if it is not.
+func (t *Turn) Brief(now time.Time, postedIn string, isSeat func(handle string) bool) {
+	t.Briefing = Briefing{
+		Now: now.Format(time.RFC3339), Weekday: now.Weekday().String(), Timezone: now.Location().String(),
+		Readers: cmp.Or(t.deliveredTo(postedIn), t.keptFor(isSeat)),
+	}
+}
+
+// deliveredTo says to whom the node passes the reply on; "" for nobody.
+func (t *Turn) deliveredTo(postedIn string) string {
+	var said, seats []string
+	if postedIn != "" {
+		said = append(said, "Your answer is posted in "+postedIn+", where everybody there reads it. It must be text, written for them, without notes to yourself.")
+	}
+	for _, q := range t.Questions.Owed {
+		seats = append(seats, q.From)
+	}
+	switch seats = slices.Compact(slices.Sorted(slices.Values(seats))); {
+	case len(seats) == 1:
+		said = append(said, "Your answer is sent to the seat that asked: "+seats[0]+".")
+	case len(seats) > 1:
+		said = append(said, "Your answer is sent to each of the seats that asked: "+strings.Join(seats, ", ")+".")
+	}
+	return strings.Join(said, " ")
+}
+
+// keptFor says who reads a reply that is only recorded. A node cannot tell whether a caller waits, so it rules that
+// out only for mail that the company itself made.
+func (t *Turn) keptFor(isSeat func(handle string) bool) string {
+	began := t.Events
+	if t.Resume != nil && len(t.Resume.Events) > 0 {
+		began = t.Resume.Events
+	}
+	fromCaller := func(e TriggerEvent) bool {
+		switch {
+		case e.Actor != "":
+			return true
+		case strings.HasPrefix(e.ID, "schedule:"), strings.HasPrefix(e.ID, "hook:"):
+			return false
+		}
+		return !isSeat(e.Sender) || t.Questions.Asked > 0 // a seat's answer does not say who began the work
+	}
+	if slices.ContainsFunc(began, fromCaller) {
+		return "Whoever sent the mail that began this work may be waiting for your answer, or read it later. Write it for them."
+	}
+	return "Nobody waits for your answer: it is only kept with the turn, where operators can look it up."
 }

@@ -1,0 +1,24 @@
+package process
+
+import (
+	"testing"
+
+	"github.com/seat-tenure/tenure/company"
+)
+
+func TestPostedIn(t *testing.T) {
+	t.Parallel()
+	for replyTo, want := range map[string]string{
+		"":                               "",
+		"_INBOX.other":                   "",
+		"slack:C0HELP":                   "a Slack channel",
+		"slack:C0HELP:1798246920.000100": "the Slack thread that this work came from",
+	} {
+		if got := postedIn(company.Role{Slack: &company.SlackApp{}}, replyTo); got != want {
+			t.Errorf("%q: got %q, want %q", replyTo, got, want)
+		}
+		if got := postedIn(company.Role{}, replyTo); got != "" {
+			t.Errorf("%q, without an app: got %q", replyTo, got)
+		}
+	}
+}
