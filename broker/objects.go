@@ -70,6 +70,17 @@ func (o jsObjects) absent(ctx context.Context, readErr error) bool {
 	return errors.Is(err, jetstream.ErrStreamNotFound)
 }
 
+// state describes the bucket. found is false if there is none.
+func (o jsObjects) state(ctx context.Context) (info StreamInfo, found bool, err error) {
+	if info, err = o.stream.Info(ctx); o.absent(ctx, err) {
+		return StreamInfo{}, false, nil
+	}
+	if err != nil { // it may have been created between the two questions
+		info, err = o.stream.Info(ctx)
+	}
+	return info, err == nil, err
+}
+
 func (o jsObjects) describe(ctx context.Context, subject string) (info jetstream.ObjectInfo, err error) {
 	m, err := o.stream.Last(ctx, subject)
 	if err == nil {
@@ -99,11 +110,8 @@ func (o jsObjects) Get(ctx context.Context, name string) ([]byte, error) {
 }
 
 func (o jsObjects) List(ctx context.Context) (all []StoredObject, err error) {
-	state, err := o.stream.Info(ctx)
-	if o.absent(ctx, err) {
-		return nil, nil
-	}
-	if err != nil {
+	state, found, err := o.state(ctx)
+	if !found {
 		return nil, err
 	}
 	chunks, err := o.stream.Subjects(ctx, o.chunks("*"))
@@ -151,9 +159,6 @@ func (o jsObjects) Remove(ctx context.Context, object StoredObject) error {
 }
 
 func (o jsObjects) Size(ctx context.Context) (uint64, error) {
-	state, err := o.stream.Info(ctx)
-	if o.absent(ctx, err) {
-		return 0, nil
-	}
+	state, _, err := o.state(ctx)
 	return state.Bytes, err
 }
