@@ -25,7 +25,6 @@ import (
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/seat"
 	"github.com/seat-tenure/tenure/servers"
-	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/transcript"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -67,7 +66,6 @@ type Node struct {
 	slack         *slack.Connector
 	meter         *meter.Meter
 	memories      *memory.Memories
-	commonTools   []tool.Tool
 	asker         *memory.Asker
 	jobs          *jobhost.Host
 	retire        *duty.Mailboxes

@@ -26,7 +26,7 @@ var followed = streams.Projected()
 
 // newWorker makes what runs turns. Modules add to it.
 func (n *Node) newWorker(ctx context.Context) *turn.Worker {
-	return &turn.Worker{
+	worker := &turn.Worker{
 		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.shell, Parked: n.shell.Parked, Unrecorded: (&unrecorded{n: n}).proves,
 		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Observe: n.Metrics.Turns(), Log: n.Log,
 		// Given back for its mail, the seat is claimed anew and refused at the takeover,
@@ -34,6 +34,8 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 		// program that does not end, it is undead until that is gone (H6).
 		GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) },
 	}
+	worker.Around = append(worker.Around, agents{n}.brief)
+	return worker
 }
 
 // assembleSeats makes the inboxes, and the host that runs seats.
