@@ -42,10 +42,10 @@ type listedTool struct {
 }
 
 // outdated reports whether the tools are to be listed again. A server at a URL announces changes on a stream that
-// would have to stay open for every seat, so it is asked before a turn instead.
+// would have to stay open for every seat, so it is asked before a turn instead. So is one without sessions.
 func (s *server) outdated(forTurn bool) bool {
 	tools := s.catalog.info.Capabilities.Tools
-	return s.stale.Load() || forTurn && s.URL != "" && (tools != nil && tools.ListChanged || time.Since(s.catalog.at) > relistAfter)
+	return s.stale.Load() || forTurn && (s.URL != "" || s.catalog.info.Sessionless()) && (tools != nil && tools.ListChanged || time.Since(s.catalog.at) > relistAfter)
 }
 
 // list reads the server's catalog. After an error the old one stays, and is outdated.
@@ -147,7 +147,7 @@ func (s *server) tool(t tool.Tool, d listedTool) tool.Tool {
 	t.Hints, _ = json.Marshal(&d.Annotations) // strings and booleans always encode
 	t.Outside = tool.Acts(t.Hints) && !slices.Contains(s.Reads, d.Name)
 	return tool.OfServer(t, func(ctx context.Context, args json.RawMessage) (json.RawMessage, error) {
-		return s.call(ctx, d.Name, args)
+		return s.call(mcpclient.WithSchema(ctx, d.InputSchema), d.Name, args)
 	})
 }
 
