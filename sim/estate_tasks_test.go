@@ -35,16 +35,18 @@ func TestRerunDoesNotGetATaskThatWasTakenAway(t *testing.T) {
 		change records.Request
 		want   string
 	}{
-		"named, handed over": {`{"id":"ID"}`, records.Request{Owner: new("s1")}, "TASK_TAKEN"},
-		"any, handed over":   {`{}`, records.Request{Owner: new("s1")}, "second"},
-		"any, reopened":      {`{}`, records.Request{State: records.Open}, "second"},
-		"any, dropped":       {`{}`, records.Request{State: records.Dropped}, "second"},
+		"named, handed over":     {`{"id":"ID"}`, records.Request{Owner: new("s1")}, "TASK_TAKEN"},
+		"any, handed over":       {`{}`, records.Request{Owner: new("s1")}, "second"},
+		"any, reopened":          {`{}`, records.Request{State: records.Open}, "second"},
+		"the only one, reopened": {`{"label":"rare"}`, records.Request{State: records.Open}, "no task: <nil>"},
+		"any, dropped":           {`{}`, records.Request{State: records.Dropped}, "second"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inOffice(t, 2, func(t *testing.T, o *office) {
 				got := make(chan string, 8)
 				o.start("a")
 				first := o.do("a", addTask("first", "")).Task
+				o.changeTask(first, records.Request{Labels: []string{"rare"}})
 				o.do("a", addTask("second", ""))
 				o.agent = func(turn officeTurn) error {
 					if turn.Seat != "s0" {
