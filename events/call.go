@@ -18,6 +18,15 @@ type OutsideCall struct {
 	EventIDs []string  `json:"event_ids"`      // of the mail that the run was about
 	Node     string    `json:"node,omitempty"` // set if what the call changed stays on that node
 	Began    time.Time `json:"began"`
+	// Repeats is set if the call was made under the ids of an earlier one. EventIDs are then those of that call.
+	Repeats *CallRepeat `json:"repeats,omitempty"`
+}
+
+// CallRepeat names the call of another batch that a run took for its own.
+type CallRepeat struct {
+	WorkKey string   `json:"work_key"` // of that batch
+	Nth     int      `json:"nth"`      // among its calls with the same arguments, from 1
+	For     []string `json:"for"`      // the mail of the run that took it
 }
 
 // of is what the row's key is made from.

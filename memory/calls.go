@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
@@ -82,19 +83,35 @@ func (s *seat) waits(id events.RowID, waits bool) {
 	}
 }
 
-// before lists the calls of earlier attempts at this mail, as their agent is told of them.
+// before lists the calls of earlier attempts at this mail, as their agent is told of them. Of a batch that was split, it
+// leaves out those that the turn on other mail has taken for its own.
 func (s *seat) before(k *knowledge.Seat, mail []string) (all []tool.Past) {
+	type effect struct {
+		work, same string
+		nth        int
+	}
+	type series struct{ run, same string }
+	counts, taken := map[series]int{}, map[effect]bool{}
 	for _, c := range k.Calls(mail...) {
+		made := c.Row.Event.Row().Origin
+		e := effect{work: made.WorkKey, same: c.Same}
+		if r := c.Repeats; r != nil {
+			e.work, e.nth = r.WorkKey, r.Nth
+			taken[e] = taken[e] || !slices.ContainsFunc(r.For, func(id string) bool { return slices.Contains(mail, id) })
+		} else if e.work != "" {
+			counts[series{c.Run, c.Same}]++ // as tool.Kit does, which counts refused calls too
+			e.nth = counts[series{c.Run, c.Same}]
+		}
 		if c.Outcome == events.CallRefused || c.Node != "" && c.Node != s.fence.Tenure.Owner.NodeID() {
 			continue // it has no effect, or none here
 		}
-		made := c.Row.Event.Row().Origin
 		all = append(all, tool.Past{
 			Tool: c.Tool, Args: c.Args, At: c.Began, Outcome: c.Outcome, Value: c.Value, Why: c.Why, Same: c.Same,
-			Scope: tool.Run{ID: made.Run, Seat: s.handle, WorkKey: made.WorkKey}.Scope(), Leads: slices.Contains(mail, c.EventIDs[0]),
+			Scope: tool.Run{ID: made.Run, Seat: s.handle, WorkKey: e.work}.Scope(), Leads: slices.Contains(mail, c.EventIDs[0]),
+			Work: e.work, Nth: e.nth, Mail: c.EventIDs, Approved: strings.HasSuffix(c.Run, turn.ApprovedRun),
 		})
 	}
-	return all
+	return slices.DeleteFunc(all, func(p tool.Past) bool { return taken[effect{p.Work, p.Same, p.Nth}] })
 }
 
 // finishCalls drops the records of calls of finished work.

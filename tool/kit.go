@@ -34,36 +34,47 @@ func NewKit(run Run, tools []Tool) (*Kit, error) {
 // Call does one call. A refusal means that nothing happened. After any other error, a tool that reaches
 // outside may have had its effect.
 func (k *Kit) Call(ctx context.Context, name string, args json.RawMessage) (json.RawMessage, error) {
+	return k.Repeat(ctx, name, args, nil)
+}
+
+// Repeat is Call, but under the ids of an earlier call if of is not nil.
+func (k *Kit) Repeat(ctx context.Context, name string, args json.RawMessage, of *events.CallRepeat) (json.RawMessage, error) {
 	t, found := k.Find(name)
 	if !found {
 		return nil, Refuse(name, "there is no such tool; there are %q", k.Names())
 	}
+	ctx, suspends := t.Decide(ctx, args)
 	settled := false
 	defer func() {
 		// Also on a panic: what it left behind is not known (B1).
-		if !settled && t.Outside && !t.Suspends(args) {
+		if !settled && !suspends && t.Outside {
 			k.mu.Lock()
 			defer k.mu.Unlock()
 			k.reached = true
 		}
 	}()
-	value, err := t.call(ctx, Call{k.run, k.key(name, args)}, args)
+	value, err := t.call(ctx, k.note(name, args, of), args)
 	if settled = refusal.Of(err) != nil; err != nil {
 		return nil, err
 	}
 	return json.Marshal(value)
 }
 
-// key notes a call and returns its Key.
-func (k *Kit) key(name string, args json.RawMessage) string {
+// note counts a call, and returns what it derives its ids from.
+func (k *Kit) note(name string, args json.RawMessage, of *events.CallRepeat) Call {
 	same := events.DigestAll(canonical(args))
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.same[name] == nil {
 		k.same[name] = map[string]int{}
 	}
-	k.same[name][same]++
-	return events.DigestAll(same, strconv.Itoa(k.same[name][same]))
+	run, nth := k.run, k.same[name][same]+1
+	if of != nil {
+		run.WorkKey, nth = of.WorkKey, of.Nth
+	} else {
+		k.same[name][same] = nth
+	}
+	return Call{run, events.DigestAll(same, strconv.Itoa(nth))}
 }
 
 // Find returns the tool of that name.

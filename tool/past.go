@@ -25,6 +25,15 @@ type Past struct {
 	// Leads: the run that reads this has the first message of the run that made the call. If the messages of a run are
 	// later worked on one by one, its calls count for the first message alone.
 	Leads bool `json:"-"`
+
+	// Work and Nth are what the call derived its ids from: a work key, and its place among that run's calls with the
+	// same arguments, from 1. Nth is 0 if that is not known.
+	Work string `json:"-"`
+	Nth  int    `json:"-"`
+	// Mail is what that run was about.
+	Mail []string `json:"-"`
+	// Approved: the node made the call for a person, not the agent.
+	Approved bool `json:"-"`
 }
 
 // SameCall returns a text that is the same for calls of one tool with the same arguments.
@@ -61,29 +70,63 @@ func NewEarlier(run Run, before []Past, rewords bool) *Earlier {
 func (e *Earlier) Answer(t Tool, same string) (value json.RawMessage, err error, answered bool) { //nolint:revive // err is the answer
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	i := slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same && p.Outcome != events.CallFailed && e.answers(t, p) })
+	i := slices.IndexFunc(e.left, func(p Past) bool {
+		return p.Same == same && (p.Outcome != events.CallFailed || t.Once && p.Nth > 0) && e.answers(t, p)
+	})
 	switch {
 	case i < 0 && e.rewords && e.tell(t):
 		return nil, e.reworded(t), true
 	case i < 0:
 		return nil, nil, false
 	}
-	p := e.left[i]
-	e.left = slices.Delete(e.left, i, i+1)
-	if t.Once { // several attempts may have made this call under the same ids, with one effect
-		e.left = slices.DeleteFunc(e.left, func(q Past) bool {
-			return q.Same == same && q.Scope == p.Scope && bytes.Equal(q.Value, p.Value)
-		})
-	}
-	switch {
+	switch p := e.take(t, i); {
 	case t.Once && p.Scope == e.scope: // it makes the same ids again
 		return nil, nil, false
 	case p.Outcome == events.CallMade && len(p.Value) > 0:
 		return noted(t, p), nil, true
 	case p.Outcome == events.CallMade:
 		return nil, refusal.New(refusal.OnRecord, "an earlier attempt at this work made this call at %s, and its result was too long to be kept; call again to make it anew", when(p)), true
+	default:
+		return nil, refusal.New(refusal.OnRecord, "an earlier attempt at this work may have made this call at %s; look whether it did, and call again if it did not", when(p)), true
 	}
-	return nil, refusal.New(refusal.OnRecord, "an earlier attempt at this work may have made this call at %s; look whether it did, and call again if it did not", when(p)), true
+}
+
+// Repeats returns the call of another batch that a call of a Once tool repeats. Made under that call's ids, it has no
+// second effect, whatever became of the first.
+func (e *Earlier) Repeats(t Tool, same string) (p Past, ok bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	i := slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same })
+	if !t.Once || i < 0 || e.left[i].Nth == 0 || e.left[i].Scope == e.scope {
+		return p, false
+	}
+	return e.take(t, i), true
+}
+
+// Made answers a call that now needs approval, if the agent made it before it did. Otherwise it would be made twice.
+func (e *Earlier) Made(t Tool, same string) (value json.RawMessage, ok bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	i := slices.IndexFunc(e.left, func(p Past) bool {
+		return p.Same == same && !p.Approved && p.Outcome == events.CallMade && len(p.Value) > 0
+	})
+	if i < 0 {
+		return nil, false
+	}
+	return noted(t, e.take(t, i)), true
+}
+
+// take uses up a record. Several attempts may have made the call of a Once tool under the same ids, with one effect,
+// so their records go with it. The caller holds mu.
+func (e *Earlier) take(t Tool, i int) Past {
+	p := e.left[i]
+	e.left = slices.Delete(e.left, i, i+1)
+	if t.Once {
+		e.left = slices.DeleteFunc(e.left, func(q Past) bool {
+			return q.Same == p.Same && q.Scope == p.Scope && q.Nth == p.Nth && (p.Nth > 0 || bytes.Equal(q.Value, p.Value))
+		})
+	}
+	return p
 }
 
 // answers reports whether a record can answer a call of the tool. If the tool is Once and the record is of a run with

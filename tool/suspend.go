@@ -11,7 +11,7 @@ func Suspending(t Tool, when func(args json.RawMessage) bool, instead Tool) Tool
 	usual := t.call
 	t.suspends = when
 	t.call = func(ctx context.Context, c Call, args json.RawMessage) (any, error) {
-		if when(args) {
+		if _, suspends := t.Decide(ctx, args); suspends {
 			return instead.call(ctx, c, args)
 		}
 		return usual(ctx, c, args)
@@ -19,5 +19,33 @@ func Suspending(t Tool, when func(args json.RawMessage) bool, instead Tool) Tool
 	return t
 }
 
+// Either returns a tool that passes a call to then if when is true, and else to otherwise.
+func Either(when func(args json.RawMessage) bool, then, otherwise Tool) Tool {
+	t := otherwise
+	t.call = func(ctx context.Context, c Call, args json.RawMessage) (any, error) {
+		if when(args) {
+			return then.call(ctx, c, args)
+		}
+		return otherwise.call(ctx, c, args)
+	}
+	return t
+}
+
 // Suspends reports whether a call with these arguments asks for a job.
 func (t Tool) Suspends(args json.RawMessage) bool { return t.suspends != nil && t.suspends(args) }
+
+// decided is the context's key for what Decide found about a call of the named tool.
+type decided string
+
+// Decide is Suspends for a call that is being made. A revision of the company may change the answer at any time, so
+// the returned context keeps the first one for all that handles the call.
+func (t Tool) Decide(ctx context.Context, args json.RawMessage) (_ context.Context, suspends bool) {
+	if t.suspends == nil {
+		return ctx, false
+	}
+	if suspends, known := ctx.Value(decided(t.Name)).(bool); known {
+		return ctx, suspends
+	}
+	suspends = t.suspends(args)
+	return context.WithValue(ctx, decided(t.Name), suspends), suspends
+}

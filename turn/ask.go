@@ -37,7 +37,8 @@ type asking struct {
 // Call implements Calls. A turn asks once: the answer is for a turn of its own.
 func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
 	t, _ := a.tools.Find(name)
-	suspends := a.jobs != nil && t.Suspends(args)
+	ctx, suspends := t.Decide(ctx, args)
+	suspends = suspends && a.jobs != nil
 	if name == tool.NameAsk || suspends {
 		a.mu.Lock()
 		defer a.mu.Unlock()

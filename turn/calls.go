@@ -60,15 +60,24 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		return nil, tool.Refuse(name, "nothing was done, because the arguments are not a JSON object: write them again")
 	}
 	t, found := c.tools.Find(name)
-	if !found || !t.Recorded() || c.memory == nil || t.Suspends(args) {
-		value, _, err := c.do(ctx, t, name, args)
+	ctx, suspends := t.Decide(ctx, args)
+	if suspends {
+		if value, made := c.earlier.Made(t, tool.SameCall(name, args)); made {
+			return value, nil
+		}
+	}
+	if !found || !t.Recorded() || c.memory == nil || suspends {
+		value, _, err := c.do(ctx, t, name, args, nil)
 		return value, err
 	}
-	same := tool.SameCall(name, args)
-	if value, err, answered := c.earlier.Answer(t, same); answered {
+	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: tool.SameCall(name, args), EventIDs: c.turn.mail()}
+	if p, repeats := c.earlier.Repeats(t, call.Same); repeats {
+		// On record for all the mail of that batch, so that none of the others takes the same call for its own.
+		call.Repeats, call.EventIDs = &events.CallRepeat{WorkKey: p.Work, Nth: p.Nth, For: call.EventIDs}, p.Mail
+	} else if value, err, answered := c.earlier.Answer(t, call.Same); answered {
 		return value, err
 	}
-	call, err := c.begin(ctx, t, same, args)
+	call, err := c.begin(ctx, t, call, args)
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +86,7 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		c.end(ctx, ended, err)
 		return nil, err
 	}
-	value, outcome, err := c.do(ctx, t, name, args) // after a panic it is unknown what became of the call
+	value, outcome, err := c.do(ctx, t, name, args, call.Repeats) // after a panic it is unknown what became of the call
 	ended.Outcome = outcome
 	if err == nil && len(value) <= maxRecorded && events.ValidData(value) == nil && c.kept.Add(int64(len(value))) <= maxRecordsFor {
 		ended.Value = value
@@ -97,11 +106,11 @@ func object(args json.RawMessage) (_ json.RawMessage, is bool) {
 }
 
 // do has the tool do a call.
-func (c *fencedCalls) do(ctx context.Context, t tool.Tool, name string, args json.RawMessage) (value json.RawMessage, outcome events.CallOutcome, err error) {
+func (c *fencedCalls) do(ctx context.Context, t tool.Tool, name string, args json.RawMessage, of *events.CallRepeat) (value json.RawMessage, outcome events.CallOutcome, err error) {
 	began := time.Now()
 	ctx, span := tracing.StartTool(ctx, t.Name)
 	defer func() { span.End(callErrorType(outcome)) }()
-	value, err = c.tools.Call(ctx, name, args)
+	value, err = c.tools.Repeat(ctx, name, args, of)
 	outcome = callOutcome(err)
 	c.called(t, outcome, time.Since(began))
 	return value, outcome, err
@@ -123,15 +132,12 @@ func callOutcome(err error) events.CallOutcome {
 
 // begin records a call that is about to be made. While the log does not answer it waits, for as long as the
 // turn lasts.
-func (c *fencedCalls) begin(ctx context.Context, t tool.Tool, same string, args json.RawMessage) (events.OutsideCall, error) {
+func (c *fencedCalls) begin(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage) (events.OutsideCall, error) {
 	n := c.outside.Add(1)
 	if n > maxOutside && t.Name != tool.NameAsk {
 		return events.OutsideCall{}, refusal.New(refusal.ManyCalls, "%s refused: this turn has made %d calls that reach outside, and may make no more; end the turn", t.Name, maxOutside)
 	}
-	call := events.OutsideCall{Run: c.turn.Run, Number: int(n), Tool: t.Name, Same: same, Began: time.Now().UTC()}
-	for _, e := range c.turn.Events {
-		call.EventIDs = append(call.EventIDs, e.ID)
-	}
+	call.Number, call.Began = int(n), time.Now().UTC()
 	if len(args) <= maxRecorded && events.ValidData(args) == nil {
 		call.Args = args
 	}
@@ -146,7 +152,7 @@ func (c *fencedCalls) end(ctx context.Context, ended events.CallReturned, why er
 	ended.Ended = time.Now().UTC()
 	if ended.Outcome != events.CallRefused {
 		c.mu.Lock()
-		c.past = append(c.past, tool.Past{Tool: ended.Tool, Args: ended.Args, At: ended.Began, Outcome: ended.Outcome, Value: ended.Value, Why: ended.Why})
+		c.past = append(c.past, tool.Past{Tool: ended.Tool, Args: ended.Args, At: ended.Began, Outcome: ended.Outcome, Value: ended.Value, Why: ended.Why, Same: ended.Same})
 		c.mu.Unlock()
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordedFor)
@@ -156,9 +162,11 @@ func (c *fencedCalls) end(ctx context.Context, ended events.CallReturned, why er
 
 // rewords reports whether a runner's agent words things differently in each run.
 func rewords(r Runner) bool {
-	switch r.(type) {
+	switch r := r.(type) {
 	case CLI, Model:
 		return true
+	case interface{ Rewords() bool }:
+		return r.Rewords()
 	}
 	return false
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"time"
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
@@ -52,6 +53,19 @@ type JobAttempt interface {
 	Launch(ctx context.Context)
 	// Close ends the attempt. recorded says whether the ledger has its completion; failure is the agent's error.
 	Close(recorded bool, failure error)
+}
+
+// OpenJob is a job that earlier work is suspended on. The JSON form is the one that agents see.
+type OpenJob struct {
+	ID       string          `json:"id"`
+	Kind     events.JobKind  `json:"kind"`
+	State    events.JobState `json:"state"`
+	To       string          `json:"to,omitempty"` // who decides
+	Created  time.Time       `json:"created"`
+	Tool     string          `json:"tool,omitempty"`
+	Args     json.RawMessage `json:"args,omitempty"` // long ones are a string with their beginning
+	Question string          `json:"question,omitempty"`
+	Brief    string          `json:"brief,omitempty"`
 }
 
 // TurnEnd is what a turn that is over for good leaves to its jobs.

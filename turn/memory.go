@@ -43,6 +43,7 @@ type Turn struct {
 	Did    Did
 	Usage  events.Usage // what it spent; set when the attempt is over
 
+	Rewords   bool             // its agent is a language model, which words things differently in each run
 	Questions events.Questions // that it answers
 	Asked     string           // the id of the question that it ended with; "" for none
 	// AlsoAnswered has the second keys of the chat messages that its reply answers too (K2).
@@ -53,7 +54,7 @@ type Turn struct {
 func (w *Worker) begin(t commands.Tenure, agent Agent, todo []trigger, attempt int) *Turn {
 	turn := &Turn{
 		Request: Request{Seat: t.Lease.ID, AgentID: agent.ID, Epoch: t.Epoch, WorkKey: WorkKey(idsOf(todo)), Attempt: attempt, Baggage: todo[0].mail.Baggage},
-		Run:     uuid.NewString(), Began: time.Now(),
+		Run:     uuid.NewString(), Began: time.Now(), Rewords: rewords(agent.Runner),
 	}
 	for _, t := range todo {
 		turn.Events = append(turn.Events, TriggerEvent{
@@ -68,6 +69,15 @@ func (w *Worker) begin(t commands.Tenure, agent Agent, todo []trigger, attempt i
 		w.Memory.Open(turn)
 	}
 	return turn
+}
+
+// mail lists the ids of the turn's mail.
+func (t *Turn) mail() []string {
+	ids := make([]string, len(t.Events))
+	for i, e := range t.Events {
+		ids[i] = e.ID
+	}
+	return ids
 }
 
 // People lists who is speaking in the turn's mail.

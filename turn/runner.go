@@ -76,7 +76,8 @@ type Request struct {
 	Resume  *Resume         // nil unless the turn continues one that asked or suspended
 	Thread  json.RawMessage // the chat thread that woke it; nil for none
 
-	Briefing Briefing // zero: the turn line says none of it
+	OpenJobs []OpenJob // of its conversation or schedule, oldest first
+	Briefing Briefing  // zero: the turn line says none of it
 
 	// Remembers chooses what the seat knows that matters for the turn. That takes time, so a runner calls it
 	// only if its agent reads the result. Nil means that the seat knows nothing.

@@ -189,16 +189,19 @@ func (w *Worker) prepare(ctx context.Context, a *attempt) error {
 	})
 }
 
+// ApprovedRun ends the name of a run that makes an approved call.
+const ApprovedRun = "-approved"
+
 // callApproved makes a call that a person approved. It is a run of its own, so that it does not count as an
 // effect of the agent's (B4).
 func (w *Worker) callApproved(ctx context.Context, t Turn, name string, args json.RawMessage) (tool.Past, error) {
-	t.Run, t.Before = t.Run+"-approved", nil
+	t.Run, t.Before = t.Run+ApprovedRun, nil
 	calls, err := w.callsOf(&t, nil)
 	if err != nil {
 		return tool.Past{}, err
 	}
 	value, err := calls.Call(ctx, "", name, args)
-	past := tool.Past{Tool: name, Args: args, At: t.Began, Outcome: callOutcome(err), Value: value}
+	past := tool.Past{Tool: name, Args: args, At: t.Began, Outcome: callOutcome(err), Value: value, Approved: true}
 	if err != nil {
 		past.Why = err.Error()
 	}
