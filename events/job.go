@@ -83,7 +83,7 @@ type JobRecorded struct {
 	Since   time.Time  `json:"since"` // when it entered State
 
 	// The work that was suspended.
-	Mail         []JobMail `json:"mail,omitempty"` // that of the turn, then mail that answered
+	Mail         []JobMail `json:"mail,omitempty"` // that of the turn, then mail that answered or joined
 	Conversation string    `json:"conversation,omitempty"`
 	Sender       string    `json:"sender,omitempty"`
 	SenderName   string    `json:"sender_name,omitempty"`
@@ -91,6 +91,7 @@ type JobRecorded struct {
 	Questions    Questions `json:"questions,omitzero"` // of seats that wait for the final reply
 	Context      JobData   `json:"context,omitzero"`   // what the agent resumes from; erased at the end
 	Previous     string    `json:"previous,omitempty"` // the job whose resume created this one
+	Schedule     string    `json:"schedule,omitempty"` // whose mail began the work
 
 	Exchanges   []JobExchange `json:"exchanges,omitempty"`
 	AnswerAfter uint64        `json:"answer_after,omitempty"` // MAIL's position at the open question
@@ -107,6 +108,7 @@ type JobRecorded struct {
 	// An approval.
 	Tool     string  `json:"tool,omitempty"`
 	Args     JobData `json:"args,omitzero"`
+	Server   string  `json:"server,omitempty"` // digest of where the tool's server was when the call was requested
 	Approved bool    `json:"approved,omitempty"`
 	Spent    bool    `json:"spent,omitempty"` // an attempt may have made the call, so no other will
 
@@ -129,6 +131,9 @@ type JobMail struct {
 	EventIDs  []string `json:"event_ids"`
 	Attempts  int      `json:"attempts,omitempty"`
 	Completed bool     `json:"completed,omitempty"` // the ledger has it
+	// Joined: its turn repeated the job's request. Context is what the agent is told of that turn; it is erased at the end.
+	Joined  bool    `json:"joined,omitempty"`
+	Context JobData `json:"context,omitzero"`
 }
 
 // JobExchange is a question to a person, and the answer once there is one.

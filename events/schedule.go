@@ -2,6 +2,7 @@ package events
 
 import (
 	"errors"
+	"strings"
 	"time"
 )
 
@@ -38,4 +39,18 @@ func (e ScheduleFired) validate() error {
 		return errors.New("due is missing")
 	}
 	return errors.Join(present("name", e.Name), present("outcome", string(e.Outcome)))
+}
+
+const scheduleMailPrefix = "schedule:"
+
+// ScheduleMailID returns the id of the mail that a schedule sends on some occasion, such as a due time.
+func ScheduleMailID(name, occasion string) string { return scheduleMailPrefix + name + ":" + occasion }
+
+// ScheduleOf returns the schedule that a mail's id names, or "".
+func ScheduleOf(mailID string) string {
+	rest, is := strings.CutPrefix(mailID, scheduleMailPrefix)
+	if name, _, found := strings.Cut(rest, ":"); is && found {
+		return name
+	}
+	return ""
 }

@@ -90,7 +90,7 @@ func (m mutationResolver) RunSchedule(ctx context.Context, handle, name string, 
 	if !found {
 		return nil, refused("unknown_schedule", fmt.Sprintf("%s has no schedule %q; `tenure schedule ls` lists them", handle, clip(name)), nil)
 	}
-	mail := schedule.Mail(handle, s, uuid.NewString())
+	mail := schedule.Mail(handle, s, events.ScheduleMailID(name, uuid.NewString()))
 	mail.Time, mail.Source = time.Now(), string(m.deps.Self)
 	if id != nil {
 		mail.ID = *id

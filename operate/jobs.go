@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/approval"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -35,6 +36,8 @@ func (o *Operator) decideJob(ctx context.Context, by graph.Act, op graph.DecideJ
 		ID: op.ID, Verb: job.Verb(op.Verb), Text: op.Text, Launch: op.Launch, By: by.Actor, Admin: op.Admin, Reason: by.Reason, DryRun: by.DryRun,
 	}
 	// Refusals and repeats need no holder.
+	c, _ := o.Company()
+	j.To = approval.Decider(c, j)
 	_, changes, err := job.Decide(j, d, false, time.Now())
 	if err != nil {
 		return graph.Done{}, err

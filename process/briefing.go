@@ -42,7 +42,8 @@ who reads the answer of this turn: write it for them. To tell another seat somet
 and to remember. If you need to know something from another seat or a person before you can answer, call ask. That
 ends your turn without an answer, and the reply begins a new one, as does the result of a job (an event of type
 "job_finished"). "resume", or the conversation so far, then has the mail that began the work and what you did: finish
-that work.`
+that work. "open_jobs" lists what earlier turns have asked for and still wait on: it is not done yet, and you need not
+ask for it again. If it is no longer wanted, call withdraw if you have that tool.`
 
 // whoseTools follows howTurnsWork for Claude Code and Codex, which have tools of their own with similar names.
 const whoseTools = ` The tools meant here are those of the MCP server "seat": mcp__seat__ask, mcp__seat__send and so on. Nobody

@@ -172,6 +172,9 @@ do not change. The output and the exit codes are those of "tenure send".`,
 			if err != nil {
 				return err
 			}
+			if id, chosen := mail["id"].(string); chosen && !cmd.Flags().Changed("id") { // so that its turn knows the schedule's open jobs
+				mail["id"] = events.ScheduleMailID(args[1], id)
+			}
 			return c.submit(cmd, args[0], f, runScheduleMutation, map[string]any{"handle": args[0], "name": args[1], "id": mail["id"]})
 		},
 	}

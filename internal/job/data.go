@@ -16,7 +16,7 @@ func Text(s string) events.JobData { return events.JobData{Bytes: []byte(s)} }
 
 // Values returns pointers to all values of j, which the caller may set.
 func Values(j *Record) []*events.JobData {
-	all := []*events.JobData{&j.Context, &j.Brief, &j.Result, &j.Log, &j.Args, &j.Reply}
+	all := append(Contexts(j), &j.Brief, &j.Result, &j.Log, &j.Args, &j.Reply)
 	j.Exchanges = slices.Clone(j.Exchanges)
 	for i := range j.Exchanges {
 		all = append(all, &j.Exchanges[i].Question, &j.Exchanges[i].Answer)
@@ -24,11 +24,21 @@ func Values(j *Record) []*events.JobData {
 	return all
 }
 
-// Split moves long values out of j, and returns the parts to store before it. The context always moves, so
-// that it can be erased without the record.
+// Contexts returns pointers to the values of j that its agent resumes from, which the caller may set.
+func Contexts(j *Record) []*events.JobData {
+	all := []*events.JobData{&j.Context}
+	j.Mail = slices.Clone(j.Mail)
+	for i := range j.Mail {
+		all = append(all, &j.Mail[i].Context)
+	}
+	return all
+}
+
+// Split moves long values out of j, and returns the parts to store before it. Contexts always move, so
+// that they can be erased without the record.
 func Split(j Record) (_ Record, parts []events.JobPartStored) {
-	for _, v := range Values(&j) {
-		if len(v.Bytes) == 0 || len(v.Bytes) <= maxInline && v != &j.Context {
+	for i, v := range Values(&j) {
+		if isContext := i <= len(j.Mail); len(v.Bytes) == 0 || len(v.Bytes) <= maxInline && !isContext {
 			continue
 		}
 		for chunk := range slices.Chunk(v.Bytes, partSize) {
@@ -46,9 +56,19 @@ func digests(data []byte) (all []string) {
 	return all
 }
 
-func equal(v events.JobData, text string) bool {
+// Equal reports whether a value is that text, without reading its parts.
+func Equal(v events.JobData, text string) bool {
 	if len(v.Parts) > 0 {
 		return slices.Equal(v.Parts, digests([]byte(text)))
 	}
 	return string(v.Bytes) == text
+}
+
+// Inline returns a value that is short enough to stay in its record, or else the digests of its parts. So equal values
+// give equal results, whether or not they have been stored.
+func Inline(v events.JobData) (data []byte, parts []string) {
+	if len(v.Bytes) > maxInline {
+		return nil, digests(v.Bytes)
+	}
+	return v.Bytes, v.Parts
 }

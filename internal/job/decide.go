@@ -81,7 +81,7 @@ func answer(j Record, d Decision, now time.Time) (Record, bool, error) {
 		i--
 	}
 	switch {
-	case i >= 0 && equal(j.Exchanges[i].Answer, d.Text):
+	case i >= 0 && Equal(j.Exchanges[i].Answer, d.Text):
 		return j, false, nil
 	case i >= 0 && !j.Exchanges[i].Answer.IsZero():
 		return j, false, refusal.New(refusal.AlreadyDecided, "the question of %s already has another answer; see `tenure job show %[1]s`", j.ID())

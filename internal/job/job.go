@@ -130,6 +130,14 @@ func Resume(j Record, seq uint64, attempt int, canCall bool, now time.Time) (_ R
 	return j, call
 }
 
+// Void takes back an approval whose call has not been made. The agent resumes as after a call that failed.
+func Void(j Record, why string) Record {
+	if j.Approved && !j.Spent {
+		j.Approved, j.Outcome, j.Why = false, events.JobFailed, why
+	}
+	return j
+}
+
 // Called records the outcome of the approved call.
 func Called(j Record, outcome events.CallOutcome, value []byte, why string) Record {
 	j.Result, j.Why = events.JobData{Bytes: value}, events.Shorten(why, maxWhy)

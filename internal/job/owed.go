@@ -74,7 +74,10 @@ func Performed(j Record, e Effect) (_ Record, changed bool) {
 		j.Mail = slices.Clone(j.Mail)
 		j.Mail[e.N].Completed = true
 	case Close:
-		j.Closed, j.Context = true, events.JobData{}
+		j.Closed = true
+		for _, v := range Contexts(&j) {
+			*v = events.JobData{}
+		}
 	case Post:
 		j.Post = ""
 	case Stop:

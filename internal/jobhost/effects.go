@@ -50,7 +50,10 @@ func (s *seat) reconcile(key string) {
 
 // occupy keeps a job's effects from starting until release is called. So a stop never overtakes a start.
 func (s *seat) occupy(key string) (release func()) {
-	s.track(key, func(t *tracked) { t.busy = true })
+	s.track(key, func(t *tracked) {
+		owed := job.Owed(s.get(key)) // an effect that is done may be owed anew, under the same name
+		t.busy, t.started = true, slices.DeleteFunc(t.started, func(e job.Effect) bool { return !slices.Contains(owed, e) })
+	})
 	return func() {
 		s.track(key, func(t *tracked) { t.busy = false })
 		s.reconcile(key)
@@ -194,9 +197,11 @@ func (d *Deps) close(ctx context.Context, t commands.Tenure, j job.Record) error
 	if err = cmp.Or(err, context.Cause(ctx)); err == nil {
 		err = d.Worker.Ledger.Complete(ctx, t, c)
 	}
-	for _, digest := range j.Context.Parts {
-		if err == nil {
-			err = erase(ctx, d.Store, d.Store.Subjects().JobPart(j.Handle, j.Key, digest))
+	for _, v := range job.Contexts(&j) {
+		for _, digest := range v.Parts {
+			if err == nil {
+				err = erase(ctx, d.Store, d.Store.Subjects().JobPart(j.Handle, j.Key, digest))
+			}
 		}
 	}
 	return err

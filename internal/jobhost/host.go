@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/approval"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/sandbox"
 	"github.com/seat-tenure/tenure/part"
@@ -197,6 +198,10 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 		if j.ID() != d.ID || j.Kind == "" || j.Kind == events.JobContinuation {
 			return j, false, refusal.New(refusal.UnknownJob, "seat %q has no job %.80q; `tenure job ls --all` lists the jobs", handle, d.ID)
 		}
+		c := s.Company()
+		if j.To = approval.Decider(c, j); j.Server == "" && j.State == events.JobWaiting { // earlier builds stored none
+			j.Server = approval.ServerOf(c, j)
+		}
 		s.track(key, func(t *tracked) { j, changed, err = job.Decide(j, d, t.busy, utcNow()) })
 		if err == nil && (d.DryRun || commands.DryRuns(ctx)) {
 			err = commands.ErrDryRun
@@ -284,14 +289,16 @@ func (s *seat) logState(j job.Record) {
 	s.log(j).Info("job_changed", "kind", j.Kind, "state", j.State, "outcome", j.Outcome, "end", j.End)
 }
 
-// endPrevious ends the job whose resume created j. That takes a second write, which a crash may have prevented.
+// endPrevious ends the jobs whose resumes created or joined j. That takes a second write, which a crash may have prevented.
 func (s *seat) endPrevious(ctx context.Context, j job.Record) error {
-	key, ok := events.JobKey(j.Previous)
-	if !ok {
-		return nil
+	for _, key := range job.Predecessors(j) {
+		_, err := s.update(ctx, key, func(previous job.Record) (job.Record, bool, error) {
+			resumed := previous.State == events.JobResuming || previous.ID() == j.Previous // senders choose the ids of their mail
+			return job.Succeed(previous, j.ID(), utcNow()), previous.Kind != "" && job.Open(previous) && resumed, nil
+		})
+		if err != nil {
+			return err
+		}
 	}
-	_, err := s.update(ctx, key, func(previous job.Record) (job.Record, bool, error) {
-		return job.Succeed(previous, j.ID(), utcNow()), previous.Kind != "" && job.Open(previous), nil
-	})
-	return err
+	return nil
 }

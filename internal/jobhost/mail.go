@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/approval"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/sandbox"
 	"github.com/seat-tenure/tenure/refusal"
@@ -26,11 +27,16 @@ func (h *Host) Take(ctx context.Context, seq uint64, mail events.Mail) (taken bo
 	if len(jobs) == 0 || mail.Conversation == "" {
 		return false, nil
 	}
-	human, ok := h.Company().HumanOf(mail.Sender)
+	c := h.Company()
+	human, ok := c.HumanOf(mail.Sender)
 	if !ok {
 		return false, nil
 	}
-	asking := slices.DeleteFunc(slices.Clone(jobs), func(j *job.Record) bool { return !job.AnsweredBy(*j, mail, seq, human) })
+	answers := func(j job.Record) bool {
+		j.To = approval.Decider(c, j)
+		return job.AnsweredBy(j, mail, seq, human)
+	}
+	asking := slices.DeleteFunc(slices.Clone(jobs), func(j *job.Record) bool { return !answers(*j) })
 	slices.SortStableFunc(asking, func(a, b *job.Record) int {
 		return cmp.Or(cmp.Compare(a.AnswerAfter, b.AnswerAfter), a.Since.Compare(b.Since))
 	})
@@ -39,9 +45,10 @@ func (h *Host) Take(ctx context.Context, seq uint64, mail events.Mail) (taken bo
 	s := h.of(mail.Handle)
 	for _, oldest := range asking {
 		_, err := s.update(ctx, oldest.Key, func(j job.Record) (_ job.Record, _ bool, err error) {
-			if taken = job.Names(&j, mail.ID); taken || !job.AnsweredBy(j, mail, seq, human) {
+			if taken = job.Names(&j, mail.ID); taken || !answers(j) {
 				return j, false, nil
 			}
+			j.To = approval.Decider(c, j)
 			j, err = job.AnswerByMail(j, mail, human, utcNow())
 			taken = err == nil
 			return j, taken, err

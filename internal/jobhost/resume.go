@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/approval"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
@@ -25,7 +26,9 @@ type attempt struct {
 	due       *dueJob     // that the turn resumes
 	continues *job.Record // the continuation of the turn's mail
 	approved  []tool.Past // the call, if this attempt made it
+	later     joiners     // turns that joined due
 	requested *job.Record
+	joins     bool     // requested is a job that was open already
 	text      string   // its brief, question or arguments
 	releases  []func() // see occupy
 }
@@ -66,7 +69,9 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 	if err != nil {
 		return err
 	}
-	a.turn.Tools = a.tools(c, role)
+	related := a.related()
+	a.turn.Tools = a.tools(c, role, len(related) > 0)
+	a.turn.OpenJobs = a.describe(ctx, c, related)
 	return nil
 }
 
@@ -89,9 +94,12 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 	key := a.due.j.Key
 	a.releases = append(a.releases, a.occupy(key))
 	args, unread := Load(ctx, a.Store, a.due.j, a.due.j.Args)
-	unread = cmp.Or(unread, a.restore(ctx, a.due.j))
+	unread = cmp.Or(unread, a.restore(ctx, a.due.j), a.restoreJoiners(ctx, a.due.j))
 	var calls bool
 	current, err := a.due.change(ctx, func(j job.Record) job.Record {
+		if approval.ServerChanged(a.Company(), j) {
+			j = job.Void(j, "the call was not made, because the tool's server has changed since it was requested; call it again for a new approval")
+		}
 		j, calls = job.Resume(j, a.due.seq, a.turn.Attempt, unread == nil, utcNow())
 		return j
 	})
@@ -111,7 +119,11 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 		if past.Outcome == events.CallMade && (len(past.Value) > maxValue || events.ValidData(past.Value) != nil) {
 			past.Value, past.Why = nil, "the call was made, but its result was too large to keep"
 		}
-		if calls && past.Outcome != events.CallRefused {
+		switch {
+		case !calls || past.Outcome == events.CallRefused:
+		case j.Tool == tool.NameAsk: // there it ends the turn, as a question does; the answer resumes the agent
+			a.turn.Before = append(a.turn.Before, past)
+		default:
 			a.approved = []tool.Past{past}
 		}
 		if _, err := a.due.change(ctx, func(j job.Record) job.Record { return job.Called(j, past.Outcome, past.Value, past.Why) }); err != nil {
@@ -141,6 +153,9 @@ func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage,
 	data := map[string]any{"job": j.ID(), "kind": j.Kind, "outcome": j.Outcome}
 	if j.Why != "" {
 		data["why"] = j.Why
+	}
+	if len(a.later.Events) > 0 {
+		data["joined"] = a.later
 	}
 	switch j.Kind {
 	case events.JobSandbox:

@@ -57,6 +57,8 @@ type rig struct {
 	boxes sandboxtest.Fake
 	nodes []*rigNode
 
+	model atomic.Bool // the agent counts as a language model
+
 	mu    sync.Mutex
 	turns []turn.Request
 	hook  func(context.Context, turn.Request, turn.Calls) error // runs first in each turn
@@ -134,6 +136,7 @@ func (r *rig) boot(around func(*rigNode, events.Write, func())) *rigNode {
 	n := &rigNode{r: r, Provider: &r.boxes, around: around}
 	nodetest.Start(r.t.Context(), r.Fleet, fmt.Sprint("n", len(r.nodes)), func(node *nodetest.Node, g *process.Given) {
 		n.Node, g.Store, g.Sandboxes = node, rigStore{g.Store, n}, n
+		g.Config.Node.Roles = append(g.Config.Node.Roles, "data")
 		g.Runner = func(company.Role) turn.Runner { return n }
 	})
 	r.nodes = append(r.nodes, n)
@@ -155,6 +158,8 @@ func (r *rig) holds(n *rigNode) {
 func (r *rig) node() *rigNode { return r.nodes[len(r.nodes)-1] }
 
 func (n *rigNode) kill() { n.dead.Store(true); n.Kill() }
+
+func (n *rigNode) Rewords() bool { return n.r.model.Load() }
 
 var errKilled = errors.New("the node is dead")
 

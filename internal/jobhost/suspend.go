@@ -27,7 +27,10 @@ func (a *attempt) Suspended() string {
 
 func (a *attempt) Commit(ctx context.Context, e turn.TurnEnd) error {
 	c := e.Completion
-	if c.Next != "" && a.requested != nil {
+	switch {
+	case c.Next != "" && a.joins:
+		return a.join(ctx, e)
+	case c.Next != "" && a.requested != nil:
 		return a.suspend(ctx, e)
 	}
 	if c.Next != "" {
@@ -66,7 +69,7 @@ func (a *attempt) suspend(ctx context.Context, e turn.TurnEnd) error {
 		}
 		j = job.Ask(j, a.text, end, j.Created)
 	default:
-		j.Args = job.Text(a.text)
+		j.Args, j.Why = job.Text(a.text), a.madeBefore(j.Tool, e)
 		j = job.Wait(j, j.Created)
 	}
 	a.releases = append(a.releases, a.occupy(j.Key))
@@ -106,6 +109,7 @@ func (a *attempt) record(j job.Record, e turn.TurnEnd) (_ job.Record, err error)
 	j.Handle, j.Created = t.Seat, utcNow()
 	j.Since, j.Mail = j.Created, []events.JobMail{{EventIDs: e.Completion.EventIDs, Attempts: t.Attempt}}
 	j.Conversation, j.Sender, j.SenderName, j.Baggage = cmp.Or(t.Conversation(), j.ID()), last.Sender, last.SenderName, t.Baggage
+	j.Schedule = a.thread().Schedule
 	j.Context.Bytes, err = encode(s)
 	return j, err
 }
@@ -116,6 +120,12 @@ func (a *attempt) save(e turn.TurnEnd) (s saved) {
 	s.Events = t.Events
 	if r := t.Resume; r != nil {
 		s.Events, s.Calls, s.Results = r.Events, r.Calls, newest(slices.Concat(r.Results, t.Events))
+		if e.Reply.JSON == nil && a.due != nil && a.due.j.Tool == tool.NameAsk { // the approved question ended the turn
+			e.Reply.JSON = r.State
+			if e.Reply.Messages == nil {
+				e.Reply.Messages = r.Messages
+			}
+		}
 	}
 	s.Calls = append([]tool.Past{}, tool.Shown(slices.Concat(s.Calls, t.Before, a.approved, e.Calls))...) // never null
 	if state := e.Reply.JSON; len(state) <= job.MaxText && events.ValidData(state) == nil {
@@ -141,7 +151,9 @@ func newest(all []turn.TriggerEvent) []turn.TriggerEvent {
 }
 
 func (a *attempt) Launch(ctx context.Context) {
-	a.start(ctx, a.requested.Key, sandbox.Input{Stdin: a.text})
+	if !a.joins {
+		a.start(ctx, a.requested.Key, sandbox.Input{Stdin: a.text})
+	}
 }
 
 func (a *attempt) Close(recorded bool, failure error) {

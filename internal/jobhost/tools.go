@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/approval"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/refusal"
@@ -33,19 +34,32 @@ type questionArgs struct {
 
 func always(json.RawMessage) bool { return true }
 
-// tools returns the turn's tools with those that ask for jobs.
-func (a *attempt) tools(c company.Company, role company.Role) []tool.Tool {
+// tools returns the turn's tools with those that ask for jobs. hasJobs says whether its conversation has had any.
+func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []tool.Tool {
+	needed := func(t tool.Tool) func(json.RawMessage) bool {
+		return func(args json.RawMessage) bool {
+			now := a.Company()
+			current, known := now.Role(role.Handle)
+			if !known { // it was removed during the turn
+				now, current = c, role
+			}
+			return approval.Needed(now, current, t.Name, args) || hasJobs && a.awaitsApproval(t.Name, args)
+		}
+	}
 	tools := slices.Clone(a.turn.Tools)
 	for i, t := range tools {
 		switch {
 		case t.Name == tool.NameAsk:
-			tools[i] = a.askPerson(c, t)
-		case role.NeedsApproval(t.Name):
-			tools[i] = a.needsApproval(role, t)
+			tools[i] = a.ask(c, t, needed(t))
+		case approval.Possible(t.Name):
+			tools[i] = tool.Suspending(t, needed(t), a.askApproval(t))
 		}
 	}
 	if role.Sandbox != nil {
 		tools = append(tools, a.runSandbox(role))
+	}
+	if hasJobs && a.Shell.Level() >= level.Three {
+		tools = append(tools, a.withdrawTool())
 	}
 	return tools
 }
@@ -61,29 +75,38 @@ func (a *attempt) runSandbox(role company.Role) tool.Tool {
 	return tool.Suspending(t, always, t)
 }
 
-func (a *attempt) askPerson(c company.Company, ask tool.Tool) tool.Tool {
+// ask returns the tool ask, which suspends on a question to a person, and on one to a seat that needs approval.
+func (a *attempt) ask(c company.Company, ask tool.Tool, needsApproval func(json.RawMessage) bool) tool.Tool {
 	toHuman := func(raw json.RawMessage) bool {
 		var args questionArgs
 		_ = json.Unmarshal(raw, &args) // either tool refuses what it cannot read
 		role, ok := c.Role(args.To)
 		return ok && role.Kind == company.Human
 	}
-	return tool.Suspending(ask, toHuman, tool.New(ask.Name, "", true, func(ctx context.Context, _ tool.Call, args questionArgs) (any, error) {
+	askPerson := tool.New(ask.Name, "", true, func(ctx context.Context, _ tool.Call, args questionArgs) (any, error) {
 		return a.request(ctx, ask.Name, "question", args.Question, job.Record{Kind: events.JobQuestion, To: args.To})
-	}))
+	})
+	suspends := func(raw json.RawMessage) bool { return toHuman(raw) || needsApproval(raw) }
+	return tool.Suspending(ask, suspends, tool.Either(toHuman, askPerson, a.askApproval(ask)))
 }
 
-func (a *attempt) needsApproval(role company.Role, t tool.Tool) tool.Tool {
-	return tool.Suspending(t, always, tool.OfServer(t, func(ctx context.Context, raw json.RawMessage) (json.RawMessage, error) {
+// askApproval returns what takes the calls of t that need approval.
+func (a *attempt) askApproval(t tool.Tool) tool.Tool {
+	return tool.OfServer(t, func(ctx context.Context, raw json.RawMessage) (json.RawMessage, error) {
 		args, err := unambiguous(raw)
 		if err != nil {
 			return nil, tool.Refuse(t.Name, "args: %w", err)
 		}
-		if _, err := a.request(ctx, t.Name, "args", string(args), job.Record{Kind: events.JobApproval, To: role.Supervisor, Tool: t.Name}); err != nil {
+		c, j := a.Company(), job.Record{Handle: a.handle(), Kind: events.JobApproval, State: events.JobWaiting, Tool: t.Name}
+		j.To, j.Server = approval.Decider(c, j), approval.ServerOf(c, j)
+		if _, err := a.request(ctx, t.Name, "args", string(args), j); err != nil {
 			return nil, err
 		}
+		if a.joins {
+			return nil, refusal.New(refusal.OnRecord, "approval required: %s has this call already, and makes it once if a person approves. %s", a.Suspended(), stopNow)
+		}
 		return nil, refusal.New(refusal.OnRecord, "approval required: %s waits for a person, and makes this call if they approve. %s", a.Suspended(), stopNow)
-	}))
+	})
 }
 
 // unambiguous rewrites arguments without duplicate keys or needless escapes, so that the person who approves them
@@ -112,6 +135,10 @@ func encode(v any) ([]byte, error) {
 
 // request notes the job that a call asks for, and returns the call's result. Nothing is stored before Commit.
 func (a *attempt) request(ctx context.Context, name, field, text string, j job.Record) (any, error) {
+	if same := a.repeated(j, text); same != nil {
+		a.requested, a.joins = same, true
+		return map[string]string{"id": same.ID(), "next": stopNow}, nil
+	}
 	open := 0
 	for _, other := range a.jobs() {
 		if job.Open(*other) && (a.due == nil || other.Key != a.due.j.Key) {

@@ -39,7 +39,7 @@ func Mail(handle string, s company.Schedule, id string) events.Mail {
 }
 
 func mailID(name string, due time.Time) string {
-	return "schedule:" + name + ":" + due.UTC().Format(time.RFC3339Nano)
+	return events.ScheduleMailID(name, due.UTC().Format(time.RFC3339Nano))
 }
 
 // situation is what decides about one due time.

@@ -1,0 +1,86 @@
+// Package approval says, by a revision of the company, which calls need approval and who decides a job.
+package approval
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/tool"
+)
+
+// assigning are the tools that wake the owner whom they give a task.
+var assigning = []string{"add_task", "update_task"}
+
+// Possible reports whether some revision could make calls of the tool wait for approval.
+func Possible(name string) bool {
+	return name == tool.NameSend || strings.Contains(name, "__") || slices.Contains(assigning, name)
+}
+
+// Needed reports whether a person must approve a call. The entry send covers every way to wake another agent.
+func Needed(c company.Company, role company.Role, name string, args json.RawMessage) bool {
+	if name != tool.NameAsk && !slices.Contains(assigning, name) {
+		return role.NeedsApproval(name)
+	}
+	if !role.NeedsApproval(tool.NameSend) {
+		return false
+	}
+	var names struct{ To, Owner string }
+	_ = json.Unmarshal(args, &names) // as the tools read them, and these refuse what they cannot read
+	woken := names.Owner
+	if name == tool.NameAsk {
+		woken = names.To
+	}
+	other, _ := c.Role(woken) // a seat that this node does not know yet may be an agent
+	return woken != "" && woken != role.Handle && other.Kind != company.Human
+}
+
+// Decider returns who decides or answers j by the revision c; "" is any operator. That is the role's supervisor, except
+// that a question stays with the person who was asked while the company has her. A decided job keeps its own.
+func Decider(c company.Company, j job.Record) string {
+	role, known := c.Role(j.Handle)
+	if !known || j.State != events.JobWaiting && j.State != events.JobRunning {
+		return j.To
+	}
+	if asked, _ := c.Role(j.To); j.Kind == events.JobQuestion && asked.Kind == company.Human {
+		return j.To
+	}
+	return role.Supervisor
+}
+
+// ServerOf returns a digest of where, and as whom, the revision c would make the call of j; "" for a built-in tool.
+func ServerOf(c company.Company, j job.Record) string {
+	role, _ := c.Role(j.Handle)
+	for _, s := range role.Servers {
+		if strings.HasPrefix(j.Tool, s.Name+"__") {
+			parts := []any{s.URL, s.Command, s.Env, s.Headers}
+			if o := s.OAuth; o != nil {
+				parts = append(parts, o.TokenURL, o.ClientID)
+			}
+			where, _ := json.Marshal(parts) // strings always encode
+			return events.Digest(string(where))
+		}
+	}
+	return ""
+}
+
+// ServerChanged reports whether the revision c would send the call of j elsewhere than it was requested for.
+func ServerChanged(c company.Company, j job.Record) bool {
+	now := ServerOf(c, j)
+	return j.Server != "" && now != "" && now != j.Server
+}
+
+// CallOf returns a key that is equal for approvals of the same call; "" for other jobs.
+func CallOf(j job.Record) string {
+	if j.Kind != events.JobApproval || j.Args.IsZero() {
+		return ""
+	}
+	args, parts := job.Inline(j.Args)
+	if parts != nil {
+		return events.DigestAll(append([]string{j.Tool}, parts...)...)
+	}
+	return tool.SameCall(j.Tool, args)
+}

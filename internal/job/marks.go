@@ -1,0 +1,94 @@
+package job
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// maxMarks bounds the marks of one kind on a job.
+const maxMarks = 3
+
+// Summary is what lists and marks need of a job: its record without the values.
+type Summary struct {
+	Key, Handle, To, Tool string
+	Kind                  events.JobKind
+	State                 events.JobState
+	Outcome               events.JobOutcome
+	Approved, Spent       bool
+	Created, Since        time.Time
+	Thread                Thread
+	Call                  string // equal for approvals of the same call; "" for other jobs
+}
+
+// Summarize returns the summary of j, whose call has that key.
+func Summarize(j Record, call string) *Summary {
+	return &Summary{
+		Key: j.Key, Handle: j.Handle, To: j.To, Tool: j.Tool, Kind: j.Kind, State: j.State, Outcome: j.Outcome,
+		Approved: j.Approved, Spent: j.Spent, Created: j.Created, Since: j.Since, Thread: ThreadOf(j), Call: call,
+	}
+}
+
+// Older orders summaries by age.
+func Older(a, b *Summary) int { return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Key, b.Key)) }
+
+// ID returns the job's id.
+func (s *Summary) ID() string { return Record{Key: s.Key}.ID() }
+
+// Made reports whether the job's call was made, or may have been. A call that failed may have had an effect too.
+func (s *Summary) Made() bool { return s.Spent }
+
+// Waits reports whether the job's call is yet to be decided or made.
+func (s *Summary) Waits() bool {
+	return s.State == events.JobWaiting || s.Approved && !s.Spent && s.State != events.JobEnded
+}
+
+// Approvals finds the approvals that a person who decides another should know of.
+type Approvals struct {
+	byCall   map[string][]*Summary
+	byThread map[threadTool][]*Summary
+}
+
+type threadTool struct {
+	handle, tool string
+	thread       Thread
+}
+
+func threadToolOf(s *Summary) threadTool {
+	t := s.Thread
+	if t.Schedule != "" {
+		t.Conversation = "" // without one of its own, each job is a conversation
+	}
+	return threadTool{s.Handle, s.Tool, t}
+}
+
+// NewApprovals indexes jobs, which are sorted oldest first.
+func NewApprovals(jobs []*Summary) Approvals {
+	a := Approvals{map[string][]*Summary{}, map[threadTool][]*Summary{}}
+	for _, s := range jobs {
+		if s.Call != "" && (s.Made() || s.Waits()) {
+			a.byCall[s.Call] = append(a.byCall[s.Call], s)
+			a.byThread[threadToolOf(s)] = append(a.byThread[threadToolOf(s)], s)
+		}
+	}
+	return a
+}
+
+// Like returns the newest other approvals, on any seat, whose same call was made or waits, and those of the job's
+// thread that call its tool with other arguments.
+func (a Approvals) Like(s *Summary) (made, waiting, similar []*Summary) {
+	newest := func(all []*Summary, keep func(*Summary) bool) (found []*Summary) {
+		for _, other := range slices.Backward(all) {
+			if other.Key != s.Key && keep(other) {
+				if found = append(found, other); len(found) == maxMarks {
+					break
+				}
+			}
+		}
+		return found
+	}
+	return newest(a.byCall[s.Call], (*Summary).Made), newest(a.byCall[s.Call], (*Summary).Waits),
+		newest(a.byThread[threadToolOf(s)], func(other *Summary) bool { return other.Call != s.Call })
+}
