@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/approval"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -48,6 +49,27 @@ func (DecideJob) operation() {}
 
 var errNoJobs = model.Unavailablef("jobs can be read only from a running fleet")
 
+// jobIndex is a Jobs that need not read every record for a list. It is not part of Jobs, which cannot gain methods.
+type jobIndex interface {
+	// Summaries returns all jobs, oldest first. The caller must not change them.
+	Summaries(ctx context.Context) ([]*job.Summary, error)
+	// Erased is told of a job that Summaries had, and that is gone.
+	Erased(ctx context.Context, key string)
+}
+
+// jobSummaries returns all jobs, oldest first.
+func (d *Deps) jobSummaries(ctx context.Context) ([]*job.Summary, error) {
+	if index, ok := d.Jobs.(jobIndex); ok {
+		return index.Summaries(ctx)
+	}
+	all := map[string]*job.Summary{}
+	_, err := d.Jobs.Scan(ctx, "", func(j job.Record) { all[j.Key] = job.Summarize(j, "") })
+	return slices.SortedFunc(maps.Values(all), job.Older), err
+}
+
+// jobOrder returns a key that sorts as job.Older does.
+func jobOrder(s *job.Summary) string { return fmt.Sprintf("%020d%s", s.Created.UnixNano(), s.Key) }
+
 // Jobs lists jobs, newest first.
 func (q queryResolver) Jobs(ctx context.Context, handle, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) (*model.JobConnection, error) {
 	size, badSize := pageSize(first, 50)
@@ -55,62 +77,54 @@ func (q queryResolver) Jobs(ctx context.Context, handle, to *string, kind *model
 	if err := cmp.Or(badSize, badCursor); err != nil {
 		return nil, err
 	}
-	matches := func(j job.Record) bool {
-		return (to == nil || *to == j.To) && (kind == nil || *kind == upperCase[model.JobKind](j.Kind)) &&
-			(len(states) == 0 || slices.Contains(states, upperCase[model.JobState](j.State)))
+	if q.deps.Jobs == nil {
+		return nil, errNoJobs
 	}
-	index, err := q.jobIndex(ctx, handle, matches)
+	if handle != nil {
+		if err := token("handle", *handle); err != nil {
+			return nil, err
+		}
+	}
+	r := q.newJobReading()
+	matches := func(s *job.Summary) bool {
+		return (handle == nil || *handle == s.Handle) && (kind == nil || strings.EqualFold(string(*kind), string(s.Kind))) &&
+			(len(states) == 0 || slices.ContainsFunc(states, func(state model.JobState) bool { return strings.EqualFold(string(state), string(s.State)) })) &&
+			(to == nil || *to == approval.Decider(r.company, job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}))
+	}
+	all, err := q.deps.jobSummaries(ctx)
 	if err != nil {
 		return nil, err
 	}
-	out := &model.JobConnection{Edges: []*model.JobEdge{}, TotalCount: new(len(index))}
-	keys := slices.Sorted(maps.Keys(index))
+	left := slices.DeleteFunc(slices.Clone(all), func(s *job.Summary) bool { return !matches(s) })
+	out := &model.JobConnection{Edges: []*model.JobEdge{}, TotalCount: new(len(left))}
 	if before != "" {
-		end, _ := slices.BinarySearch(keys, before)
-		keys = keys[:end]
+		end, _ := slices.BinarySearchFunc(left, before, func(s *job.Summary, key string) int { return strings.Compare(jobOrder(s), key) })
+		left = left[:end]
 	}
 	var cursors []string
-	for bytes := 0; len(keys) > 0 && len(cursors) < size && bytes < maxJobPage; keys = keys[:len(keys)-1] {
-		key := keys[len(keys)-1]
-		j, err := q.deps.Jobs.Get(ctx, index[key].handle, index[key].id)
-		if refusal.Is(err, refusal.UnknownJob) || err == nil && !matches(j) { // it has just changed
+	for bytes := 0; len(left) > 0 && len(cursors) < size && bytes < maxJobPage; left = left[:len(left)-1] {
+		s := left[len(left)-1]
+		j, err := q.deps.Jobs.Get(ctx, s.Handle, s.ID())
+		erased := refusal.Is(err, refusal.UnknownJob)
+		if index, ok := q.deps.Jobs.(jobIndex); ok && erased {
+			index.Erased(ctx, s.Key)
+		}
+		if erased || err == nil && !matches(job.Summarize(j, "")) { // it has just changed
+			*out.TotalCount--
 			continue
 		}
 		if err != nil {
 			return nil, err
 		}
-		node, loaded, err := q.loadJob(ctx, j, "edges.node.")
+		node, loaded, err := r.load(ctx, j, "edges.node.")
 		if err != nil {
 			return nil, err
 		}
-		bytes, cursors = bytes+loaded, append(cursors, cursorOf(cursorJob, key))
+		bytes, cursors = bytes+loaded, append(cursors, cursorOf(cursorJob, jobOrder(s)))
 		out.Edges = append(out.Edges, &model.JobEdge{Cursor: cursors[len(cursors)-1], Node: node})
 	}
-	out.PageInfo = pageInfo(cursors, len(keys) > 0, after)
+	out.PageInfo = pageInfo(cursors, len(left) > 0, after)
 	return out, nil
-}
-
-type jobName struct{ handle, id string }
-
-// jobIndex names the matching jobs, under keys that sort by age. Their records might not fit in memory together.
-func (q queryResolver) jobIndex(ctx context.Context, handle *string, matches func(job.Record) bool) (map[string]jobName, error) {
-	if q.deps.Jobs == nil {
-		return nil, errNoJobs
-	}
-	if handle == nil {
-		handle = new("")
-	} else if err := token("handle", *handle); err != nil {
-		return nil, err
-	}
-	index := map[string]jobName{}
-	_, err := q.deps.Jobs.Scan(ctx, *handle, func(j job.Record) {
-		if key := fmt.Sprintf("%020d%s", j.Created.UnixNano(), j.Key); matches(j) {
-			index[key] = jobName{j.Handle, j.ID()}
-		} else {
-			delete(index, key)
-		}
-	})
-	return index, err
 }
 
 // Job returns one job.
@@ -119,7 +133,7 @@ func (q queryResolver) Job(ctx context.Context, id string) (*model.Job, error) {
 	if !found {
 		return nil, err
 	}
-	out, _, err := q.loadJob(ctx, j, "")
+	out, _, err := q.newJobReading().load(ctx, j, "")
 	return out, err
 }
 
@@ -150,11 +164,11 @@ func (q queryResolver) findJob(ctx context.Context, id string) (j job.Record, fo
 	return j, err == nil, err
 }
 
-// loadJob converts a record. Of its long values it reads those that the query selects below path, and returns their size.
-func (q queryResolver) loadJob(ctx context.Context, j job.Record, path string) (_ *model.Job, size int, err error) {
+// load converts a record. Of its long values it reads those that the query selects below path, and returns their size.
+func (r *jobReading) load(ctx context.Context, j job.Record, path string) (_ *model.Job, size int, err error) {
 	load := func(field string, v events.JobData) (data []byte) {
 		if err == nil && (len(v.Parts) == 0 || selects(ctx, path+field)) {
-			data, err = q.deps.Jobs.Load(ctx, j, v)
+			data, err = r.deps.Jobs.Load(ctx, j, v)
 		}
 		size += len(data)
 		return data
@@ -162,7 +176,7 @@ func (q queryResolver) loadJob(ctx context.Context, j job.Record, path string) (
 	last := job.LastExchange(j)
 	out := &model.Job{
 		ID: j.ID(), Handle: j.Handle, Kind: upperCase[model.JobKind](j.Kind), State: upperCase[model.JobState](j.State),
-		Why: text(cmp.Or(j.Failure, j.Why)), To: text(j.To), By: text(j.By), Brief: text(string(load("brief", j.Brief))),
+		Why: text(cmp.Or(j.Failure, j.Why)), To: text(approval.Decider(r.company, j)), By: text(j.By), Brief: text(string(load("brief", j.Brief))),
 		Question: text(string(load("question", last.Question))), Answer: text(string(load("answer", last.Answer))),
 		Tool: text(j.Tool), Arguments: load("arguments", j.Args), Result: text(string(load("result", j.Result))), ExitCode: j.ExitCode,
 		Reply: load("reply", j.Reply), Next: text(j.Next), Node: text(j.Sandbox.Node), Owner: string(j.Owner), Epoch: model.Epoch(j.Epoch),
@@ -183,6 +197,9 @@ func (q queryResolver) loadJob(ctx context.Context, j job.Record, path string) (
 	}
 	if len(j.Mail) > 0 {
 		out.EventIds = listed(j.Mail[0].EventIDs)
+	}
+	if err == nil && selects(ctx, path+"marks") {
+		out.Marks, err = r.marks(ctx, j)
 	}
 	return out, size, err
 }
@@ -243,7 +260,7 @@ func (m mutationResolver) decideJob(ctx context.Context, op DecideJob, reason *s
 
 func jobCosts(c *generated.ComplexityRoot) {
 	c.Query.Jobs = func(child int, _, _ *string, _ *model.JobKind, _ []model.JobState, first *int, _ *string) int {
-		return listCost(child+costLogRead, first, 50) + 2*costMail // it reads every record
+		return listCost(child+costLogRead, first, 50) + 2*costMail // the first one reads every record
 	}
 	c.Query.Job = func(child int, _ string) int { return child + costReply }
 	c.Job.Reply = func(int) int { return 5 * costLogRead }

@@ -37,10 +37,14 @@ func (n *Node) wireJobs(worker *turn.Worker) module {
 // jobAccess is how the API and operators reach jobs.
 type jobAccess struct {
 	jobhost.Reader
+	*jobhost.Index
 	n *Node
 }
 
-func (n *Node) jobAccess() jobAccess { return jobAccess{jobhost.Reader{Store: n.Store}, n} }
+func (n *Node) jobAccess() jobAccess {
+	reader := jobhost.Reader{Store: n.Store}
+	return jobAccess{reader, jobhost.NewIndex(reader), n}
+}
 
 // Tail implements graph.Jobs.
 func (a jobAccess) Tail(ctx context.Context, j job.Record) (string, error) {

@@ -308,6 +308,7 @@ type ComplexityRoot struct {
 		ID            func(childComplexity int) int
 		Kind          func(childComplexity int) int
 		Launch        func(childComplexity int) int
+		Marks         func(childComplexity int) int
 		Next          func(childComplexity int) int
 		Node          func(childComplexity int) int
 		Outcome       func(childComplexity int) int
@@ -330,6 +331,12 @@ type ComplexityRoot struct {
 	JobEdge struct {
 		Cursor func(childComplexity int) int
 		Node   func(childComplexity int) int
+	}
+
+	JobMark struct {
+		Job  func(childComplexity int) int
+		Kind func(childComplexity int) int
+		Text func(childComplexity int) int
 	}
 
 	KnownPerson struct {
@@ -2268,6 +2275,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.Launch(childComplexity), true
+	case "Job.marks":
+		if e.ComplexityRoot.Job.Marks == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Marks(childComplexity), true
 	case "Job.next":
 		if e.ComplexityRoot.Job.Next == nil {
 			break
@@ -2366,6 +2379,25 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.JobEdge.Node(childComplexity), true
+
+	case "JobMark.job":
+		if e.ComplexityRoot.JobMark.Job == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobMark.Job(childComplexity), true
+	case "JobMark.kind":
+		if e.ComplexityRoot.JobMark.Kind == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobMark.Kind(childComplexity), true
+	case "JobMark.text":
+		if e.ComplexityRoot.JobMark.Text == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobMark.Text(childComplexity), true
 
 	case "KnownPerson.facts":
 		if e.ComplexityRoot.KnownPerson.Facts == nil {
@@ -8061,7 +8093,7 @@ type Job {
   end: JobEnd
   "Why it failed, is stuck, or was denied or cancelled."
   why: String
-  "The person who decides; null for any operator."
+  "The person who decides, by the current revision; null for any operator."
   to: ID
   "Who decided."
   by: String
@@ -8103,6 +8135,34 @@ type Job {
   created: Time!
   "When it ended."
   ended: Time
+  "What whoever decides should know, as of this request. Empty unless the job is WAITING."
+  marks: [JobMark!]
+}
+
+"A reason to look twice before deciding a job."
+type JobMark {
+  "What it is about."
+  kind: JobMarkKind!
+  "The other job, if there is one."
+  job: ID
+  "The same as a sentence."
+  text: String!
+}
+
+"What a mark on a job is about."
+enum JobMarkKind {
+  "Another job has made the same call, or may have."
+  SAME_CALL_MADE
+  "Another job waits with the same call."
+  SAME_CALL_WAITS
+  "A job of the same conversation or schedule has the same tool with other arguments."
+  SIMILAR_CALL
+  "The conversation has had mail since the request."
+  NEWER_MAIL
+  "It is not known whether the conversation has had mail since."
+  MAIL_UNCHECKED
+  "The tool's server has changed since the request, so an approval makes no call."
+  SERVER_CHANGED
 }
 
 "A page of jobs."
@@ -8898,6 +8958,8 @@ func (ec *executionContext) childFields_Job(ctx context.Context, field graphql.C
 		return ec.fieldContext_Job_created(ctx, field)
 	case "ended":
 		return ec.fieldContext_Job_ended(ctx, field)
+	case "marks":
+		return ec.fieldContext_Job_marks(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Job", field.Name)
 }
@@ -8922,6 +8984,18 @@ func (ec *executionContext) childFields_JobEdge(ctx context.Context, field graph
 		return ec.fieldContext_JobEdge_node(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type JobEdge", field.Name)
+}
+
+func (ec *executionContext) childFields_JobMark(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "kind":
+		return ec.fieldContext_JobMark_kind(ctx, field)
+	case "job":
+		return ec.fieldContext_JobMark_job(ctx, field)
+	case "text":
+		return ec.fieldContext_JobMark_text(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type JobMark", field.Name)
 }
 
 func (ec *executionContext) childFields_Label(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -17417,6 +17491,38 @@ func (ec *executionContext) fieldContext_Job_ended(_ context.Context, field grap
 	return graphql.NewScalarFieldContext("Job", field, false, false, "Time")
 }
 
+func (ec *executionContext) _Job_marks(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_marks(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Marks, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.JobMark) graphql.Marshaler {
+			return ec.marshalOJobMark2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobMarkᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_marks(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Job",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobMark(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _JobConnection_edges(ctx context.Context, field graphql.CollectedField, obj *model.JobConnection) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -17557,6 +17663,75 @@ func (ec *executionContext) fieldContext_JobEdge_node(_ context.Context, field g
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _JobMark_kind(ctx context.Context, field graphql.CollectedField, obj *model.JobMark) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobMark_kind(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Kind, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.JobMarkKind) graphql.Marshaler {
+			return ec.marshalNJobMarkKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobMarkKind(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobMark_kind(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobMark", field, false, false, "JobMarkKind")
+}
+
+func (ec *executionContext) _JobMark_job(ctx context.Context, field graphql.CollectedField, obj *model.JobMark) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobMark_job(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Job, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobMark_job(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobMark", field, false, false, "ID")
+}
+
+func (ec *executionContext) _JobMark_text(ctx context.Context, field graphql.CollectedField, obj *model.JobMark) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobMark_text(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Text, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobMark_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobMark", field, false, false, "String")
 }
 
 func (ec *executionContext) _KnownPerson_person(ctx context.Context, field graphql.CollectedField, obj *model.KnownPerson) (ret graphql.Marshaler) {
@@ -33820,6 +33995,11 @@ func (ec *executionContext) _Job(ctx context.Context, sel ast.SelectionSet, obj 
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "marks":
+			out.Values[i] = ec._Job_marks(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -33898,6 +34078,49 @@ func (ec *executionContext) _JobEdge(ctx context.Context, sel ast.SelectionSet, 
 			}
 		case "node":
 			out.Values[i] = ec._JobEdge_node(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var jobMarkImplementors = []string{"JobMark"}
+
+func (ec *executionContext) _JobMark(ctx context.Context, sel ast.SelectionSet, obj *model.JobMark) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, jobMarkImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("JobMark")
+		case "kind":
+			out.Values[i] = ec._JobMark_kind(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "job":
+			out.Values[i] = ec._JobMark_job(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "text":
+			out.Values[i] = ec._JobMark_text(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -39367,6 +39590,24 @@ func (ec *executionContext) marshalNJobKind2githubᚗcomᚋseatᚑtenureᚋtenur
 	return v
 }
 
+func (ec *executionContext) marshalNJobMark2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobMark(ctx context.Context, sel ast.SelectionSet, v *model.JobMark) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "JobMark!")
+		return graphql.Null
+	}
+	return ec._JobMark(ctx, sel, v)
+}
+
+func (ec *executionContext) unmarshalNJobMarkKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobMarkKind(ctx context.Context, v any) (model.JobMarkKind, error) {
+	var res model.JobMarkKind
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNJobMarkKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobMarkKind(ctx context.Context, sel ast.SelectionSet, v model.JobMarkKind) graphql.Marshaler {
+	return v
+}
+
 func (ec *executionContext) unmarshalNJobState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobState(ctx context.Context, v any) (model.JobState, error) {
 	var res model.JobState
 	err := res.UnmarshalGQL(v)
@@ -40896,6 +41137,25 @@ func (ec *executionContext) marshalOJobKind2ᚖgithubᚗcomᚋseatᚑtenureᚋte
 		return graphql.Null
 	}
 	return v
+}
+
+func (ec *executionContext) marshalOJobMark2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobMarkᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.JobMark) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNJobMark2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobMark(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
 }
 
 func (ec *executionContext) unmarshalOJobOutcome2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobOutcome(ctx context.Context, v any) (*model.JobOutcome, error) {

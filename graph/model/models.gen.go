@@ -414,7 +414,7 @@ type Job struct {
 	End *JobEnd `json:"end,omitempty"`
 	// Why it failed, is stuck, or was denied or cancelled.
 	Why *string `json:"why,omitempty"`
-	// The person who decides; null for any operator.
+	// The person who decides, by the current revision; null for any operator.
 	To *string `json:"to,omitempty"`
 	// Who decided.
 	By *string `json:"by,omitempty"`
@@ -456,6 +456,8 @@ type Job struct {
 	Created time.Time `json:"created"`
 	// When it ended.
 	Ended *time.Time `json:"ended,omitempty"`
+	// What whoever decides should know, as of this request. Empty unless the job is WAITING.
+	Marks []*JobMark `json:"marks,omitempty"`
 }
 
 // A page of jobs.
@@ -474,6 +476,16 @@ type JobEdge struct {
 	Cursor string `json:"cursor"`
 	// The job.
 	Node *Job `json:"node"`
+}
+
+// A reason to look twice before deciding a job.
+type JobMark struct {
+	// What it is about.
+	Kind JobMarkKind `json:"kind"`
+	// The other job, if there is one.
+	Job *string `json:"job,omitempty"`
+	// The same as a sentence.
+	Text string `json:"text"`
 }
 
 // What a seat knows of somebody.
@@ -1586,6 +1598,76 @@ func (e *JobKind) UnmarshalJSON(b []byte) error {
 }
 
 func (e JobKind) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// What a mark on a job is about.
+type JobMarkKind string
+
+const (
+	// Another job has made the same call, or may have.
+	JobMarkKindSameCallMade JobMarkKind = "SAME_CALL_MADE"
+	// Another job waits with the same call.
+	JobMarkKindSameCallWaits JobMarkKind = "SAME_CALL_WAITS"
+	// A job of the same conversation or schedule has the same tool with other arguments.
+	JobMarkKindSimilarCall JobMarkKind = "SIMILAR_CALL"
+	// The conversation has had mail since the request.
+	JobMarkKindNewerMail JobMarkKind = "NEWER_MAIL"
+	// It is not known whether the conversation has had mail since.
+	JobMarkKindMailUnchecked JobMarkKind = "MAIL_UNCHECKED"
+	// The tool's server has changed since the request, so an approval makes no call.
+	JobMarkKindServerChanged JobMarkKind = "SERVER_CHANGED"
+)
+
+var AllJobMarkKind = []JobMarkKind{
+	JobMarkKindSameCallMade,
+	JobMarkKindSameCallWaits,
+	JobMarkKindSimilarCall,
+	JobMarkKindNewerMail,
+	JobMarkKindMailUnchecked,
+	JobMarkKindServerChanged,
+}
+
+func (e JobMarkKind) IsValid() bool {
+	switch e {
+	case JobMarkKindSameCallMade, JobMarkKindSameCallWaits, JobMarkKindSimilarCall, JobMarkKindNewerMail, JobMarkKindMailUnchecked, JobMarkKindServerChanged:
+		return true
+	}
+	return false
+}
+
+func (e JobMarkKind) String() string {
+	return string(e)
+}
+
+func (e *JobMarkKind) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = JobMarkKind(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid JobMarkKind", str)
+	}
+	return nil
+}
+
+func (e JobMarkKind) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *JobMarkKind) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e JobMarkKind) MarshalJSON() ([]byte, error) {
 	var buf bytes.Buffer
 	e.MarshalGQL(&buf)
 	return buf.Bytes(), nil

@@ -29,10 +29,11 @@ needs approval. Whichever node holds the seat when the job finishes resumes the 
 const (
 	jobFields = `id handle kind state outcome end why to by brief question answer tool arguments result exitCode reply next
   launch node owner epoch conversation eventIds created ended`
-	jobQuery  = `query($id: ID!) { job(id: $id) { ` + jobFields + ` } }`
+	jobMarks  = ` marks { kind job text }`
+	jobQuery  = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` } }`
 	jobsQuery = `query($handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
   jobs(handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
-    edges { node { ` + jobFields + ` } } pageInfo { hasNextPage endCursor }
+    edges { node { ` + jobFields + jobMarks + ` } } pageInfo { hasNextPage endCursor }
   }
 }`
 )
@@ -65,6 +66,18 @@ func (j apiJob) subject() string {
 		return *j.Question
 	}
 	return *cmp.Or(j.Brief, j.Question, new(none))
+}
+
+// flags names the kinds of the job's marks, to stand before its subject in a list.
+func (j apiJob) flags() string {
+	var kinds []string
+	for _, m := range j.Marks {
+		kinds = append(kinds, string(m.Kind))
+	}
+	if len(kinds) == 0 {
+		return ""
+	}
+	return "[" + plain.Text(strings.Join(slices.Compact(kinds), " ")) + "] "
 }
 
 func oneJob(cmd *cobra.Command, args []string) error {
@@ -106,7 +119,8 @@ func (c *cli) jobListCommand() *cobra.Command {
 		Use:   "ls",
 		Short: "list open jobs, newest first",
 		Long: `Lists the jobs that have not ended. With --all, it also lists each seat's newest 100 ended
-jobs of the last seven days. FOR is the person who decides; without one, any operator may.`,
+jobs of the last seven days. FOR is the person who decides; without one, any operator may.
+ABOUT begins with the job's marks, such as [SAME_CALL_WAITS]; "tenure job show" explains them.`,
 		Example: "  tenure job ls\n  tenure job ls --for ada --state waiting\n  tenure job ls --seat dev --all -o json",
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, _ []string) error {
 			if err := cmp.Or(validName(cmp.Or(seat, "any")), validName(cmp.Or(to, "any"))); err != nil {
@@ -157,7 +171,7 @@ func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, variables map[stri
 			if j.End != nil && *j.End != model.JobEndCompleted {
 				outcome = given(j.End)
 			}
-			return []string{plain.Text(j.ID), plain.Text(j.Handle), string(j.Kind), string(j.State), outcome, given(j.To), ago(&j.Created, c.now()), brief(j.subject())}
+			return []string{plain.Text(j.ID), plain.Text(j.Handle), string(j.Kind), string(j.State), outcome, given(j.To), ago(&j.Created, c.now()), j.flags() + brief(j.subject())}
 		},
 	}.write(c.output(cmd))
 }
@@ -197,6 +211,9 @@ func (o output) job(j apiJob) error {
 		for line := range strings.Lines(text) {
 			rows, name = append(rows, []string{name, printableLine(line)}), ""
 		}
+	}
+	for _, m := range j.Marks {
+		rows = append(rows, []string{"mark", printableLine(m.Text)})
 	}
 	return o.table(nil, rows)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/refusal"
@@ -77,6 +78,14 @@ func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args []st
 	j, err := getJob(ctx, cl, args[0])
 	if err != nil {
 		return err
+	}
+	if cmd.Name() == "approve" || cmd.Name() == "answer" {
+		if j.Why != nil && j.State == model.JobStateWaiting {
+			cl.Warn(plain.Line(*j.Why))
+		}
+		for _, m := range j.Marks {
+			cl.Warn(plain.Line(m.Text))
+		}
 	}
 	what, arguments := cmd.Name()+" "+j.ID, map[string]any{"id": j.ID, "reason": a.reason}
 	if len(args) == 2 {

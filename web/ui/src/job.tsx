@@ -10,7 +10,7 @@ import { List, More, Unseen } from './list'
 import type { Job, JobOutcome, JobState } from './schema'
 import { clock, excerpt, took } from './words'
 
-const fields = `id handle kind state outcome end why to by brief question answer tool argumentsText exitCode launch node chain created ended`
+const fields = `id handle kind state outcome end why to by brief question answer tool argumentsText exitCode launch node chain created ended marks { kind job text }`
 const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
   jobs(handle: $handle, states: $states, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
@@ -20,7 +20,7 @@ const result = gql`query($id: ID!) { job(id: $id) { result } }`
 const log = gql`query($id: ID!) { jobLog(id: $id) }`
 const waiting = gql`query { jobs(states: [WAITING, STUCK], first: 1) { totalCount } }`
 
-/** WaitingCount tells how many jobs wait for a person. It asks rarely, because the node reads all jobs to answer. */
+/** WaitingCount tells how many jobs wait for a person. */
 export function WaitingCount(): ComponentChildren {
   const { got, why, again } = useAnswer<{ jobs: { totalCount: number | null } }>(waiting, {}, 15_000)
   useEffect(() => { if (accepted.value) again() }, [accepted.value])
@@ -88,6 +88,7 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
       {job.question && <blockquote class="verbatim">{job.question}</blockquote>}
       {job.answer && <p class="verbatim"><span class="soft">Answer:</span> {job.answer}</p>}
       {job.why && <p class="verbatim"><span class="soft">Reason:</span> {job.why}</p>}
+      <Marks job={job} />
       {running && <Log id={job.id} live />}
       {job.kind === 'SANDBOX' && !running && <More title="Log">{() => <Log id={job.id} />}</More>}
       {(job.exitCode !== null || job.outcome === 'MADE') && <More title="Result">{() => <Result id={job.id} />}</More>}
@@ -105,13 +106,17 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
   )
 }
 
+function Marks({ job }: { job: Job }): JSX.Element {
+  return <>{job.marks?.map((mark) => <p key={mark.text} class="verbatim mark"><Badge status={['waits', 'check']} /> {mark.text}</p>)}</>
+}
+
 function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; children: ComponentChildren }): JSX.Element {
   const [text, setText] = useState('')
   const approves = job.state === 'WAITING' && job.kind === 'APPROVAL'
   const answers = job.state === 'WAITING' && !approves
   const act = (name: string, mutation: string, more?: Partial<Act>): Act => ({
     name, mutation, on: approves ? `${job.tool} for ${job.handle}` : `of ${job.handle}`, args: { id: job.id }, optionalReason: true, done: refresh,
-    details: job.argumentsText && <Arguments json={job.argumentsText} />, ...more,
+    details: <>{job.argumentsText && <Arguments json={job.argumentsText} />}<Marks job={job} /></>, ...more,
   })
   const answer = { on: job.handle, args: { id: job.id, text, launch: job.launch }, details: <blockquote class="verbatim">{text}</blockquote> }
   return (
