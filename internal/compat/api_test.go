@@ -27,10 +27,11 @@ func incompatible(t *testing.T, before, after string) (changes []string) {
 }
 
 func TestGoAPI(t *testing.T) {
-	needBuilds(t)
-	for _, change := range incompatible(t, previous.dir(), root) {
-		t.Error(change)
-	}
+	eachRelease(t, func(t *testing.T, release build) {
+		for _, change := range incompatible(t, release.dir(), root) {
+			t.Error(change)
+		}
+	})
 }
 
 func TestGoAPIGuardCanFail(t *testing.T) {
@@ -51,8 +52,9 @@ func TestGoAPIGuardCanFail(t *testing.T) {
 
 // Package graph holds the schema against a copy, so that it needs no history. This checks the copy.
 func TestSchemaCopy(t *testing.T) {
-	needBuilds(t)
-	must(t, root, "cmp", "testdata/schema/"+string(previous)+".graphql", previous.dir()+"/schema.graphql")
+	eachRelease(t, func(t *testing.T, release build) {
+		must(t, root, "cmp", "testdata/schema/"+string(release)+".graphql", release.dir()+"/schema.graphql")
+	})
 }
 
 // The program installs from a git repository, and needs nothing of the checkout to run the demo.

@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-func TestBackupOfThePreviousRelease(t *testing.T) {
+func TestBackupOfTheSecondRelease(t *testing.T) {
 	needBuilds(t)
 	t.Parallel()
-	n := newSite(t, previousCompany).node("n").start(previous).ready()
+	n := newSite(t, secondCompany).node("n").start(second).ready()
 	n.storeMail()
 	n.do("send keeper --id fact --wait")
 	if out, err := n.try(t.Context(), current, "backup create --file backup"); err == nil || !strings.Contains(err.Error(), "too old") {
@@ -22,17 +22,45 @@ func TestBackupOfThePreviousRelease(t *testing.T) {
 		must(t, n.dir, append([]string{current.program(), "backup", args[0], "--data-dir", "n.data", "--file", "backup"}, args[1:]...)...)
 	}
 	backup("create")
-	n.start(previous).ready().do("audit") // the backup has left nothing that the release cannot read
+	n.start(second).ready().do("audit") // the backup has left nothing that the release cannot read
 	n.stop(syscall.SIGTERM)
 
 	if err := os.RemoveAll(filepath.Join(n.dir, "n.data")); err != nil {
 		t.Fatal(err)
 	}
 	backup("restore", "--reason", "test")
-	if out, err := run(t.Context(), n.dir, append([]string{previous.program()}, n.flags...)...); err == nil || !strings.Contains(err.Error(), "format is 2") {
+	if out, err := run(t.Context(), n.dir, append([]string{second.program()}, n.flags...)...); err == nil || !strings.Contains(err.Error(), "format is 2") {
 		t.Errorf("the release knows no epoch floor, and must refuse the restored log: %v\n%s", err, out)
 	}
 	n.start(current).ready().do("backup create --file at-level-1")
-	n.wantMail()
+	n.wantMail(second)
 	n.await("memory recall keeper ferry", "leaves at noon")
+}
+
+// The release backs up its running fleet, and this build restores that on an empty disk.
+func TestBackupOfTheThirdRelease(t *testing.T) {
+	needBuilds(t)
+	t.Parallel()
+	n := newSite(t, companies[third]).node("n").start(third).ready()
+	n.storeOffice("saved")
+	n.storeMail()
+	n.do("send keeper --id fact --wait")
+	n.do("backup create --file backup")
+	n.stop(syscall.SIGTERM)
+
+	if err := os.RemoveAll(filepath.Join(n.dir, "n.data")); err != nil {
+		t.Fatal(err)
+	}
+	must(t, n.dir, current.program(), "backup", "restore", "--data-dir", "n.data", "--file", "backup", "--reason", "test")
+	n.start(current).ready().do("backup create --file at-level-2")
+	must(t, n.dir, third.program(), "backup", "verify", "--file", "at-level-2")
+	n.finishOffice("saved", "lost") // a backup has no sandbox's folder
+	n.wantMail(third)
+	n.wantOfficeWorkedOnce("saved")
+	n.await("memory recall keeper ferry", "leaves at noon")
+
+	n.do("backup create --file upgraded")
+	if _, err := n.try(t.Context(), third, "backup verify --file upgraded"); err == nil || !strings.Contains(err.Error(), "use a newer build") {
+		t.Errorf("the release must refuse a backup of a higher level: %v", err)
+	}
 }

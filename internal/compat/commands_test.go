@@ -5,12 +5,16 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 var (
@@ -18,14 +22,30 @@ var (
 	flagLine    = regexp.MustCompile(`(?m)^ +(-\w, )?(--[\w-]+)( \w+)?(\[=[^\]]*\])?  .*?(\(default [^ )]*\))?$`)
 )
 
-// helps returns the help of a command and all below it, by command.
-func helps(t *testing.T, b build, command ...string) map[string]string {
+// knownHelps spares each test a hundred starts of each program.
+var knownHelps = struct {
+	sync.Mutex
+	of map[build]map[string]string
+}{of: map[build]map[string]string{}}
+
+// helps returns the help of each command of a build. The caller must not change it.
+func helps(t *testing.T, b build) map[string]string {
+	knownHelps.Lock()
+	defer knownHelps.Unlock()
+	if knownHelps.of[b] == nil {
+		knownHelps.of[b] = helpsBelow(t, b)
+	}
+	return knownHelps.of[b]
+}
+
+// helpsBelow returns the help of a command and all below it, by command.
+func helpsBelow(t *testing.T, b build, command ...string) map[string]string {
 	help := must(t, "", slices.Concat([]string{b.program()}, command, []string{"--help"})...)
 	all := map[string]string{strings.Join(command, " "): help}
 	if list := subcommands.FindStringSubmatch(help); list != nil {
 		for line := range strings.Lines(list[1]) {
 			if name := strings.Fields(line)[0]; name != "help" && name != "completion" {
-				maps.Copy(all, helps(t, b, append(command, name)...))
+				maps.Copy(all, helpsBelow(t, b, append(command, name)...))
 			}
 		}
 	}
@@ -78,14 +98,15 @@ func missing(before, after []string) []string {
 
 // The flags of `run` are the keys of the node file, so this guards those, too.
 func TestCommandsAndFlags(t *testing.T) {
-	needBuilds(t)
-	released := surface(helps(t, previous))
-	if !slices.Contains(released, "send --wait [=2m0s]") {
-		t.Fatalf("the help was not understood: %q", released)
-	}
-	for _, gone := range missing(released, surface(helps(t, current))) {
-		t.Errorf("gone or changed: tenure %s", gone)
-	}
+	eachRelease(t, func(t *testing.T, release build) {
+		released := surface(helps(t, release))
+		if !slices.Contains(released, "send --wait [=2m0s]") {
+			t.Fatalf("the help was not understood: %q", released)
+		}
+		for _, gone := range missing(released, surface(helps(t, current))) {
+			t.Errorf("gone or changed: tenure %s", gone)
+		}
+	})
 }
 
 func TestCommandGuardsCanFail(t *testing.T) {
@@ -107,8 +128,9 @@ func TestCommandGuardsCanFail(t *testing.T) {
 	}
 }
 
-// releasedCalls has every released command that asks a node. After " -> " comes the error that is expected.
-const releasedCalls = `audit
+// secondCalls has every command of the second release that asks a node. Each can be repeated. After " -> " comes
+// the error that is expected.
+const secondCalls = `audit
 call ls buyer
 company apply company.yaml --reason r
 company diff company.yaml
@@ -154,34 +176,93 @@ seat show idle
 seat who idle
 send sink --wait --from chat:ada --conversation c`
 
+// thirdCalls has the commands that the third release added. Those that ask no node are here for their JSON keys.
+const thirdCalls = `backup create --file backup
+backup verify --file backup
+duty ls
+estate evict n --dry-run
+estate readmit n --reason r
+estate status
+file put again.sh --file shop.sh --op put
+file get again.sh --file copy.sh
+file ls
+file rm again.sh --dry-run
+fleet upgrade --dry-run
+integration ls
+integration run none -> no integration
+job answer $question A2 --dry-run
+job approve $approval --dry-run
+job cancel $approval --dry-run
+job deny $approval --reason r --dry-run
+job logs $sandbox
+job ls --all
+job retry $approval --dry-run -> WRONG_STATE
+job show $approval
+job show $sandbox
+job wait $ended
+page put again.md --file shop.sh --op put
+page get again.md
+page ls
+page rm again.md --dry-run
+retention reanchor --from-log --dry-run -> STILL_SERVED
+retention status
+schedule ls
+schedule next company.yaml clock tick
+schedule run clock tick --id again
+search roof
+server ls
+server remove none --dry-run -> UNKNOWN_SERVER
+task add again --op add
+task claim $task --as ada --op claim
+task ls
+task rm $task --dry-run
+task show $task
+task update $task --note again --op update
+usage
+usage payer`
+
+var releasedCalls = map[build]string{second: secondCalls, third: secondCalls + "\n" + thirdCalls}
+
 // uncalled are the released commands that send no GraphQL.
-var uncalled = []string{"config check", "config print", "dev", "event export", "event tail", "mcp", "open", "replay", "run", "version"}
+var uncalled = []string{
+	"backup restore", "config check", "config print", "dev", "event export", "event tail", "init", "mcp", "open", "replay", "run",
+	"slack manifest", "version",
+}
 
 // Released commands work with the program and the node of either build, and keep their JSON keys.
 func TestReleasedCommandsAcrossBuilds(t *testing.T) {
-	needBuilds(t)
-	t.Parallel()
-	for command, help := range helps(t, previous) {
-		if !subcommands.MatchString(help) && !slices.Contains(uncalled, command) && !strings.Contains("\n"+releasedCalls, "\n"+command) {
-			t.Errorf("releasedCalls lacks %s", command)
+	eachRelease(t, func(t *testing.T, release build) {
+		for command, help := range helps(t, release) {
+			if !subcommands.MatchString(help) && !slices.Contains(uncalled, command) && !strings.Contains("\n"+releasedCalls[release], "\n"+command) {
+				t.Errorf("releasedCalls lacks %s", command)
+			}
 		}
-	}
-	n := newSite(t, previousCompany).node("n").start(previous).ready()
-	n.storeMail()
-	n.storeMemory()
-	note := regexp.MustCompile(`note-\w+`).FindString(n.do("memory ls keeper -o json"))
-	calls := strings.Split(strings.ReplaceAll(releasedCalls, "$note", note), "\n")
-	n.compare(calls)
-	n.stop(syscall.SIGKILL).start(current).ready()
-	for _, seat := range []string{"sink", "keeper", "buyer"} {
-		n.do("send " + seat + " --id order --wait")
-	}
-	n.await("seat show idle -o json", `"HELD"`)
-	n.compare(calls)
+		n, ids := newSite(t, companies[release]).node("n").start(release).ready(), map[string]string{}
+		if levels[release] >= level.Two {
+			ids["ended"] = n.openJob("clerk", "denied")
+			n.do("job deny " + ids["ended"] + " --reason r")
+			n.storeOffice("open")
+			for kind, seat := range officeJobs {
+				ids[kind] = n.openJob(seat, "open")
+			}
+			ids["task"] = regexp.MustCompile(`\bt-\w+`).FindString(n.do("task ls -o json"))
+		}
+		n.storeMail()
+		n.storeMemory()
+		ids["note"] = regexp.MustCompile(`note-\w+`).FindString(n.do("memory ls keeper -o json"))
+		calls := strings.Split(os.Expand(releasedCalls[release], func(name string) string { return ids[name] }), "\n")
+		n.compare(release, calls)
+		n.stop(syscall.SIGKILL).start(current).ready()
+		for _, seat := range []string{"sink", "keeper", "buyer"} {
+			n.do("send " + seat + " --id order --wait")
+		}
+		n.await("seat show idle -o json", `"HELD"`)
+		n.compare(release, calls)
+	})
 }
 
-func (n *node) compare(calls []string) {
-	for _, b := range []build{previous, current} {
+func (n *node) compare(release build, calls []string) {
+	for _, b := range []build{release, current} {
 		if out, err := n.try(n.t.Context(), b, "event export"); err != nil || !strings.Contains(out, "turn-completed") {
 			n.t.Errorf("event export of %s against a node of %s: %v", b, n.build, err)
 		}
@@ -196,40 +277,42 @@ func (n *node) compare(calls []string) {
 			return out
 		}
 		output(current, "text")
-		if gone := missing(jsonKeys(output(previous, "json")), jsonKeys(output(current, "json"))); len(gone) > 0 {
+		if gone := missing(jsonKeys(output(release, "json")), jsonKeys(output(current, "json"))); len(gone) > 0 {
 			n.t.Errorf("%s against a node of %s lacks the keys %q", command, n.build, gone)
 		}
 	}
 }
 
-// offline are the new commands that ask no node.
+// offline are the commands that ask no node, and that some release lacks.
 var offline = []string{"schedule next", "slack manifest", "backup verify", "backup restore"}
 
 // Each command that is newer than the node works, or says that the node is too old. It is called as in its
 // first plain example.
 func TestNewCommandsAgainstAnOlderNode(t *testing.T) {
-	needBuilds(t)
-	t.Parallel()
-	n, released := newSite(t, "roles: [{handle: writer, runner: $note}]").node("n").start(previous).ready(), helps(t, previous)
-	n.refuses("fleet upgrade", "too old")
-	for command, help := range helps(t, current) {
-		if _, old := released[command]; old || slices.Contains(offline, command) || strings.Contains(help, "tenure "+command+" [command]") {
-			continue
+	eachRelease(t, func(t *testing.T, release build) {
+		n, released := newSite(t, "roles: [{handle: writer, runner: $note}]").node("n").start(release).ready(), helps(t, release)
+		if release == second {
+			n.refuses("fleet upgrade", "too old")
 		}
-		_, examples, _ := strings.Cut(help, "\nExamples:")
-		if strings.HasPrefix(command, "page ") || strings.HasPrefix(command, "file ") {
-			examples = regexp.MustCompile(` --file \S+|/`).ReplaceAllString(examples, "") // use stdin and stdout
+		for command, help := range helps(t, current) {
+			if _, old := released[command]; old || slices.Contains(offline, command) || strings.Contains(help, "tenure "+command+" [command]") {
+				continue
+			}
+			_, examples, _ := strings.Cut(help, "\nExamples:")
+			if strings.HasPrefix(command, "page ") || strings.HasPrefix(command, "file ") {
+				examples = regexp.MustCompile(` --file \S+|/`).ReplaceAllString(examples, "") // use stdin and stdout
+			}
+			example := regexp.MustCompile(`(?m)^  tenure (` + command + `[^|<>$@/:\n]*)$`).FindStringSubmatch(examples)
+			if example == nil {
+				t.Errorf("%s needs an example without pipes, paths or addresses, or a place in offline", command)
+				continue
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			_, err := n.try(ctx, current, example[1])
+			cancel()
+			if err != nil && !strings.Contains(err.Error(), "too old") {
+				t.Error(err)
+			}
 		}
-		example := regexp.MustCompile(`(?m)^  tenure (` + command + `[^|<>$@/:\n]*)$`).FindStringSubmatch(examples)
-		if example == nil {
-			t.Errorf("%s needs an example without pipes, paths or addresses, or a place in offline", command)
-			continue
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		_, err := n.try(ctx, current, example[1])
-		cancel()
-		if err != nil && !strings.Contains(err.Error(), "too old") {
-			t.Error(err)
-		}
-	}
+	})
 }

@@ -1,18 +1,19 @@
 package compat_test
 
 import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/level"
 )
 
-// A document passes at level 1 exactly if the previous release reads it. Declared keys do not show that:
-// an old key may have gained a new spelling.
-func TestLevelOneDocuments(t *testing.T) {
-	needBuilds(t)
-	t.Parallel()
+// documents returns company files that give many keys, of each level, many kinds of value.
+func documents() (all []string) {
 	const program = "runner: {exec: [x]}, "
 	var docs []string
 	for _, keys := range []string{
@@ -27,19 +28,69 @@ func TestLevelOneDocuments(t *testing.T) {
 	for _, keys := range []string{"command: [x, %]", "command: [x], timeout: %", "command: [x], result: %", "command: [x], reads: [%]", "url: 'http://localhost/', headers: {A: %}"} {
 		docs = append(docs, "roles: []\nservers: {s: {"+keys+"}}")
 	}
-	s := site{t, t.TempDir()}
+	for _, keys := range []string{
+		"runner: {exec: [x], keep_alive: %}", program + "approve: [%]", program + "memory: {scope: %}", program + "tools: %",
+		program + "sandbox: {command: [x, %]}", program + "sandbox: {command: [x], env: {A: %}}", program + "sandbox: {command: [x], timeout: %}",
+		program + "budget: {tokens: {day: %}}", program + "budget: {usd: %}", program + "price: {input: 1, output: %}",
+		program + "schedules: [{name: s, every: %}]", program + "schedules: [{name: s, cron: '0 9 * * *', data: %}]",
+		program + "slack: {token: t, signing_secret: s, allow: %}",
+	} {
+		docs = append(docs, "roles: [{handle: a, "+keys+"}]")
+	}
+	for _, keys := range []string{
+		"estate: %", "estate: {max_size: %}", "estate: {}\nretention: {versions: %}", "integrations: {i: {exec: [x], env: %}}",
+		"hooks: {h: {to: a, verify: bearer, secret: s, when: {body.x: %}}}", "servers: {s: {command: [x], args: %}}",
+	} {
+		docs = append(docs, "roles: [{handle: a, runner: {echo: {}}}]\n"+keys)
+	}
 	for _, doc := range append(docs, "roles: %", "roles: []\nservers: %") {
 		for _, value := range []string{"x", "8", "1.5", "true", "null", "{}", "[]", "{A: b}", "90s", "1d", "2 minutes", "100KB", "1.5 GiB", "2G", "'~/x'"} {
-			text := "company: {name: Acme}\n" + strings.Replace(doc, "%", value, 1) + "\n"
+			all = append(all, "company: {name: Acme}\n"+strings.Replace(doc, "%", value, 1)+"\n")
+		}
+	}
+	return all
+}
+
+var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
+
+// publishedDocuments returns the company files in a release's examples and pages.
+func publishedDocuments(t *testing.T, release build) (all []string) {
+	tree := os.DirFS(release.dir())
+	err := fs.WalkDir(tree, ".", func(name string, _ fs.DirEntry, err error) error {
+		if ext := path.Ext(name); err != nil || ext != ".md" && ext != ".yaml" {
+			return err
+		}
+		text, err := fs.ReadFile(tree, name)
+		if path.Ext(name) == ".yaml" {
+			all = append(all, string(text))
+		}
+		for _, block := range yamlBlock.FindAllSubmatch(text, -1) {
+			all = append(all, string(block[1]))
+		}
+		return err
+	})
+	all = slices.DeleteFunc(all, func(text string) bool { return !strings.Contains("\n"+text, "\ncompany:") })
+	if err != nil || len(all) < 5 {
+		t.Fatalf("found %d company files: %v", len(all), err)
+	}
+	return all
+}
+
+// A document passes at a release's level exactly if the release reads it. Declared keys do not show that:
+// an old key may have gained a new spelling.
+func TestDocumentsOfEachLevel(t *testing.T) {
+	eachRelease(t, func(t *testing.T, release build) {
+		s := site{t, t.TempDir()}
+		for _, text := range append(publishedDocuments(t, release), documents()...) {
 			s.write("company.yaml", text)
-			_, before := run(t.Context(), s.dir, previous.program(), "company", "validate", "company.yaml")
+			_, before := run(t.Context(), s.dir, release.program(), "company", "validate", "company.yaml")
 			_, now := company.Parse("company.yaml", []byte(text))
 			if now == nil {
-				now = company.CheckLevel([]byte(text), level.Base)
+				now = company.CheckLevel([]byte(text), levels[release])
 			}
 			if (before == nil) != (now == nil) {
 				t.Errorf("%sthe release: %v\nthis build: %v", text, before, now)
 			}
 		}
-	}
+	})
 }

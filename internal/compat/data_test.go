@@ -2,6 +2,7 @@ package compat_test
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/cmd/node/client" //nolint:staticcheck // the deprecated package is under test
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 const (
@@ -18,11 +20,13 @@ const (
   - {handle: sink, runner: $note}
   - {handle: idle, runner: $note}
 `
-	previousCompany = firstCompany + `  - {handle: keeper, runner: $keep}
+	secondCompany = "servers: {shop: $shop}\n" + firstCompany + `  - {handle: keeper, runner: $keep}
   - {handle: buyer, runner: $cut, servers: [shop]}
-servers: {shop: $shop}
 `
 )
+
+// companies has a company for each release that uses what the release brought.
+var companies = map[build]string{second: secondCompany, third: "estate: {}\n" + secondCompany + officeRoles}
 
 // storeMail leaves the seat idle paused, with completed, parked and waiting mail.
 func (n *node) storeMail() {
@@ -45,11 +49,11 @@ func (n *node) storeMemory() {
 	n.do("send sink --id flush --wait")
 }
 
-// wantMail checks that what storeMail left is there, before and after the upgrade, and is worked on once.
-func (n *node) wantMail() {
-	for _, level := range []string{"1", "2"} {
+// wantMail checks that what storeMail left under a release is there, before and after the upgrade, and is worked on once.
+func (n *node) wantMail(release build) {
+	for _, b := range []build{release, current} {
 		n.await("seat show idle -o json", `"HELD"`)
-		n.do("fleet -o json", "\n  \"level\": "+level)
+		n.do("fleet -o json", fmt.Sprint("\n  \"level\": ", levels[b]))
 		n.do("seat show idle -o json", `"paused": true`)
 		n.do("inbox ls idle -o json", `"w1"`, `"w2"`)
 		n.do("inbox peek idle -o json", "waiting")
@@ -73,7 +77,7 @@ func TestDataOfTheFirstRelease(t *testing.T) {
 	n := newSite(t, firstCompany).node("n").start(first).ready()
 	n.storeMail()
 	n.do("node drain n --reason upgrade")
-	n.stop(syscall.SIGTERM).start(current).ready().wantMail()
+	n.stop(syscall.SIGTERM).start(current).ready().wantMail(first)
 
 	// A program of that time has no token, and knows the stream by its former name.
 	api, err := client.New(n.addr, time.Minute)
@@ -90,30 +94,47 @@ func TestDataOfTheFirstRelease(t *testing.T) {
 	}
 }
 
-func TestDataOfThePreviousRelease(t *testing.T) {
-	needBuilds(t)
-	t.Parallel()
-	n := newSite(t, previousCompany).node("n").start(previous).ready()
-	n.storeMail()
-	n.storeMemory()
-	n.do("event export --file history.jsonl")
-	n.stop(syscall.SIGKILL).start(current).ready()
+// A node is killed in the middle of a turn. This build goes on, hands the data back, and takes it for good.
+func TestDataOfLaterReleases(t *testing.T) {
+	eachRelease(t, func(t *testing.T, release build) {
+		n := newSite(t, companies[release]).node("n").start(release).ready()
+		office := levels[release] >= level.Two
+		if office {
+			n.storeOffice("before")
+		}
+		n.storeMail()
+		n.storeMemory()
+		n.do("event export --file history.jsonl")
+		n.stop(syscall.SIGKILL).start(current).ready()
 
-	n.do("send buyer --id order --wait")
-	if turns := n.lines("turns"); len(turns) != 2 || !strings.Contains(turns[1], `"before":`) || !strings.Contains(turns[1], "ordered") {
-		t.Errorf("the second attempt was not told what the first did: %q", turns)
-	}
-	n.do("send sink --id last --wait")
-	if orders, mail := n.lines("orders"), n.lines("sink"); len(orders) != 1 || len(mail) != 4 {
-		t.Errorf("the cut turn acted twice: orders %q, mail %q", orders, mail)
-	}
-	// The release reads what this build has added.
-	n.do("send keeper --from chat:ada --conversation c --wait")
-	n.stop(syscall.SIGTERM).start(previous).ready().do("send keeper --wait")
-	n.do("audit")
-	n.stop(syscall.SIGTERM).start(current).ready().wantMail()
-	n.await("memory recall keeper ferry", "leaves at noon")
-	n.do("memory ls keeper --kind episode -o json", "episode-")
-	n.await("call ls buyer -o json", "ordered")
-	n.do("audit --file history.jsonl")
+		n.do("send buyer --id order --wait")
+		n.await("call ls buyer -o json", "ordered") // results are listed for half a minute after their mail
+		if turns := n.lines("turns"); len(turns) != 2 || !strings.Contains(turns[1], `"before":`) || !strings.Contains(turns[1], "ordered") {
+			t.Errorf("the second attempt was not told what the first did: %q", turns)
+		}
+		n.do("send sink --id last --wait")
+		if orders, mail := n.lines("orders"), n.lines("sink"); len(orders) != 1 || len(mail) != 4 {
+			t.Errorf("the cut turn acted twice: orders %q, mail %q", orders, mail)
+		}
+		// The release reads what this build has added.
+		n.do("send keeper --from chat:ada --conversation c --wait")
+		if office {
+			n.finishOffice("before", "done")
+			n.storeOffice("between")
+		}
+		n.stop(syscall.SIGTERM).start(release).ready().do("send keeper --wait")
+		if office {
+			n.finishOffice("between", "done")
+			n.storeOffice("after")
+		}
+		n.do("audit")
+		n.stop(syscall.SIGTERM).start(current).ready().wantMail(release)
+		if office {
+			n.finishOffice("after", "done")
+			n.wantOfficeWorkedOnce("before", "between", "after")
+		}
+		n.await("memory recall keeper ferry", "leaves at noon")
+		n.do("memory ls keeper --kind episode -o json", "episode-")
+		n.do("audit --file history.jsonl")
+	})
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -25,13 +26,32 @@ var builds = flag.String("compat.builds", "", "folder in which tools/compat has 
 type build string
 
 const (
-	first    build = "2d51aff"
-	previous build = "b510d6b4"
-	current  build = "current"
+	first   build = "2d51aff"
+	second  build = "b510d6b4"
+	third   build = "630c4d3c"
+	current build = "current"
 
 	module = "github.com/seat-tenure/tenure"
 	root   = "../.."
+
+	patience = 3 * time.Minute // for any one step
 )
+
+// levels has the highest feature level of each build.
+var levels = map[build]int{first: level.Base, second: level.Base, third: level.Two, current: level.Max}
+
+// eachRelease runs a parallel subtest for each release whose interfaces are promised to stay.
+func eachRelease(t *testing.T, test func(t *testing.T, release build)) {
+	t.Helper()
+	needBuilds(t)
+	t.Parallel()
+	for _, release := range []build{second, third} {
+		t.Run(string(release), func(t *testing.T) {
+			t.Parallel()
+			test(t, release)
+		})
+	}
+}
 
 func (b build) dir() string     { return filepath.Join(*builds, string(b)) }
 func (b build) program() string { return filepath.Join(b.dir(), "tenure") }
@@ -69,7 +89,7 @@ func must(t *testing.T, dir string, args ...string) string {
 // eventually polls less often than fleettest.Eventually, since most polls start a process.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for limit := time.After(3 * time.Minute); !ok(); {
+	for limit := time.After(patience); !ok(); {
 		select {
 		case <-limit:
 			t.Fatalf("timed out waiting until %s", what)
@@ -84,7 +104,8 @@ type site struct {
 	dir string
 }
 
-// newSite writes a company file. $BEHAVIOUR in it is a runner with that behaviour of agent.sh.
+// newSite writes a company file. $shop and $sandbox in it are those programs, and any other $WORD is a runner
+// with that behaviour of agent.sh.
 func newSite(t *testing.T, company string) site {
 	t.Helper()
 	s := site{t, t.TempDir()}
@@ -92,8 +113,8 @@ func newSite(t *testing.T, company string) site {
 		t.Fatal(err)
 	}
 	s.write("company.yaml", "company: {name: Acme}\n"+os.Expand(company, func(word string) string {
-		if word == "shop" {
-			return fmt.Sprintf("{command: [sh, %q, %q]}", s.dir+"/shop.sh", s.dir)
+		if word == "shop" || word == "sandbox" {
+			return fmt.Sprintf("{command: [sh, %q, %q]}", s.dir+"/"+word+".sh", s.dir)
 		}
 		return fmt.Sprintf("{exec: [sh, %q, %s, %q]}", s.dir+"/agent.sh", word, s.dir)
 	}))

@@ -1,5 +1,6 @@
 #!/bin/sh
 # agent.sh BEHAVIOUR DIR: an agent that writes the id of each mail that it works on to DIR/SEAT.
+# When a job resumes it, it writes the seat, the id of the first mail and the job's outcome to DIR/resumed.
 read -r turn
 seat=${turn#*\"seat\":\"}
 seat=${seat%%\"*}
@@ -12,7 +13,28 @@ call() {
 	case $result in *'"ok":true'*) ;; *) echo "$result" >&2 && exit 1 ;; esac
 }
 
+case $id in job-*.finished)
+	state=${turn#*\"resume\":\{\"state\":\"}
+	outcome=${turn#*\"outcome\":\"}
+	echo "$seat ${state%%\"*} ${outcome%%\"*}" >>"$2/resumed"
+	echo '{"type":"done","reply":"ok"}'
+	exit
+	;;
+esac
+
 case $1 in
+order) # the call fails, because it waits for an approval
+	(call shop__order "{\"for\":\"$id\"}") 2>/dev/null
+	;;
+ask)
+	call ask '{"to":"ada","question":"Which size?"}'
+	;;
+build)
+	call run_sandbox "{\"brief\":\"$id\"}"
+	;;
+pay)
+	call charge '{"usd":1}'
+	;;
 relay)
 	call send '{"to":"sink"}'
 	;;
@@ -27,4 +49,4 @@ cut) # acts, and then waits to be killed on its first attempt
 	;;
 esac
 echo "$id" >>"$2/$seat"
-echo '{"type":"done","reply":"ok"}'
+printf '{"type":"done","reply":"%s"}\n' "$id"

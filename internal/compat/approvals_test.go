@@ -1,0 +1,121 @@
+package compat_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+var desks = []string{"d1", "d2", "d3"}
+
+const levelThreeRole = "  - {handle: priced, runner: {exec: [cat]}, price: {input: 1, output: 2, cache_write: 3}}\n"
+
+// approval is a job that a desk has opened for a mail.
+type approval struct {
+	desk, mail, job string
+	denied          bool
+}
+
+// open has a desk ask for an approval. Every fourth is to be denied.
+func (c *cluster) open(prefix string, i int) approval {
+	a := approval{desk: desks[i%len(desks)], mail: fmt.Sprint(prefix, "-", i), denied: i%4 == 3}
+	out := c.insist("send " + a.desk + " --id " + a.mail + " --wait=20s")
+	if a.job = jobID.FindString(out); a.job == "" {
+		c.t.Errorf("the mail %s has opened no job: %s", a.mail, out)
+	}
+	return a
+}
+
+func (c *cluster) decide(a approval) {
+	verb := "approve"
+	if a.denied {
+		verb = "deny"
+	}
+	c.insist("job " + verb + " " + a.job + " --reason r")
+}
+
+// settle decides approvals, and waits until their desks have been resumed.
+func (c *cluster) settle(approvals []approval) {
+	for _, a := range approvals {
+		c.decide(a)
+	}
+	for _, a := range approvals {
+		c.insist("job wait " + a.job + " --timeout 20s")
+	}
+}
+
+// keepApproving opens approvals, and decides each a few approvals later. stop settles the rest, and returns all.
+func (c *cluster) keepApproving() (stop func() []approval) {
+	const waiting = 4
+	var all []approval
+	halt := c.meanwhile(250*time.Millisecond, func(i int) {
+		if all = append(all, c.open("steady", i)); i >= waiting {
+			c.decide(all[i-waiting])
+		}
+	})
+	return func() []approval {
+		halt()
+		c.settle(all[max(0, len(all)-waiting):])
+		return all
+	}
+}
+
+// wantDecidedOnce checks what the shop and the desks have seen: one turn for each mail, one call for each that
+// was approved, and one resumed turn with the decision.
+func (c *cluster) wantDecidedOnce(all []approval) {
+	eventually(c.t, "no job is open", func() bool { return c.nodes[0].do("job ls -o jsonl") == "" })
+	var mail, worked, orders, resumed []string
+	for _, a := range all {
+		outcome := "denied"
+		if !a.denied {
+			outcome, orders = "made", append(orders, a.mail)
+		}
+		mail, resumed = append(mail, a.mail), append(resumed, a.desk+" "+a.mail+" "+outcome)
+	}
+	for _, desk := range desks {
+		worked = append(worked, c.lines(desk)...)
+	}
+	wantOnce(c.t, "turns", worked, mail)
+	wantOnce(c.t, "orders", c.ordered(), orders)
+	wantOnce(c.t, "resumed turns", c.lines("resumed"), resumed)
+	c.t.Logf("%d approvals, %d orders", len(all), len(orders))
+}
+
+// Three nodes go to this build one at a time under mail and approvals, back, and forward again. Then the level
+// rises from 2. Approvals are opened and decided throughout. Besides, some are opened while every node runs one
+// build, and wait until every node runs the other, or until the level has risen.
+func TestRollingUpgradeUnderApprovals(t *testing.T) {
+	needBuilds(t)
+	var roles string
+	for _, desk := range desks {
+		roles += "  - {handle: " + desk + ", runner: $order, servers: [shop], approve: [shop__order]}\n"
+	}
+	c := relaySite(t, roles).cluster(third)
+	c.write("newest.yaml", strings.Join(c.lines("newer.yaml"), "\n")+"\n"+levelThreeRole)
+	finishMail, stopApproving := c.sendMail(), c.keepApproving()
+
+	var all []approval
+	openSome := func(prefix string) (some []approval) {
+		for i := range 4 {
+			some = append(some, c.open(prefix, i))
+		}
+		all = append(all, some...)
+		return some
+	}
+	oldest := openSome("oldest")
+	for round, b := range []build{current, third, current} {
+		waiting := openSome(fmt.Sprint("round", round))
+		c.roll(b, func(n *node) {
+			n.refuses("company apply newest.yaml --reason r", "NEEDS_UPGRADE")
+			n.do("company apply newer.yaml --reason r") // the release's nodes then run a revision that this build has stored
+		})
+		c.settle(waiting)
+	}
+	c.upgrade("newest.yaml")
+	c.settle(oldest)
+
+	finishMail()
+	c.wantDecidedOnce(append(all, stopApproving()...))
+	c.wantLegalHistory()
+}

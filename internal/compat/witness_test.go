@@ -1,0 +1,38 @@
+package compat_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
+
+// miscounted lists what a witness has not seen exactly once, or should not have seen.
+func miscounted(seen, want []string) (wrong []string) {
+	counts := map[string]int{}
+	for _, s := range seen {
+		counts[s]++
+	}
+	for _, s := range want {
+		if counts[s] != 1 {
+			wrong = append(wrong, fmt.Sprintf("%s: %d times", s, counts[s]))
+		}
+	}
+	for _, s := range missing(seen, want) {
+		wrong = append(wrong, s+": unexpected")
+	}
+	return wrong
+}
+
+func wantOnce(t *testing.T, what string, seen, want []string) {
+	t.Helper()
+	if wrong := miscounted(seen, want); len(wrong) > 0 || len(want) == 0 {
+		t.Errorf("want each of %d %s once, but got %q", len(want), what, wrong)
+	}
+}
+
+func TestWitnessCanFail(t *testing.T) {
+	got := miscounted([]string{"twice", "once", "denied", "twice"}, []string{"once", "twice", "lost"})
+	if want := []string{"twice: 2 times", "lost: 0 times", "denied: unexpected"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
