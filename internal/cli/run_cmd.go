@@ -86,5 +86,6 @@ func runSupervised(cmd *cobra.Command, start process.Start) error {
 		}
 	}()
 	start.Stay = func() { <-closed }
+	start.Warned = true // by the supervisor, once for all nodes
 	return process.Run(ctx, start)
 }

@@ -91,7 +91,7 @@ func Command(version string) *cobra.Command {
 				return err
 			}
 			return process.Run(ctx, process.Start{
-				Config: cfg, Company: doc, Version: version, Stderr: cmd.ErrOrStderr(),
+				Config: cfg, Company: doc, Version: version, Stderr: cmd.ErrOrStderr(), Warned: true,
 				Up: func(url string, c company.Company) {
 					lines.Within(bannerFor, func() { f.banner(cmd.OutOrStdout(), url, c) })
 				},
