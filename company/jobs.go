@@ -66,8 +66,8 @@ func (c Company) HumanOf(sender string) (handle string, ok bool) {
 
 // humans collects the references between roles, which can be checked only after all roles are read.
 type humans struct {
-	supervisors, approvals []strictyaml.Place
-	slackUsers             map[string]string // handle by member id
+	supervisors []strictyaml.Place
+	slackUsers  map[string]string // handle by member id
 }
 
 // read reads the keys of a role that concern jobs. The role's kind, runner, program and servers must have been read.
@@ -89,9 +89,7 @@ func (h *humans) read(role *Role, fields strictyaml.Map) {
 		}
 	}
 	if n, ok := fields.Get("approve"); ok {
-		if role.Approve = readApprove(n, *role); len(role.Approve) > 0 {
-			h.approvals = append(h.approvals, n)
-		}
+		role.Approve = readApprove(n, *role)
 	}
 	if n, ok := fields.Get("sandbox"); ok {
 		role.Sandbox = readSandbox(n, *role)
@@ -112,13 +110,8 @@ func (h *humans) readSlackUser(n strictyaml.Place, handle string) string {
 	return id
 }
 
-// check refuses supervisors that are not human roles, and warns of approvals that an agent could give.
+// check refuses supervisors that are not human roles.
 func (h *humans) check(roles []Role) {
-	if i := slices.IndexFunc(roles, Role.canReadNodeToken); i >= 0 {
-		for _, n := range h.approvals {
-			n.Warn("the agent of "+roles[i].Handle+" can read the node's token, and approve calls with it", "set user or confine on every role that runs a program")
-		}
-	}
 	var handles []string
 	for _, r := range roles {
 		if r.Kind == Human {
@@ -147,11 +140,6 @@ func readApprove(n strictyaml.Place, role Role) []string {
 		}
 	}
 	return entries
-}
-
-func (r Role) canReadNodeToken() bool {
-	runsProgram := len(r.Runner.Exec.Program) > 0 || r.Runner.Agent.Name != "" || r.Sandbox != nil && r.Sandbox.Local()
-	return runsProgram && r.User == "" && !r.Confine
 }
 
 // mayHaveTool reports whether an entry of Approve can match. Only a running server knows its tools.

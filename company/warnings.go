@@ -2,7 +2,6 @@ package company
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
@@ -19,7 +18,7 @@ func Warnings(name string, doc []byte) Problems {
 	warnOfExposure(root, c)
 	warnOfRisks(root, c)
 	root.EachText(warnOfPlaceholders)
-	return slices.Compact(report.Warnings())
+	return report.Warnings()
 }
 
 var (

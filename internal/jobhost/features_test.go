@@ -114,6 +114,7 @@ func TestResumeRecallsByTheOriginalMail(t *testing.T) {
 func TestAnswerDoesNotOvertakeItsContext(t *testing.T) {
 	for writes := 3; writes <= 7; writes++ {
 		withRig(t, 15*time.Second, func(r *rig) {
+			r.apply(unguarded)
 			r.holds(r.boot(killAfter(writes)))
 			r.post(events.Mail{ID: "m", Data: asJSON([]string{`ask {"to":"bank","question":"Paid?"}`})})
 			_, asked := r.atBank()

@@ -309,7 +309,9 @@ func TestExitGetsPastHeldResumes(t *testing.T) {
 }
 
 func TestWorkKeepsItsContextThroughAsksAndJobs(t *testing.T) {
-	onOneNode(t, func(r *rig) {
+	withRig(t, 15*time.Second, func(r *rig) {
+		r.apply(unguarded)
+		r.takeOver()
 		baggage := events.Baggage{Scope: "sender:chat:ines", ReplyTo: "nowhere", Chain: "chain", Hops: 2}
 		r.post(events.Mail{ID: "m", Sender: "chat:ines", Baggage: baggage, Data: asJSON([]string{callSandbox, `ask {"to":"bank","question":"Paid?"}`, callAsk})})
 		first := r.jobs()[0].ID()
