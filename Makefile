@@ -97,8 +97,10 @@ portable: ## compiles for macOS, and tests its process handling here
 run: build ## build, then one node on this machine with its data in ./data
 	bin/tenure dev --data-dir ./data
 
-# Tests of fleets mostly wait for leases: more of them at once than there are processors.
-PARALLEL      ?= 4
+# Tests of fleets mostly wait for leases: more packages at once, and more tests of each,
+# than there are processors. The race detector leaves room for fewer.
+PACKAGES      ?= 6
+PARALLEL      ?= 8
 RACE_PARALLEL ?= 3
 
 # Packages whose tests wait the longest, to begin with: others compute meanwhile.
@@ -110,7 +112,7 @@ test: export GOGC := 200
 test: ## every package, with long tests in their short forms; in CI, NO_CONFINE='reason' lets it pass where programs cannot be kept apart
 	$(if $(NO_CONFINE),@echo 'test: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test: compiling and testing; with a cold cache the first result takes minutes'
-	@CGO_ENABLED=0 go test -short -shuffle=on -p $(PARALLEL) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
+	@CGO_ENABLED=0 go test -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
 # Of the race detector's default, each of the programs would sleep for a second before it
 # ends.
@@ -177,7 +179,7 @@ interop: ## slow trials against outside programs, outside CI; ONLY=part,part cho
 
 .PHONY: interop-agents
 interop-agents:
-	@tools/agents/run $(CURDIR)/.cache/agents
+	@tools/agents/run $(CURDIR)/.cache/agents slow
 
 # Outside CI, since a new advisory would fail a commit that changed nothing.
 .PHONY: govulncheck

@@ -80,7 +80,7 @@ func TestContract(t *testing.T) {
 	run := func(name string, fleet func(t *testing.T) func(t *testing.T) fleet) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			runContract(t, fleet(t))
+			runContract(t, fleet(t), name == "R3" && testing.Short())
 		})
 	}
 	run("memory", func(*testing.T) func(*testing.T) fleet { return memoryFleet })
@@ -88,8 +88,13 @@ func TestContract(t *testing.T) {
 	run("R3", func(t *testing.T) func(*testing.T) fleet { return brokerFleet(natstest.R3(t), "R3") })
 }
 
-func runContract(t *testing.T, found func(t *testing.T) fleet) {
+// runContract runs the contract, or only its field cases and schedules: on three servers
+// most of the time goes into founding a fleet for each entry.
+func runContract(t *testing.T, found func(t *testing.T) fleet, onlyCases bool) {
 	for _, c := range contract {
+		if onlyCases && !strings.HasPrefix(c.name, "Case") && !strings.HasPrefix(c.name, "Schedule") {
+			continue
+		}
 		t.Run(c.name, func(t *testing.T) { c.run(t, found(t)) })
 	}
 }

@@ -70,6 +70,9 @@ func TestMailboxContract(t *testing.T) {
 	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
+			if kind == "R3" && testing.Short() {
+				t.Skip("the short form is the same contract on one server")
+			}
 			fresh := of(t)
 			for _, c := range contract {
 				if kind != "R3" || c.r3 {

@@ -276,9 +276,12 @@ func TestReusedKeeper(t *testing.T) {
 }
 
 // TestProgramsLevelOff: memory and descriptors of the node and its keeper stop growing over 100,000 turns
-// (`make cases`; else 2,000). The program exits after every tenth.
+// (`make cases`; else 2,000, or 500 with -short). The program exits after every tenth.
 func TestProgramsLevelOff(t *testing.T) {
 	turns := 2_000
+	if testing.Short() {
+		turns = 500
+	}
 	if os.Getenv("TENURE_CASES") == "full" {
 		turns = 100_000
 	}

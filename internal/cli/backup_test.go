@@ -83,7 +83,8 @@ func killEach(all []*running) {
 	}
 }
 
-// The short form backs up one node, and the full one a cluster while one of its servers dies.
+// The default form backs up one node, and the full one a cluster while one of its servers dies.
+// The short form restores onto one server only.
 func TestBackupOntoOneServerAndThree(t *testing.T) {
 	t.Parallel()
 	const hops = 12
@@ -105,7 +106,8 @@ func TestBackupOntoOneServerAndThree(t *testing.T) {
 	killEach(nodes)
 	recorded := recordedHops(t, file)
 
-	for _, servers := range []logServers{newLogServers(t, 1), newLogServers(t, 3)} {
+	for _, n := range []int{1, 3}[:fleettest.Depth(1, 2, 2)] {
+		servers := newLogServers(t, n)
 		if len(servers) > 1 {
 			interruptRestores(t, servers, file)
 		}

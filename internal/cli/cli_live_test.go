@@ -20,9 +20,6 @@ const startLimit = 30 * time.Second
 // The verbs against a real node: what each asks for is what the API and /events
 // give, from the first mail to the audit of all that it caused.
 func TestCLIAgainstARealNode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a node")
-	}
 	node := startNode(t, "dev", "--ephemeral", "--listen", "127.0.0.1:0", "--company", quietTeam(t))
 	node.awaitHeld(0, 5, startLimit)
 

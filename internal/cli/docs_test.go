@@ -260,11 +260,9 @@ func makeTargets(t *testing.T) map[string]string {
 }
 
 // TestDocsAreTrue follows every page from top to bottom in a checkout of its
-// own, and holds what its commands print against what the page shows.
+// own, and holds what its commands print against what the page shows. The short form
+// parses every page and follows only the README.
 func TestDocsAreTrue(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a node for each page")
-	}
 	followed := 0
 	for _, pattern := range docsPages {
 		pages, err := filepath.Glob(pattern)
@@ -278,6 +276,9 @@ func TestDocsAreTrue(t *testing.T) {
 			}
 			if page == threeServersPage {
 				continue // TestThreeServers follows it
+			}
+			if testing.Short() && filepath.Base(page) != "README.md" {
+				continue // each page starts a node
 			}
 			t.Run(filepath.Base(page), func(t *testing.T) {
 				t.Parallel()

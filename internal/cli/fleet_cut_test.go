@@ -23,7 +23,7 @@ func TestCase7StoppedAndResumed(t *testing.T) {
 	dir, url := fleettest.AgentDir(t), externalBroker(t)
 	p := startFleetNode(t, "a", url, fleettest.Gated(t, "gate", dir), shortLease...)
 	p.awaitHeld(0, 2, 30*time.Second)
-	for i := range fleettest.Times(2, 10) {
+	for i := range fleettest.Depth(1, 2, 10) {
 		mark := p.mark()
 		p.signal(syscall.SIGSTOP)
 		<-time.After([]time.Duration{ttl * 3 / 2, 3 * ttl}[i%2])
@@ -45,6 +45,9 @@ func TestCase7StoppedAndResumed(t *testing.T) {
 // TestCase7ShortOfProcessors: 64 busy threads beside a node for two TTLs do not
 // make its watchdog end it (case 7, X1, X2).
 func TestCase7ShortOfProcessors(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes the processors from every other test for two TTLs; make test-race runs it")
+	}
 	p := startFleetNode(t, "a", externalBroker(t), fleettest.Gated(t, "gate", fleettest.AgentDir(t)), shortLease...)
 	p.awaitHeld(0, 2, 30*time.Second)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(64)) // else the loops share as many threads as there are processors

@@ -164,9 +164,6 @@ func sendTold(ctx context.Context, shell *commands.Shell, handle, id, data strin
 // once by each run, and the fleet's own counts; a node that needs other streams is
 // refused and changes nothing (case 22, L7).
 func TestCase22RestartsWithOtherSettings(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a fleet, over and over")
-	}
 	t.Parallel()
 	const seats = 4
 	brokers := natstest.R1(t)
@@ -191,7 +188,7 @@ func TestCase22RestartsWithOtherSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	rounds := fleettest.Times(4, 24)
+	rounds := fleettest.Depth(2, 4, 24)
 	for round := range rounds {
 		victim := []string{"a", "b"}[round%2]
 		for i := range seats {

@@ -126,7 +126,7 @@ func TestApprovedCallIsMadeAtMostOnce(t *testing.T) {
 	a.awaitHeld(0, 1, fleetLimit)
 	b := startNode(t, fleetNode(t, "b", url, company, shortLease...)...)
 	want := ""
-	for i := range fleettest.Times(4, 40) {
+	for i := range fleettest.Depth(2, 4, 40) {
 		mail := fmt.Sprint("buy", i)
 		j := b.suspend(mail)
 		if shown := strings.Join(strings.Fields(string(j.Arguments)), ""); shown != `{"what":"`+mail+`"}` {

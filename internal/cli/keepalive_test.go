@@ -94,11 +94,11 @@ func TestKeptProgramOfAZombie(t *testing.T) {
 	node.must(nil, "audit")
 }
 
-// TestKeptProgramsLoseNoMail kills a node 20 times under 2,000 messages (`make cases`; else twice under 40), each time
+// TestKeptProgramsLoseNoMail kills a node 20 times under 2,000 messages (`make cases`; else once or twice), each time
 // during a turn. Every message gets its own answer.
 func TestKeptProgramsLoseNoMail(t *testing.T) {
 	t.Parallel()
-	kills, each := fleettest.Times(2, 20), fleettest.Times(20, 100)
+	kills, each := fleettest.Depth(1, 2, 20), fleettest.Times(20, 100)
 	program, _ := json.Marshal([]string{"sh", "-c", `while read -r turn; do
 	turn=${turn%%',"memory":'*}
 	case $turn in *'"attempt":1,'*'"hang"'*) echo hanging >&2; read -r never || exit ;; esac

@@ -14,9 +14,6 @@ import (
 // whose file names another lease TTL than its fleet has takes the fleet's and says
 // so (design §5, P6, L7).
 func TestRefusedMidMove(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a fleet")
-	}
 	t.Parallel()
 	dir, url := fleettest.AgentDir(t), externalBroker(t)
 	company := fleettest.Gated(t, "gate", dir)

@@ -63,14 +63,11 @@ func sendOver(t *testing.T, shell *commands.Shell, mails, seats int, over time.D
 // pending three TTLs after the last fault plus what the machine needs for it (at
 // full count: its backlog too), and the history audits clean (D3, D4, K1, U2, W1).
 func TestMailUnderChaos(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a fleet, over and over")
-	}
 	if !fleettest.Full { // which looks at how long things take
 		t.Parallel()
 	}
 	const nodes = 3
-	seats, mails, over := fleettest.Times(24, 200), fleettest.Times(100, 10_000), time.Duration(fleettest.Times(8, 60))*time.Second
+	seats, mails, over := fleettest.Depth(9, 24, 200), fleettest.Depth(40, 100, 10_000), time.Duration(fleettest.Depth(4, 8, 60))*time.Second
 	seed := rand.Uint64()
 	if given := os.Getenv("TENURE_SEED"); given != "" {
 		seed, _ = strconv.ParseUint(given, 10, 64)

@@ -37,9 +37,6 @@ func (p *running) sendOnceKnown(handle, id string, more ...string) (got completi
 // same ids, through other nodes, once the mailbox is there, each is worked on once
 // (case 2, U1, R2).
 func TestCase2RevisionBeforeItsMailbox(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a fleet")
-	}
 	t.Parallel()
 	brokers := natstest.R1(t)
 	lasting := brokers.Config()

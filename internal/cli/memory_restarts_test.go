@@ -97,11 +97,8 @@ func (q *memoryQuestions) run(ctx context.Context, handles []string) {
 // people ask each of them what each seat remembers. A seat's holder answers, or the answer is that it cannot
 // be told now. No former holder answers, and in the end every node tells about every seat again.
 func TestCase27MemoryWhileAllNodesRestart(t *testing.T) {
-	if testing.Short() {
-		t.Skip("restarts a fleet")
-	}
 	t.Parallel()
-	const seats = 6
+	seats := fleettest.Depth(3, 6, 6)
 	brokers := natstest.R1(t)
 	url, company := brokers.Server(0).NodeURL(), fileOf(t, "company.yaml", string(fleettest.Echoes(seats, "")))
 	ids, nodes, args := []string{"a", "b", "c"}, map[string]*running{}, map[string][]string{}

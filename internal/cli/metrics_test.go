@@ -14,9 +14,6 @@ import (
 // by its own host, read model, log clock and broker, and that pages of other
 // sites do not get them.
 func TestMetrics(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a node")
-	}
 	t.Parallel()
 	n := startNode(t, "dev", "--ephemeral", "--listen", "127.0.0.1:0", "--company", quietTeam(t))
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, n.url+"/metrics", nil)

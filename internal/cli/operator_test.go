@@ -133,9 +133,6 @@ func (p *pair) refused(code string, args ...string) {
 // names nothing, or comes too late, is refused by name; and the history of it
 // all stands the audit (P6, P8, P13, H3, design §5).
 func TestOperatorsWork(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a fleet")
-	}
 	t.Parallel()
 	p := startPair(t, 5)
 	p.until(0, p.shared)
@@ -272,9 +269,6 @@ func (p *pair) fenced() {
 // that may take the seats is stopped dead, ends with exit code 4 and leaves the
 // seats that are left where they are, served.
 func TestDrainEndsAtItsDeadline(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a node")
-	}
 	t.Parallel()
 	dir, url := fleettest.AgentDir(t), externalBroker(t)
 	node := startFleetNode(t, "a", url, fleettest.Gated(t, "calls", dir))

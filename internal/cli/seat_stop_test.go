@@ -70,9 +70,6 @@ type stopJSON struct {
 // it started, when another node's `seat stop` returns. The turn's mail is settled; what waits is kept,
 // or dropped where that was asked for (F4).
 func TestSeatStop(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a fleet")
-	}
 	t.Parallel()
 	pids := filepath.Join(t.TempDir(), "pids")
 	program, err := json.Marshal([]string{"sh", "-c", runaway, pids})

@@ -1,6 +1,9 @@
 package fleettest
 
-import "os"
+import (
+	"os"
+	"testing"
+)
 
 // Full says that field cases run their full counts.
 var Full = os.Getenv("TENURE_CASES") == "full"
@@ -11,4 +14,12 @@ func Times(n, full int) int {
 		return full
 	}
 	return n
+}
+
+// Depth is Times with a smaller count for -short, which `make test` passes.
+func Depth(short, n, full int) int {
+	if testing.Short() {
+		n = short
+	}
+	return Times(n, full)
 }
