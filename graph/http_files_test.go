@@ -1,19 +1,19 @@
-package graph
+package graph_test
 
 import (
 	"context"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
 
+	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/records"
 )
 
 // stalledDownloads is an estate whose downloads last until their callers leave.
-type stalledDownloads struct{ estateService }
+type stalledDownloads struct{ graph.EstateService }
 
 func (stalledDownloads) GetFile(ctx context.Context, _ string, _ int) (records.Result, []byte, error) {
 	<-ctx.Done()
@@ -26,23 +26,20 @@ func (stalledDownloads) PutFile(context.Context, records.Request, []byte) (recor
 
 func TestOneTokenGetsHalfOfTheTransfers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const reader, admin = "reader-0123456789", "admin-0123456789"
-		tokens, err := ParseTokens("tokens", "reader:"+reader+" read\nadmin:"+admin)
-		if err != nil {
-			t.Fatal(err)
-		}
-		h := New(Deps{Estate: stalledDownloads{}, Tokens: func() *Tokens { return tokens }, Log: slog.New(slog.DiscardHandler)})
+		deps := newWorld().deps(t)
+		deps.Estate, deps.Tokens = stalledDownloads{}, tokens(t, "ann:"+annsToken, "reader:"+readersToken+" read")
+		h := graph.New(deps)
 		transfer := func(method, token string) *httptest.ResponseRecorder {
 			w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), method, "/files/a.txt", strings.NewReader("a"))
 			r.Header.Set("Authorization", "Bearer "+token)
 			h.ServeHTTP(w, r)
 			return w
 		}
-		for range maxTransfers {
-			go transfer(http.MethodGet, reader)
+		for range 20 {
+			go transfer(http.MethodGet, readersToken)
 		}
 		synctest.Wait()
-		if got := transfer(http.MethodPut, admin); got.Code != http.StatusOK {
+		if got := transfer(http.MethodPut, annsToken); got.Code != http.StatusOK {
 			t.Errorf("the upload got %d %s", got.Code, got.Body)
 		}
 	})

@@ -1,9 +1,11 @@
-package graph
+package graph_test
 
 import (
 	"bytes"
 	"encoding/json"
 	"testing"
+
+	"github.com/seat-tenure/tenure/graph"
 )
 
 // FuzzWeight: the weight covers every value and map that the decoder makes, and nothing that is within a string.
@@ -14,22 +16,23 @@ func FuzzWeight(f *testing.F) {
 		switch v := v.(type) {
 		case []any:
 			for _, item := range v {
-				n += weightOfValue + least(item)
+				n += graph.WeightOfValue + least(item)
 			}
 		case map[string]any:
 			for _, item := range v {
-				n += 2*weightOfValue + least(item)
+				n += 2*graph.WeightOfValue + least(item)
 			}
-			n += min(len(v), 1) * weightOfMap
+			n += min(len(v), 1) * graph.WeightOfMap
 		}
 		return n
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var v any
-		if got := weight(text); json.NewDecoder(bytes.NewReader(text)).Decode(&v) == nil && got < least(v) {
+		if got := graph.Weight(text); json.NewDecoder(bytes.NewReader(text)).Decode(&v) == nil && got < least(v) {
 			t.Errorf("got %d, want at least %d", got, least(v))
 		}
-		if got := weight(encoded(string(text))); got != 0 {
+		quoted, _ := json.Marshal(string(text))
+		if got := graph.Weight(quoted); got != 0 {
 			t.Errorf("as a string it weighs %d", got)
 		}
 	})
