@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"strconv"
 	"strings"
 	"time"
 
@@ -124,3 +125,30 @@ func Compacted() map[events.Stream]bool {
 	}
 	return all
 }
+
+type Survey = survey
+
+// SurveyOf reads a word for each of the servers a, b, ...: the last sequence of its copy of the stream S, "new" for one
+// that waits to join, "none" for a member without the stream, and "-" for one that is silent.
+func SurveyOf(words string, replicas int) Survey {
+	v := survey{}
+	for i, word := range strings.Fields(words) {
+		r := serverReport{joining: word == "new", streams: map[string]streamCopy{}}
+		if last, err := strconv.ParseUint(word, 10, 64); err == nil {
+			r.streams["S"] = streamCopy{last, replicas, format}
+		}
+		if word != "-" {
+			v[string(rune('a'+i))] = r
+		}
+	}
+	return v
+}
+
+func (v survey) MayJoin(earlier Survey, servers int) error { return v.mayJoin(earlier, servers) }
+func (v survey) MayRestore(fleet string) error             { return v.mayRestore(fleet) }
+func (v survey) Behind(earlier Survey) []string            { return v.behind(earlier) }
+
+// MarkRestoring makes a server's copy of S what an unfinished restore left.
+func (v survey) MarkRestoring(name string) { v[name].streams["S"] = streamCopy{1, 3, formatRestoring} }
+
+func (s *Server) DiskHolds(size, replicas int) error { return s.diskHolds(size, replicas) }

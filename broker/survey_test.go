@@ -1,32 +1,16 @@
-package broker
+package broker_test
 
 import (
 	"errors"
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/refusal"
 )
-
-// surveyOf reads a word for each of the servers a, b, ...: the last sequence of its copy of the stream S, "new" for one
-// that waits to join, "none" for a member without the stream, and "-" for one that is silent.
-func surveyOf(words string, replicas int) survey {
-	v := survey{}
-	for i, word := range strings.Fields(words) {
-		r := serverReport{joining: word == "new", streams: map[string]streamCopy{}}
-		if last, err := strconv.ParseUint(word, 10, 64); err == nil {
-			r.streams["S"] = streamCopy{last, replicas, format}
-		}
-		if word != "-" {
-			v[string(rune('a'+i))] = r
-		}
-	}
-	return v
-}
 
 func TestMayJoin(t *testing.T) {
 	for _, c := range []struct {
@@ -35,22 +19,22 @@ func TestMayJoin(t *testing.T) {
 		want              error
 	}{
 		{"a first start", "", "new new none", 3, 3, nil},
-		{"the silent one may have a log", "", "new new -", 3, 3, ErrServersMissing},
+		{"the silent one may have a log", "", "new new -", 3, 3, broker.ErrServersMissing},
 		{"one lost disk", "", "new 9 9", 3, 3, nil},
 		{"a replacement", "", "9 9 - new", 3, 3, nil},
-		{"a replacement beside a lost disk", "", "9 8 new new", 3, 3, ErrServersMissing},
+		{"a replacement beside a lost disk", "", "9 8 new new", 3, 3, broker.ErrServersMissing},
 		{"a busy stream", "new 8 9", "new 11 12", 3, 3, nil},
-		{"two lost disks", "", "new new 9", 3, 3, ErrMajorityLost},
-		{"the silent one may be empty", "", "new - 9", 3, 3, ErrServersMissing},
-		{"the other is still copying", "new 2 9", "new 5 9", 3, 3, ErrServersMissing},
-		{"the other has not begun to copy", "", "new none 9", 3, 3, ErrServersMissing},
-		{"the longest copy has just appeared", "new 2 -", "new 5 9", 3, 3, ErrServersMissing},
+		{"two lost disks", "", "new new 9", 3, 3, broker.ErrMajorityLost},
+		{"the silent one may be empty", "", "new - 9", 3, 3, broker.ErrServersMissing},
+		{"the other is still copying", "new 2 9", "new 5 9", 3, 3, broker.ErrServersMissing},
+		{"the other has not begun to copy", "", "new none 9", 3, 3, broker.ErrServersMissing},
+		{"the longest copy has just appeared", "new 2 -", "new 5 9", 3, 3, broker.ErrServersMissing},
 		{"two of five lost", "", "new new 9 9 9", 5, 5, nil},
-		{"three of five lost", "", "new new new 9 9", 5, 5, ErrMajorityLost},
+		{"three of five lost", "", "new new new 9 9", 5, 5, broker.ErrMajorityLost},
 		{"a log with one copy", "", "new none 9", 3, 1, nil},
 		{"a log with two copies", "", "new none 9", 3, 2, nil},
 	} {
-		if got := surveyOf(c.now, c.replicas).mayJoin(surveyOf(c.earlier, c.replicas), c.servers); !errors.Is(got, c.want) {
+		if got := broker.SurveyOf(c.now, c.replicas).MayJoin(broker.SurveyOf(c.earlier, c.replicas), c.servers); !errors.Is(got, c.want) {
 			t.Errorf("%s: got %v, want %v", c.why, got, c.want)
 		}
 	}
@@ -69,10 +53,10 @@ func TestJoiningNeverMakesAnEmptyMajority(t *testing.T) {
 			}
 			seen = append(seen, []string{word, word, "-"}[rng.IntN(3)])
 		}
-		switch err := surveyOf(strings.Join(seen, " "), servers).mayJoin(nil, servers); {
+		switch err := broker.SurveyOf(strings.Join(seen, " "), servers).MayJoin(nil, servers); {
 		case err == nil && whole > 0 && whole <= servers/2:
 			t.Fatalf("it joins %v, of which it sees %v", truth, seen)
-		case errors.Is(err, ErrMajorityLost) && (whole == 0 || whole > servers/2):
+		case errors.Is(err, broker.ErrMajorityLost) && (whole == 0 || whole > servers/2):
 			t.Fatalf("it refuses %v, of which it sees %v", truth, seen)
 		case err == nil:
 			joined++
@@ -84,12 +68,12 @@ func TestJoiningNeverMakesAnEmptyMajority(t *testing.T) {
 }
 
 func TestMayRestoreOverAnUnfinishedRestore(t *testing.T) {
-	v := surveyOf("new new 9", 3)
-	if err := v.mayRestore("S"); !refusal.Is(err, refusal.NotEmpty) {
+	v := broker.SurveyOf("new new 9", 3)
+	if err := v.MayRestore("S"); !refusal.Is(err, refusal.NotEmpty) {
 		t.Errorf("over a fleet: got %v, want NOT_EMPTY", err)
 	}
-	v["c"].streams["S"] = streamCopy{9, 3, formatRestoring}
-	if err := v.mayRestore("S"); err != nil {
+	v.MarkRestoring("c")
+	if err := v.MayRestore("S"); err != nil {
 		t.Errorf("over an unfinished restore: %v", err)
 	}
 }
@@ -102,19 +86,19 @@ func TestBehind(t *testing.T) {
 		{"", "new none 9", "a b"},
 		{"", "9 9 9 none", ""},
 	} {
-		if got := surveyOf(c.now, 3).behind(surveyOf(c.earlier, 3)); !slices.Equal(got, strings.Fields(c.want)) {
+		if got := broker.SurveyOf(c.now, 3).Behind(broker.SurveyOf(c.earlier, 3)); !slices.Equal(got, strings.Fields(c.want)) {
 			t.Errorf("%+v: got %v", c, got)
 		}
 	}
 }
 
 func TestDiskHolds(t *testing.T) {
-	s, err := StartServer(t.Context(), ServerConfig{Name: "a", StoreDir: t.TempDir(), Prefix: "p"})
+	s, err := broker.StartServer(t.Context(), broker.ServerConfig{Name: "a", StoreDir: t.TempDir(), Prefix: "p"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Shutdown()
-	if small, huge := s.diskHolds(1, 3), s.diskHolds(math.MaxInt/4, 3); small != nil || !refusal.Is(huge, refusal.EstateFull) {
+	if small, huge := s.DiskHolds(1, 3), s.DiskHolds(math.MaxInt/4, 3); small != nil || !refusal.Is(huge, refusal.EstateFull) {
 		t.Errorf("got %v for a byte, and %v for exabytes", small, huge)
 	}
 }

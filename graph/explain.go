@@ -3,6 +3,7 @@ package graph
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -57,13 +58,7 @@ func (q queryResolver) ExplainPlacement(ctx context.Context, handle string, with
 		v.RosterKnown = false
 		x = placement.Explain(v, handle)
 	}
-	switch fenced := seat.Ended != nil && seat.Ended.End == projections.EndFenced; {
-	case fenced && seat.Ended.By == events.RestoreActor: // whatever the verdict: the nodes wait for their presences, too
-		x.Why += "; it was held when the restored backup was taken, so it waits for that lease to lapse, about " + q.deps.LeaseTTL.String() + " from the nodes' start"
-	case fenced && x.Verdict == placement.SeatFree:
-		// Placement knows no holder, and the lease may not be free yet (L6).
-		x.Why += "; its last tenure was fenced, so a node can take it once the old holder has given it back or the lease has lapsed"
-	}
+	x.Why += whyFenced(seat.Ended, x.Verdict == placement.SeatFree, q.deps.LeaseTTL)
 	if x.Verdict == placement.SeatUnproven && seat.Unproven != nil && seat.Unproven.Why != "" {
 		x.Why += ": " + seat.Unproven.Why
 	}
@@ -81,6 +76,18 @@ func (q queryResolver) ExplainPlacement(ctx context.Context, handle string, with
 		out.Eligible = []string{}
 	}
 	return out, nil
+}
+
+// whyFenced adds what placement cannot know: a fenced seat has no holder, and yet its lease may not be free (L6).
+func whyFenced(ended *projections.Ended, free bool, ttl time.Duration) string {
+	switch {
+	case ended == nil || ended.End != projections.EndFenced:
+	case ended.By == events.RestoreActor: // whatever the verdict: the nodes wait for their presences, too
+		return "; it was held when the restored backup was taken, so it waits for that lease to lapse, about " + ttl.String() + " from the nodes' start"
+	case free:
+		return "; its last tenure was fenced, so a node can take it once the old holder has given it back or the lease has lapsed"
+	}
+	return ""
 }
 
 // notStarted says why a seat that does not work could not be started last, if that is the reason.
