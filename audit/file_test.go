@@ -163,6 +163,9 @@ func TestLineAltered(t *testing.T) {
 	for at := 0; at < len(file); at += stride() {
 		altered := bytes.Clone(file)
 		altered[at] ^= []byte{0x01, 0x20}[at%2] // the other case of a letter too
+		if altered[at] == '\v' {
+			altered[at] = '*' // white space may end a line, as a newline does
+		}
 		line := 1 + bytes.Count(file[:at], []byte("\n"))
 		r, err := audit.Check(bytes.NewReader(altered))
 		var bad *audit.LineError
@@ -191,7 +194,7 @@ func TestChainHasOneSpelling(t *testing.T) {
 
 // TestFileTruncated proves that a file that ends early, at any byte, is found.
 func TestFileTruncated(t *testing.T) {
-	file := brief().export()
+	file := bytes.TrimSuffix(brief().export(), []byte("\n")) // without its last newline a file is whole
 	for n := 0; n < len(file); n += stride() {
 		r, err := audit.Check(bytes.NewReader(file[:n]))
 		var bad *audit.LineError
