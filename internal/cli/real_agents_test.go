@@ -31,7 +31,7 @@ func TestRealAgentsSurviveTheirNode(t *testing.T) {
 		},
 		"codex": func(model string) (env, args string) {
 			provider := `model_providers.local={name="local",base_url="` + model + `/v1",env_key="MODEL_KEY",wire_api="responses"}`
-			list, _ := json.Marshal([]string{"-m", "m1", "-c", "model_provider=local", "-c", provider})
+			list, _ := json.Marshal([]string{"-c", "model_provider=local", "-c", provider})
 			return `MODEL_KEY: made-up`, string(list)
 		},
 	} {
@@ -48,7 +48,7 @@ servers:
 roles:
   - handle: clerk
     servers: [shop]
-    env: {HTTP_PROXY: "http://127.0.0.1:1", HTTPS_PROXY: "http://127.0.0.1:1", `+env+`}
+    env: {HOME: "`+t.TempDir()+`", HTTP_PROXY: "http://127.0.0.1:1", HTTPS_PROXY: "http://127.0.0.1:1", `+env+`}
     runner: {agent: `+name+`, prompt: Order what the mail asks for., args: `+args+`, timeout: 2m}
 `)
 			url, nodes := externalBroker(t), map[string]*running{}

@@ -91,18 +91,23 @@ func answerMessages(w http.ResponseWriter, r *http.Request) {
 }
 
 func answerResponses(w http.ResponseWriter, r *http.Request) {
+	type namespace struct {
+		modelTool
+		Tools []modelTool
+	}
 	var asked struct {
-		Tools []struct {
-			modelTool
-			Tools []modelTool
-		}
+		Tools []namespace
 		Input []struct {
+			Tools  []namespace // where newer models get them
 			Type   string
 			Output json.RawMessage
 		}
 	}
 	body, _ := io.ReadAll(r.Body)
 	_ = json.Unmarshal(body, &asked)
+	for _, m := range asked.Input {
+		asked.Tools = append(asked.Tools, m.Tools...)
+	}
 	var tools []modelTool
 	for _, t := range asked.Tools {
 		tools = append(tools, t.modelTool)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -22,10 +24,18 @@ const answerInput, answerCached, answerOutput = 1110, 1000, 50
 
 // countingModel answers real agents from a script, and keeps its own tally.
 type countingModel struct {
-	script   []string // for each request "TOOL ARGS", "done", "limit" or "hang"; the last is repeated
+	script                 []string // for each request "TOOL ARGS", "done", "limit", "unpaid" or "hang"; the last is repeated
+	prompt, env, role, top string   // more of the company file: the role's prompt, its variables and keys, and keys at the top
+
 	requests atomic.Int64
 	answers  atomic.Int64
-	sawNotes atomic.Bool // the project's CLAUDE.md
+	bodies   sync.Map // of the requests, by their index
+}
+
+// saw reports whether a request had the text.
+func (m *countingModel) saw(request int, text string) bool {
+	body, _ := m.bodies.Load(request)
+	return strings.Contains(fmt.Sprint(body), text)
 }
 
 func (m *countingModel) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -37,13 +47,17 @@ func (m *countingModel) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var asked struct{ Model string }
 	body, _ := io.ReadAll(r.Body)
 	_ = json.Unmarshal(body, &asked)
-	m.sawNotes.CompareAndSwap(false, strings.Contains(string(body), "project-notes"))
 	n := int(m.requests.Add(1))
+	m.bodies.Store(n-1, string(body))
 	id := fmt.Sprint("id_", n)
 	name, args, calls := strings.Cut(m.script[min(n, len(m.script))-1], " ")
 	switch name {
 	case "hang":
 		<-r.Context().Done()
+		return
+	case "unpaid":
+		w.WriteHeader(map[string]int{"/v1/messages": http.StatusBadRequest, "/v1/responses": http.StatusPaymentRequired}[r.URL.Path])
+		fmt.Fprint(w, `{"type":"error","error":{"type":"invalid_request_error","message":"Your credit balance is too low to access the API."}}`)
 		return
 	case "limit":
 		w.Header().Set("Retry-After", "259200")
@@ -57,6 +71,9 @@ func (m *countingModel) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		item := object{"type": "message", "id": id, "role": "assistant", "content": []any{object{"type": "output_text", "text": "Done."}}}
 		if calls {
 			item = object{"type": "function_call", "id": id, "call_id": id, "namespace": "mcp__seat", "name": name, "arguments": args}
+			if namespace, name, own := strings.Cut(name, "."); own {
+				item["namespace"], item["name"] = namespace, name
+			}
 		}
 		send("response.created", object{"response": object{"id": id}})
 		send("response.output_item.done", object{"output_index": 0, "item": item})
@@ -83,18 +100,20 @@ func (m *countingModel) seat(t *testing.T, agent, home, caps string, args ...str
 	s := httptest.NewServer(m)
 	t.Cleanup(s.Close)
 	if agent == "codex" {
-		args = append([]string{"-m", "m1", "-c", "model_provider=local", "-c", `model_providers.local={name="local",base_url="` + s.URL + `/v1",env_key="MODEL_KEY",wire_api="responses"}`}, args...)
+		args = append([]string{"-c", "model_provider=local", "-c", `model_providers.local={name="local",base_url="` + s.URL + `/v1",env_key="MODEL_KEY",wire_api="responses"}`}, args...)
 	}
 	list, _ := json.Marshal(append([]string{}, args...))
 	return startCompany(t, fmt.Sprintf(`company: {name: Acme}
+%[6]s
 roles:
   - {handle: sink, runner: {echo: {}}}
   - handle: clerk
     dir: %[1]q
-    env: {HOME: %[1]q, HTTP_PROXY: %[2]q, HTTPS_PROXY: %[2]q, ANTHROPIC_BASE_URL: %[2]q, ANTHROPIC_API_KEY: made-up, MODEL_KEY: made-up}
-    budget: {%s}
-    runner: {agent: %s, prompt: Help., args: %s, timeout: 2m}
-`, home, s.URL, caps, agent, list))
+    env: {HOME: %[1]q, HTTP_PROXY: %[2]q, HTTPS_PROXY: %[2]q, ANTHROPIC_BASE_URL: %[2]q, ANTHROPIC_API_KEY: made-up, MODEL_KEY: made-up, %[7]s}
+    budget: {%[3]s}
+    runner: {agent: %[4]s, prompt: %[9]q, args: %[5]s, timeout: 2m}
+    %[8]s
+`, home, s.URL, caps, agent, list, m.top, m.env, m.role, cmp.Or(m.prompt, "Help.")))
 }
 
 // TestInteropAgentsAreMetered: the counters match the model's tally, and caps and limits make real agents wait.
@@ -114,6 +133,7 @@ func TestInteropAgentsAreMetered(t *testing.T) {
 		"Claude Code at a dollar cap":  {"claude-code", "usd: {month: 0.003}", "", []string{recall}, 0, "0.003 usd a month"},
 		"Claude Code ends at a cap":    {"claude-code", "usd: {month: 0.001}", "", []string{"done"}, 1, ""},
 		"Claude Code at a limit":       {"claude-code", "", "", []string{`mcp__seat__send {"to":"sink"}`, "limit"}, 0, "usage limit"},
+		"Claude Code without credit":   {"claude-code", "", "", []string{`mcp__seat__send {"to":"sink"}`, "unpaid"}, 0, "Credit balance"},
 		"Codex":                        {"codex", "", "", []string{`recall {"query":"boat"}`, "done"}, 1, ""},
 		"Codex resumes":                {"codex", "", "resume --last -", []string{"done"}, 3, ""},
 		"Codex at a limit":             {"codex", "", "", []string{"limit"}, 0, "usage limit"},
@@ -163,7 +183,7 @@ func TestInteropAgentsSettingsAndHistory(t *testing.T) {
 			exists := func(name string) bool { _, err := os.Stat(filepath.Join(home, name)); return err == nil }
 			saw := map[string]bool{"kept the mail": exec.Command("grep", "-rq", "door-code-4711", home).Run() == nil}
 			if words[0] == "claude-code" {
-				saw["wrote"], saw["ran the hook"], saw["read CLAUDE.md"] = exists("written"), exists("hooked"), m.sawNotes.Load()
+				saw["wrote"], saw["ran the hook"], saw["read CLAUDE.md"] = exists("written"), exists("hooked"), m.saw(0, "project-notes")
 				saw["was denied nothing"] = !strings.Contains(node.must(nil, "seat", "logs", "clerk"), "denied permission to use Write")
 			}
 			for what, did := range saw {
