@@ -1,4 +1,4 @@
-package mcpclient_test
+package servers_test
 
 import (
 	"context"
