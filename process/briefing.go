@@ -13,22 +13,11 @@ import (
 func (a agents) brief(ctx context.Context, t *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
 	c, _ := a.n.roster.Current()
 	role, _ := c.Role(t.Seat)
-	t.Brief(time.Now().In(c.Location()), postedIn(role, t.Baggage.ReplyTo), func(handle string) bool {
+	t.Brief(time.Now().In(c.Location()), slack.PostedIn(role, t.Baggage.ReplyTo), func(handle string) bool {
 		sender, known := c.Role(handle)
 		return known && sender.Kind == company.Agent
 	})
 	return next(ctx)
-}
-
-// postedIn describes where the node posts a seat's reply to mail with this reply address; "" for nowhere.
-func postedIn(role company.Role, replyTo string) string {
-	switch at, ours := slack.ParseAddress(replyTo); {
-	case !ours || role.Slack == nil:
-		return ""
-	case at.TS == "":
-		return "a Slack channel"
-	}
-	return "the Slack thread that this work came from"
 }
 
 // howTurnsWork follows the prompt of every model and agent. It is the same for every turn; see turn.Briefing.

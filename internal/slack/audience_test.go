@@ -1,9 +1,10 @@
-package process
+package slack_test
 
 import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/slack"
 )
 
 func TestPostedIn(t *testing.T) {
@@ -14,10 +15,10 @@ func TestPostedIn(t *testing.T) {
 		"slack:C0HELP":                   "a Slack channel",
 		"slack:C0HELP:1798246920.000100": "the Slack thread that this work came from",
 	} {
-		if got := postedIn(company.Role{Slack: &company.SlackApp{}}, replyTo); got != want {
+		if got := slack.PostedIn(company.Role{Slack: &company.SlackApp{}}, replyTo); got != want {
 			t.Errorf("%q: got %q, want %q", replyTo, got, want)
 		}
-		if got := postedIn(company.Role{}, replyTo); got != "" {
+		if got := slack.PostedIn(company.Role{}, replyTo); got != "" {
 			t.Errorf("%q, without an app: got %q", replyTo, got)
 		}
 	}
