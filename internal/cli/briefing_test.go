@@ -46,7 +46,7 @@ case ${turn%%'"data"'*} in
 esac`)
 	node := startCompany(t, `company: {name: Acme, timezone: Pacific/Honolulu}
 roles: [{handle: desk, runner: {exec: [sh, `+agent+`]}}, {handle: cto, runner: {exec: [sh, `+agent+`]}}]`)
-	reply := node.must(nil, "send", "desk", "--data", "{}", "--wait", "-o", "jsonl")
+	reply := node.must(nil, "send", "desk", "--data", "{}", "--wait", "--follow", "-o", "jsonl")
 	for _, want := range []string{`-10:00"`, `"Pacific/Honolulu"`, "the seat that asked: desk", "may be waiting for your answer"} {
 		if !strings.Contains(reply, want) {
 			t.Errorf("the turns were not told %s: %s", want, reply)
