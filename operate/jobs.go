@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/approval"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -18,6 +19,8 @@ const (
 	cmdJob = "job-decide"
 	// decideTimeout is short, so that a caller who retries soon reaches the successor of a frozen holder.
 	decideTimeout = 8 * time.Second
+	// handoffWait is how long a decision is tried again while its seat changes hands.
+	handoffWait = 4 * time.Second
 )
 
 // jobs finds any job of the fleet, and decides those of the seats that run here.
@@ -26,8 +29,18 @@ type jobs interface {
 	Decide(ctx context.Context, handle string, epoch uint64, d job.Decision) (position uint64, err error)
 }
 
-// decideJob takes a decision to the holder of the job's seat.
+// decideJob takes a decision to the holder of the job's seat. It outlasts a handoff, because the console and other
+// callers of the API do not retry.
 func (o *Operator) decideJob(ctx context.Context, by graph.Act, op graph.DecideJob) (graph.Done, error) {
+	for began := time.Now(); ; {
+		done, err := o.decideJobOnce(ctx, by, op)
+		if !refusal.Is(err, refusal.NoHolder, refusal.HolderUnavailable) || time.Since(began) >= handoffWait || !retry.Sleep(ctx, handoffWait/20) {
+			return done, err
+		}
+	}
+}
+
+func (o *Operator) decideJobOnce(ctx context.Context, by graph.Act, op graph.DecideJob) (graph.Done, error) {
 	j, err := o.Jobs.Get(ctx, "", op.ID)
 	if err != nil {
 		return graph.Done{}, err

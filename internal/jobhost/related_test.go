@@ -281,3 +281,13 @@ func TestApprovedQuestionIsAnsweredToItsWork(t *testing.T) {
 		}
 	})
 }
+
+func TestDecisionOutlastsAHandoff(t *testing.T) {
+	withRig(t, 15*time.Second, func(r *rig) {
+		r.holds(r.boot(nil))
+		id := r.suspend("q", callPay)
+		r.must(r.operate(graph.ReleaseSeat{Handle: "dev"}))
+		r.must(r.decide(id, job.Approve))
+		r.wantPayments(1)
+	})
+}
