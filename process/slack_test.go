@@ -141,7 +141,7 @@ func TestAnsweredInThread(t *testing.T) {
 // TestSlackThroughQuestionsAndJobs: only the turn that ends the work posts a reply.
 func TestSlackThroughQuestionsAndJobs(t *testing.T) {
 	atFrontDesk(t, "", func(t *testing.T, d *frontDesk) {
-		d.expectPosts("C1", d.mention("U1", "C1", "", "ask store"), "re: in stock")
+		d.unapproved(func() { d.expectPosts("C1", d.mention("U1", "C1", "", "ask store"), "re: in stock") })
 		d.expectPosts("C2", d.mention("U1", "C2", "", "panic"), slackApology)
 
 		question := d.mention("U1", "C3", "", "ask ada")

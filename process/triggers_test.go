@@ -85,6 +85,15 @@ func (d *frontDesk) boot(doc []byte, secrets ...string) {
 	})
 }
 
+// unapproved runs fn while support may wake its colleagues without approval.
+func (d *frontDesk) unapproved(fn func()) {
+	d.node.apply(d.t, []byte(strings.Replace(frontDeskDoc, "    approve: [send]\n", "", 1)))
+	d.Advance(time.Second)
+	fn()
+	d.node.apply(d.t, []byte(frontDeskDoc))
+	d.Advance(time.Second)
+}
+
 // failOver kills the node, and waits until a new one has its seats.
 func (d *frontDesk) failOver() {
 	d.node.twin.Kill()
@@ -213,8 +222,11 @@ func TestHTTPWaitLosesItsNode(t *testing.T) {
 func TestHTTPFollowsQuestionsAndJobs(t *testing.T) {
 	atFrontDesk(t, "", func(_ *testing.T, d *frontDesk) {
 		const post, get = "POST /seats/support/mail?wait=5s&follow=true", "GET /seats/support/completions/"
-		d.api(post, `{"text":"ask store"}`, `200 {"id":"q".*re: in stock`, "Idempotency-Key", "q")
-		d.api(get+"q", "", `200 .*"asked"`)
+		d.api(post, `{"text":"ask store"}`, `202`, "Idempotency-Key", "q")
+		d.decide(`approveJob(id: %q)`)
+		d.api(get+"q?follow=true&wait=5s", "", `200 .*re: in stock`)
+		d.unapproved(func() { d.api(post, `{"text":"ask store"}`, `200 {"id":"q2".*re: in stock`, "Idempotency-Key", "q2") })
+		d.api(get+"q2", "", `200 .*"asked"`)
 		for id, c := range map[string][2]string{"yes": {`answerJob(id: %q, text: "yes")`, `re: yes`}, "no": {`cancelJob(id: %q)`, `"outcome":"(failed|stopped)"`}} {
 			d.api(post, `{"text":"ask ada"}`, `202`, "Idempotency-Key", id)
 			d.api(get+id+"?follow=true", "", `404`)

@@ -17,7 +17,7 @@ func TestTurnsOfAChain(t *testing.T) {
 			return `{turns(chain: "` + chain + `") {edges {node {` + fields + `}}}}`
 		}
 
-		d.api(post+"&conversation=c", `{"text":"ask store"}`, `200`)
+		d.unapproved(func() { d.api(post+"&conversation=c", `{"text":"ask store"}`, `200`) })
 		asked := d.graphql(`{turns(first: 1) {edges {node {chains}}}}`, `"chains":\["(\w+)"\]`)[1]
 		d.api(post, `{"text":"send"}`, `202`)
 		sent := d.graphql(`{jobs {edges {node {chain argumentsText}}}}`, `"chain":"(\w+)","argumentsText":"{\\"data\\":1,\\"to\\":\\"store\\"}"`)[1]

@@ -64,7 +64,10 @@ func TestSpanParentsAndLinks(t *testing.T) {
 func tracingOfATurn(ctx context.Context, tracer tracing.Tracer) func() {
 	around, attempt := tracedWorker(tracer).Traced, &turn.Turn{}
 	work := func(ctx context.Context) (turn.Reply, error) {
-		for _, start := range []func(context.Context, string) (context.Context, tracing.Span){tracing.StartChat, tracing.StartTool} {
+		chat := func(ctx context.Context, model string) (context.Context, tracing.Span) {
+			return tracing.StartChat(ctx, model, "http://127.0.0.1:1/v1")
+		}
+		for _, start := range []func(context.Context, string) (context.Context, tracing.Span){chat, tracing.StartTool} {
 			ctx, span := start(ctx, "name")
 			tracing.TraceParent(ctx)
 			span.End("")
