@@ -24,7 +24,10 @@ func (e *Ended) StartError() (why string, failed bool) {
 	if e == nil {
 		return "", false
 	}
-	return strings.CutPrefix(e.Reason, string(events.ReasonAcquireFailed)+": ")
+	if why, failed = strings.CutPrefix(e.Reason, string(events.ReasonAcquireFailed)+": "); !failed {
+		return "", false
+	}
+	return why, true
 }
 
 // noteStart keeps the list of seats that could not be started.
