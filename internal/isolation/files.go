@@ -23,10 +23,9 @@ var copies = []string{"~", ".bak", ".old", ".new", ".orig"}
 // is never nil, and may name files that do not exist yet.
 func Hidden(c config.Config) []string {
 	state, _ := statedir.Path() // "" without a home, and then no token is left there
-	paths := absolute(slices.Concat([]string{
-		c.File, c.DataDir, c.Secrets.Dir, c.API.Tokens, c.API.TLS.Key, c.Hooks.TLS.Key, c.Stream.TLS.Key, c.Stream.Credentials,
-		c.Embeddings.KeyFile, c.Chat.KeyFile, c.Tracing.HeadersFile, c.Logging.File, state, os.Getenv("TENURE_TOKEN_FILE"),
-	}, c.Confine.Hide, commandFiles(c.Secrets.Command), fleetFiles(c)))
+	paths := absolute(slices.Concat(
+		[]string{c.File, state, os.Getenv("TENURE_TOKEN_FILE")}, namedFiles(c, workdir()), commandFiles(c.Secrets.Command), fleetFiles(c), dataDirsBeside(c.DataDir),
+	))
 	for _, path := range paths {
 		if isFile(path) {
 			for _, suffix := range copies {
@@ -36,6 +35,39 @@ func Hidden(c config.Config) []string {
 	}
 	slices.Sort(paths)
 	return slices.Compact(paths)
+}
+
+// namedFiles returns the private files that a node file names, for a node that runs in dir.
+func namedFiles(c config.Config, dir string) []string {
+	paths := from(dir, append([]string{
+		c.DataDir, c.Secrets.Dir, c.API.Tokens, c.API.TLS.Key, c.Hooks.TLS.Key, c.Stream.TLS.Key, c.Stream.Credentials,
+		c.Embeddings.KeyFile, c.Chat.KeyFile, c.Tracing.HeadersFile, c.Logging.File,
+	}, c.Confine.Hide...))
+	for _, log := range from(dir, []string{c.Logging.File}) {
+		entries, _ := os.ReadDir(parent(log))
+		for _, e := range entries {
+			if suffix, ok := strings.CutPrefix(e.Name(), filepath.Base(log)); ok && rotated.MatchString(suffix) {
+				paths = append(paths, log+suffix)
+			}
+		}
+	}
+	return paths
+}
+
+// rotated matches what logrotate appends to the name of a log.
+var rotated = regexp.MustCompile(`^[.-]\d`)
+
+// dataDirsBeside returns the data directories that lie beside this one. Each may host a replica of all mail.
+func dataDirsBeside(dataDir string) (dirs []string) {
+	for _, own := range absolute([]string{dataDir}) {
+		entries, _ := os.ReadDir(parent(own))
+		for _, e := range entries {
+			if dir := filepath.Join(parent(own), e.Name()); isFile(dir+"/ID") && isFile(dir+"/LOCK") {
+				dirs = append(dirs, dir)
+			}
+		}
+	}
+	return dirs
 }
 
 // ReadOnly returns what a confined program must not change, because the node reads or runs it at its next start.
@@ -96,6 +128,9 @@ func fleetFiles(c config.Config) (files []string) {
 		for _, e := range entries {
 			if dir := filepath.Join(top, e.Name()); resolved(dir) != home && hasAny(dir, nodeFiles) {
 				files = append(files, dir)
+				if other, _, err := config.Load(filepath.Join(dir, "node.yaml"), []string{"HOME=" + os.Getenv("HOME")}, nil); err == nil {
+					files = append(files, namedFiles(other, dir)...)
+				}
 			}
 		}
 	}
@@ -124,8 +159,11 @@ func commandFiles(command []string) (files []string) {
 
 // absolute returns the paths that are not empty, from the root. It does not clean them, since ".." after a link does
 // not lead back.
-func absolute(paths []string) []string {
-	all, dir := []string{}, workdir()
+func absolute(paths []string) []string { return from(workdir(), paths) }
+
+// from is absolute for a process that runs in dir.
+func from(dir string, paths []string) []string {
+	all := []string{}
 	for _, path := range paths {
 		switch {
 		case filepath.IsAbs(path):

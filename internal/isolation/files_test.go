@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -61,6 +62,29 @@ func TestWhatInitWroteIsHidden(t *testing.T) {
 				"admin.token ca.key servers.txt b/tokens c/node.key a/node.yaml a/tokens a/tokens.bak a/node.key", "ca.pem agents/support.py a/tokens.py a/company.yaml")
 		})
 	}
+}
+
+// For user, the how-to moves data_dir out of the folders that init wrote.
+func TestOtherNodesDataIsHiddenWhereverItIs(t *testing.T) {
+	dir := tree(t, map[string]string{
+		"far/b/x": "", "data/a/ID": "", "data/c/ID": "", "data/c/LOCK": "", "data/shop/ID": "",
+		"log/a.log": "", "log/a.log.1": "", "log/a.log-20261226.gz": "", "log/a.logic": "",
+	})
+	servers := []setup.Server{{ID: "a", Host: "127.0.0.1", Port: 8420}, {ID: "b", Host: "127.0.0.1", Port: 8430}, {ID: "c", Host: "127.0.0.1", Port: 8440}}
+	if _, err := setup.Init(dir+"/fleet", servers, nil, time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	file, err := os.ReadFile(dir + "/fleet/b/node.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	moved := regexp.MustCompile(`(?m)^data_dir:.*`).ReplaceAllString(string(file), "") + "\ndata_dir: ../../far/b\n"
+	if err := os.WriteFile(dir+"/fleet/b/node.yaml", []byte(moved), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c := config.Config{File: dir + "/fleet/a/node.yaml", DataDir: dir + "/data/a"}
+	c.Logging.File = dir + "/log/a.log"
+	wantHidden(t, c, dir, "far/b data/c log/a.log.1 log/a.log-20261226.gz", "data/shop log/a.logic")
 }
 
 func TestOtherNodesAreHiddenOnlyInAFleet(t *testing.T) {

@@ -21,7 +21,7 @@ func Dir(t *testing.T) string {
 		if err != nil || !filepath.IsAbs(base) || temporary.MatchString(base+"/") {
 			continue
 		}
-		dir, err := os.MkdirTemp(base, "tenure-test-")
+		dir, err := os.MkdirTemp(base, "tenure-test-") //nolint:usetesting // confine empties the temporary folders
 		if err != nil {
 			continue
 		}
