@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,8 +15,11 @@ import (
 	"github.com/seat-tenure/tenure/projections"
 )
 
-// maxNewerTurns is among how many of a conversation's newest turns newer mail is looked for.
-const maxNewerTurns = 20
+// Among how many of the newest turns newer mail is looked for.
+const (
+	maxConversationTurns = 20
+	maxSeatTurns         = 200 // for a sender without a conversation, whose turns have no index
+)
 
 // jobReading converts the jobs of one field of a request, and reads only once what their marks share.
 type jobReading struct {
@@ -25,6 +29,7 @@ type jobReading struct {
 	summaries map[string]*job.Summary // of approvals, by key; nil before the first mark
 	approvals job.Approvals
 	inboxes   map[string]inboxSample // by seat
+	turns     map[projections.TurnFilter]projections.Page[projections.Completion]
 }
 
 // inboxSample is the oldest mail that waits for a seat.
@@ -34,7 +39,7 @@ type inboxSample struct {
 }
 
 func (q queryResolver) newJobReading() *jobReading {
-	r := &jobReading{deps: q.deps, inboxes: map[string]inboxSample{}}
+	r := &jobReading{deps: q.deps, inboxes: map[string]inboxSample{}, turns: map[projections.TurnFilter]projections.Page[projections.Completion]{}}
 	if q.deps.Company != nil {
 		r.company, _ = q.deps.Company.Company()
 	}
@@ -44,7 +49,7 @@ func (q queryResolver) newJobReading() *jobReading {
 // marks returns what whoever decides j should know. Nothing of it is stored, so it cannot be out of date.
 func (r *jobReading) marks(ctx context.Context, j job.Record) ([]*model.JobMark, error) {
 	marks := []*model.JobMark{}
-	if j.State != events.JobWaiting {
+	if !job.Summarize(j, "").Waits() { // an approved call that is not made yet can still be cancelled
 		return marks, nil
 	}
 	if j.Kind == events.JobApproval {
@@ -113,35 +118,53 @@ func (r *jobReading) newerMail(ctx context.Context, j job.Record) (newest time.T
 	if len(j.Mail) == 0 {
 		return newest, true
 	}
-	own := func(id string) bool { return slices.Contains(j.Mail[0].EventIDs, id) }
-	answered := func(id string) bool { // it is part of the job
-		return slices.ContainsFunc(j.Mail[1:], func(m events.JobMail) bool { return !m.Joined && slices.Contains(m.EventIDs, id) })
+	own := func(id string) bool { // it made the request, or answered a question of the job
+		return slices.ContainsFunc(j.Mail, func(m events.JobMail) bool { return !m.Joined && slices.Contains(m.EventIDs, id) })
+	}
+	ofSender := job.ThreadOf(j).OfSender
+	belongs := func(conversation string, from ...string) bool {
+		return conversation == j.Conversation || ofSender && conversation == "" && slices.Contains(from, j.Sender)
 	}
 	inbox := r.inbox(ctx, j.Handle)
 	for _, w := range slices.Backward(inbox.mail) {
-		if w.Mail.Conversation == j.Conversation && !own(w.Mail.ID) && !answered(w.Mail.ID) {
+		if belongs(w.Mail.Conversation, w.Mail.From()) && !own(w.Mail.ID) {
 			return w.Message.At, true
 		}
 	}
-	err := readingOf(ctx).read(ctx, func(reader projections.Reader) error {
+	filter, limit := projections.TurnFilter{Handle: j.Handle, Conversation: j.Conversation}, maxConversationTurns
+	if ofSender {
+		filter.Conversation, limit = "", maxSeatTurns
+	}
+	page, err := r.newestTurns(ctx, filter, limit)
+	for _, c := range page.Items {
+		if c.At.Before(cmp.Or(j.Mail[0].Sent, j.Created)) {
+			page.More = false
+			break
+		}
+		if d := c.Detail; d != nil && d.Type != events.JobFinished && belongs(d.Conversation, d.From...) && !own(c.EventID) {
+			return c.At, true
+		}
+	}
+	// Mail cannot be meant for a conversation that only the job has, so a long inbox hides none.
+	return newest, err == nil && !page.More && (inbox.complete || j.Conversation == j.ID() && !ofSender)
+}
+
+func (r *jobReading) newestTurns(ctx context.Context, filter projections.TurnFilter, limit int) (projections.Page[projections.Completion], error) {
+	page, read := r.turns[filter]
+	if read {
+		return page, nil
+	}
+	err := readingOf(ctx).read(ctx, func(reader projections.Reader) (err error) {
 		turns, ok := reader.(turnReader)
 		if !ok {
 			return model.Unavailablef("this read model does not list turns")
 		}
-		page, err := turns.Turns(projections.TurnFilter{Handle: j.Handle, Conversation: j.Conversation}, 0, maxNewerTurns)
-		for _, c := range page.Items {
-			if own(c.EventID) || answered(c.EventID) || c.At.Before(j.Created) {
-				break
-			}
-			if c.Detail.Type != events.JobFinished {
-				newest = c.At
-				break
-			}
+		if page, err = turns.Turns(filter, 0, limit); err == nil {
+			r.turns[filter] = page
 		}
 		return err
 	})
-	// Mail cannot be meant for a conversation that only the job has, so a long inbox hides none.
-	return newest, err == nil && (inbox.complete || j.Conversation == j.ID())
+	return page, err
 }
 
 func (r *jobReading) inbox(ctx context.Context, handle string) inboxSample {

@@ -114,6 +114,8 @@ func (d *frontDesk) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 	switch verb, to, _ := strings.Cut(data.Text, " "); {
 	case verb == "ask":
 		calls.Call(ctx, "1", "ask", []byte(`{"to":"`+to+`","question":"Well?"}`))
+	case data.Text == "send later" && req.Attempt == 1:
+		return turn.Reply{}, errors.New("the model is down")
 	case verb == "send":
 		calls.Call(ctx, "1", "send", []byte(`{"to":"store","data":1}`))
 	case verb == "fail" && req.Epoch == 1:

@@ -5,6 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
+
 	"github.com/seat-tenure/tenure/internal/slack/slacktest"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
@@ -62,5 +64,36 @@ func TestOverview(t *testing.T) {
 		d.graphql(`{topUsage(window: MONTH, first: 1) {handle}}`, `{"handle":"writer"}\]`)
 		d.graphql(`{usageByDay(handle: "writer", days: 2) {from turns}}`, `\[{"from":"1999-12-31[^"]+","turns":0},{"from":"2000-01-01[^"]+","turns":2}\]`)
 		d.graphql(`{nextSchedules(first: 1) {name}}`, `\[{"name":"b"}\]`)
+	})
+}
+
+// Mail that is retried comes behind newer mail, so its request may be out of date as soon as it is made.
+func TestNewerMailIsMarked(t *testing.T) {
+	const post, marks = "POST /seats/support/mail?", `{jobs(first: 1) {edges {node {marks {kind}}}}}`
+	atFrontDesk(t, "    memory: {scope: sender}\n", func(_ *testing.T, d *frontDesk) {
+		send := func(query, text string) {
+			d.api(post+query, `{"text":"`+text+`"}`, `202`)
+			d.Advance(100 * time.Millisecond)
+		}
+		from := func(id, text string) {
+			m := events.Mail{Handle: "support", Mailbox: events.Inbox, ID: id + text, Type: events.TaskAssigned, Time: time.Now(), Sender: "shop:" + id}
+			m.Data = []byte(`{"text":"` + text + `"}`)
+			if _, err := d.Op.Send(d.t.Context(), m); err != nil {
+				d.t.Fatal(err)
+			}
+			d.Advance(time.Second)
+		}
+		from("ines", "send")
+		from("otto", "hello")
+		d.graphql(marks, `"marks":\[\]`)
+		from("ines", "never mind")
+		d.graphql(marks, `NEWER_MAIL`)
+		d.decide(`cancelJob(id: %q)`)
+
+		send("conversation=c", "send later")
+		send("conversation=c", "never mind")
+		d.Advance(time.Minute)
+		d.graphql(marks, `NEWER_MAIL`)
+		d.graphql(`{jobs(first: 1) {edges {node {conversation}}}}`, `"conversation":"c"`)
 	})
 }

@@ -8135,7 +8135,7 @@ type Job {
   created: Time!
   "When it ended."
   ended: Time
-  "What whoever decides should know, as of this request. Empty unless the job is WAITING."
+  "What whoever decides should know, as of this request. Empty unless the job is WAITING, or its approved call is not made yet."
   marks: [JobMark!]
 }
 

@@ -456,7 +456,7 @@ type Job struct {
 	Created time.Time `json:"created"`
 	// When it ended.
 	Ended *time.Time `json:"ended,omitempty"`
-	// What whoever decides should know, as of this request. Empty unless the job is WAITING.
+	// What whoever decides should know, as of this request. Empty unless the job is WAITING, or its approved call is not made yet.
 	Marks []*JobMark `json:"marks,omitempty"`
 }
 

@@ -58,7 +58,7 @@ type threadTool struct {
 
 func threadToolOf(s *Summary) threadTool {
 	t := s.Thread
-	if t.Schedule != "" {
+	if t.Schedule != "" || t.OfSender {
 		t.Conversation = "" // without one of its own, each job is a conversation
 	}
 	return threadTool{s.Handle, s.Tool, t}

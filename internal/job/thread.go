@@ -14,7 +14,11 @@ import (
 const maxJoined = 20
 
 // Thread says which work of a seat belongs together, and so may know of each other's jobs.
-type Thread struct{ Scope, Conversation, Schedule string }
+type Thread struct {
+	Scope, Conversation, Schedule string
+	// OfSender: the work has no conversation, but its scope is one sender's, whose mail of that kind counts as one.
+	OfSender bool
+}
 
 // NewThread returns the thread of some work. A divided memory gives each mail of a schedule without a conversation a
 // scope of its own; here they count as one.
@@ -22,7 +26,8 @@ func NewThread(scope, conversation, schedule string) Thread {
 	if id, own := strings.CutPrefix(scope, "mail:"); own && schedule != "" && events.ScheduleOf(id) == schedule {
 		scope = events.ScheduleMailID(schedule, "")
 	}
-	return Thread{scope, conversation, schedule}
+	_, ofJob := events.JobKey(conversation) // a job gives its work a conversation if that has none
+	return Thread{scope, conversation, schedule, strings.HasPrefix(scope, "sender:") && (conversation == "" || ofJob)}
 }
 
 // ThreadOf returns the thread of the work that is suspended on j.
@@ -35,7 +40,7 @@ func ThreadOf(j Record) Thread {
 
 // Shares reports whether two pieces of work have one scope, and one conversation or schedule.
 func (t Thread) Shares(u Thread) bool {
-	return t.Scope == u.Scope && (t.Conversation != "" && t.Conversation == u.Conversation || t.Schedule != "" && t.Schedule == u.Schedule)
+	return t.Scope == u.Scope && (t.OfSender && u.OfSender || t.Conversation != "" && t.Conversation == u.Conversation || t.Schedule != "" && t.Schedule == u.Schedule)
 }
 
 // Joinable reports whether work with that reply address can wait for the result of j. A job posts to one address.

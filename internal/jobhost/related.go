@@ -96,10 +96,10 @@ func (a *attempt) repeated(j job.Record, text string) *job.Record {
 	return nil
 }
 
-// awaitsApproval reports whether a job of the thread is yet to make the call. Then it is not made a second way, even if
+// awaitsApproval reports whether a job of the seat is yet to make the call. Then it is not made a second way, even if
 // a revision has freed the tool since.
 func (a *attempt) awaitsApproval(name string, raw json.RawMessage) bool {
-	return slices.ContainsFunc(a.related(), func(j *job.Record) bool {
+	return slices.ContainsFunc(a.jobs(), func(j *job.Record) bool {
 		if j.Tool != name || !job.Summarize(*j, "").Waits() {
 			return false
 		}

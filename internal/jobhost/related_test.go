@@ -84,6 +84,8 @@ func TestWhichWorkKnowsOfAJob(t *testing.T) {
 		"another conversation": {first: events.Mail{ID: "1", Conversation: "c"}, second: events.Mail{ID: "2", Conversation: "d"}},
 		"no conversation":      {first: events.Mail{ID: "1"}, second: events.Mail{ID: "2"}},
 		"another scope":        {first: events.Mail{ID: "1", Conversation: "c", Baggage: scoped("sender:a")}, second: events.Mail{ID: "2", Conversation: "c", Baggage: scoped("sender:b")}},
+		"one sender":           {first: events.Mail{ID: "1", Baggage: scoped("sender:a")}, second: events.Mail{ID: "2", Baggage: scoped("sender:a")}, told: true, joins: true},
+		"another sender":       {first: events.Mail{ID: "1", Baggage: scoped("sender:a")}, second: events.Mail{ID: "2", Baggage: scoped("sender:b")}},
 		"one schedule":         {first: due("pay", 1), second: due("pay", 2), told: true, joins: true},
 		"another schedule":     {first: due("pay", 1), second: due("other", 2)},
 		"a stranger's id":      {first: due("pay", 1), second: events.Mail{ID: due("pay", 2).ID, Baggage: scoped("sender:b")}},
@@ -212,6 +214,7 @@ func TestWaitingCallIsNotMadeBesideItsJob(t *testing.T) {
 		r.apply(unguarded)
 		r.Advance(r.TTL)
 		r.suspend("q2", callPay)
+		r.request(events.Mail{ID: "elsewhere", Conversation: "d"}, callPay)
 		r.must(r.decide(id, job.Approve))
 		r.wantPayments(1)
 	})

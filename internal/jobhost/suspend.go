@@ -110,6 +110,9 @@ func (a *attempt) record(j job.Record, e turn.TurnEnd) (_ job.Record, err error)
 	j.Since, j.Mail = j.Created, []events.JobMail{{EventIDs: e.Completion.EventIDs, Attempts: t.Attempt}}
 	j.Conversation, j.Sender, j.SenderName, j.Baggage = cmp.Or(t.Conversation(), j.ID()), last.Sender, last.SenderName, t.Baggage
 	j.Schedule = a.thread().Schedule
+	if t.Attempt > 1 {
+		j.Mail[0].Sent = t.Events[len(t.Events)-1].Time
+	}
 	j.Context.Bytes, err = encode(s)
 	return j, err
 }

@@ -43,7 +43,7 @@ func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []to
 			if !known { // it was removed during the turn
 				now, current = c, role
 			}
-			return approval.Needed(now, current, t.Name, args) || hasJobs && a.awaitsApproval(t.Name, args)
+			return approval.Needed(now, current, t.Name, args) || a.awaitsApproval(t.Name, args)
 		}
 	}
 	tools := slices.Clone(a.turn.Tools)
