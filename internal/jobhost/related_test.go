@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -285,11 +287,27 @@ func TestApprovedQuestionIsAnsweredToItsWork(t *testing.T) {
 	})
 }
 
+// slowPart keeps its seat from being established for three seconds.
+type slowPart struct{ began *atomic.Bool }
+
+func (slowPart) Name() string                                  { return "slow" }
+func (slowPart) Warm(context.Context, string) error            { return nil }
+func (slowPart) Down(context.Context, string, part.Mode) error { return nil }
+
+func (p slowPart) Up(context.Context, part.Held) error {
+	p.began.Store(true)
+	<-time.After(3 * time.Second)
+	return nil
+}
+
 func TestDecisionOutlastsAHandoff(t *testing.T) {
-	withRig(t, 15*time.Second, func(r *rig) {
-		r.holds(r.boot(nil))
+	onOneNode(t, func(r *rig) {
 		id := r.suspend("q", callPay)
-		r.must(r.operate(graph.ReleaseSeat{Handle: "dev"}))
+		var began atomic.Bool
+		r.parts = []part.Part{slowPart{&began}}
+		r.node().kill()
+		r.boot(nil)
+		r.until("the successor brings the seat up", began.Load)
 		r.must(r.decide(id, job.Approve))
 		r.wantPayments(1)
 	})

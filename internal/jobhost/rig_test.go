@@ -23,6 +23,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/sandbox"
 	"github.com/seat-tenure/tenure/internal/sandbox/sandboxtest"
+	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/nodetest"
 	"github.com/seat-tenure/tenure/roster"
@@ -58,6 +59,7 @@ type rig struct {
 	nodes []*rigNode
 
 	model atomic.Bool // the agent counts as a language model
+	parts []part.Part // that the seats of new nodes have besides their own
 
 	mu    sync.Mutex
 	turns []turn.Request
@@ -137,6 +139,7 @@ func (r *rig) boot(around func(*rigNode, events.Write, func())) *rigNode {
 	nodetest.Start(r.t.Context(), r.Fleet, fmt.Sprint("n", len(r.nodes)), func(node *nodetest.Node, g *process.Given) {
 		n.Node, g.Store, g.Sandboxes = node, rigStore{g.Store, n}, n
 		g.Config.Node.Roles = append(g.Config.Node.Roles, "data")
+		g.Parts = r.parts
 		g.Runner = func(company.Role) turn.Runner { return n }
 	})
 	r.nodes = append(r.nodes, n)
