@@ -50,7 +50,7 @@ func (j *Judge) jobRecorded(e events.JobRecorded, at time.Time) {
 // callBegun checks that a call which needs approval has one, and that no other run has used it.
 func (j *Judge) callBegun(e events.CallBegun, at time.Time) {
 	h := j.resumedJob(e.EventIDs[0])
-	if h == nil || h.Tool != e.Tool {
+	if h == nil || h.Tool != e.Tool || e.Tool == "ask" && e.Recipient() == e.Handle { // it wakes nobody, and is refused
 		return
 	}
 	if !h.Approved || h.caller != "" && h.caller != e.Run {
