@@ -104,6 +104,7 @@ func TestQuestionsBetweenSeats(t *testing.T) {
 			if _, err := f.Op.Pause(t.Context(), "store", false, "stocktaking", "ops"); err != nil {
 				t.Fatal(err)
 			}
+			f.Advance(10 * time.Second) // until its holder has read the pause
 			mailTo(t, f, "sales", "order")
 			f.Until(func() bool {
 				_, err := f.Conn.Stream(events.StreamMail).Last(t.Context(), f.Subjects.Mail("store", events.Inbox))
