@@ -13,7 +13,17 @@ import (
 )
 
 // Chat is an endpoint that has a language model answer.
-type Chat struct{ Endpoint }
+type Chat struct {
+	Endpoint
+	// API is the endpoint's protocol. With one, answers are streamed, and URL may be a base address. Without, URL is
+	// asked as it is, for a chat completion in one piece.
+	API API
+	// Options are added to each request, but do not replace its model, conversation, tools or streaming. A nil value
+	// removes a field that would be sent by default.
+	Options map[string]any
+	// Stall is how long a stream may be silent; 0 is five minutes.
+	Stall time.Duration
+}
 
 // Of returns the same endpoint for another model, or for the same one if model is "". It returns nil if
 // c is nil.
@@ -21,7 +31,9 @@ func (c *Chat) Of(model string) *Chat {
 	if c == nil || model == "" {
 		return c
 	}
-	return &Chat{Endpoint{URL: c.URL, Model: model, Key: c.Key, Client: c.Client}}
+	other := *c
+	other.Model = model
+	return &other
 }
 
 // Limits of one answer.
@@ -66,6 +78,9 @@ var unfinished = map[string]string{
 }
 
 const filtered = "its content filter withheld the rest; change what the model is asked, or use another model"
+
+// ErrDeclined matches the error of an answer that the model or a content filter withheld.
+var ErrDeclined = errors.New("the model declines to answer")
 
 // ErrAborted matches the error of an answer that the endpoint aborted. The same request may well succeed.
 var ErrAborted = errors.New("aborted its answer")

@@ -22,7 +22,10 @@ type Endpoint struct {
 	URL    string
 	Model  string
 	Key    func() string // the key that is valid now; nil: the endpoint asks for none
-	Client http.Client
+	Client http.Client   // without a Transport, it uses DefaultTransport
+
+	Header    http.Header // added to each request
+	KeyHeader string      // the header that carries the key; "" is the protocol's usual one
 }
 
 // where is the URL for errors, which many can read: a query may have a key.

@@ -17,6 +17,12 @@ import (
 // ErrContextLength matches the error of a request that is too large for the model. A shorter one may succeed.
 var ErrContextLength = errors.New("the request does not fit the model's context")
 
+// ErrBadRequest matches the error of a request that the endpoint refuses for what is in it.
+var ErrBadRequest = errors.New("the endpoint refuses the request")
+
+// ErrNoCredit matches the *LaterError of an account that cannot pay.
+var ErrNoCredit = errors.New("the account has no credit")
+
 // contextLength matches how providers describe that. Few of them send OpenAI's error code.
 var contextLength = regexp.MustCompile(`(?i)context[ _](length|window|size|limit)|(prompt|input|request|string)( is)?[ _]too[ _](long|large)|` +
 	`too many (input )?tokens|reduce the length|maximum (prompt|model) length|input (token count|length|tokens).*exceed|model token limit`)

@@ -17,8 +17,19 @@ type ChatMessage struct {
 	CallID  string         `json:"tool_call_id,omitempty"` // the call that a tool answers
 	// Usage is set by Chat.Answer, also beside an error. It is nil if the request certainly used no tokens.
 	Usage *TokenUsage `json:"-"`
+	// Images belong to a tool's result, or to a user's message. A model that refuses them gets a note instead.
+	Images []Image `json:"-"`
+	// Omitted is set by Chat.Answer. It names the tools that the endpoint has just refused, and that are left out for
+	// the rest of the conversation.
+	Omitted []string `json:"-"`
 
 	written json.RawMessage // by the endpoint; nil for a message of ours
+}
+
+// Image is a picture for the model to look at.
+type Image struct {
+	MediaType string `json:"media_type"` // such as image/png
+	Data      string `json:"data"`       // in base64
 }
 
 // FunctionCall is a tool that the model wants called.
