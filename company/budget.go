@@ -52,13 +52,16 @@ func (c *Company) checkBudgets(roles strictyaml.Place) {
 	places, _ := roles.List(maxRoles)
 	for i, r := range c.Roles {
 		r.warnAgent(places[i])
+		c.warnSeatTools(r, places[i])
 		covers := func(u budget.Unit) bool {
 			return slices.ContainsFunc(slices.Concat(c.Budget, r.Budget), func(c budget.Cap) bool { return c.Unit == u })
 		}
-		switch agent := r.Runner.Agent.Name; {
-		case covers(budget.USD) && r.Price == nil && (r.Runner.Model.Prompt != "" || agent == "codex"):
+		switch runner := r.Runner.Traits(); {
+		case covers(budget.USD) && r.unpriced() && len(r.Runner.Models()) > 1:
+			places[i].Refuse("a usd cap covers "+r.Handle+", and one of its models has no price", "write price: {input: 2, cached: 0.2, output: 10}, in dollars per million tokens, into each model, or into the role for those without")
+		case covers(budget.USD) && r.unpriced():
 			places[i].Refuse("a usd cap covers "+r.Handle+", which reports no cost and has no price", "write price: {input: 2, cached: 0.2, output: 10}, in dollars per million tokens")
-		case agent == OtherAgent && (covers(budget.USD) || covers(budget.Tokens)) && !covers(budget.Turns):
+		case runner.Model && !runner.Tokens && (covers(budget.USD) || covers(budget.Tokens)) && !covers(budget.Turns):
 			places[i].Warn("a cli agent reports no usage, so what "+r.Handle+" spends counts against no cap", "write budget: {turns: {day: 100}}")
 		}
 	}

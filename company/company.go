@@ -30,6 +30,8 @@ type Company struct {
 	Timezone string          // an IANA name; "" for UTC
 	Hooks    map[string]Hook // by name
 
+	Providers map[string]Provider // those that are declared, by name
+
 	Budget    []budget.Cap // on all seats together
 	LoopLimit *int         // nil if the document sets none
 
@@ -48,6 +50,8 @@ type Role struct {
 	Runner    RunnerSpec // zero for a human
 	// Reflects: the seat's own agent looks back at its turns and decides what to remember.
 	Reflects bool
+	// ReflectsOnChat: the node's chat does that, although the role's model has a provider.
+	ReflectsOnChat bool
 	// MemoryScope says whose turns share what the seat remembers.
 	MemoryScope events.ScopeMode
 	// Secrets are those that the seat may use: the name in the document → the name on the nodes.
@@ -58,6 +62,8 @@ type Role struct {
 	Limits  Limits            // of its program
 	Confine bool              // bubblewrap hides the node, other seats and their processes from its program
 	Servers []ToolServer      // whose tools its agent can call
+	// SeatTools are the built-in tools that the role has chosen; nil for all. See Company.Offers.
+	SeatTools []string
 	// Supervisor is the human role that decides approvals and answers sandboxes; "" for any operator.
 	Supervisor string
 	Approve    []string            // tools whose calls wait for approval; see NeedsApproval
@@ -106,6 +112,10 @@ type RunnerSpec struct {
 	Echo  bool      // answers each turn with what it was given
 	// Acts: its program acts outside by itself, and not only by the seat's tools.
 	Acts bool
+
+	models   []ModelChoice // nil if Model says it all
+	kind     string        // of a runner that none of the fields above describes
+	settings any           // of such a runner
 }
 
 // ExecSpec is a program that speaks the JSON-lines protocol of exec runners.

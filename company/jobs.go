@@ -33,10 +33,11 @@ func (r Role) NeedsApproval(tool string) bool {
 	return slices.ContainsFunc(r.Approve, func(entry string) bool { return approves(entry, tool) })
 }
 
-// UnmatchedApprovals returns the entries of Approve that match none of the tools.
+// UnmatchedApprovals returns the entries of Approve that match none of the tools. An entry for send is no
+// mistake even where that tool is not offered.
 func (r Role) UnmatchedApprovals(tools []string) []string {
 	return slices.DeleteFunc(slices.Clone(r.Approve), func(entry string) bool {
-		return slices.ContainsFunc(tools, func(tool string) bool { return approves(entry, tool) })
+		return approves(entry, "send") || slices.ContainsFunc(tools, func(tool string) bool { return approves(entry, tool) })
 	})
 }
 
@@ -80,7 +81,7 @@ func (h *humans) read(role *Role, fields strictyaml.Map) {
 		return
 	}
 	refuseProgram(fields, "is only for humans", "slack_user")
-	if role.Runner.Echo {
+	if !role.Runner.Traits().Tools {
 		refuseProgram(fields, "an echo calls no tools", "approve", "sandbox")
 	}
 	if n, ok := fields.Get("supervisor"); ok {

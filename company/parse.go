@@ -43,19 +43,22 @@ func parse(name string, doc []byte, newer func(root strictyaml.Place)) (Company,
 
 func readCompany(root strictyaml.Place) Company {
 	var c Company
-	fields, ok := root.Fields("company", "servers", "hooks", "integrations", "estate", "retention", "roles")
+	fields, ok := root.Fields("company", "providers", "servers", "hooks", "integrations", "estate", "retention", "roles")
 	if !ok {
 		return c
 	}
 	if n, ok := fields.Require("company", "write company: {name: …}"); ok {
 		c.readSettings(n)
 	}
-	var servers map[string]ToolServer
+	if n, ok := fields.Get("providers"); ok {
+		c.Providers = readProviders(n)
+	}
+	named := declarations{providers: c.Providers}
 	if n, ok := fields.Get("servers"); ok {
-		servers = readServers(n)
+		named.servers = readServers(n)
 	}
 	if n, ok := fields.Require("roles", "write roles: and one '- handle: …' a role, or roles: []"); ok {
-		c.Roles = readRoles(n, servers)
+		c.Roles = readRoles(n, named)
 		c.checkBudgets(n)
 	}
 	c.places = make(map[string]int, len(c.Roles))
@@ -113,7 +116,13 @@ func line(n strictyaml.Place, text string, limit int) {
 	}
 }
 
-func readRoles(n strictyaml.Place, servers map[string]ToolServer) []Role {
+// declarations are what a document names at its top, for roles to refer to.
+type declarations struct {
+	servers   map[string]ToolServer
+	providers map[string]Provider
+}
+
+func readRoles(n strictyaml.Place, named declarations) []Role {
 	list, ok := n.List(maxRoles)
 	if !ok {
 		return nil
@@ -122,7 +131,7 @@ func readRoles(n strictyaml.Place, servers map[string]ToolServer) []Role {
 	lines := map[string]int{}
 	people := &humans{slackUsers: map[string]string{}}
 	for _, one := range list {
-		roles = append(roles, readRole(one, people, lines, servers))
+		roles = append(roles, readRole(one, people, lines, named))
 	}
 	people.check(roles)
 	return roles
@@ -138,15 +147,16 @@ var notForHumans = [...]struct{ field, why, fix string }{
 	{"memory", "a human's seat remembers nothing", "remove memory"},
 	{"servers", "a human calls no tools", "remove servers"},
 	{"tools", "a human calls no tools", "remove tools"},
+	{"seat_tools", "a human calls no tools", "remove seat_tools"},
 	{"when_broken", "a human has no turns", "remove when_broken"},
 	{"budget", "a human has no turns", "remove budget"},
 	{"price", "a human has no turns", "remove price"},
 }
 
-// readRole reads one role. lines has the line of each handle so far, and servers those of the document.
-func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers map[string]ToolServer) Role {
+// readRole reads one role. lines has the line of each handle so far.
+func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.Fields("handle", "title", "kind", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "slack")
+	fields, ok := n.Fields("handle", "title", "kind", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "slack")
 	if !ok {
 		return role
 	}
@@ -176,12 +186,12 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers 
 		role.Placement = readPlacement(placement)
 	}
 	if runner, has := fields.Get("runner"); has {
-		role.Runner = readRunner(runner)
+		role.Runner = readRunner(runner, named.providers)
 	} else if kindKnown {
 		n.Refuse("an agent's seat has no runner", "write runner: "+runnerForms)
 	}
 	if learning, has := fields.Get("learning"); has {
-		role.Reflects = readLearning(learning, role.Runner)
+		role.readLearning(learning)
 	}
 	if memory, has := fields.Get("memory"); has {
 		role.MemoryScope = readMemory(memory)
@@ -190,15 +200,23 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, servers 
 	role.readSpending(fields)
 	warnOfDottedDollars(fields)
 	readTriggersOf(&role, fields)
-	if names, has := fields.Get("servers"); has {
-		role.Servers = serversOf(names, role, servers)
-	}
-	chooseTools(fields, role.Servers)
+	role.readTools(fields, named.servers)
 	people.read(&role, fields)
 	if broken, has := fields.Get("when_broken"); has {
 		role.Again = readWhenBroken(broken)
 	}
 	return role
+}
+
+// readTools reads which tools the role's agent has.
+func (r *Role) readTools(fields strictyaml.Map, servers map[string]ToolServer) {
+	if names, has := fields.Get("servers"); has {
+		r.Servers = serversOf(names, *r, servers)
+	}
+	chooseTools(fields, r.Servers)
+	if names, has := fields.Get("seat_tools"); has {
+		r.SeatTools = readSeatTools(names, *r)
+	}
 }
 
 // readWhenBroken says whether a turn that broke after it acted is run again.

@@ -17,7 +17,7 @@ func readProgramOf(role *Role, fields strictyaml.Map) {
 	if n, ok := fields.Get("secrets"); ok {
 		role.Secrets = readSecrets(n)
 	}
-	if role.Runner.Echo || role.Runner.Model.Prompt != "" {
+	if !role.Runner.Traits().Program {
 		refuseProgram(fields, "is only for programs and agents", "dir")
 		if _, ok := fields.Get("sandbox"); !ok { // a sandbox and its provider are programs
 			refuseProgram(fields, "is only for programs and agents", "env", "limits")

@@ -42,17 +42,6 @@ func (s ToolServer) hasSecretEnv() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(s.Env)), secretPattern.MatchString)
 }
 
-// program returns what runs the role's turns and its arguments, nil for a model or an echo.
-func (r Role) program() []string {
-	switch agent := r.Runner.Agent; {
-	case agent.Name == OtherAgent:
-		return agent.Command
-	case agent.Name != "":
-		return []string{agent.Name}
-	}
-	return r.Runner.Exec.Program
-}
-
 // runsAgent reports whether the role has a program on the node that may do whatever its mail says.
 func (r Role) runsAgent() bool { return len(r.program()) > 0 || r.Sandbox != nil && r.Sandbox.Local() }
 
@@ -84,7 +73,7 @@ func (c Company) tokenRisks() (risks []Risk) {
 func (c Company) serverRisks(r Role) (risks []Risk) {
 	add := func(why, fix string) { risks = append(risks, Risk{r.Handle, "servers", why, fix}) }
 	for _, s := range r.Servers {
-		if s.URL == "" && !r.isolated() && r.Runner.Model.Prompt != "" {
+		if s.URL == "" && !r.isolated() && len(r.Runner.Models()) > 0 {
 			add("the server "+s.Name+" can read the node's token and secrets, and the model chooses its arguments", "set user or confine on this role")
 		}
 		if !r.isolated() || !s.hasSecretEnv() {

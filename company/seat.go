@@ -9,6 +9,8 @@ import (
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/runners"
 )
 
 // TokenRule says in words what a handle or a node id may be.
@@ -90,11 +92,9 @@ func readLabels(n strictyaml.Place, limit int) map[string]string {
 // runnerForms shows how a runner is written.
 const runnerForms = "{exec: [program, argument]}, {agent: claude-code, prompt: what to do}, {model: {prompt: what to do}} or {echo: {}}"
 
-// runnerKinds are the keys that say what a runner is. Each runner has one of them.
-var runnerKinds = []string{"exec", "agent", "cli", "model", "echo"}
-
-func readRunner(n strictyaml.Place) RunnerSpec {
+func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 	var r RunnerSpec
+	runnerKinds := runners.Keys()
 	fields, ok := n.Fields(slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside"})...)
 	if !ok {
 		return r
@@ -112,7 +112,7 @@ func readRunner(n strictyaml.Place) RunnerSpec {
 	prompted := kind == "agent" || kind == "cli"
 	switch {
 	case named > 1:
-		n.Refuse("names several runners", "keep one of exec, agent, cli, model and echo")
+		n.Refuse("names several runners", "keep one of "+strings.Join(runnerKinds[:len(runnerKinds)-1], ", ")+" and "+runnerKinds[len(runnerKinds)-1])
 		return r
 	case named == 0:
 		n.Refuse("names no runner", "write "+runnerForms)
@@ -136,7 +136,7 @@ func readRunner(n strictyaml.Place) RunnerSpec {
 	case "exec":
 		r.Exec = ExecSpec{Program: readProgram(of), Timeout: limit}
 	case "model":
-		r.Model = readModel(of)
+		r.readModel(of, providers)
 		r.Model.Timeout = limit
 	case "agent":
 		r.Agent = AgentSpec{Name: readAgent(of)}
@@ -145,6 +145,9 @@ func readRunner(n strictyaml.Place) RunnerSpec {
 		}
 	case "cli":
 		r.Agent = readOtherAgent(of)
+	default:
+		row, _ := runners.WithKey(kind)
+		r.kind, r.settings = row.Name, row.Parse(of)
 	}
 	if prompted {
 		r.Agent.Timeout = limit
@@ -164,7 +167,7 @@ func readActs(fields strictyaml.Map, kind string) bool {
 		return false
 	}
 	acts, ok := n.Bool()
-	if ok && (kind == "echo" || kind == "model") {
+	if row, _ := runners.WithKey(kind); ok && !row.Program {
 		n.Refuse("is only for programs and agents", "remove it")
 	}
 	return acts
@@ -200,27 +203,6 @@ func readAgent(n strictyaml.Place) string {
 	return name
 }
 
-func readModel(n strictyaml.Place) (m ModelSpec) {
-	fields, ok := n.Fields("prompt", "name", "review")
-	if !ok {
-		return m
-	}
-	if name, has := fields.Get("name"); has {
-		if m.Name, ok = name.Text(); ok {
-			line(name, m.Name, MaxTitle)
-		}
-	}
-	if review, has := fields.Get("review"); has {
-		m.Review = readPrompt(review)
-	}
-	prompt, ok := fields.Require("prompt", "write what the agent is to do")
-	if !ok {
-		return m
-	}
-	m.Prompt = readPrompt(prompt)
-	return m
-}
-
 func readPrompt(prompt strictyaml.Place) string {
 	text, ok := prompt.Text()
 	if !ok {
@@ -235,26 +217,28 @@ func readPrompt(prompt strictyaml.Place) string {
 	return text
 }
 
-// readLearning says whether the seat's agent looks back at its turns.
-func readLearning(n strictyaml.Place, runner RunnerSpec) bool {
+// readLearning reads who reflects on the seat's turns.
+func (r *Role) readLearning(n strictyaml.Place) {
 	fields, ok := n.Fields("by")
 	if !ok {
-		return false
+		return
 	}
 	by, ok := fields.Require("by", "write {by: runner}")
 	if !ok {
-		return false
+		return
 	}
 	switch what, ok := by.Text(); {
 	case !ok:
-	case what != "runner":
-		by.Refuse(strictyaml.Quote(what)+" cannot look back at a seat's turns", "write runner, or remove learning")
-	case runner.Echo:
+	case what != "runner" && what != "chat":
+		by.Refuse(strictyaml.Quote(what)+" cannot look back at a seat's turns", "write runner, or chat for the model in the node file, or remove learning")
+	case !r.Runner.Traits().Tools:
 		n.Refuse("an echo learns nothing", "remove learning, or give the seat a program")
+	case what == "chat":
+		by.NeedsLevel(level.Three)
+		r.ReflectsOnChat = true
 	default:
-		return true
+		r.Reflects = true
 	}
-	return false
 }
 
 func readProgram(n strictyaml.Place) []string {

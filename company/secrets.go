@@ -72,3 +72,12 @@ func refuseSecrets(root strictyaml.Place) {
 		}
 	})
 }
+
+// ExpandNodeSecrets is ExpandSecrets for a text that belongs to no role, and so uses the names on the nodes.
+func ExpandNodeSecrets(text string, get func(name string) (string, error)) (string, error) {
+	names := map[string]string{}
+	for _, name := range secretsIn(text) {
+		names[name] = name
+	}
+	return ExpandSecrets(text, names, get)
+}

@@ -178,7 +178,7 @@ func serversOf(n strictyaml.Place, role Role, known map[string]ToolServer) []Too
 	if !ok {
 		return nil
 	}
-	if role.Runner.Echo {
+	if !role.Runner.Traits().Tools {
 		n.Refuse("an echo calls no tools", "remove servers, or give the seat an agent")
 	}
 	var servers []ToolServer

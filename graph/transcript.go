@@ -110,10 +110,12 @@ func (a *api) transcriptOf(r *http.Request) (handle string, follow bool, err err
 // writesNothing says why the seat's runner writes nothing; "" if it is a program, which may.
 func (a *api) writesNothing(ctx context.Context, handle string) string {
 	c, _ := a.deps.Company.Company()
-	switch role, _ := c.Role(handle); {
-	case role.Runner.Echo:
-		return "the seat has the runner echo, which writes nothing"
-	case role.Runner.Model.Prompt != "":
+	role, _ := c.Role(handle)
+	switch runner := role.Runner.Traits(); {
+	case runner.Program:
+	case !runner.Model:
+		return "the seat has the runner " + runner.Name + ", which writes nothing"
+	default:
 		return "a language model holds the seat, and writes nothing to stderr; `tenure memory ls " + handle + "` shows its turns, and `tenure seat show " + handle + "` why the last one failed"
 	}
 	return ""

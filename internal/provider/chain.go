@@ -1,0 +1,221 @@
+package provider
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/secret"
+)
+
+// Model is a model that is ready for one request.
+type Model struct {
+	Chat     *openai.Chat
+	Provider string        // "" for the node's chat
+	Price    *budget.Price // nil: the role's
+}
+
+// An AskFunc makes one request to a model.
+type AskFunc func(context.Context, Model) (openai.ChatMessage, error)
+
+// Chain is a model and its fallbacks. It is safe for concurrent use.
+type Chain struct {
+	links []link
+	log   *slog.Logger
+}
+
+// link is one model of a chain.
+type link struct {
+	provider, model string
+	price           *budget.Price
+	open            func(context.Context) (chat *openai.Chat, secrets []string, err error)
+	breaker         *breaker // nil: the model is always asked
+	slots           *slots   // nil: requests are not counted
+	limit           int      // of the slots
+}
+
+func (l link) String() string { return strings.TrimPrefix(l.provider+"/"+l.model, "/") }
+
+// Of returns a chain of those endpoints that are not nil, or nil if none is. It remembers no outage.
+func Of(chats ...*openai.Chat) *Chain {
+	var links []link
+	for _, chat := range chats {
+		if chat != nil {
+			links = append(links, link{model: chat.Model, open: func(context.Context) (*openai.Chat, []string, error) { return chat, nil, nil }})
+		}
+	}
+	if links == nil {
+		return nil
+	}
+	return &Chain{links: links}
+}
+
+// String returns the name of the first model.
+func (c *Chain) String() string { return c.links[0].model }
+
+// Check returns what this node lacks to ask the models. It makes no request. A fallback counts too, or its missing key
+// would be found during an outage.
+func (c *Chain) Check(ctx context.Context) error {
+	for i, l := range c.links {
+		if _, _, err := l.open(ctx); err != nil && i > 0 {
+			return fmt.Errorf("fallback %d: %w", i, err)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Route leads the requests of one conversation through a chain. It is for one goroutine.
+type Route struct {
+	chain *Chain
+	last  int // the link that answered last
+}
+
+// Route returns a route that begins with the first model.
+func (c *Chain) Route() *Route { return &Route{chain: c} }
+
+// Ask calls ask with one model after the other, until it returns anything but an *openai.LaterError. It begins with the
+// model that answered last, which has the conversation in its cache and can read its own reasoning. Ask itself returns an
+// *openai.LaterError only if every model is unavailable.
+func (r *Route) Ask(ctx context.Context, ask AskFunc) (openai.ChatMessage, error) {
+	links := r.chain.links
+	order := []int{r.last}
+	for i := range links {
+		if i != r.last {
+			order = append(order, i)
+		}
+	}
+	failures := make([]*openai.LaterError, len(links))
+	// A model that failed lately is passed over at first, and asked after all if no other answers.
+	for _, lastResort := range []bool{false, true} {
+		for _, i := range order {
+			if failures[i] != nil || !lastResort && len(links) > 1 && !links[i].breaker.admits(time.Now()) {
+				continue
+			}
+			answer, err := r.chain.try(ctx, links[i], ask)
+			if ctx.Err() != nil || !errors.As(err, &failures[i]) {
+				r.last = i
+				return answer, err
+			}
+			if len(links) == 1 {
+				return answer, err
+			}
+		}
+	}
+	return openai.ChatMessage{}, unavailable(links, failures)
+}
+
+// try asks one model, unless it has said how long to wait.
+func (c *Chain) try(ctx context.Context, l link, ask AskFunc) (openai.ChatMessage, error) {
+	if err := l.breaker.quiet(time.Now()); err != nil {
+		return openai.ChatMessage{}, err
+	}
+	release, err := l.acquire(ctx)
+	if err != nil {
+		return openai.ChatMessage{}, err
+	}
+	defer release()
+	began := time.Now()
+	if err := l.breaker.quiet(began); err != nil { // the slot may have taken long
+		return openai.ChatMessage{}, err
+	}
+	var answer openai.ChatMessage
+	chat, secrets, err := l.open(ctx)
+	if err == nil {
+		answer, err = ask(ctx, Model{Chat: chat, Provider: l.provider, Price: l.price})
+		err = withoutSecrets(err, secrets)
+	} else { // the vault may answer again
+		err = &openai.LaterError{Err: err}
+	}
+	later, isLater := errors.AsType[*openai.LaterError](err)
+	switch {
+	case err == nil:
+		if l.breaker.succeeded(began) && c.log != nil {
+			c.log.Info("model_available", "provider", l.provider, "model", l.model)
+		}
+	case isLater && ctx.Err() == nil && !errors.Is(err, openai.ErrAborted):
+		if l.breaker.failed(later, began, time.Now()) && c.log != nil {
+			c.log.Warn("model_unavailable", "provider", l.provider, "model", l.model, "err", err,
+				"do", "nothing if it passes, for roles use their fallbacks or wait; else run `tenure provider check`")
+		}
+	}
+	return answer, err
+}
+
+// acquire waits for one of the provider's slots, for at most half of the time that ctx has left. Then the provider counts
+// as at its limit, so that a queue on this node does not use up the mail's attempts.
+func (l link) acquire(ctx context.Context) (release func(), err error) {
+	if l.slots == nil {
+		return func() {}, nil
+	}
+	patience := maxQuiet
+	if deadline, ok := ctx.Deadline(); ok {
+		patience = time.Until(deadline) / 2
+	}
+	waiting, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	switch {
+	case l.slots.acquire(waiting, l.limit):
+		return l.slots.release, nil
+	case ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	}
+	return nil, &openai.LaterError{Limited: true, Err: fmt.Errorf("provider %s is still busy with the %d requests that its concurrency allows this node", l.provider, l.limit)}
+}
+
+// unavailable sums up why no model of a chain answers. Models that refuse the key have no say in how long to wait.
+func unavailable(links []link, failures []*openai.LaterError) error {
+	all := &openai.LaterError{Refused: true}
+	var whys []string
+	var causes []error
+	for i, f := range failures {
+		whys, causes = append(whys, links[i].String()+": "+f.Error()), append(causes, f.Err)
+		if f.Refused {
+			continue
+		}
+		if all.Refused || f.After < all.After {
+			all.After = f.After
+		}
+		all.Refused, all.Limited = false, all.Limited || f.Limited
+	}
+	// An aborted answer is retried only a few times, which must not end the wait for another model.
+	if slices.ContainsFunc(causes, func(err error) bool { return !errors.Is(err, openai.ErrAborted) }) {
+		causes = slices.DeleteFunc(causes, func(err error) bool { return errors.Is(err, openai.ErrAborted) })
+	}
+	all.Err = &rewordedError{"no model is available: " + strings.Join(whys, "; "), errors.Join(causes...)}
+	return all
+}
+
+// rewordedError is an error with another text.
+type rewordedError struct {
+	text string
+	err  error
+}
+
+func (e *rewordedError) Error() string { return e.text }
+
+func (e *rewordedError) Unwrap() error { return e.err }
+
+// withoutSecrets hides the secrets that an endpoint repeats in its error.
+func withoutSecrets(err error, secrets []string) error {
+	if err == nil || len(secrets) == 0 {
+		return err
+	}
+	text := secret.Hide(secrets...)(err.Error())
+	if text == err.Error() {
+		return err
+	}
+	if later, ok := errors.AsType[*openai.LaterError](err); ok { // callers keep this part alone
+		hidden := *later
+		hidden.Err = &rewordedError{text, later.Err}
+		return &hidden
+	}
+	return &rewordedError{text, err}
+}
