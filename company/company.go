@@ -74,6 +74,8 @@ type Role struct {
 	Slack     *SlackApp
 	// Again: a turn that breaks after it acted is run again, and is told what was done.
 	Again bool
+	// Concurrency is 0 unless the file sets it; see MaxTurns.
+	Concurrency int
 
 	Budget []budget.Cap
 	Price  *budget.Price // nil: tokens without a reported cost are unpriced
@@ -124,6 +126,8 @@ type ExecSpec struct {
 	Timeout time.Duration
 	// KeepAlive is how long the program may wait for its next turn; 0: each turn starts it anew.
 	KeepAlive time.Duration
+	// Multiplex: one kept program gets all turns, however many run at once.
+	Multiplex bool
 }
 
 // ModelSpec is a language model, which the node that holds the seat asks.

@@ -149,6 +149,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 	{"tools", "a human calls no tools", "remove tools"},
 	{"seat_tools", "a human calls no tools", "remove seat_tools"},
 	{"when_broken", "a human has no turns", "remove when_broken"},
+	{"concurrency", "a human has no turns", "remove concurrency"},
 	{"budget", "a human has no turns", "remove budget"},
 	{"price", "a human has no turns", "remove price"},
 }
@@ -156,7 +157,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 // readRole reads one role. lines has the line of each handle so far.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.Fields("handle", "title", "kind", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "slack")
+	fields, ok := n.Fields("handle", "title", "kind", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "slack", "concurrency")
 	if !ok {
 		return role
 	}
@@ -197,6 +198,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 		role.MemoryScope = readMemory(memory)
 	}
 	readProgramOf(&role, fields)
+	role.readConcurrency(fields)
 	role.readSpending(fields)
 	warnOfDottedDollars(fields)
 	readTriggersOf(&role, fields)

@@ -95,7 +95,7 @@ const runnerForms = "{exec: [program, argument]}, {agent: claude-code, prompt: w
 func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 	var r RunnerSpec
 	runnerKinds := runners.Keys()
-	fields, ok := n.Fields(slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside"})...)
+	fields, ok := n.Fields(slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex"})...)
 	if !ok {
 		return r
 	}
@@ -156,6 +156,7 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 		}
 	}
 	r.Exec.KeepAlive = readKeepAlive(fields, kind)
+	r.Exec.Multiplex = readMultiplex(fields, kind, r.Exec.KeepAlive > 0)
 	r.Acts = readActs(fields, kind)
 	return r
 }

@@ -32,6 +32,9 @@ type ToolServer struct {
 // MaxCalls is how many calls of a turn are under way at once.
 const MaxCalls = 8
 
+// MaxServerCalls is how many calls a seat may have under way on one server.
+const MaxServerCalls = 256
+
 // SeatDir is replaced by the seat's own folder on the node that holds it.
 const SeatDir = "${seat:dir}"
 

@@ -105,6 +105,10 @@ type Worker struct {
 	// Ready, if not nil, is asked before each attempt and launch. After an error the seat starts nothing: until the
 	// time of a *WaitError, else briefly.
 	Ready func(ctx context.Context, handle string) error
+	// Concurrency, if not nil, returns how many turns a seat may run at once. It must not block.
+	Concurrency func(handle string) int
+	// Limits narrow the seats for which that is more than one.
+	Limits []Limit
 	// Around wraps each run of an agent, the first outermost. A wrapper may change the turn before it calls next.
 	Around []func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error)
 	// Deliver, if not nil, posts to the reply address of work that is over. Until it returns the zero time or fails

@@ -1,0 +1,48 @@
+package turn
+
+import "time"
+
+// A Limit narrows a seat that runs several turns at once. The seat's loop asks it before each turn.
+type Limit struct {
+	// Name is what `tenure seat explain` gives as the reason, such as "seat.extra_programs".
+	Name string
+	// Reserve reports whether the seat may start a turn beside those that are running, and must not block. If it may,
+	// release is called once when that turn is over, unless it is nil. After a refusal the loop asks again when a turn
+	// of the seat ends, on Inboxes.Wake, and four times a second.
+	Reserve func(handle string, running int) (release func(), ok bool)
+}
+
+// LimitConcurrency is the name of the limit that the role sets itself.
+const LimitConcurrency = "concurrency"
+
+// Load is what a seat on this node is working on.
+type Load struct {
+	Running     int // turns
+	Concurrency int
+	// Counted is false for a seat that runs one turn at a time. It does not read ahead, so the rest is unknown.
+	Counted bool
+	Held    int       // conversations that a sandbox holds; each takes the place of a turn
+	Waiting int       // conversations whose mail is due, and in which no turn runs
+	Since   time.Time // when the longest of those waits began; zero if none waits
+	Limit   string    // the name of the Limit that they wait for; "" for none
+}
+
+// Load returns the load of a seat. found is false if the seat is not up here.
+func (x *Inboxes) Load(handle string) (load Load, found bool) {
+	b := x.of(handle)
+	if b == nil {
+		return load, false
+	}
+	if b.gate.flying() {
+		load.Running = 1
+	}
+	load.Concurrency = 1
+	return load, true
+}
+
+// Wake makes a seat ask its limits again. It does not block.
+func (x *Inboxes) Wake(handle string) {
+	if b := x.of(handle); b != nil {
+		poke(b.wake)
+	}
+}
