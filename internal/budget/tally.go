@@ -96,9 +96,12 @@ type Tally struct {
 }
 
 // Add counts an increment.
-func (t *Tally) Add(r Report) {
+func (t *Tally) Add(r Report) { t.AddAt(r, t.Price) }
+
+// AddAt is Add at another price, which may be nil.
+func (t *Tally) AddAt(r Report, p *Price) {
 	t.used = add(t.used, events.Usage{Input: r.Input, Cached: r.Cached, Output: r.Output})
-	switch p := t.Price; {
+	switch {
 	case r.Priced:
 		t.cost += r.USD * 1e6
 	case p != nil:

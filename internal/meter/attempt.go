@@ -1,6 +1,7 @@
 package meter
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -75,7 +76,7 @@ func (m *Meter) Start(ctx context.Context, seat, workKey string) (*Attempt, erro
 // usesModel reports whether the seat's runner is a model or an agent.
 func usesModel(c company.Company, seat string) bool {
 	role, _ := c.Role(seat)
-	return role.Runner.Model.Prompt != "" || role.Runner.Agent.Name != ""
+	return role.Runner.Traits().Model
 }
 
 // change applies f and queues the totals if they have changed.
@@ -160,7 +161,10 @@ func (a *Attempt) Dollars() (left int64) {
 }
 
 // Answered charges a request to a model, with the Usage of its answer.
-func (a *Attempt) Answered(u *openai.TokenUsage) {
+func (a *Attempt) Answered(u *openai.TokenUsage) { a.AnsweredAt(u, nil) }
+
+// AnsweredAt is Answered for a model that has a price of its own. If price is nil, the role's applies.
+func (a *Attempt) AnsweredAt(u *openai.TokenUsage, price *budget.Price) {
 	if u == nil {
 		return
 	}
@@ -170,7 +174,7 @@ func (a *Attempt) Answered(u *openai.TokenUsage) {
 			r.USD, r.Priced = u.USD, true
 		}
 		if u.Reported && r.Plausible() {
-			a.tally.Add(r)
+			a.tally.AddAt(r, cmp.Or(price, a.tally.Price))
 			a.final = true
 		} else {
 			a.gap = true
