@@ -117,6 +117,13 @@ func (s Span) SetUsage(input, cached, output int64) {
 	}
 }
 
+// SetProvider replaces the provider of a request's span.
+func (s Span) SetProvider(name string) {
+	if s.span != nil {
+		s.span.SetAttributes(semconv.GenAIProviderNameKey.String(name))
+	}
+}
+
 // End ends the span. errorType is "" for success, or one of a few fixed words.
 func (s Span) End(errorType string) {
 	if s.span == nil {

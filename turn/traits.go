@@ -1,0 +1,40 @@
+package turn
+
+import (
+	"errors"
+
+	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/openai"
+)
+
+// The methods here are optional interfaces of a Runner. Callers ask for them, and never for a runner's type.
+
+// Rewords reports that the agent words things differently in each run.
+func (Model) Rewords() bool { return true }
+
+// Rewords reports that the agent words things differently in each run.
+func (CLI) Rewords() bool { return true }
+
+// UsesModel reports that each run asks a language model, and so costs money.
+func (Model) UsesModel() bool { return true }
+
+// UsesModel reports that each run asks a language model, and so costs money.
+func (CLI) UsesModel() bool { return true }
+
+// WithTask returns the same model with another task, and without the reviewer, who judges only the first.
+func (m Model) WithTask(task string) Runner {
+	m.Task, m.Review = task, ""
+	return m
+}
+
+// WithTask returns the same agent with another task.
+func (c CLI) WithTask(task string) Runner {
+	c.Task = task
+	return c
+}
+
+// Rejected reports whether a run failed with err because of what the model was asked, and not for want of a model or
+// of a budget.
+func (Model) Rejected(err error) bool {
+	return !errors.Is(err, errNoModel) && !errors.As(err, new(*openai.LaterError)) && !errors.As(err, new(*meter.NoRoomError))
+}
