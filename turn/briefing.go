@@ -62,5 +62,7 @@ func (t *Turn) keptFor(isSeat func(handle string) bool) string {
 	if slices.ContainsFunc(began, fromCaller) {
 		return "Whoever sent the mail that began this work may be waiting for your answer, or read it later. Write it for them."
 	}
-	return "Nobody waits for your answer: it is only kept with the turn, where operators can look it up."
+	return nobodyWaits
 }
+
+const nobodyWaits = "Nobody waits for your answer: it is only kept with the turn, where operators can look it up."

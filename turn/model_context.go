@@ -3,8 +3,6 @@ package turn
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
@@ -23,6 +21,9 @@ func shrink(said []openai.ChatMessage) bool {
 		longest := 0
 		for i := range said {
 			texts(&said[i], func(text string) string { longest = max(longest, len(text)); return text })
+		}
+		if longest <= imageWeight && halveImages(said) {
+			return true
 		}
 		if longest > minAbridged {
 			for i := range said {
@@ -99,28 +100,6 @@ func turnIn(m *openai.ChatMessage) (t turnTexts) {
 		return turnTexts{}
 	}
 	return t
-}
-
-var dataURL = regexp.MustCompile(`(data:[\w.+\\/-]+;base64,)(?:[A-Za-z0-9+=]|\\?/){256,}`)
-
-// withoutBinary replaces the images, sounds and files in a tool's result with a note. As base64 they would fill the
-// context and tell the model nothing.
-func withoutBinary(result json.RawMessage) string {
-	var r struct {
-		Content []struct {
-			Data     json.RawMessage
-			Resource struct{ Blob json.RawMessage }
-		}
-	}
-	_ = json.Unmarshal(result, &r) // results of other shapes have no such parts
-	for _, part := range r.Content {
-		for _, encoded := range []json.RawMessage{part.Data, part.Resource.Blob} {
-			if len(encoded) > 32 && encoded[0] == '"' { // structuredContent often has a copy
-				result = bytes.ReplaceAll(result, encoded, fmt.Appendf(nil, `"[about %d bytes of binary data, which you cannot see]"`, len(encoded)*3/4))
-			}
-		}
-	}
-	return dataURL.ReplaceAllString(string(result), "${1}[binary data, which you cannot see]")
 }
 
 // functionsOf describes tools to a model.

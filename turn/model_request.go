@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/internal/provider"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -44,8 +45,13 @@ type modelRun struct {
 	Model
 	req   Request
 	calls Calls
+	route *provider.Route
 
-	begun  bool // the endpoint has answered, so URL, key and model are right, and there is work to lose
+	called      bool // the model has called a tool
+	corrections int
+
+	model  string // that was asked last
+	begun  bool   // the endpoint has answered, so URL, key and model are right, and there is work to lose
 	prompt promptSize
 	warned bool // of a truncated prompt
 }
@@ -54,7 +60,9 @@ type modelRun struct {
 // available in later attempts, and once the run has begun, for then the turn may not be run again (B1).
 func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
 	for broken, shrinks, backoff := 0, 0, modelSoon; ; {
-		answer, err := r.request(ctx, said, functions)
+		answer, err := r.route.Ask(ctx, func(ctx context.Context, m provider.Model) (openai.ChatMessage, error) {
+			return r.request(ctx, m, said, functions)
+		})
 		var later *openai.LaterError
 		retry, wait := false, backoff
 		switch {
@@ -84,7 +92,7 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 }
 
 // request makes one request, if the seat is still held and its budget has room.
-func (r *modelRun) request(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
+func (r *modelRun) request(ctx context.Context, m provider.Model, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
 	if err := r.calls.Fence(); err != nil {
 		return openai.ChatMessage{}, err
 	}
@@ -95,9 +103,16 @@ func (r *modelRun) request(ctx context.Context, said []openai.ChatMessage, funct
 	if err := r.calls.Fence(); err != nil { // the check may have waited
 		return openai.ChatMessage{}, err
 	}
-	answer, err := tracedAnswer(ctx, r.Chat, said, functions)
-	attempt.Answered(answer.Usage)
+	if m.Chat.Model != r.model { // another model counts other tokens
+		r.model, r.prompt = m.Chat.Model, promptSize{}
+	}
+	answer, err := tracedAnswer(ctx, m.Chat, said, functions)
+	attempt.AnsweredAt(answer.Usage, m.Price)
 	r.begun = r.begun || err == nil
+	if len(answer.Omitted) > 0 && r.Log != nil {
+		r.Log.Warn("model_tools_refused", keySeat, r.req.Seat, "model", r.model, "tools", answer.Omitted,
+			"do", "simplify the schemas of these tools, or leave them out with the role's key tools: the model works without them")
+	}
 	return answer, err
 }
 

@@ -34,7 +34,7 @@ func storedMessages(said []openai.ChatMessage) json.RawMessage {
 		if stored, err := json.Marshal(said[1:]); err != nil || len(stored) <= maxConversation {
 			return stored
 		}
-		if !shrink(said) {
+		if !halveImages(said) && !shrink(said) {
 			break
 		}
 	}

@@ -22,6 +22,7 @@ import (
 type llm struct {
 	answers []string // messages
 	read    []string // the last message of each question
+	last    []openai.ChatMessage
 }
 
 func (l *llm) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -36,6 +37,7 @@ func (l *llm) RoundTrip(r *http.Request) (*http.Response, error) {
 			}
 		}
 	}
+	l.last = asked.Messages
 	l.read = append(l.read, asked.Messages[len(asked.Messages)-1].Content)
 	if len(l.answers) == 0 {
 		<-r.Context().Done()
@@ -89,8 +91,7 @@ func TestModel(t *testing.T) {
 		{"the seat moved", []string{call, `{"content":"Well."}`}, "", turn.ErrFenced, `"seat":"writer"`, "", turn.ErrFenced.Error()},
 		{"the seat moved after a call", []string{call, `{"content":"Well."}`}, `moved`, nil, `"seat":"writer"`, "", turn.ErrFenced.Error()},
 		{"a tool that it is not offered", []string{strings.Replace(call, "recall", "forget", 1), `{"content":"Well."}`}, "", nil, "no tool forget", `{"text":"Well."}`, ""},
-		{"with nothing", []string{`{"content":" "}`}, "", nil, `"seat":"writer"`, "", "neither text nor a call"},
-		{"with nothing more", []string{call, `{"content":""}`}, `{}`, nil, `{}`, `{"text":""}`, ""},
+		{"with nothing", []string{`{"content":" "}`}, "", nil, "Your answer was empty", "", "neither text nor a call"},
 		{"without a message at first", []string{call, "", "", `{"content":"Found."}`}, `{}`, nil, `{}`, `{"text":"Found."}`, ""},
 		{"without a message", []string{call, ""}, `{}`, nil, `{}`, "", "answers without a message"},
 		{"in circles", []string{call}, `{}`, nil, `{}`, "", "24 rounds"},

@@ -27,7 +27,8 @@
 //
 // A Runner may run any number of turns at the same time; how many is for the
 // caller to bound. One Run makes its calls one at a time, in order and from the
-// calling goroutine; a CLI makes several at once, from other goroutines.
+// calling goroutine. A CLI makes several at once, from other goroutines, and so does a Model
+// with those tools of MCP servers that only read.
 //
 // The package needs Linux: parent-death signals, child subreapers, pidfds.
 package turn
