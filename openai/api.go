@@ -12,17 +12,41 @@ const (
 	Anthropic       API = "anthropic"
 )
 
-// paths has what each protocol adds to a base address.
-var paths = map[API]string{ChatCompletions: "/chat/completions", Responses: "/responses", Anthropic: "/messages"}
+// A protocol translates between conversations and one wire format. Its functions are pure.
+type protocol struct {
+	path     string // after a base address
+	encode   func(request) object
+	assemble func() assembler
+	decode   func(body []byte) (reply, error)
+	usage    func(body []byte) *TokenUsage
+}
+
+var protocols = map[API]protocol{
+	"":              {"", encodeCompletion, nil, decodeCompletion, usageIn},
+	ChatCompletions: {"/chat/completions", encodeCompletion, newCompletionStream, decodeCompletion, usageIn},
+	Responses:       {"/responses", encodeResponse, newResponseStream, decodeResponse, responseUsage},
+	Anthropic:       {"/messages", encodeAnthropic, newAnthropicStream, decodeAnthropic, anthropicUsage},
+}
+
+// A reply is a decoded response, which has not been checked yet.
+type reply struct {
+	message *ChatMessage // nil if there is none
+	ended   string       // why the model stopped
+	refusal string       // why it declined to answer
+	failed  *failure
+}
 
 // Address returns the URL that c asks. OpenAI's SDKs take a base address with the version, and Anthropic's one without.
 func (c *Chat) Address() string {
-	path, known := paths[c.API]
-	if !known {
+	path := protocols[c.API].path
+	if path == "" {
 		return c.URL
 	}
 	base, query, hasQuery := strings.Cut(c.URL, "?")
-	scheme, rest, _ := strings.Cut(strings.TrimRight(base, "/"), "://")
+	scheme, rest, absolute := strings.Cut(strings.TrimRight(base, "/"), "://")
+	if !absolute {
+		return c.URL
+	}
 	if !strings.HasSuffix(rest, path) {
 		if c.API == Anthropic && !strings.HasSuffix(rest, "/v1") {
 			rest += "/v1"

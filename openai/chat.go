@@ -1,12 +1,12 @@
 package openai
 
 import (
+	"bytes"
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -39,7 +39,7 @@ func (c *Chat) Of(model string) *Chat {
 // Limits of one answer.
 const (
 	answerFor = 5 * time.Minute // for callers without a deadline; a small machine writes slowly
-	maxAnswer = 1 << 20
+	maxAnswer = 8 << 20
 	maxCalls  = 32 // of tools
 )
 
@@ -58,17 +58,13 @@ type Function struct {
 	Parameters  any    `json:"parameters"` // a JSON schema
 }
 
-type offered struct {
-	Type     string   `json:"type"`
-	Function Function `json:"function"`
-}
-
 // unfinished explains why an answer ends too early, by its finish_reason. Calls that were cut off are not JSON, and
 // the model can repeat them.
 var unfinished = map[string]string{
 	"length":                        tooLong,
 	"model_length":                  tooLong,
 	"max_tokens":                    tooLong,
+	"max_output_tokens":             tooLong,
 	"model_context_window_exceeded": tooLong,
 	"content_filter":                filtered,
 	"safety":                        filtered,
@@ -97,98 +93,127 @@ var brokeDown = map[string]bool{"error": true, "insufficient_system_resource": t
 // Answer returns what the model says next. Errors: *LaterError; the cause when ctx ends; any other error
 // is about this conversation.
 //
-// Some endpoints refuse fields that they, or a proxy before them, wrote into earlier answers. They get only ours, from
-// then on in the whole conversation: an answer to a plain conversation is plain too.
+// Earlier answers in said may come from any Chat. Their reasoning goes back only to the model that wrote it.
+//
+// If the endpoint refuses a part of the request that can be done without, such as an image or a tool's schema, Answer
+// asks again without it. The answer remembers that for the rest of the conversation.
 func (c *Chat) Answer(ctx context.Context, said []ChatMessage, functions []Function) (ChatMessage, error) {
-	plain, written, isPlain := slices.Clone(said), false, false
-	for i := range plain {
-		written = written || plain[i].written != nil
-		isPlain = isPlain || plain[i].written == nil && plain[i].Role == Assistant
-		plain[i].written = nil
+	if _, known := protocols[c.API]; !known {
+		return ChatMessage{}, fmt.Errorf("there is no protocol %q: use %s, %s or %s", c.API, ChatCompletions, Responses, Anthropic)
 	}
-	var refused error
-	if !isPlain {
-		m, err := c.answer(ctx, said, functions)
-		if !written || !errors.As(err, new(*refusedError)) || errors.Is(err, ErrContextLength) {
+	w := workaroundsIn(said, c.identity())
+	omitted := len(w.omitted)
+	body, err := c.encode(said, functions, w)
+	if err != nil {
+		return ChatMessage{}, err
+	}
+	var first error
+	for retries := 0; ; retries++ {
+		m, err := c.answer(ctx, body, w, len(said))
+		if err == nil {
+			m.workarounds = &w
+			m.Omitted = append(m.Omitted, w.omitted[omitted:]...)
+			return m, nil
+		}
+		var next []byte
+		if retries < maxWorkarounds && m.Usage == nil { // a request that may have been billed is the caller's to repeat
+			w, next = c.reword(said, functions, w.remedies(err, len(said), functions), body)
+		}
+		if next == nil {
+			if first != nil && errors.Is(err, ErrBadRequest) && !errors.Is(err, ErrContextLength) {
+				err = fmt.Errorf("%s; and to a simpler request: %w", first.Error(), err) // only the last error's class counts
+			}
 			return m, err
 		}
-		refused = err
+		body, first = next, cmp.Or(first, err)
 	}
-	m, err := c.answer(ctx, plain, functions)
-	if refused != nil && errors.As(err, new(*refusedError)) {
-		err = fmt.Errorf("%w; and without the fields that it wrote itself: %w", refused, err)
-	}
-	m.written = nil
-	return m, err
 }
 
-func (c *Chat) answer(ctx context.Context, said []ChatMessage, functions []Function) (ChatMessage, error) {
-	question := struct {
-		Model    string        `json:"model"`
-		Messages []ChatMessage `json:"messages"`
-		Tools    []offered     `json:"tools,omitempty"`
-	}{Model: c.Model, Messages: said}
-	for _, f := range functions {
-		question.Tools = append(question.Tools, offered{"function", f})
+// reword returns the first of the remedies that changes the refused request, and the new request. That is nil if none does.
+func (c *Chat) reword(said []ChatMessage, functions []Function, remedies []workarounds, refused []byte) (workarounds, []byte) {
+	for _, w := range remedies {
+		if body, err := c.encode(said, functions, w); err == nil && !bytes.Equal(body, refused) {
+			return w, body
+		}
 	}
-	patience := answerFor
+	return workarounds{}, nil
+}
+
+// answer makes one request, whose conversation has so many messages.
+func (c *Chat) answer(ctx context.Context, request []byte, w workarounds, position int) (ChatMessage, error) {
+	e, p := c.Endpoint, protocols[c.API]
+	e.URL, e.api = c.Address(), c.API
+	x := exchange{patience: answerFor, most: maxAnswer}
 	if _, bounded := ctx.Deadline(); bounded {
-		patience = math.MaxInt64
+		x.patience = math.MaxInt64
 	}
-	body, err := c.ask(ctx, patience, question, maxAnswer)
+	if c.streams(w) {
+		x.stream, x.stall = p.assemble(), cmp.Or(c.Stall, defaultStall)
+	}
+	body, err := e.ask(ctx, request, x)
 	var m ChatMessage
 	if err == nil {
-		m, err = c.read(body, len(said))
+		m, err = e.read(p, body, position)
+		m.origin = c.origin()
 	}
-	if used := usageIn(body); used.Reported || !unbilled(err) {
+	if used := p.usage(body); used.Reported || !unbilled(err) {
 		m.Usage = used
 	}
 	return m, err
 }
 
 // read decodes a response, which follows so many messages.
-func (c *Chat) read(body []byte, position int) (ChatMessage, error) {
-	var answer struct {
-		Choices []struct {
-			Message ChatMessage `json:"message"`
-			Ended   string      `json:"finish_reason"`
-			Error   *failure    `json:"error"`
-		} `json:"choices"`
-		Error *failure `json:"error"`
+func (e *Endpoint) read(p protocol, body []byte, position int) (ChatMessage, error) {
+	r, err := p.decode(body)
+	switch {
+	case err != nil && e.api != "": // cut off, or the page of a gateway
+		return ChatMessage{}, later("the answer of %s: %w", e.where(), err)
+	case err != nil:
+		return ChatMessage{}, fmt.Errorf("the answer of %s: %w", e.where(), err)
 	}
-	if err := json.Unmarshal(body, &answer); err != nil {
-		return ChatMessage{}, fmt.Errorf("the answer of %s: %w", c.where(), err)
+	r.ended = strings.ToLower(r.ended)
+	if err := e.check(r); err != nil {
+		return ChatMessage{}, err
 	}
-	if len(answer.Choices) == 0 {
-		if answer.Error == nil { // Gemini does so when it blocks a conversation
-			return ChatMessage{}, fmt.Errorf("%s %w", c.where(), ErrNoMessage)
-		}
-		return ChatMessage{}, c.refused(*answer.Error, 0)
-	}
-	m, ended := answer.Choices[0].Message, strings.ToLower(answer.Choices[0].Ended)
-	if why := m.refusal(); why != "" {
-		return ChatMessage{}, fmt.Errorf("the model at %s refuses to answer: %.200s", c.where(), why)
-	}
-	if ended == "abort" || ended == "aborted" {
-		return ChatMessage{}, later("%s %w: it ended with %q", c.where(), ErrAborted, ended)
-	}
-	if why := unfinished[ended]; why != "" && (why != tooLong || len(m.Calls) == 0) {
-		return ChatMessage{}, fmt.Errorf("%s broke its answer off: %s", c.where(), why)
-	}
-	if brokeDown[ended] {
-		if failed := answer.Choices[0].Error; failed != nil {
-			return ChatMessage{}, c.refused(*failed, 0)
-		}
-		return ChatMessage{}, later("%s failed during its answer: it ended with %q", c.where(), ended)
-	}
-	if len(m.Calls) > maxCalls {
-		return ChatMessage{}, fmt.Errorf("%s wants %d tools called at once; the limit is %d", c.where(), len(m.Calls), maxCalls)
-	}
+	m, seen := *r.message, map[string]bool{"": true}
 	m.Role = Assistant
 	for i := range m.Calls {
-		if m.Calls[i].Type = "function"; m.Calls[i].ID == "" { // some servers name none
-			m.Calls[i].ID = strconv.Itoa(position) + "-" + strconv.Itoa(i)
+		call := &m.Calls[i]
+		if call.Type = "function"; seen[call.ID] { // some servers name none, or all alike
+			call.ID = strconv.Itoa(position) + "-" + strconv.Itoa(i)
 		}
+		seen[call.ID] = true
+	}
+	if n := len(m.Calls); n > 0 && e.api != "" && unfinished[r.ended] == tooLong {
+		// Servers close the arguments of a call that was cut off. It must not be made with half of them.
+		args := &m.Calls[n-1].Function.Arguments
+		*args = cmp.Or(strings.TrimRight(*args, "} \t\r\n"), "{")
 	}
 	return m, nil
+}
+
+// check returns an error unless r is a whole answer.
+func (e *Endpoint) check(r reply) error {
+	why := unfinished[r.ended]
+	switch {
+	case r.failed != nil:
+		return e.refused(*r.failed, 0)
+	case r.message == nil: // Gemini does so when it blocks a conversation
+		return fmt.Errorf("%s %w", e.where(), ErrNoMessage)
+	case r.refusal != "":
+		return classed{fmt.Errorf("the model at %s refuses to answer: %.200s", e.where(), r.refusal), ErrDeclined}
+	case r.ended == "abort" || r.ended == "aborted" || r.ended == "pause_turn":
+		return later("%s %w: it ended with %q", e.where(), ErrAborted, r.ended)
+	case why == filtered:
+		return classed{fmt.Errorf("%s broke its answer off: %s", e.where(), why), ErrDeclined}
+	case r.ended == "model_context_window_exceeded" && e.api != "":
+		return classed{fmt.Errorf("%s broke its answer off: %s", e.where(), why), ErrContextLength}
+	case why != "" && (why != tooLong || len(r.message.Calls) == 0):
+		return fmt.Errorf("%s broke its answer off: %s", e.where(), why)
+	case brokeDown[r.ended]:
+		return later("%s failed during its answer: it ended with %q", e.where(), r.ended)
+	case len(r.message.Calls) > maxCalls:
+		return fmt.Errorf("%s wants %d tools called at once; the limit is %d", e.where(), len(r.message.Calls), maxCalls)
+	}
+	return nil
 }

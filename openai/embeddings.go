@@ -22,12 +22,15 @@ const vectorsFor = 30 * time.Second // an answer may take
 // Embed returns the vector of each text. Errors: *LaterError; the cause when ctx ends; any other
 // error is about these texts, and fewer of them may succeed.
 func (e *Embeddings) Embed(ctx context.Context, texts []string) ([]recall.Vector, error) {
-	question := struct {
+	question, err := json.Marshal(struct {
 		Model string   `json:"model"`
 		Input []string `json:"input"`
-	}{e.Model, texts}
+	}{e.Model, texts})
+	if err != nil {
+		return nil, err
+	}
 	most := len(texts)*(32*e.Width+1000) + 10_000 // a number takes 25 bytes at most
-	body, err := e.ask(ctx, vectorsFor, question, most)
+	body, err := e.ask(ctx, question, exchange{patience: vectorsFor, most: most})
 	if err != nil {
 		return nil, err
 	}

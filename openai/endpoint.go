@@ -1,11 +1,13 @@
-// Package openai asks endpoints that speak OpenAI's protocol, as most servers of models do. Embeddings
-// says what texts mean, as vectors; Chat has a language model answer, and call tools.
+// Package openai asks the endpoints of models. Embeddings says what texts mean, as vectors. Chat has a language model
+// answer and call tools, over OpenAI's chat completions, which most servers speak, OpenAI's Responses, or Anthropic's
+// Messages.
 package openai
 
 import (
+	"bufio"
 	"bytes"
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -26,6 +28,8 @@ type Endpoint struct {
 
 	Header    http.Header // added to each request
 	KeyHeader string      // the header that carries the key; "" is the protocol's usual one
+
+	api API // of the request at hand
 }
 
 // where is the URL for errors, which many can read: a query may have a key.
@@ -41,7 +45,8 @@ type LaterError struct {
 	Err     error
 	Limited bool // a rate or usage limit is reached, or the endpoint named a time to come back
 
-	rejected bool // the endpoint answered with an error
+	rejected bool    // the endpoint answered with an error, before the model began
+	failure  failure // that error
 }
 
 func (e *LaterError) Error() string { return e.Err.Error() }
@@ -50,35 +55,41 @@ func (e *LaterError) Unwrap() error { return e.Err }
 
 func later(format string, args ...any) error { return &LaterError{Err: fmt.Errorf(format, args...)} }
 
-// ask posts a question and returns the body of the answer, which has at most that many bytes. Errors:
-// *LaterError; the cause when ctx ends; any other error is about this question.
-func (e *Endpoint) ask(ctx context.Context, patience time.Duration, question any, most int) ([]byte, error) {
-	asking, cancel := context.WithTimeout(ctx, patience)
+// An exchange says how a response is awaited and read.
+type exchange struct {
+	patience time.Duration // for all of it
+	most     int           // bytes of an answer
+	stream   assembler     // nil: no stream is asked for
+	stall    time.Duration // the longest silence, if one is
+}
+
+// ask posts a question and returns the body of the answer. Errors: *LaterError; the cause when ctx ends; any other
+// error is about this question.
+func (e *Endpoint) ask(ctx context.Context, question []byte, x exchange) ([]byte, error) {
+	asking, cancel := context.WithTimeout(ctx, x.patience)
 	defer cancel()
-	body, err := e.post(asking, question, most)
-	if ctx.Err() != nil {
+	var silence *stallTimer
+	if x.stream != nil {
+		silence = startStallTimer(x.stall, cancel)
+		defer silence.stop()
+	}
+	body, err := e.post(asking, question, x, silence)
+	switch {
+	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
+	case err != nil && silence.expired():
+		return nil, later("%s has sent nothing for %v", e.where(), x.stall)
 	}
 	return body, err
 }
 
-func (e *Endpoint) post(ctx context.Context, question any, most int) ([]byte, error) {
-	asked, err := json.Marshal(question)
+func (e *Endpoint) post(ctx context.Context, question []byte, x exchange, silence *stallTimer) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, e.URL, bytes.NewReader(question))
 	if err != nil {
 		return nil, err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, e.URL, bytes.NewReader(asked))
-	if err != nil {
-		return nil, err
-	}
-	request.Header.Set("Content-Type", "application/json")
-	if parent := tracing.TraceParent(ctx); parent != "" {
-		request.Header.Set(tracing.Header, parent)
-	}
-	if e.Key != nil {
-		request.Header.Set("Authorization", "Bearer "+e.Key())
-	}
-	response, err := e.Client.Do(request)
+	request.Header = e.header(ctx)
+	response, err := e.client().Do(request)
 	if failed := (*url.Error)(nil); errors.As(err, &failed) {
 		err = failed.Err // it names the whole URL
 	}
@@ -86,16 +97,64 @@ func (e *Endpoint) post(ctx context.Context, question any, most int) ([]byte, er
 		return nil, later("ask %s: %w", e.where(), err)
 	}
 	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, int64(most)+1))
+	var from io.Reader = response.Body
+	if x.stream != nil && response.StatusCode == http.StatusOK {
+		buffered := bufio.NewReaderSize(silence.watch(from), streamBuffer)
+		if from = buffered; isStream(buffered) {
+			return e.readStream(buffered, x, silence)
+		}
+	}
+	body, err := io.ReadAll(io.LimitReader(from, int64(x.most)+1))
 	switch {
 	case err != nil:
 		return nil, later("read the answer of %s: %w", e.where(), err)
-	case len(body) > most:
-		return nil, later("%s answers with more than %d bytes", e.where(), most)
+	case len(body) > x.most:
+		return nil, later("%s answers with more than %d bytes", e.where(), x.most)
 	case response.StatusCode != http.StatusOK:
 		f := failureIn(body)
 		f.Code = response.StatusCode
 		return nil, e.refused(f, retryAfter(response.Header))
 	}
 	return body, nil
+}
+
+// header returns the headers of a request.
+func (e *Endpoint) header(ctx context.Context) http.Header {
+	h, keyHeader := http.Header{"Content-Type": {"application/json"}}, "Authorization"
+	if parent := tracing.TraceParent(ctx); parent != "" {
+		h.Set(tracing.Header, parent)
+	}
+	if e.api == Anthropic {
+		h.Set("Anthropic-Version", anthropicVersion)
+		keyHeader = "X-Api-Key"
+	}
+	if key := e.key(); key != "" {
+		if keyHeader = cmp.Or(e.KeyHeader, keyHeader); strings.EqualFold(keyHeader, "Authorization") {
+			key = "Bearer " + key
+		}
+		h.Set(keyHeader, key)
+	}
+	for name, values := range e.Header {
+		h[http.CanonicalHeaderKey(name)] = values
+	}
+	return h
+}
+
+func (e *Endpoint) key() string {
+	if e.Key == nil {
+		return ""
+	}
+	return e.Key()
+}
+
+// client returns Client with our defaults.
+func (e *Endpoint) client() *http.Client {
+	c := e.Client
+	if c.Transport == nil {
+		c.Transport = DefaultTransport()
+	}
+	if c.CheckRedirect == nil && (e.api != "" || e.KeyHeader != "" || len(e.Header) > 0) {
+		c.CheckRedirect = sameOrigin
+	}
+	return &c
 }

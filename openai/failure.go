@@ -27,19 +27,34 @@ var ErrNoCredit = errors.New("the account has no credit")
 var contextLength = regexp.MustCompile(`(?i)context[ _](length|window|size|limit)|(prompt|input|request|string)( is)?[ _]too[ _](long|large)|` +
 	`too many (input )?tokens|reduce the length|maximum (prompt|model) length|input (token count|length|tokens).*exceed|model token limit`)
 
+// classed is an error that also matches class, without having its text.
+type classed struct {
+	error
+	class error
+}
+
+func (e classed) Unwrap() []error { return []error{e.error, e.class} }
+
 // refusedError says that the endpoint refuses this request.
 type refusedError struct {
 	error
+	failure  failure
 	tooLarge bool
 }
 
-func (e *refusedError) Is(target error) bool { return e.tooLarge && target == ErrContextLength }
+func (e *refusedError) Is(target error) bool {
+	return target == ErrBadRequest || target == ErrContextLength && e.tooLarge || target == ErrDeclined && policyKind.MatchString(e.failure.Kind)
+}
+
+// policyKind matches the codes with which a filter refuses what the model is asked.
+var policyKind = regexp.MustCompile(`invalid_prompt|content_filter|_policy`)
 
 // failure is an error as an endpoint reports it. Some endpoints do so with HTTP status 200.
 type failure struct {
 	Code    int    // as HTTP has them; 0 for none
 	Kind    string // its code and type, where these are words
 	Message string
+	Detail  string // the field at fault, and the error that a router got from its provider; never shown
 }
 
 // UnmarshalJSON implements json.Unmarshaler. What it cannot read it leaves out.
@@ -51,11 +66,52 @@ func (f *failure) UnmarshalJSON(text []byte) error {
 		Code    any    `json:"code"`
 		Type    string `json:"type"`
 		Message string `json:"message"`
+		Param   string `json:"param"`
+		Router  struct {
+			Raw string `json:"raw"`
+		} `json:"metadata"`
 	}
 	_ = json.Unmarshal(text, &read)
 	f.Code, _ = strconv.Atoi(fmt.Sprint(read.Code))
 	f.Kind, f.Message = fmt.Sprint(read.Code, " ", read.Type), read.Message
+	f.Detail = read.Param + " " + read.Router.Raw
 	return nil
+}
+
+// text returns all that the endpoint said.
+func (f failure) text() string { return f.Kind + " " + f.Detail + " " + f.Message }
+
+// statusOfKind has the HTTP status of errors that arrive within a stream, where they have none. The first match counts.
+var statusOfKind = []struct {
+	kind   *regexp.Regexp
+	status int
+}{
+	{regexp.MustCompile(`rate_limit|too_many_requests`), http.StatusTooManyRequests},
+	{regexp.MustCompile(`authentication_error|invalid_api_key`), http.StatusUnauthorized},
+	{regexp.MustCompile(`permission_error`), http.StatusForbidden},
+	{regexp.MustCompile(`not_found_error|model_not_found`), http.StatusNotFound},
+	{regexp.MustCompile(`request_too_large`), http.StatusRequestEntityTooLarge},
+	{regexp.MustCompile(`server_error|overloaded`), http.StatusServiceUnavailable},
+	{regexp.MustCompile(`invalid_request|image|` + policyKind.String()), http.StatusBadRequest},
+}
+
+func (f failure) status() int {
+	for _, s := range statusOfKind {
+		if f.Code == 0 && s.kind.MatchString(f.Kind) {
+			return s.status
+		}
+	}
+	return f.Code
+}
+
+// tryAgain matches how OpenAI names the wait within a stream, where there is no header for it.
+var tryAgain = regexp.MustCompile(`try again in ((?:[\d.]+(?:ms|s|m|h))+)`)
+
+func (f failure) wait() (d time.Duration) {
+	if match := tryAgain.FindStringSubmatch(f.Message); match != nil {
+		d, _ = time.ParseDuration(match[1])
+	}
+	return min(d, maxRetryAfter)
 }
 
 // How providers say that the account cannot pay. A message counts only by its beginning, for it may quote the mail.
@@ -111,36 +167,69 @@ func retryAfter(h http.Header) time.Duration {
 	return min(max(0, until.Sub(now)), maxRetryAfter)
 }
 
-// refused explains an answer without a result. Only the endpoint's own message is repeated, for the rest may repeat
-// the texts.
+// refused classifies an answer without a result.
 func (e *Endpoint) refused(f failure, after time.Duration) error {
 	if strings.HasPrefix(f.Message, "Unexpected endpoint or method") { // LM Studio sends it with HTTP status 200
 		f.Code, f.Message = http.StatusNotFound, f.Message+" Its paths begin with /v1."
 	}
-	what := "without a result"
-	if f.Code != 0 {
-		what = strconv.Quote(strings.TrimSpace(strconv.Itoa(f.Code) + " " + http.StatusText(f.Code)))
+	err := fmt.Errorf("%s answers %s%s", e.where(), e.describe(f), e.advice(f))
+	if e.api != "" {
+		f.Code, after = f.status(), cmp.Or(after, f.wait())
 	}
-	if e.Key != nil {
-		f.Message = strings.ReplaceAll(f.Message, e.Key(), "(the key)")
-	}
-	if message := []rune(f.Message); len(message) > 0 {
-		what += ": " + string(message[:min(200, len(message))])
-	}
-	if f.Code == http.StatusNotFound && !strings.HasSuffix(e.where(), "/chat/completions") && !strings.HasSuffix(e.where(), "/embeddings") {
-		what += "; write the whole URL, ending in /chat/completions, or in /embeddings for embeddings"
-	}
-	err := fmt.Errorf("%s answers %s", e.where(), what)
-	tooLarge := f.Code == http.StatusRequestEntityTooLarge || contextLength.MatchString(f.Kind+" "+f.Message)
+	tooLarge := f.Code == http.StatusRequestEntityTooLarge || contextLength.MatchString(f.text()) && !toolIndex.MatchString(f.text())
 	limited := f.Code == http.StatusTooManyRequests || strings.Contains(f.Kind, "rate_limit") || f.outOfCredit()
 	if limited { // OpenAI's words for a request that alone exceeds the tokens per minute: no wait helps
 		tooLarge = strings.HasPrefix(f.Message, "Request too large")
 	}
 	if tooLarge || !f.outOfCredit() && slices.Contains([]int{http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity}, f.Code) {
-		return &refusedError{err, tooLarge}
+		return &refusedError{err, f, tooLarge}
 	}
-	refused := f.Code >= 400 && f.Code < 500 && f.Code != http.StatusRequestTimeout && !limited
-	return &LaterError{After: after, Refused: refused, Limited: limited || after > 0 && !refused, Err: err, rejected: true}
+	if f.outOfCredit() {
+		err = classed{err, ErrNoCredit}
+	}
+	refused := f.Code >= 300 && f.Code < 500 && f.Code != http.StatusRequestTimeout && !limited
+	return &LaterError{After: after, Refused: refused, Limited: limited || after > 0 && !refused, Err: err, rejected: true, failure: f}
+}
+
+// secretHeader matches the names of headers whose values no error may repeat.
+var secretHeader = regexp.MustCompile(`(?i)auth|key|token|secret`)
+
+// describe repeats only the endpoint's own message, for the rest may repeat the texts.
+func (e *Endpoint) describe(f failure) string {
+	what := "without a result"
+	if f.Code != 0 {
+		what = strconv.Quote(strings.TrimSpace(strconv.Itoa(f.Code) + " " + http.StatusText(f.Code)))
+	}
+	secrets := []string{e.key()}
+	for name, values := range e.Header {
+		if secretHeader.MatchString(name) {
+			secrets = append(secrets, values...)
+		}
+	}
+	for _, secret := range secrets {
+		if secret = strings.TrimPrefix(secret, "Bearer "); secret != "" {
+			f.Message = strings.ReplaceAll(f.Message, secret, "(the key)")
+		}
+	}
+	if f.Message != "" {
+		what += fmt.Sprintf(": %.200s", f.Message)
+	}
+	return what
+}
+
+// advice says what to change, where the endpoint's message does not.
+func (e *Endpoint) advice(f failure) string {
+	switch notFound := f.Code == http.StatusNotFound; {
+	case f.Code >= 300 && f.Code < 400:
+		return "; write the address that it redirects to"
+	case notFound && e.api != "":
+		return "; check the model's name, the url, and that the server speaks " + string(e.api)
+	case notFound && !strings.HasSuffix(e.where(), "/chat/completions") && !strings.HasSuffix(e.where(), "/embeddings"):
+		return "; write the whole URL, ending in /chat/completions, or in /embeddings for embeddings"
+	case e.api != Responses && strings.Contains(f.Message, "/v1/responses"):
+		return "; use a provider with api: openai-responses, such as openai"
+	}
+	return ""
 }
 
 // unbilled reports whether a request that failed with err certainly used no tokens.

@@ -3,7 +3,6 @@ package openai
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"maps"
 	"strings"
 )
@@ -23,14 +22,28 @@ type ChatMessage struct {
 	// the rest of the conversation.
 	Omitted []string `json:"-"`
 
-	written json.RawMessage // by the endpoint; nil for a message of ours
+	origin      string            // the model that wrote it; see Chat.origin
+	written     json.RawMessage   // the whole of a chat completion's message; nil for any other
+	items       []json.RawMessage // the output items or content blocks of an answer in another protocol
+	workarounds *workarounds      // that its request needed; not stored
 }
+
+// extra is what a stored message has beyond a chat completion's, under the key extraKey. No endpoint gets it.
+type extra struct {
+	Origin string            `json:"origin,omitempty"`
+	Items  []json.RawMessage `json:"items,omitempty"`
+	Images []Image           `json:"images,omitempty"`
+}
+
+const extraKey = "tenure"
 
 // Image is a picture for the model to look at.
 type Image struct {
 	MediaType string `json:"media_type"` // such as image/png
 	Data      string `json:"data"`       // in base64
 }
+
+func (i Image) url() string { return "data:" + i.MediaType + ";base64," + i.Data }
 
 // FunctionCall is a tool that the model wants called.
 type FunctionCall struct {
@@ -40,6 +53,12 @@ type FunctionCall struct {
 		Name      string `json:"name"`
 		Arguments string `json:"arguments"` // JSON, as the model wrote it
 	} `json:"function"`
+}
+
+func newCall(id, name, arguments string) FunctionCall {
+	call := FunctionCall{ID: id, Type: "function"}
+	call.Function.Name, call.Function.Arguments = name, arguments
+	return call
 }
 
 // text is a message's content: a text, or a list of parts, of which some are texts.
@@ -68,10 +87,12 @@ func (m *ChatMessage) UnmarshalJSON(written []byte) error {
 	type plain ChatMessage
 	read := struct {
 		*plain
-		Content text `json:"content"`
+		Content text  `json:"content"`
+		Extra   extra `json:"tenure"`
 	}{plain: (*plain)(m)}
 	err := json.Unmarshal(written, &read)
 	m.Content, m.written = string(read.Content), append(json.RawMessage(nil), written...)
+	m.origin, m.items, m.Images = read.Extra.Origin, read.Extra.Items, read.Extra.Images
 	return err
 }
 
@@ -88,31 +109,63 @@ func (m ChatMessage) refusal() string {
 	return read.Refusal
 }
 
-// MarshalJSON implements json.Marshaler.
+// MarshalJSON implements json.Marshaler. The result is a message of a chat completion, with one more key if m has
+// images or comes from a Chat with an API.
 func (m ChatMessage) MarshalJSON() ([]byte, error) {
-	type plain ChatMessage
-	ours, err := json.Marshal(plain(m))
-	if m.written == nil || err != nil {
-		return ours, err
+	if m.written == nil && m.origin == "" && len(m.Images) == 0 {
+		return json.Marshal(plainMessage(m))
 	}
-	var whole, known any
-	if err := errors.Join(decode(m.written, &whole), decode(ours, &known)); err != nil {
-		return nil, err
+	all := m.fields()
+	if m.origin != "" || len(m.Images) > 0 {
+		all[extraKey] = extra{m.origin, m.items, m.Images}
 	}
-	if all, is := whole.(map[string]any); is && len(m.Calls) == 0 {
+	return json.Marshal(all)
+}
+
+// plainMessage encodes only the fields that every endpoint knows.
+type plainMessage ChatMessage
+
+// fields returns m as a message of a chat completion, with all that its endpoint wrote into it.
+func (m ChatMessage) fields() object {
+	ours, _ := json.Marshal(plainMessage(m)) // strings always encode
+	all := objectIn(m.written)
+	if all == nil {
+		return objectIn(ours)
+	}
+	delete(all, extraKey)
+	if len(m.Calls) == 0 {
 		delete(all, "tool_calls") // vLLM writes an empty list, and templates of its models refuse to read one
 	}
-	return json.Marshal(merge(whole, known))
+	merge(all, objectIn(ours))
+	return all
 }
 
-func decode(text []byte, into *any) error {
+// An object is a JSON object.
+type object = map[string]any
+
+// objectIn decodes a JSON object and keeps its numbers as they are written. It returns nil for anything else.
+func objectIn(text []byte) (o object) {
 	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
-	return d.Decode(into)
+	if d.UseNumber(); d.Decode(&o) != nil {
+		return nil
+	}
+	return o
 }
 
-// merge returns what an endpoint wrote, with our values in it. Its parts of a content stay, and fields that are null go:
-// some endpoints write these and refuse to read them.
+// textOf returns the text among the parts of a content.
+func textOf(parts []any) string {
+	var all strings.Builder
+	for _, part := range parts {
+		if p, _ := part.(object); p["type"] == "text" {
+			s, _ := p["text"].(string)
+			all.WriteString(s)
+		}
+	}
+	return all.String()
+}
+
+// merge returns what an endpoint wrote, with our values in it. Its parts of a content stay unless the text has been
+// edited, and fields that are null go: some endpoints write these and refuse to read them.
 func merge(written, ours any) any {
 	switch ours := ours.(type) {
 	case map[string]any:
@@ -131,7 +184,7 @@ func merge(written, ours any) any {
 			return all
 		}
 	case string:
-		if parts, is := written.([]any); is {
+		if parts, is := written.([]any); is && textOf(parts) == ours {
 			return parts
 		}
 	}

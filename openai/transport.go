@@ -17,6 +17,16 @@ var sharedTransport = sync.OnceValue(func() *http.Transport {
 
 var standardTransport, _ = http.DefaultTransport.(*http.Transport)
 
+const maxRedirects = 10
+
+// sameOrigin follows no redirect to another server. net/http would withhold Authorization from it, but not X-Api-Key.
+func sameOrigin(next *http.Request, via []*http.Request) error {
+	if first := via[0].URL; next.URL.Scheme != first.Scheme || next.URL.Host != first.Host || len(via) >= maxRedirects {
+		return http.ErrUseLastResponse
+	}
+	return nil
+}
+
 // DefaultTransport returns the transport of endpoints whose Client has none. That is http.DefaultTransport if the
 // program has replaced it.
 func DefaultTransport() http.RoundTripper {

@@ -1,6 +1,9 @@
 package openai
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"slices"
+)
 
 // TokenUsage is what an endpoint says that a request used. The figures are not validated.
 type TokenUsage struct {
@@ -69,4 +72,47 @@ func (u usageExtras) dollars() float64 {
 		return u.Cost + u.Costs.Upstream
 	}
 	return u.Cost
+}
+
+// usageFields returns the members of a response's usage, or nil.
+func usageFields(body []byte) map[string]json.RawMessage {
+	var response struct {
+		Usage map[string]json.RawMessage `json:"usage"`
+	}
+	_ = json.Unmarshal(body, &response)
+	return response.Usage
+}
+
+// responseUsage reads the usage of a response of the Responses API, which differs only in its names.
+func responseUsage(body []byte) *TokenUsage {
+	u := usageFields(body)
+	if u == nil {
+		return &TokenUsage{}
+	}
+	u["prompt_tokens"], u["completion_tokens"], u["prompt_tokens_details"] = u["input_tokens"], u["output_tokens"], u["input_tokens_details"]
+	renamed, _ := json.Marshal(object{"usage": u}) // if it fails, the usage is unknown
+	return usageIn(renamed)
+}
+
+// anthropicUsage reads the usage of a message, in which input_tokens leaves out what the cache has read or written.
+func anthropicUsage(body []byte) *TokenUsage {
+	var response struct {
+		Usage struct {
+			Input   *int64 `json:"input_tokens"`
+			Output  *int64 `json:"output_tokens"`
+			Cached  int64  `json:"cache_read_input_tokens"`
+			Written int64  `json:"cache_creation_input_tokens"`
+		} `json:"usage"`
+	}
+	err := json.Unmarshal(body, &response)
+	u := response.Usage
+	if err != nil || u.Input == nil || u.Output == nil {
+		return &TokenUsage{}
+	}
+	input := *u.Input + u.Cached + u.Written
+	absurd := func(n int64) bool { return n < 0 || n > 1<<60 } // the sum would hide it
+	if input == 0 && *u.Output == 0 || slices.ContainsFunc([]int64{*u.Input, u.Cached, u.Written}, absurd) {
+		return &TokenUsage{}
+	}
+	return &TokenUsage{Reported: true, Input: input, Cached: u.Cached, Written: u.Written, Output: *u.Output, USD: extrasIn(body).dollars()}
 }

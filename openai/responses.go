@@ -1,0 +1,205 @@
+package openai
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"strings"
+)
+
+// encodeResponse writes a request of the Responses API. The provider is asked to store nothing, so each request has the
+// whole conversation, with the model's reasoning in encrypted form.
+func encodeResponse(r request) object {
+	input := []object{}
+	for _, m := range r.messages {
+		switch m.Role {
+		case System:
+		case Assistant:
+			input = append(input, outputItems(m)...)
+		case Tool:
+			input = append(input, object{"type": "function_call_output", "call_id": m.CallID, "output": inputContent(m)})
+		default:
+			input = append(input, object{"type": "message", "role": m.Role, "content": inputContent(m)})
+		}
+	}
+	body := object{"input": input, "store": false}
+	if instructions := r.instructions(); instructions != "" {
+		body["instructions"] = instructions
+	}
+	if !r.noExtras {
+		body["include"] = []string{"reasoning.encrypted_content"}
+	}
+	var tools []object
+	for _, f := range r.functions { // strict, the default, would make every argument required
+		tools = append(tools, object{"type": "function", "name": f.Name, "description": f.Description, "parameters": f.Parameters, "strict": false})
+	}
+	if tools != nil {
+		body["tools"] = tools
+	}
+	return body
+}
+
+func inputContent(m ChatMessage) any {
+	if len(m.Images) == 0 {
+		return m.Content
+	}
+	parts := []object{{"type": "input_text", "text": m.Content}}
+	for _, image := range m.Images {
+		parts = append(parts, object{"type": "input_image", "image_url": image.url(), "detail": "auto"})
+	}
+	return parts
+}
+
+// outputItems returns an earlier answer as input.
+func outputItems(m ChatMessage) []object {
+	if items := writtenItems(m); items != nil {
+		return items
+	}
+	var items []object
+	if m.Content != "" {
+		text := object{"type": "output_text", "text": m.Content, "annotations": []any{}}
+		items = append(items, object{"type": "message", "role": Assistant, "content": []object{text}})
+	}
+	for _, call := range m.Calls {
+		items = append(items, withCall(object{"type": "function_call"}, call))
+	}
+	return items
+}
+
+// writtenItems returns the items as the model wrote them, or nil if they cannot go back. They go all or none: the
+// endpoint refuses reasoning without the item that followed it, and such an item without its reasoning.
+func writtenItems(m ChatMessage) (items []object) {
+	if written, _, err := readItems(m.items); err != nil || !m.unedited(written) || m.Content == "" && len(m.Calls) == 0 {
+		return nil
+	}
+	calls := m.Calls
+	for _, raw := range m.items {
+		item := objectIn(raw)
+		maps.DeleteFunc(item, func(_ string, value any) bool { return value == nil })
+		switch content, _ := item["content"].([]any); {
+		case item["type"] == "function_call" && len(calls) > 0:
+			item, calls = withCall(item, calls[0]), calls[1:]
+		case item["type"] == "reasoning" && stringOf(item["encrypted_content"]) == "" && len(content) == 0:
+			return nil // it only refers to what was not stored
+		}
+		items = append(items, item)
+	}
+	return items
+}
+
+func withCall(item object, call FunctionCall) object {
+	item["call_id"], item["name"], item["arguments"] = call.ID, call.Function.Name, cmp.Or(call.Function.Arguments, "{}")
+	return item
+}
+
+// readItems returns the answer in a response's output, and why the model declined to give one.
+func readItems(items []json.RawMessage) (m ChatMessage, refusal string, err error) {
+	var final, commentary []string
+	for _, raw := range items {
+		var item struct {
+			Type, Phase, Name string
+			CallID            string `json:"call_id"`
+			Arguments         json.RawMessage
+			Content           []struct{ Type, Text, Refusal string }
+		}
+		switch err := json.Unmarshal(raw, &item); {
+		case err != nil && (item.Type == "" || item.Type == "message" || item.Type == "function_call"):
+			return m, "", err
+		case item.Type == "function_call":
+			m.Calls = append(m.Calls, newCall(item.CallID, item.Name, argumentsIn(item.Arguments)))
+		case item.Type == "message":
+			var text strings.Builder
+			for _, part := range item.Content {
+				if refusal += part.Refusal; part.Type == "output_text" || part.Type == "text" {
+					text.WriteString(part.Text)
+				}
+			}
+			if item.Phase == "commentary" {
+				commentary = append(commentary, text.String())
+			} else {
+				final = append(final, text.String())
+			}
+		}
+	}
+	if len(final) == 0 && len(m.Calls) > 0 { // remarks on the way are no part of a reply
+		final = commentary
+	}
+	m.Content, m.items = strings.Join(final, "\n\n"), items
+	return m, refusal, nil
+}
+
+// argumentsIn returns a call's arguments, which are JSON within a string, or on some servers the JSON itself.
+func argumentsIn(raw json.RawMessage) (arguments string) {
+	if json.Unmarshal(raw, &arguments) != nil {
+		return string(raw)
+	}
+	return arguments
+}
+
+func decodeResponse(body []byte) (reply, error) {
+	var response struct {
+		Status     string
+		Output     []json.RawMessage
+		Error      *failure
+		Incomplete struct{ Reason string } `json:"incomplete_details"`
+	}
+	if err := json.Unmarshal(body, &response); err != nil || response.Error != nil || response.Status == "" && response.Output == nil {
+		return reply{failed: response.Error}, err
+	}
+	m, refusal, err := readItems(response.Output)
+	r := reply{message: &m, refusal: refusal}
+	switch {
+	case response.Status == "completed", response.Status == "":
+	case response.Status == "failed":
+		r.ended = "error"
+	case unfinished[response.Incomplete.Reason] != "":
+		r.ended = response.Incomplete.Reason
+	default:
+		r.ended = "aborted"
+	}
+	return r, err
+}
+
+// A responseStream assembles a response from its finished items. Their deltas only show that the model is at work.
+type responseStream struct {
+	begun    int // items
+	items    []json.RawMessage
+	response object
+}
+
+func newResponseStream() assembler { return &responseStream{} }
+
+func (s *responseStream) add(data []byte) (bool, error) {
+	var event struct {
+		Type           string
+		Item, Response json.RawMessage
+	}
+	if err := json.Unmarshal(data, &event); err != nil {
+		return false, err
+	}
+	switch kind := strings.TrimPrefix(event.Type, "response."); kind {
+	case "output_item.added":
+		s.begun++
+	case "output_text.delta", "function_call_arguments.delta":
+		s.begun = max(s.begun, 1)
+	case "output_item.done":
+		s.items = append(s.items, event.Item)
+	case "completed", "incomplete", "failed":
+		if s.response = objectIn(event.Response); s.response != nil && (kind != "completed" || s.response["status"] == nil) {
+			s.response["status"] = kind
+		}
+		return true, nil
+	}
+	return false, nil
+}
+
+func (s *responseStream) whole() object {
+	output, _ := s.response["output"].([]any)
+	if s.response == nil || s.response["status"] == "completed" && max(len(output), len(s.items)) < s.begun {
+		return nil
+	}
+	if len(s.items) >= len(output) { // some endpoints do not repeat the output at the end
+		s.response["output"] = s.items
+	}
+	return s.response
+}

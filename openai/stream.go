@@ -1,0 +1,219 @@
+package openai
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+// Limits of a stream.
+const (
+	defaultStall = 5 * time.Minute // a model may think that long without a word
+	lingerFor    = 250 * time.Millisecond
+	maxStream    = 64 << 20 // bytes; each token comes in an event of some hundred
+	streamBuffer = 1 << 10
+)
+
+// An assembler puts the events of a stream together. Its result is the body that the endpoint would have sent without
+// streaming, so that one decoder checks both.
+type assembler interface {
+	// add takes an event's data, and reports whether that was the last.
+	add(data []byte) (last bool, err error)
+	// whole returns the response, or nil if its end has not come.
+	whole() object
+}
+
+// doneEvent ends the streams of chat completions. Some proxies send it in the other protocols too.
+const doneEvent = "[DONE]"
+
+// readStream returns the response that a stream of events adds up to.
+func (e *Endpoint) readStream(from *bufio.Reader, x exchange, silence *stallTimer) ([]byte, error) {
+	events := eventReader{from: from, left: maxStream}
+	for last := false; !last; {
+		name, data, err := events.next()
+		if errors.Is(err, io.EOF) || err == nil && string(data) == doneEvent {
+			break
+		}
+		if err == nil {
+			if f, failed := failureEvent(name, data); failed {
+				return nil, e.failedMidway(f)
+			}
+			last, err = x.stream.add(data)
+		}
+		if err != nil {
+			return nil, later("the stream of %s broke: %w", e.where(), err)
+		}
+	}
+	whole := x.stream.whole()
+	if whole == nil {
+		return nil, later("the stream of %s broke: it ended before the answer did", e.where())
+	}
+	silence.linger()
+	_, _ = io.CopyN(io.Discard, from, streamBuffer) // a connection is used again only after its response has been read
+	body, err := json.Marshal(whole)
+	if err != nil || len(body) > x.most {
+		return nil, later("%s answers with more than %d bytes", e.where(), x.most)
+	}
+	return body, nil
+}
+
+// failureEvent returns the error that an event reports, if it does.
+func failureEvent(name string, data []byte) (f failure, failed bool) {
+	if name != "error" && !bytes.Contains(data, []byte(`"error"`)) {
+		return f, false
+	}
+	if event := objectIn(data); name != "error" && event["type"] != "error" && event["error"] == nil {
+		return f, false
+	}
+	return failureIn(data), true
+}
+
+// failedMidway is refused for an error within a stream. What the model wrote before a breakdown may be billed.
+func (e *Endpoint) failedMidway(f failure) error {
+	err := e.refused(f, 0)
+	if later, is := errors.AsType[*LaterError](err); is && !later.Limited && !later.Refused {
+		later.rejected = false
+	}
+	return err
+}
+
+// isStream reports whether a body is no JSON and no page. Endpoints that ignore the wish for a stream are not rare, and
+// neither is a wrong Content-Type.
+func isStream(body *bufio.Reader) bool {
+	for range maxAnswer {
+		start, err := body.Peek(1)
+		if err != nil {
+			break
+		}
+		if c := rune(start[0]); !strings.ContainsRune(" \t\r\n", c) {
+			return !strings.ContainsRune("{[<", c)
+		}
+		_, _ = body.Discard(1) // routers send white space to keep the connection open
+	}
+	return true
+}
+
+// An eventReader reads server-sent events.
+type eventReader struct {
+	from *bufio.Reader
+	left int // bytes that may still come
+	line []byte
+}
+
+var errLongStream = errors.New("it is too long")
+
+// next returns the next event that has data, or io.EOF. A last event that lacks its empty line counts: if it is cut
+// off, it is no JSON.
+func (r *eventReader) next() (name string, data []byte, err error) {
+	for {
+		line, err := r.readLine()
+		if err != nil && !errors.Is(err, io.EOF) {
+			return "", nil, err
+		}
+		field, value, _ := bytes.Cut(line, []byte(":"))
+		switch string(bytes.TrimPrefix(field, []byte("\ufeff"))) {
+		case "event":
+			name = string(bytes.TrimSpace(value))
+		case "error": // older builds of llama.cpp
+			name, data = "error", bytes.Clone(value)
+		case "data":
+			data = append(append(data, '\n'), value...)
+		}
+		if len(line) > 0 && err == nil {
+			continue
+		}
+		if data = bytes.TrimSpace(data); len(data) > 0 {
+			return name, data, nil
+		}
+		if name = ""; err != nil {
+			return "", nil, err
+		}
+	}
+}
+
+// readLine returns a line without its end. The line is valid until the next call.
+func (r *eventReader) readLine() ([]byte, error) {
+	for r.line = r.line[:0]; ; {
+		part, err := r.from.ReadSlice('\n')
+		if r.left -= len(part); r.left < 0 || len(r.line) > maxAnswer {
+			return nil, errLongStream
+		}
+		if r.line = append(r.line, part...); !errors.Is(err, bufio.ErrBufferFull) {
+			return bytes.TrimRight(r.line, "\r\n"), err
+		}
+	}
+}
+
+// A stallTimer ends a request whose endpoint is silent for too long.
+type stallTimer struct {
+	timer *time.Timer
+	limit time.Duration
+	fired atomic.Bool
+	body  io.Reader
+}
+
+func startStallTimer(limit time.Duration, cancel func()) *stallTimer {
+	s := &stallTimer{limit: limit}
+	s.timer = time.AfterFunc(limit, func() {
+		s.fired.Store(true)
+		cancel()
+	})
+	return s
+}
+
+func (s *stallTimer) stop() { s.timer.Stop() }
+
+func (s *stallTimer) expired() bool { return s != nil && s.fired.Load() }
+
+// watch returns a reader of body that restarts the timer whenever something comes.
+func (s *stallTimer) watch(body io.Reader) io.Reader {
+	s.body = body
+	s.timer.Reset(s.limit)
+	return s
+}
+
+func (s *stallTimer) Read(p []byte) (int, error) {
+	n, err := s.body.Read(p)
+	if n > 0 && s.limit > 0 {
+		s.timer.Reset(s.limit)
+	}
+	return n, err
+}
+
+// linger leaves the endpoint a moment to end its response, however much it still sends.
+func (s *stallTimer) linger() {
+	s.limit = 0
+	s.timer.Reset(lingerFor)
+}
+
+// pieces is a JSON string that arrives in pieces.
+type pieces struct{ strings.Builder }
+
+// MarshalJSON implements json.Marshaler.
+func (p *pieces) MarshalJSON() ([]byte, error) { return json.Marshal(p.String()) }
+
+// extend appends a piece to the string under key.
+func extend(o object, key, piece string) {
+	p, is := o[key].(*pieces)
+	if !is {
+		start, _ := o[key].(string)
+		p = &pieces{}
+		p.WriteString(start)
+		o[key] = p
+	}
+	p.WriteString(piece)
+}
+
+// stringOf returns a value that is a string, whole or in pieces, or else "".
+func stringOf(value any) string {
+	if p, is := value.(*pieces); is {
+		return p.String()
+	}
+	s, _ := value.(string)
+	return s
+}
