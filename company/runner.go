@@ -1,6 +1,9 @@
 package company
 
-import "github.com/seat-tenure/tenure/internal/runners"
+import (
+	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/runners"
+)
 
 // Traits returns what kind of runner this is. One that names no kind, as in a document with problems, is taken for a
 // program, for which every key of a role is allowed.
@@ -28,6 +31,18 @@ func (r RunnerSpec) Traits() runners.Traits {
 
 // Settings returns what the kind's own parser has read, or nil if the kind has fields in RunnerSpec.
 func (r RunnerSpec) Settings() any { return r.settings }
+
+// readSettings reads the value of a key whose kind has a parser of its own.
+func (r *RunnerSpec) readSettings(n strictyaml.Place, key string) {
+	row, _ := runners.WithKey(key)
+	r.kind = row.Name
+	if value, ok := n.JSON(MaxArg); ok {
+		var err error
+		if r.settings, err = row.Parse(value); err != nil {
+			n.Refuse(err.Error(), "correct it, or choose another runner")
+		}
+	}
+}
 
 // program returns what runs the role's turns and its arguments, nil for a model or an echo.
 func (r Role) program() []string {

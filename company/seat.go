@@ -146,8 +146,7 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 	case "cli":
 		r.Agent = readOtherAgent(of)
 	default:
-		row, _ := runners.WithKey(kind)
-		r.kind, r.settings = row.Name, row.Parse(of)
+		r.readSettings(of, kind)
 	}
 	if prompted {
 		r.Agent.Timeout = limit

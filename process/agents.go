@@ -58,15 +58,18 @@ func placeIn(c company.Company, handle string) (p knowledge.Job, known bool) {
 }
 
 // thinker returns the runner that looks back at a seat's turns: its own agent if the company says so,
-// else the node's model. It returns nil if the seat does not look back.
+// else the models of its provider, else the node's model. It returns nil if the seat does not look back.
 func (a agents) thinker(handle string) turn.Runner {
 	c, _ := a.n.roster.Current()
 	role, ok := c.Role(handle)
 	switch {
-	case !ok || role.Kind != company.Agent || role.Runner.Echo:
+	case !ok || role.Kind != company.Agent || !role.Runner.Traits().Tools:
 		return nil
 	case role.Reflects:
 		return a.n.memories.Thinking(a.n.Runner(role))
+	}
+	if models := a.ownModels(handle); models != nil {
+		return a.n.memories.Thinking(turn.Model{Models: models})
 	}
 	return a.n.memories.Thinker()
 }
@@ -159,33 +162,6 @@ func (a agents) seatStatus(ctx context.Context, handle string) (any, error) {
 		status.Seat, status.State = handle, string(model.SeatStateUnknown)
 	}
 	return status, nil
-}
-
-// runner returns what runs the turns of a seat, as the company says.
-func (n *Node) runner(role company.Role) turn.Runner {
-	r := role.Runner
-	program := turn.Exec{
-		Env: n.env(role), Dir: role.Dir, Folder: folderOf(n.SeatsDir, role.Handle), Limits: child.Limits(role.Limits),
-		Log: n.Log, Mark: n.mark(), Transcript: n.transcripts,
-	}
-	if role.Confine {
-		program.Hidden = n.hidden()
-	}
-	switch {
-	case len(r.Exec.Program) > 0:
-		program.Program, program.Timeout = r.Exec.Program, r.Exec.Timeout
-		return n.keptIfAsked(role, program)
-	case r.Agent.Name != "":
-		kind, task := turn.CLIKinds[r.Agent.Name], r.Agent.Prompt+howTurnsWork+whoseTools
-		if r.Agent.Name == company.OtherAgent {
-			kind, task = turn.OtherCLI(r.Agent.Command, r.Agent.Env, r.Agent.Config), r.Agent.Prompt+howTurnsWork
-		}
-		program.Program, program.Timeout = kind.Program[:1], r.Agent.Timeout
-		return turn.CLI{Exec: program, Kind: kind.ForSeat(r.Agent.Args, role.MemoryScope != events.ScopeSeat), Task: task, Gateway: n.Gateway}
-	case r.Model.Prompt != "":
-		return turn.Model{Chat: n.Chat.Of(r.Model.Name), Task: r.Model.Prompt + howTurnsWork, Review: r.Model.Review, Timeout: r.Model.Timeout, Log: n.Log}
-	}
-	return turn.Echo{}
 }
 
 // folderOf is where the programs of a seat have theirs.

@@ -5,12 +5,14 @@ import (
 	"io"
 	"log/slog"
 	"math"
+	"net/http"
 	"time"
 
 	"github.com/seat-tenure/tenure/badgerstore"
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/clock"
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
@@ -178,3 +180,13 @@ func OpenStreams(ctx context.Context, cfg config.Config, log *slog.Logger, serve
 
 // TraceWith has the node record its spans with tracer.
 func (g *Given) TraceWith(tracer tracing.Tracer) { g.tracer = tracer }
+
+// WithProviders gives a node an environment, and what answers the requests to its providers.
+func (g *Given) WithProviders(env map[string]string, transport http.RoundTripper) {
+	g.getenv, g.modelTransport = func(name string) string { return env[name] }, transport
+}
+
+// AddRunner adds the constructor of a kind of runner. It must be called from an init function.
+func AddRunner(key string, construct func(*Node, company.Role) turn.Runner) {
+	constructors[key] = construct
+}

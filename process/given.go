@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"os"
 	"strings"
 	"time"
 
@@ -91,6 +92,9 @@ type Given struct {
 	tracer        tracing.Tracer
 	spoolDir      string // for backups
 	usageSnapshot string // a file; "" for none
+
+	getenv         func(name string) string // for the built-in providers; nil: the environment of this process
+	modelTransport http.RoundTripper        // to providers; nil: the network
 }
 
 // withDefaults fills in what programs that build a Given by hand may leave out.
@@ -98,6 +102,9 @@ func (g Given) withDefaults() Given {
 	cfg, defaults := &g.Config, config.Default()
 	cfg.Estate, cfg.Retention = cmp.Or(cfg.Estate, defaults.Estate), cmp.Or(cfg.Retention, defaults.Retention)
 	cfg.Embeddings.Tick = cmp.Or(cfg.Embeddings.Tick, defaults.Embeddings.Tick)
+	if g.getenv == nil {
+		g.getenv = os.Getenv
+	}
 	if g.Started == nil {
 		g.Started = &child.Started{}
 	}

@@ -31,6 +31,19 @@ func (m *machine) openModels(context.Context) error {
 	return nil
 }
 
+// openChat returns the chat of a node file for a command that runs no node, nil if it has none.
+func openChat(s config.EndpointSection) (*openai.Chat, error) {
+	if s.URL == "" {
+		return nil, nil
+	}
+	chat := &openai.Chat{Endpoint: openai.Endpoint{URL: s.URL, Model: s.Model}}
+	key, err := endpointKey("chat", s, func(string, error) {})
+	if key != nil {
+		chat.Key = key.Get
+	}
+	return chat, err
+}
+
 // endpoint returns the endpoint of a section of the node file.
 func (m *machine) endpoint(name string, s config.EndpointSection) (openai.Endpoint, error) {
 	e := openai.Endpoint{URL: s.URL, Model: s.Model}

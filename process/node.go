@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/jobhost"
 	"github.com/seat-tenure/tenure/internal/meter"
 	"github.com/seat-tenure/tenure/internal/posture"
+	"github.com/seat-tenure/tenure/internal/provider"
 	"github.com/seat-tenure/tenure/internal/sandbox"
 	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/internal/upgrade"
@@ -59,6 +60,7 @@ type Node struct {
 	logServers    *operate.LogServers
 	backups       *backup.Service
 	cachedSecrets *hook.SecretCache
+	providers     *provider.Pool
 	transcripts   *transcript.Transcripts // what agents wrote here
 	servers       *servers.Servers
 	old           removal // of what those servers left
@@ -94,6 +96,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wireBackups(),
 		n.wireRetention(),
 		n.wireHooks(),
+		n.wireProviders(),
 		n.wireTranscripts(),
 		n.wireTracing(worker),
 		n.wirePreflight(),

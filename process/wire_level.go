@@ -2,6 +2,7 @@ package process
 
 import (
 	"context"
+	"slices"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/graph"
@@ -33,9 +34,11 @@ func (n *Node) createStreams(ctx context.Context) error {
 	return broker.CreateStreams(ctx, n.Store, fleet)
 }
 
-// leveledTools lists a seat's tools. Those above the fleet's level refuse their calls.
+// leveledTools lists the tools that a seat is offered. Those above the fleet's level refuse their calls.
 func (n *Node) leveledTools(ctx context.Context, handle string) []tool.Tool {
-	tools := n.modules.tools(ctx, handle)
+	c := n.company()
+	role, _ := c.Role(handle)
+	tools := slices.DeleteFunc(n.modules.tools(ctx, handle), func(t tool.Tool) bool { return t.Server() == "" && !c.Offers(role, t.Name) })
 	if n.shell.Level() < level.Max {
 		for i, t := range tools {
 			tools[i] = tool.Leveled(t, n.shell.Require)

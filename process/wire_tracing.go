@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"runtime/debug"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/tracing/otlp"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
@@ -70,13 +71,11 @@ func tracingHeaders(cfg config.TracingSection, reloaded func(setting string, err
 func (a agents) provider(handle string) (provider, model string) {
 	c, _ := a.n.roster.Current()
 	role, _ := c.Role(handle)
-	switch r := role.Runner; {
-	case r.Model.Prompt != "":
-		return "openai", cmp.Or(r.Model.Name, a.n.Config.Chat.Model)
-	case r.Agent.Name == "codex":
-		return "openai", ""
-	case r.Agent.Name == "claude-code":
-		return "anthropic", ""
+	provider = cmp.Or(role.Runner.Traits().Provider, "tenure")
+	if models := role.Runner.Models(); len(models) > 0 {
+		if model = cmp.Or(models[0].Name, a.n.Config.Chat.Model); models[0].Provider.API == company.APIAnthropic {
+			provider = "anthropic"
+		}
 	}
-	return "tenure", ""
+	return provider, model
 }

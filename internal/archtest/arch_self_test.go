@@ -38,6 +38,23 @@ var violations = map[string]struct {
 			"process/node.go":   `package process; func Assemble() { n.modules = modules{n.wireA()} }`,
 		},
 	},
+	"runner kinds": {
+		broken: map[string]string{
+			"graph/a.go":  `package graph; var a = role.Runner.Echo`,
+			"graph/b.go":  `package graph; var b = role.Runner.Model.Prompt != ""`,
+			"graph/c.go":  `package graph; var c = "codex" == r.Agent.Name`,
+			"graph/d.go":  `package graph; var d = len(r.Exec.Program) > 0`,
+			"graph/e.go":  `package graph; var e = role.Runner.Traits().Name == "model"`,
+			"graph/f.go":  `package graph; func f() { switch role.Runner.Agent.Name {} }`,
+			"memory/a.go": `package memory; func a() { switch r.(type) { case turn.CLI: } }`,
+			"turn/a.go":   `package turn; var _, a = r.(*Model)`,
+		},
+		fine: map[string]string{
+			"company/runner.go": `package company; var a = r.Model.Prompt != ""`,
+			"graph/a.go":        `package graph; var a, b, c = role.Runner.Traits().Model, role.Runner.Model.Prompt, x.(Model)`,
+			"turn/a.go":         `package turn; var _, a = r.(interface{ Rewords() bool })`,
+		},
+	},
 	"borrowing": {
 		broken: map[string]string{
 			"process/a.go": `package process; import "github.com/seat-tenure/tenure/commands"; var c = commands.Claim{}`,

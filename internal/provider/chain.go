@@ -209,6 +209,9 @@ func withoutSecrets(err error, secrets []string) error {
 		return err
 	}
 	text := secret.Hide(secrets...)(err.Error())
+	for _, s := range secrets {
+		text = withoutPrefixes(text, s)
+	}
 	if text == err.Error() {
 		return err
 	}
@@ -218,4 +221,19 @@ func withoutSecrets(err error, secrets []string) error {
 		return &hidden
 	}
 	return &rewordedError{text, err}
+}
+
+// withoutPrefixes hides what is left of a secret where a message was cut in the middle of it.
+func withoutPrefixes(text, value string) string {
+	const minPrefix = 8
+	if len(value) <= minPrefix {
+		return text
+	}
+	parts := strings.Split(text, value[:minPrefix])
+	for i := 1; i < len(parts); i++ {
+		for rest := value[minPrefix:]; rest != "" && parts[i] != "" && parts[i][0] == rest[0]; {
+			parts[i], rest = parts[i][1:], rest[1:]
+		}
+	}
+	return strings.Join(parts, "[secret]")
 }

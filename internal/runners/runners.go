@@ -2,9 +2,8 @@
 package runners
 
 import (
+	"encoding/json"
 	"slices"
-
-	"github.com/seat-tenure/tenure/company/strictyaml"
 )
 
 // Traits describe a kind of runner.
@@ -20,7 +19,7 @@ type Traits struct {
 	Provider string // of its model, as OpenTelemetry names it; "" if the kind does not tell
 
 	// Parse reads the value of Key, for company.RunnerSpec.Settings. It is nil for the kinds that have fields there.
-	Parse func(strictyaml.Place) any
+	Parse func(value json.RawMessage) (settings any, err error)
 }
 
 // The names of the kinds.
