@@ -30,12 +30,13 @@ func called(r Row) Called {
 // Calls lists the calls on record for any of this mail, in the order in which they were made. Without mail
 // it lists all.
 func (s *Seat) Calls(mail ...string) []Called {
+	ids := s.calls
+	if len(mail) > 0 && len(ids) > 0 {
+		ids = s.callsFor(mail)
+	}
 	var all []Called
-	for id := range s.calls {
-		c := called(s.rows[id])
-		if len(mail) == 0 || slices.ContainsFunc(c.EventIDs, func(id string) bool { return slices.Contains(mail, id) }) {
-			all = append(all, c)
-		}
+	for id := range ids {
+		all = append(all, called(s.rows[id]))
 	}
 	slices.SortFunc(all, func(a, b Called) int { return cmp.Compare(a.begun(), b.begun()) })
 	return all

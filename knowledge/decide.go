@@ -58,8 +58,8 @@ func (s *Seat) KeepNote(handle string, note events.NoteKept, now time.Time) (c C
 
 // hasLaterNote reports whether the note's scope has a newer one, which may contradict it.
 func (s *Seat) hasLaterNote(note Row) bool {
-	for r := range s.All() {
-		if r.Seq > note.Seq && r.Kind() == events.KindNote && r.Scope() == note.Scope() {
+	for r := range s.candidates(events.KindNote) {
+		if r.Seq > note.Seq && r.Kind() == events.KindNote && !r.Forgotten() && r.Scope() == note.Scope() {
 			return true
 		}
 	}
@@ -244,7 +244,7 @@ func (s *Seat) RefineSkill(handle, name, body, why string, origin events.Origin)
 }
 
 func (s *Seat) count(kind events.MemoryKind, scope string) (n int) {
-	for _, r := range s.rows {
+	for r := range s.candidates(kind) {
 		if r.Kind() == kind && r.Scope() == scope && !r.Forgotten() {
 			n++
 		}

@@ -88,6 +88,7 @@ func (s *Seat) Copy() *Seat {
 	c := *s
 	c.rows, c.merged, c.into, c.since, c.index = maps.Clone(s.rows), maps.Clone(s.merged), maps.Clone(s.into), maps.Clone(s.since), nil
 	c.calls, c.others = maps.Clone(s.calls), maps.Clone(s.others)
+	c.listed, c.callsListed = nil, nil
 	return &c
 }
 

@@ -171,12 +171,8 @@ func (s *Seat) Open(a Asking) (o Opening, shown []events.RowID) {
 		said[r.ID] = true
 		add(f, &f.Conversation, r.ID, r.Turn())
 	}
-	var met map[string]Contact
-	if len(a.People) > 0 {
-		met = s.Contacts()
-	}
 	for _, person := range a.People {
-		if p, id, known := s.person(person, met); known {
+		if p, id, known := s.Person(person); known {
 			add(f, &f.People, id, p)
 		}
 	}

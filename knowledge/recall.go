@@ -97,7 +97,7 @@ func (s *Seat) find(q Question) (hits []Hit) {
 // search asks the index. A busy seat's rows are mostly episodes, so it avoids looking at each of those.
 func (s *Seat) search(q Question) []recall.Hit {
 	var ids []string
-	if s.view || len(s.others) > len(s.rows)/2 || !q.allEpisodes() { // a view shares the index of all scopes
+	if s.view || !q.allEpisodes() { // a view shares the index of all scopes
 		for r := range s.candidates(q.Kinds...) {
 			if q.asks(r) {
 				ids = append(ids, string(r.ID))
@@ -105,8 +105,10 @@ func (s *Seat) search(q Question) []recall.Hit {
 		}
 		return s.words().SearchAmong(q.Text, q.Vector, q.Limit, ids)
 	}
-	for id := range s.others {
-		ids = append(ids, string(id))
+	for r := range s.candidates(events.KindNote, events.KindPerson, events.KindSkill) {
+		if r.Kind() != events.KindEpisode {
+			ids = append(ids, string(r.ID))
+		}
 	}
 	return s.words().SearchExcept(q.Text, q.Vector, q.Limit, ids)
 }

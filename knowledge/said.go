@@ -83,11 +83,7 @@ func (r Row) Turn() TurnSaid {
 
 // Person returns what is known of somebody, and the row that says so, "" when only turns do.
 func (s *Seat) Person(person string) (p PersonKnown, id events.RowID, known bool) {
-	return s.person(person, s.Contacts())
-}
-
-func (s *Seat) person(person string, contacts map[string]Contact) (p PersonKnown, id events.RowID, known bool) {
-	met, spoke := contacts[person]
+	met, spoke := contacts(s.having(key{byPerson, person}))[person]
 	p = PersonKnown{Person: person, Turns: met.Turns, LastMet: met.Last}
 	for _, scope := range slices.Compact([]string{"", s.scope}) {
 		row, there := s.Row(events.NewRowID(events.KindPerson, events.Scoped(scope, person)))

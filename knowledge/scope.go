@@ -3,6 +3,8 @@ package knowledge
 import (
 	"cmp"
 	"fmt"
+	"iter"
+	"maps"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -17,18 +19,31 @@ type Scope struct {
 func (r Row) Scope() string { return r.Event.Row().Origin.Scope }
 
 // In returns a read-only view that holds only the rows visible in a scope, so that no query can
-// forget to filter. The view is valid until s changes.
+// forget to filter. The view is valid until s changes. After the first, it costs by the size of the scope.
 func (s *Seat) In(scope Scope) *Seat {
+	s.listRows()
 	if scope == (Scope{}) && !s.scoped {
 		return s
 	}
 	view := &Seat{rows: map[events.RowID]Row{}, upTo: s.upTo, index: s.index, view: true, scope: scope.Name}
-	for id, r := range s.rows {
+	for r := range s.near(scope) {
 		if r.shared() || s.owns(scope, r) {
-			view.rows[id] = r
+			view.rows[r.ID] = r
 		}
 	}
 	return view
+}
+
+// near iterates over at least the rows that are visible in a scope.
+func (s *Seat) near(scope Scope) iter.Seq[Row] {
+	switch {
+	case scope.Name == "": // the memory is no longer divided
+		return maps.Values(s.rows)
+	case scope.Mode == events.ScopeSender:
+		return s.having(key{byScope, scope.Name}, key{bySenderScope, scope.Name}, key{by: byUnscoped})
+	default:
+		return s.having(key{byScope, scope.Name}, key{byThreadScope, scope.Name}, key{by: byUnscoped})
+	}
 }
 
 func (s *Seat) owns(scope Scope, r Row) bool {

@@ -3,6 +3,7 @@
 //   - seat.go: the rows, folded from their events.
 //   - decide.go: what a new fact, a refined skill or a wish to forget makes of them.
 //   - scope.go and backlog.go: which rows a turn may read, and reflection scope by scope.
+//   - lookup.go: rows by scope, conversation, person and mail.
 //   - copies.go: where the text of a forgotten row may remain.
 //   - recall.go and opening.go: what an agent finds, and what a turn begins with.
 //   - vectors.go: what rows mean, where a model says it.
@@ -79,6 +80,8 @@ type Seat struct {
 	// index finds rows by their words. It is made at the first question, so that a seat is not
 	// dark for it.
 	index *recall.Index
+
+	listed, callsListed lookup // nil until they are needed
 }
 
 // Apply takes in an event of the seat's memory. Older versions of a row change nothing, so events
@@ -113,6 +116,8 @@ func (s *Seat) put(r Row) {
 		s.merged[r.ID] = r.within(s.newest(into))
 		return
 	}
+	s.list(s.rows[r.ID], lookup.remove)
+	s.list(r, lookup.add)
 	s.rows[r.ID], s.loose = r, true
 	if r.Kind() == events.KindCall {
 		s.calls[r.ID] = true
@@ -134,6 +139,7 @@ func (s *Seat) Drop(ids ...events.RowID) {
 
 // hide takes a row out of what the seat answers with.
 func (s *Seat) hide(id events.RowID) {
+	s.list(s.rows[id], lookup.remove)
 	delete(s.rows, id)
 	delete(s.calls, id)
 	delete(s.others, id)
@@ -168,16 +174,16 @@ func (s *Seat) Rows(now time.Time, kinds ...events.MemoryKind) []Row {
 // candidates iterates over at least the rows of these kinds. A busy seat's rows are mostly episodes, which it
 // skips if it can.
 func (s *Seat) candidates(kinds ...events.MemoryKind) iter.Seq[Row] {
-	if len(kinds) == 0 || slices.Contains(kinds, events.KindEpisode) || s.others == nil || 2*len(s.others) > len(s.rows) {
+	if len(kinds) == 0 || slices.Contains(kinds, events.KindEpisode) {
 		return maps.Values(s.rows)
 	}
-	return func(yield func(Row) bool) {
-		for id := range s.others {
-			if !yield(s.rows[id]) {
-				return
-			}
+	var keys []key
+	for i, kind := range kinds {
+		if !slices.Contains(kinds[:i], kind) {
+			keys = append(keys, key{byKind, string(kind)})
 		}
 	}
+	return s.having(keys...)
 }
 
 // All iterates over the rows, expired ones too, but not over forgotten ones. The order is random.
@@ -208,13 +214,13 @@ func newestFirst(rows []Row) {
 }
 
 // Conversation lists the turns of a conversation, the newest first.
-func (s *Seat) Conversation(key string, limit int) []Row {
-	if key == "" {
+func (s *Seat) Conversation(name string, limit int) []Row {
+	if name == "" {
 		return nil
 	}
 	var turns []Row
-	for _, r := range s.rows {
-		if e, is := r.Event.(events.EpisodeRecorded); is && e.Conversation == key {
+	for r := range s.having(key{byConversation, name}) {
+		if e, is := r.Event.(events.EpisodeRecorded); is && e.Conversation == name {
 			turns = append(turns, r)
 		}
 	}
@@ -231,7 +237,9 @@ type Contact struct {
 
 // Contacts counts the turns of each person. A turn is one episode however often it ran (W3), or a
 // part of one summary. Turns of people whom summaries do not name are counted under "".
-func (s *Seat) Contacts() map[string]Contact {
+func (s *Seat) Contacts() map[string]Contact { return contacts(maps.Values(s.rows)) }
+
+func contacts(rows iter.Seq[Row]) map[string]Contact {
 	all := map[string]Contact{}
 	met := func(person string, turns int, at time.Time) {
 		c := all[person]
@@ -241,7 +249,7 @@ func (s *Seat) Contacts() map[string]Contact {
 		}
 		all[person] = c
 	}
-	for _, r := range s.rows {
+	for r := range rows {
 		e, is := r.Event.(events.EpisodeRecorded)
 		switch {
 		case !is:

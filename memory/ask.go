@@ -135,7 +135,7 @@ func (s *seat) inquire(ctx context.Context, q knowledge.Inquiry) (answer knowled
 		return answer, nil
 	}
 	var now *knowledge.Seat
-	s.ask(func(k *knowledge.Seat) { now, q.Running = k.Copy(), maps.Clone(s.calling) })
+	s.ask(func(k *knowledge.Seat) { now, q.Running = k.Copy(), maps.Clone(s.runs.calling) })
 	if q.Want == knowledge.WantRecurring {
 		return knowledge.Answer{UpTo: now.UpTo(), Works: works(now, q.Limit)}, nil
 	}

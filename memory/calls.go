@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
@@ -26,7 +29,7 @@ func (m *Memories) Calling(ctx context.Context, t *turn.Turn, c events.OutsideCa
 	}
 	e := events.CallBegun{RowBody: events.RowBody{Handle: t.Seat, Origin: origin(t.Caller())}, OutsideCall: c}
 	_, e.Key, _ = c.ID().Split()
-	s.waits(c.ID(), true)
+	s.waits(t, c.ID(), true)
 	err := s.stored(ctx, func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 		return knowledge.Change{Event: e, Fenced: true}, k.At(c.ID()) > 0, nil
 	})
@@ -34,7 +37,7 @@ func (m *Memories) Calling(ctx context.Context, t *turn.Turn, c events.OutsideCa
 		_, _ = s.submit(&change{decide: returned(t, events.CallReturned{OutsideCall: c, Outcome: events.CallRefused, Why: "given up before it was on record", Ended: time.Now().UTC()})})
 	}
 	if err != nil {
-		s.waits(c.ID(), false)
+		s.waits(t, c.ID(), false)
 	}
 	switch {
 	case errors.Is(err, errDown):
@@ -51,7 +54,7 @@ func (m *Memories) Called(ctx context.Context, t *turn.Turn, c events.CallReturn
 	if s == nil {
 		return // the seat's next holder does not know what became of the call
 	}
-	defer s.waits(c.ID(), false)
+	defer s.waits(t, c.ID(), false)
 	if c.Outcome == events.CallUnknown {
 		return // its CallBegun says so
 	}
@@ -73,13 +76,16 @@ func returned(t *turn.Turn, c events.CallReturned) decision {
 }
 
 // waits notes whether a turn waits for a call: people are told that it runs, not that it is unknown.
-func (s *seat) waits(id events.RowID, waits bool) {
+func (s *seat) waits(t *turn.Turn, id events.RowID, waits bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if waits {
-		s.calling[id] = true
-	} else {
-		delete(s.calling, id)
+	if !waits {
+		delete(s.runs.calling, id)
+		return
+	}
+	s.runs.calling[id] = true
+	if r := s.runs.of(strings.TrimSuffix(t.Run, turn.ApprovedRun)); r != nil {
+		r.calls = append(r.calls, id)
 	}
 }
 
@@ -128,6 +134,28 @@ func (m *Memories) finishCalls(ctx context.Context) {
 func (s *seat) finishCalls(ctx context.Context) {
 	var finished []knowledge.Called
 	s.ask(func(k *knowledge.Seat) { finished = k.Finished() })
+	byRun := map[string][]knowledge.Called{}
+	for _, c := range finished {
+		byRun[c.Run] = append(byRun[c.Run], c)
+	}
+	dropping, until := errgroup.WithContext(ctx)
+	dropping.SetLimit(maxDropping)
+	for _, calls := range byRun {
+		if until.Err() == nil {
+			dropping.Go(func() error { return s.dropCalls(until, calls) })
+		}
+	}
+	if err := dropping.Wait(); err != nil && !silent(err) && ctx.Err() == nil {
+		s.Log.Warn("calls_not_dropped", "err", err, "do", "nothing: the node tries again")
+	}
+}
+
+// maxDropping is for how many turns at once records are dropped. One round trip after another would not keep up with
+// a seat that runs many.
+const maxDropping = 8
+
+// dropCalls drops the records of those calls whose mail the ledger has.
+func (s *seat) dropCalls(ctx context.Context, calls []knowledge.Called) error {
 	done := map[string]bool{}
 	open := func(mail string) bool {
 		if _, asked := done[mail]; !asked {
@@ -135,28 +163,26 @@ func (s *seat) finishCalls(ctx context.Context) {
 		}
 		return !done[mail]
 	}
-	for _, c := range finished {
+	for _, c := range calls {
 		if time.Since(c.Row.At) < broker.CompletionsStay && slices.ContainsFunc(c.EventIDs, open) {
 			continue
 		}
 		if err := s.Rows.Drop(ctx, s.handle, c.Row.Seq+1, c.ID()); err != nil {
-			if !silent(err) && ctx.Err() == nil {
-				s.Log.Warn("calls_not_dropped", "err", err, "do", "nothing: the node tries again")
-			}
-			return
+			return err
 		}
 		s.ask(func(k *knowledge.Seat) { k.Drop(c.ID()) })
 	}
+	return nil
 }
 
 // sparing keeps the records of calls of unfinished work when a row is forgotten, because the next attempt needs them.
 // finishCalls drops them once the work is done. The caller holds mu.
 func (s *seat) sparing(e events.Event) events.Event {
 	gone, is := e.(events.RowForgotten)
-	if !is || len(s.working) == 0 {
+	if !is || len(s.runs.byMail) == 0 {
 		return e
 	}
-	for _, c := range s.knows.Calls(s.working...) {
+	for _, c := range s.knows.Calls(slices.Collect(maps.Keys(s.runs.byMail))...) {
 		gone.Calls = slices.DeleteFunc(gone.Calls, func(id events.RowID) bool { return id == c.ID() })
 	}
 	return gone

@@ -37,10 +37,7 @@ func (m *Memories) newPlace(s *seat) *knowledge.Job {
 
 // introduced keeps that the seat was told its place, once a turn that began with it is done. Until then
 // each turn begins with it.
-func (s *seat) introduced(t turn.Turn, c events.TurnCompleted) {
-	s.mu.Lock()
-	place := s.told
-	s.mu.Unlock()
+func (s *seat) introduced(t turn.Turn, c events.TurnCompleted, place *knowledge.Job) {
 	if place == nil || c.Outcome != events.OutcomeDone {
 		return
 	}

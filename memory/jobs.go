@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
@@ -18,6 +19,13 @@ import (
 type jobRows struct {
 	all []*events.JobRecorded // replaced on every change, so readers need no copy
 	at  map[string]uint64     // their positions, by key
+
+	published atomic.Pointer[[]*events.JobRecorded] // all, for readers who do not take the seat's lock
+}
+
+func (r *jobRows) set(all []*events.JobRecorded) {
+	r.all = all
+	r.published.Store(&all)
 }
 
 func (r *jobRows) index(key string) int {
@@ -35,12 +43,14 @@ func (r *jobRows) put(j events.JobRecorded, seq uint64) {
 	if r.at == nil {
 		r.at = map[string]uint64{}
 	}
-	r.at[j.Key], r.all = seq, slices.Clone(r.all)
+	all := slices.Clone(r.all)
 	if i := r.index(j.Key); i >= 0 {
-		r.all[i] = &j
+		all[i] = &j
 	} else {
-		r.all = append(r.all, &j)
+		all = append(all, &j)
 	}
+	r.at[j.Key] = seq
+	r.set(all)
 }
 
 // hasJobs reports whether any of a seat's rows is a job. Jobs are dropped without a trace, so an old copy of
@@ -51,11 +61,13 @@ func (m *Memories) hasJobs(handle string, rows []events.Message) bool {
 }
 
 // Jobs returns the job records of a seat that this node holds. The caller must not change them.
-func (m *Memories) Jobs(handle string) (jobs []*events.JobRecorded) {
+func (m *Memories) Jobs(handle string) []*events.JobRecorded {
 	if s := m.of(handle); s != nil {
-		s.ask(func(*knowledge.Seat) { jobs = s.jobs.all })
+		if jobs := s.jobs.published.Load(); jobs != nil {
+			return *jobs
+		}
 	}
-	return jobs
+	return nil
 }
 
 // StoreJob stores j in place of the record whose Change is over ("" for none), and returns its position. The error is
@@ -92,7 +104,7 @@ func (m *Memories) StoreJob(ctx context.Context, j events.JobRecorded, over stri
 func (m *Memories) JobDropped(handle, key string) {
 	if s := m.of(handle); s != nil {
 		s.ask(func(*knowledge.Seat) {
-			s.jobs.all = slices.DeleteFunc(slices.Clone(s.jobs.all), func(j *events.JobRecorded) bool { return j.Key == key })
+			s.jobs.set(slices.DeleteFunc(slices.Clone(s.jobs.all), func(j *events.JobRecorded) bool { return j.Key == key }))
 			delete(s.jobs.at, key)
 		})
 	}

@@ -38,6 +38,11 @@ func (m *Memories) grew(s *seat) {
 	if s.turns++; s.turns%checkEvery != 0 || !learning.Overgrown(&s.knows) {
 		return
 	}
+	m.passAgain(s)
+}
+
+// passAgain asks for a pass over one seat's memory.
+func (m *Memories) passAgain(s *seat) {
 	s.overgrown.Store(true)
 	select {
 	case m.overgrown <- struct{}{}:
@@ -62,10 +67,13 @@ func (m *Memories) learning(ctx context.Context) {
 			continue
 		}
 		for _, s := range m.all() {
-			for more := s.overgrown.Swap(false) || daily; more && ctx.Err() == nil; {
-				var err error
-				if more, err = s.pass(ctx, now.wall); err != nil && s.life.Err() == nil && ctx.Err() == nil {
+			if (s.overgrown.Swap(false) || daily) && ctx.Err() == nil {
+				more, err := s.pass(ctx, now.wall)
+				if err != nil && s.life.Err() == nil && ctx.Err() == nil {
 					s.Log.Warn("memory_pass_failed", "err", err, "do", "nothing: the next pass goes on")
+				}
+				if more { // after the other seats: a busy one may never be done
+					m.passAgain(s)
 				}
 			}
 			if daily {
@@ -93,6 +101,7 @@ func (s *seat) pass(ctx context.Context, at time.Time) (more bool, err error) {
 	if len(plan.Drop) == 0 {
 		return plan.More, nil
 	}
+	s.finishCalls(ctx) // while their episodes still say that they are finished
 	err = s.stored(ctx, func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 		return knowledge.Change{Event: k.Trim(s.handle, plan.Since), Fenced: true}, false, nil
 	})

@@ -3,8 +3,8 @@
 //   - part.go, openings.go and preload.go: the memory comes up with the seat, whole, and ends with its tenure.
 //   - unreadable.go: rows that cannot be decoded.
 //   - swapped.go: the stream of memories was restored or recreated alone.
-//   - seat.go and write.go: one seat's memory, and how it changes.
-//   - turns.go, render.go and introduce.go: what a turn begins with, and what is remembered of it.
+//   - seat.go, write.go and group.go: one seat's memory, and how it changes.
+//   - turns.go, runs.go, render.go and introduce.go: what a turn begins with, and what is remembered of it.
 //   - scope.go: which part of the memory a turn uses.
 //   - tools.go: what agents can ask.
 //   - calls.go: calls that reach outside are on record before they are made.
@@ -29,6 +29,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/internal/provider"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/part"
@@ -58,6 +59,8 @@ type Deps struct {
 	// Chat is a language model that looks back for seats and words summaries. If it is nil, seats
 	// look back only if their own agents do.
 	Chat *openai.Chat
+	// Models, if it is not nil, returns the models that word a seat's summaries in place of Chat, or nil.
+	Models func(handle string) *provider.Chain
 	// Meter counts what learning passes spend; nil: nothing does.
 	Meter *meter.Meter
 	// Now reads clocks that cannot be set, to notice when the wall clock was.
@@ -230,7 +233,7 @@ func (m *Memories) Run(ctx context.Context) error {
 		case <-tick.C:
 		}
 		for _, s := range m.all() {
-			if s.idle() {
+			if s.flowing() {
 				s.writeUse()
 				s.dropVectors()
 			}

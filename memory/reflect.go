@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -13,9 +14,8 @@ import (
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/meter"
 	"github.com/seat-tenure/tenure/knowledge"
-	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -40,16 +40,22 @@ const (
 // lookBack is an agent's look back at some turns.
 type lookBack struct {
 	knowledge.Reflection
+	work  string         // its work key
 	from  []events.RowID // the turns
 	trust events.Trust   // the weakest of theirs
 	kept  int            // rows that the agent has written
 }
 
+// reflecting reports whether a run is the seat's reflection, and not a turn beside it. The caller holds mu.
+func (s *seat) reflecting(r tool.Run) bool {
+	return s.back != nil && (r.WorkKey == s.back.work || s.back.work == "" && s.runs.byID[r.ID] == nil)
+}
+
 // keepsMore counts a change, and returns an error if a look back has made too many.
-func (s *seat) keepsMore() error {
+func (s *seat) keepsMore(r tool.Run) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.back == nil {
+	if !s.reflecting(r) {
 		return nil
 	}
 	if s.back.kept++; s.back.kept > maxKept {
@@ -105,16 +111,23 @@ func (m *Memories) remind(ctx context.Context, t commands.Tenure, due reflection
 
 // What the next holder is told by the one before.
 const (
-	newFor      = 5 * time.Minute // older rows were read by the next holder
-	announceFor = time.Second     // all of it
+	newFor        = 5 * time.Minute // older rows were read by the next holder
+	announceFor   = time.Second     // all of it
+	recentPerTurn = 3               // rows beyond maxNamed, for each further turn at once
 )
+
+type recentRow struct {
+	id events.RowID
+	at time.Time
+}
 
 // recorded takes in a turn or a note of this node: the log takes those also after the seat is lost.
 func (s *seat) recorded(row events.Recorded) {
-	s.learn(row)
+	recent := recentRow{events.IDOf(row.Event.(events.MemoryEvent)), row.Meta.Time}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.recent = append(s.recent[max(0, len(s.recent)+1-maxNamed):], row)
+	s.knows.Apply(row)
+	s.recent = append(s.recent[max(0, len(s.recent)+1-s.runs.perTurn(maxNamed, recentPerTurn)):], recent)
 }
 
 // announceRecent tells the seat's next holder of the rows that were recorded here last. That holder may
@@ -123,15 +136,23 @@ func (m *Memories) announceRecent(ctx context.Context, s *seat) {
 	var late []events.RowID
 	s.mu.Lock()
 	for _, r := range s.recent {
-		if time.Since(r.Meta.Time) <= newFor {
-			late = append(late, events.IDOf(r.Event.(events.MemoryEvent)))
+		if time.Since(r.at) <= newFor {
+			late = append(late, r.id)
 		}
 	}
 	s.mu.Unlock()
-	if len(late) == 0 {
-		return
+	for _, some := range slices.Backward(slices.Collect(slices.Chunk(late, maxNamed))) { // the newest first
+		if !m.remind(ctx, s.fence.Tenure, reflectionDue{Late: some}) {
+			return
+		}
 	}
-	m.remind(ctx, s.fence.Tenure, reflectionDue{Late: late})
+}
+
+// hasEpisode reports whether the seat knows that turn. A former holder writes no second version of one.
+func (s *seat) hasEpisode(id events.RowID) (has bool) {
+	kind, _, _ := id.Split()
+	s.ask(func(k *knowledge.Seat) { has = kind == events.KindEpisode && k.At(id) > 0 })
+	return has
 }
 
 // Reflection returns the runner for a seat's reflect mailbox. It has agent look back at the seat's
@@ -174,6 +195,9 @@ func (r reflection) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 		return done, fmt.Errorf("the reminder names %d rows; the limit is %d", n, maxNamed)
 	}
 	for _, id := range due.Late {
+		if s.hasEpisode(id) {
+			continue
+		}
 		if err := s.reread(ctx, id); err != nil {
 			return done, fmt.Errorf("read the row %s: %w", id, err)
 		}
@@ -201,7 +225,7 @@ func (r reflection) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 	if err != nil && ctx.Err() == nil && costs(r.agent) && !errors.Is(err, turn.ErrFenced) && !errors.Is(err, child.ErrAlive) {
 		if len(due.Alike) == 0 && aboutTurns(r.agent, err) && s.givesUp() {
 			looked = true
-			s.Log.Warn("look_back_given_up", "turn", s.back.from[0], "err", err, "do", "nothing for a single turn: the seat goes on with its later turns. If this keeps happening, check the language model in the section chat of the node file")
+			s.Log.Warn("look_back_given_up", "turn", s.back.from[0], "err", err, "do", "nothing for a single turn: the seat goes on with its later turns. If this keeps happening, run `tenure provider check`")
 			return done, nil
 		}
 		s.Log.Warn("look_back_postponed", "err", err, "do", "nothing if it passes; else look at the language model: the section chat of the node file, or the seat's runner. The seat looks back after a later turn")
@@ -212,17 +236,14 @@ func (r reflection) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 
 // costs says whether the agent asks a language model: then it does not try again and again.
 func costs(agent turn.Runner) bool {
-	switch agent.(type) {
-	case turn.Model, turn.CLI:
-		return true
-	}
-	return false
+	model, ok := agent.(interface{ UsesModel() bool })
+	return ok && model.UsesModel()
 }
 
 // aboutTurns reports whether a language model answered, and did not take the turns that it was to look back at.
 func aboutTurns(agent turn.Runner, err error) bool {
-	model, is := agent.(turn.Model)
-	return is && model.Chat != nil && !errors.As(err, new(*openai.LaterError)) && !errors.As(err, new(*meter.NoRoomError))
+	model, ok := agent.(interface{ Rejected(error) bool })
+	return ok && model.Rejected(err)
 }
 
 // givesUp counts a look back that the model refused, and reports whether the seat is to pass over its turns. One
@@ -247,7 +268,7 @@ func (s *seat) beginLookBack(req *turn.Request, due reflectionDue) (has bool) {
 		if due.Since > 0 && due.Since < s.lookedFrom { // an earlier tenure left them, even if this one has looked back since
 			s.lookedFrom, s.reflected = due.Since, knowledge.Reflected{UpTo: due.Since}
 		}
-		back := &lookBack{trust: events.TrustOwn}
+		back := &lookBack{work: req.WorkKey, trust: events.TrustOwn}
 		if len(due.Alike) > 0 {
 			back.Scope, back.Turns = k.FirstScope(mode, k.TurnsOf(due.Alike))
 			back.After = s.reflected

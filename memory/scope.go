@@ -48,7 +48,7 @@ func (m *Memories) caller(r tool.Run) (knowledge.Scope, events.Origin) {
 	if s := m.of(r.Seat); s != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.back != nil {
+		if s.reflecting(r) {
 			scope, o.By, o.From, o.Trust = s.back.Scope, events.ByReflection, s.back.from, s.back.trust
 		}
 	}

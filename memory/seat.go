@@ -27,6 +27,7 @@ type seat struct {
 	writer  sync.WaitGroup // of the goroutines that write
 
 	overgrown atomic.Bool // a pass is due before the daily one
+	indexed   sync.Once
 
 	mu      sync.Mutex // guards what follows
 	knows   knowledge.Seat
@@ -41,22 +42,22 @@ type seat struct {
 	whole   bool                           // its vectors are read
 	filled  uint64                         // up to here, no row lacks a vector
 
-	working    []string              // the mail of the turn under way, or of the last one if it failed
-	calling    map[events.RowID]bool // rows of calls that a turn waits for
-	skills     []string              // that the agent has read in the present turn
-	recent     []events.Recorded     // turns and notes that were recorded here, see announceRecent
-	told       *knowledge.Job        // in the present turn; nil: the seat had been told before
-	upToDate   introduction          // at which the seat knew its place
-	reminded   bool                  // mail that has the seat look back is on its way
-	back       *lookBack             // under way; nil: none is
-	lookedFrom uint64                // position behind which this tenure looks back
-	reflected  knowledge.Reflected   // how far it has got
-	refusals   int                   // look backs in a row that the model refused
-	atOnce     int                   // turns that the next look back is about; 0: as many as it has room for
+	episodes []episodeWrite // that wait
+	keeping  bool           // episodes are being written
+
+	runs       runs
+	recent     []recentRow         // turns and notes that were recorded here, see announceRecent
+	upToDate   introduction        // at which the seat knew its place
+	reminded   bool                // mail that has the seat look back is on its way
+	back       *lookBack           // under way; nil: none is
+	lookedFrom uint64              // position behind which this tenure looks back
+	reflected  knowledge.Reflected // how far it has got
+	refusals   int                 // look backs in a row that the model refused
+	atOnce     int                 // turns that the next look back is about; 0: as many as it has room for
 }
 
 func newSeat(ctx context.Context, d Deps, fence *commands.MemoryFence) *seat {
-	s := &seat{Deps: d, handle: fence.Tenure.Lease.ID, fence: fence, settled: fence.Opened, lookedFrom: fence.Opened, reflected: knowledge.Reflected{UpTo: fence.Opened}, used: map[events.RowID]events.RowUse{}, aside: map[events.RowID]time.Time{}, calling: map[events.RowID]bool{}, unread: map[string]bool{}}
+	s := &seat{Deps: d, handle: fence.Tenure.Lease.ID, fence: fence, settled: fence.Opened, lookedFrom: fence.Opened, reflected: knowledge.Reflected{UpTo: fence.Opened}, used: map[events.RowID]events.RowUse{}, aside: map[events.RowID]time.Time{}, runs: runs{calling: map[events.RowID]bool{}}, unread: map[string]bool{}}
 	s.life, s.end = context.WithCancelCause(context.WithoutCancel(ctx)) // it outlives the acquisition
 	s.Log = d.Log.With("seat", s.handle, "epoch", fence.Tenure.Epoch)
 	return s
@@ -112,8 +113,14 @@ func (s *seat) ask(read func(*knowledge.Seat)) {
 	read(&s.knows)
 }
 
-// search is ask for questions that need the index. The first one makes it, and holds nothing up meanwhile.
+// search is ask for questions that need the index.
 func (s *seat) search(read func(*knowledge.Seat)) {
+	s.indexed.Do(s.index)
+	s.ask(read)
+}
+
+// index makes the index, and meanwhile holds up only searches.
+func (s *seat) index() {
 	var now *knowledge.Seat
 	s.ask(func(k *knowledge.Seat) {
 		if !k.Indexed() {
@@ -124,14 +131,18 @@ func (s *seat) search(read func(*knowledge.Seat)) {
 		now.Index()
 		s.ask(func(k *knowledge.Seat) { k.Adopt(now) })
 	}
-	s.ask(read)
 }
 
-// idle reports whether no change waits for the broker.
-func (s *seat) idle() bool {
+// flowing reports whether the broker takes the seat's changes.
+func (s *seat) flowing() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.waiting) == 0
+	return !s.stalled()
+}
+
+// stalled reports whether a change has waited for long. A busy seat always has some that wait. The caller holds mu.
+func (s *seat) stalled() bool {
+	return len(s.waiting) > 0 && time.Since(s.waiting[0].since) >= patience
 }
 
 // use counts notes and skills that the agent has read. The caller holds mu.

@@ -66,7 +66,7 @@ func (m *Memories) change(ctx context.Context, name string, c tool.Call, decide 
 	if s == nil {
 		return "", tool.Refuse(name, "%w", errDown)
 	}
-	if err := s.keepsMore(); err != nil {
+	if err := s.keepsMore(c.Run); err != nil {
 		return "", tool.Refuse(name, "%w", err)
 	}
 	known, err := s.change(ctx, decide)
@@ -268,7 +268,9 @@ func (m *Memories) skill(ctx context.Context, c tool.Call, args skillArgs) (any,
 			e := row.Event.(events.SkillLearned)
 			answer.Name, answer.Body, answer.Is = e.Name, e.Body, e.State
 			s.use(time.Now(), row.ID)
-			s.skills = append(s.skills, e.Name)
+			if r := s.runs.of(c.ID); r != nil {
+				r.skills = both(r.skills, []string{e.Name})
+			}
 		}
 	})
 	if err == nil && !found {

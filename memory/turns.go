@@ -34,14 +34,15 @@ func (m *Memories) Open(t *turn.Turn) {
 	for i, e := range t.Events {
 		mail[i] = e.ID
 	}
+	var r *run
 	s.ask(func(k *knowledge.Seat) {
-		t.Knew, t.Before, s.told, s.working, s.skills = k.UpTo(), s.before(k, mail), nil, mail, nil
+		t.Knew, t.Before, r = k.UpTo(), s.before(k, mail), s.runs.begin(t.Run, mail)
 	})
-	t.Remembers = sync.OnceValue(func() json.RawMessage { return m.opening(s, t) })
+	t.Remembers = sync.OnceValue(func() json.RawMessage { return m.opening(s, t, r) })
 }
 
-// opening chooses what the turn's agent is told, and records in t and s that it was told.
-func (m *Memories) opening(s *seat, t *turn.Turn) (told json.RawMessage) {
+// opening chooses what the turn's agent is told, and records in t and r that it was told.
+func (m *Memories) opening(s *seat, t *turn.Turn, r *run) json.RawMessage {
 	mail := t.Events
 	if t.Resume != nil { // an answer such as "yes" does not say what the work is about
 		mail = slices.Concat(t.Resume.Events, mail)
@@ -50,14 +51,14 @@ func (m *Memories) opening(s *seat, t *turn.Turn) (told json.RawMessage) {
 	a.Vector = m.meanings.of(s.life, a.Text)
 	a.Place = m.newPlace(s)
 	scope := m.turnScope(t.Caller())
+	var opening knowledge.Opening
 	s.search(func(k *knowledge.Seat) {
-		var opening knowledge.Opening
 		opening, t.Shown = k.In(scope).Open(a)
-		s.told = opening.Place
+		r.told = opening.Place
 		s.use(t.Began, opening.Used...) // else the facts that turns begin with would go first
 		t.Knew = k.UpTo()
-		told, _ = json.Marshal(opening) // strings, numbers and times always encode
 	})
+	told, _ := json.Marshal(opening) // strings, numbers and times always encode
 	return told
 }
 
@@ -67,13 +68,13 @@ func (m *Memories) Record(ctx context.Context, tenure commands.Tenure, t turn.Tu
 	e := episode(t, c)
 	e.Origin.Scope = m.turnScope(t.Caller()).Name
 	var calls []knowledge.Called
+	var told *knowledge.Job
 	if s := m.of(t.Seat); s != nil {
 		s.ask(func(k *knowledge.Seat) {
 			calls = k.Settled(c.EventIDs)
-			if s.fence.Tenure.Epoch == tenure.Epoch {
-				s.working = nil
-				e.Skills = both(e.Skills, s.skills)
-				clear(s.calling) // of a call that panicked
+			if r := s.runs.of(t.Run); r != nil {
+				e.Skills, told = both(e.Skills, r.skills), r.told
+				s.runs.end(r)
 			}
 		})
 	}
@@ -81,14 +82,18 @@ func (m *Memories) Record(ctx context.Context, tenure commands.Tenure, t turn.Tu
 		e.Calls = append(e.Calls, call.Done())
 	}
 	for {
-		row, err := m.Shell.KeepRow(ctx, tenure, e, 0)
-		s := m.of(t.Seat)
-		here := s != nil && s.fence.Tenure.Epoch == tenure.Epoch
+		var err error
+		s := m.in(tenure)
+		if s != nil {
+			err = s.keepEpisode(ctx, e)
+		} else {
+			_, err = m.Shell.KeepRow(ctx, tenure, e, 0)
+		}
+		here := s != nil && s == m.in(tenure) // still
 		switch {
 		case err == nil && here:
-			s.recorded(row)
 			m.grew(s)
-			s.introduced(t, c)
+			s.introduced(t, c, told)
 			m.looksBack(ctx, s)
 			return nil
 		case errors.Is(err, events.ErrConflict) && here:
@@ -108,6 +113,14 @@ func (m *Memories) Record(ctx context.Context, tenure commands.Tenure, t turn.Tu
 		case <-time.After(againMin):
 		}
 	}
+}
+
+// in returns the memory that a tenure has on this node, else nil.
+func (m *Memories) in(t commands.Tenure) *seat {
+	if s := m.of(t.Lease.ID); s != nil && s.fence.Tenure.Epoch == t.Epoch {
+		return s
+	}
+	return nil
 }
 
 // recordLater has the memory's writer record a turn once the broker is back.

@@ -121,11 +121,11 @@ func (s *seat) takeVectors(rows []events.Message) {
 	s.mu.Unlock()
 }
 
-// lacking lists rows without a vector of the model. While changes wait for the broker, there are none.
+// lacking lists rows without a vector of the model. While the broker takes no changes, there are none.
 func (s *seat) lacking(model events.EmbeddingModel) []unfilled {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.whole || s.filled == s.knows.UpTo() || len(s.waiting) > 0 {
+	if !s.whole || s.filled == s.knows.UpTo() || s.stalled() {
 		return nil
 	}
 	ids := s.knows.Lacking(model)
@@ -146,7 +146,7 @@ func (s *seat) row(id events.RowID) (row knowledge.Row, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	row, ok = s.knows.Row(id)
-	return row, ok && !s.closed && len(s.waiting) == 0
+	return row, ok && !s.closed && !s.stalled()
 }
 
 func (s *seat) putAside(id events.RowID) {

@@ -13,11 +13,12 @@ import (
 
 // Limits of writing.
 const (
-	maxWaiting = 100             // changes of one seat that wait for the broker
-	patience   = 2 * time.Second // how long an agent waits for a change
-	againMin   = 50 * time.Millisecond
-	againMax   = 2 * time.Second
-	maxMoved   = 5 // times that a change is decided anew at once
+	maxWaiting     = 100             // changes of one seat that wait for the broker
+	waitingPerTurn = 20              // more for each further turn at once: both records of all its calls under way, and some rows
+	patience       = 2 * time.Second // how long an agent waits for a change
+	againMin       = 50 * time.Millisecond
+	againMax       = 2 * time.Second
+	maxMoved       = 5 // times that a change is decided anew at once
 )
 
 // decision returns the row to write, given what the seat knows when the change has its turn. It may be
@@ -29,6 +30,7 @@ type change struct {
 	decide decision
 	series bool // decide says what to write next, until nothing is left
 	done   chan struct{}
+	since  time.Time
 	mail   []string // that the turn was about which the change records
 	// Once done is closed:
 	known bool
@@ -69,13 +71,13 @@ func (s *seat) change(ctx context.Context, decide decision) (known bool, err err
 
 // submit queues a change behind those that wait.
 func (s *seat) submit(c *change) (*change, error) {
-	c.done = make(chan struct{})
+	c.done, c.since = make(chan struct{}), time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
 		return nil, errDown
 	}
-	if len(s.waiting) >= maxWaiting {
+	if len(s.waiting) >= s.runs.perTurn(maxWaiting, waitingPerTurn) {
 		return nil, fmt.Errorf("%w: %d changes of this seat's memory wait for the broker; try again later", events.ErrBusy, len(s.waiting))
 	}
 	s.waiting = append(s.waiting, c)
@@ -95,24 +97,44 @@ func (s *seat) write() {
 			s.mu.Unlock()
 			return
 		}
-		c := s.waiting[0]
+		waiting := s.waiting // others only append
 		s.mu.Unlock()
-		if c.series {
-			c.err = s.insistAll(c.decide)
-		} else {
-			c.known, c.err = s.insist(c.decide)
+		stored, singly := s.writeGroup(waiting)
+		for _, c := range waiting[:stored] {
+			s.finish(c)
 		}
-		switch {
-		case c.err == nil:
-		case c.mail != nil:
-			s.Log.Error("turn_not_remembered", "events", c.mail, "err", c.err, "do", "nothing: the work is done, and the seat will not remember it")
-		default:
-			s.Log.Warn("memory_change_failed", "err", c.err)
+		for _, c := range waiting[:singly] {
+			if c.series {
+				c.err = s.insistAll(c.decide)
+			} else {
+				c.known, c.err = s.insist(c.decide)
+			}
+			s.finish(c)
 		}
-		s.mu.Lock()
-		s.waiting = s.waiting[1:]
-		s.mu.Unlock()
-		close(c.done)
+	}
+}
+
+// finish takes the first change, c, out of those that wait.
+func (s *seat) finish(c *change) {
+	switch {
+	case c.err == nil:
+	case c.mail != nil:
+		s.Log.Error("turn_not_remembered", "events", c.mail, "err", c.err, "do", "nothing: the work is done, and the seat will not remember it")
+	default:
+		s.Log.Warn("memory_change_failed", "err", c.err)
+	}
+	s.mu.Lock()
+	s.waiting = s.waiting[1:]
+	s.mu.Unlock()
+	close(c.done)
+}
+
+// written takes in the row that a change has stored.
+func (s *seat) written(c knowledge.Change, row events.Recorded) {
+	if c.Fenced {
+		s.learn(row)
+	} else {
+		s.recorded(row)
 	}
 }
 
@@ -188,11 +210,7 @@ func (s *seat) attempt(decide decision) (known bool, err error) {
 	}
 	switch {
 	case err == nil:
-		if c.Fenced {
-			s.learn(row)
-		} else {
-			s.recorded(row)
-		}
+		s.written(c, row)
 		if err := s.patiently(func() error { return s.replaced(row) }); err != nil {
 			return false, err
 		}

@@ -31,6 +31,9 @@ type Index struct {
 	unused    []uint32 // free numbers
 	spellings spellings
 	stems     map[string]string // terms of words that were seen lately
+
+	narrow bool     // see narrowed
+	origin []uint32 // if narrow: by slot, the document's slot in the whole index
 }
 
 type row struct {
