@@ -136,7 +136,7 @@ func failureIn(body []byte) failure {
 		Error failure `json:"error"`
 	}
 	_, _ = json.Unmarshal(body, &flat), json.Unmarshal(body, &nested)
-	if nested.Error.Kind == "" && flat.Message != "" {
+	if nested.Error.Kind == "" && (flat.Message != "" || nested.Error.Message == "") {
 		return flat
 	}
 	return nested.Error
