@@ -29,6 +29,7 @@ import (
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/secret"
+	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 	"github.com/seat-tenure/tenure/watchdog"
 )
@@ -82,6 +83,7 @@ type Given struct {
 	Parts  []part.Part                    // what each seat has besides its inbox
 	Runner func(company.Role) turn.Runner // runs a seat's turns; nil: the programs that the company names
 	Prune  time.Duration                  // between two prunings of renewals; 0: retention.tick
+	Tools  []tool.Tool                    // that every agent has besides the built-in ones
 
 	// LockDigest identifies the data directory's lock, "" if nothing does. Predecessors are the dead processes that
 	// held that lock, and whose leases may be taken at once.

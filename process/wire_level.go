@@ -39,6 +39,7 @@ func (n *Node) leveledTools(ctx context.Context, handle string) []tool.Tool {
 	c := n.company()
 	role, _ := c.Role(handle)
 	tools := slices.DeleteFunc(n.modules.tools(ctx, handle), func(t tool.Tool) bool { return t.Server() == "" && !c.Offers(role, t.Name) })
+	tools = append(tools, n.Given.Tools...)
 	if n.shell.Level() < level.Max {
 		for i, t := range tools {
 			tools[i] = tool.Leveled(t, n.shell.Require)

@@ -113,7 +113,7 @@ func (c *cli) rootCommand() *cobra.Command {
 		c.taskCommand(), c.pageCommand(), c.fileCommand(), c.searchCommand(), c.estateCommand(), c.retentionCommand(),
 		c.eventCommand(), c.auditCommand(), c.backupCommand(), c.replayCommand(), group(configCommand()), c.mcpCommand(), c.versionCommand(),
 	)
-	root.AddCommand(c.initCommand(), c.serverCommand())
+	root.AddCommand(c.initCommand(), c.serverCommand(), c.providerCommand())
 	root.AddCommand(demo.Commands()...)
 	c.watch(root)
 	wrapDurationFlags(root)

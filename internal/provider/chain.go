@@ -92,14 +92,18 @@ func (r *Route) Ask(ctx context.Context, ask AskFunc) (openai.ChatMessage, error
 			order = append(order, i)
 		}
 	}
-	failures := make([]*openai.LaterError, len(links))
-	// A model that failed lately is passed over at first, and asked after all if no other answers.
+	failures, left := make([]*openai.LaterError, len(links)), len(links)
+	// A model that keeps failing is passed over at first, and asked after all if no other answers.
 	for _, lastResort := range []bool{false, true} {
 		for _, i := range order {
 			if failures[i] != nil || !lastResort && len(links) > 1 && !links[i].breaker.admits(time.Now()) {
 				continue
 			}
-			answer, err := r.chain.try(ctx, links[i], ask)
+			asking := ask
+			if left--; left > 0 {
+				asking = impatiently(ask)
+			}
+			answer, err := r.chain.try(ctx, links[i], asking)
 			if ctx.Err() != nil || !errors.As(err, &failures[i]) {
 				r.last = i
 				return answer, err
@@ -110,6 +114,21 @@ func (r *Route) Ask(ctx context.Context, ask AskFunc) (openai.ChatMessage, error
 		}
 	}
 	return openai.ChatMessage{}, unavailable(links, failures)
+}
+
+// maxStall is how long the client waits for a silent endpoint anyway.
+const maxStall = 5 * time.Minute
+
+// impatiently returns ask for a model that has a fallback. It may be silent for a third of the time that is left, so that a
+// provider that hangs does not use up the turn.
+func impatiently(ask AskFunc) AskFunc {
+	return func(ctx context.Context, m Model) (openai.ChatMessage, error) {
+		if deadline, ok := ctx.Deadline(); ok && m.Chat.Stall == 0 {
+			m.Chat = new(*m.Chat)
+			m.Chat.Stall = min(maxStall, max(time.Until(deadline)/3, time.Millisecond))
+		}
+		return ask(ctx, m)
+	}
 }
 
 // try asks one model, unless it has said how long to wait.

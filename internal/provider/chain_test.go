@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/modeltest"
 	"github.com/seat-tenure/tenure/internal/provider"
 	"github.com/seat-tenure/tenure/openai"
 )
@@ -92,10 +94,7 @@ func TestConversationStaysWithItsFallback(t *testing.T) {
 		w.fails["a"] = errDown
 		w.expect(t, route, "ab")
 		w.fails["a"] = nil
-		w.expect(t, chain.Route(), "b") // the node remembers
-		time.Sleep(time.Minute)
 		w.expect(t, route, "b")
-		w.expect(t, chain.Route(), "a")
 		w.expect(t, chain.Route(), "a")
 		w.fails["b"] = errDown
 		w.expect(t, route, "ba")
@@ -137,12 +136,51 @@ func TestOneRequestProbesAnOutage(t *testing.T) {
 func TestFailedModelIsTheLastResort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, chain := &world{fails: map[string]error{"a": errDown}}, new(provider.Pool).Chain(choices(0, "a", "b"))
-		w.expect(t, chain.Route(), "ab")
+		for range 5 {
+			w.expect(t, chain.Route(), "ab")
+		}
+		w.expect(t, chain.Route(), "b")
 		w.fails = map[string]error{"b": errDown}
 		if _, err := w.expect(t, chain.Route(), "ba"); err != nil {
 			t.Error(err)
 		}
 	})
+}
+
+func TestOccasionalFailuresDivertNobodyElse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		pool := &provider.Pool{Log: slog.New(slog.NewTextHandler(&log, nil))}
+		w, chain := &world{takes: time.Second}, pool.Chain(choices(0, "a", "b"))
+		for range 30 { // for a minute and a half
+			w.fails = map[string]error{"a": errDown}
+			w.expect(t, chain.Route(), "ab")
+			w.fails = nil
+			w.expect(t, chain.Route(), "a")
+		}
+		if strings.Count(log.String(), "model_unavailable") != 2 || strings.Count(log.String(), "model_available") != 2 {
+			t.Errorf("want a warning and its end in each minute, got\n%s", &log)
+		}
+	})
+}
+
+// TestEveryProtocolFallsBack, also from a provider that hangs, and within the turn's time.
+func TestEveryProtocolFallsBack(t *testing.T) {
+	apis := []openai.API{openai.ChatCompletions, openai.Responses, openai.Anthropic}
+	for i, api := range apis {
+		for _, fault := range []modeltest.Fault{modeltest.Down, modeltest.RateLimit, modeltest.NoCredit, modeltest.Broken, modeltest.Ended, modeltest.Stalled} {
+			synctest.Test(t, func(t *testing.T) {
+				first := modeltest.New(api, func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "Half of this.", Fault: fault} })
+				second := modeltest.New(apis[(i+1)%3], func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "Whole."} })
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				answer, err := provider.Of(first.Chat("m"), nil, second.Chat("m")).Route().Ask(ctx, hello)
+				if err != nil || answer.Content != "Whole." || len(first.Requests()) != 1 {
+					t.Errorf("%s, %s: got %q, %v", api, fault, answer.Content, err)
+				}
+			})
+		}
+	}
 }
 
 func TestRetryAfterHoldsForTheWholeNode(t *testing.T) {

@@ -112,7 +112,7 @@ var makers = map[string]maker{
 
 func (p *Pool) endpoint(ctx context.Context, spec company.Provider) (_ *openai.Chat, secrets []string, err error) {
 	chat := &openai.Chat{API: openai.API(spec.API), Endpoint: openai.Endpoint{URL: spec.URL, Header: http.Header{}}}
-	chat.Client = http.Client{Transport: p.Transport, CheckRedirect: stayOnHost}
+	chat.Client.Transport = p.Transport
 	secret := func(name string) (string, error) {
 		value, err := p.Secret(ctx, name)
 		value = strings.TrimSpace(value)
@@ -171,14 +171,4 @@ func (p *Pool) fromEnvironment(chat *openai.Chat, m maker, key string) (string, 
 		return "", fmt.Errorf("%s has a blank or a character that no key has; set it to the key alone, and restart the node", from)
 	}
 	return key, nil
-}
-
-// stayOnHost follows no redirect to another host or scheme. The client would pass on every header but Authorization,
-// and the conversation.
-func stayOnHost(next *http.Request, via []*http.Request) error {
-	const maxRedirects = 5
-	if first := via[0].URL; next.URL.Host != first.Host || next.URL.Scheme != first.Scheme || len(via) > maxRedirects {
-		return fmt.Errorf("it redirects to %s://%s; if that is right, write it as the provider's url", next.URL.Scheme, next.URL.Host)
-	}
-	return nil
 }
