@@ -2,7 +2,9 @@ package company
 
 import (
 	"encoding/json"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
@@ -142,6 +144,9 @@ var ownOptions = map[string]string{
 	"stream":       "remove it",
 }
 
+// numericOption matches the paths of the usual options that are numbers.
+var numericOption = regexp.MustCompile(`(_tokens|_penalty|\.(temperature|top_p|top_k|seed))$`)
+
 func readOptions(n strictyaml.Place) json.RawMessage {
 	names, values, ok := n.Entries(MaxArgs)
 	if !ok || len(names) == 0 {
@@ -155,6 +160,9 @@ func readOptions(n strictyaml.Place) json.RawMessage {
 	n.EachText(func(at strictyaml.Place, text string) {
 		if len(secretsIn(text)) > 0 {
 			at.Refuse("names a secret, which is not filled in here", "write it into the provider's key or headers")
+		}
+		if _, err := strconv.ParseFloat(text, 64); err == nil && numericOption.MatchString(at.Path()) {
+			at.Warn("is sent as a text, and providers expect a number", "remove the quotes")
 		}
 	})
 	options, _ := n.JSON(maxOptions)

@@ -124,6 +124,7 @@ func TestProviderWarnings(t *testing.T) {
 		{"{openai: {headers: {api-key: abc}}}", "", "", "is written out"},
 		{"", "provider: openai, name: m, fallback: [{name: n}]", "", "write provider: openai"},
 		{"", "provider: openai, name: m, fallback: [{provider: openai, name: m}]", "", "repeats an earlier model"},
+		{"", "options: {max_tokens: '4096', user: '7'}", "", "remove the quotes"},
 		{"", "", "seat_tools: [send]", "needs another agent"},
 		{"{openai: {key: '${secret:a}', headers: {api-key: '${secret:b}'}}}", "fallback: [{name: n}]", "price: {input: 1, output: 1}, budget: {usd: {day: 1}}", ""},
 	} {

@@ -18,7 +18,7 @@ func (n *Node) wireMemory(ctx context.Context, worker *turn.Worker) module {
 	rows := broker.NewMemories(n.Store)
 	rows.Foreign = n.foreign.passed
 	n.memories = memory.New(memory.Deps{
-		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Meter: n.meter, Now: n.Now, Log: n.Log,
+		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Models: agents{n}.ownModels, Meter: n.meter, Now: n.Now, Log: n.Log,
 		Place: agents{n}.place, Revision: n.roster.Applied, Reflects: agents{n}.reflects, ScopeMode: agents{n}.scopeMode, Served: answers{n}.served,
 		GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) }, // it may be leaving already
 	})
