@@ -51,7 +51,7 @@ func (w *world) ask(_ context.Context, m provider.Model) (openai.ChatMessage, er
 	w.asked += m.Provider
 	err := w.fails[m.Provider]
 	w.mu.Unlock()
-	time.Sleep(w.takes)
+	<-time.After(w.takes)
 	return openai.ChatMessage{Content: fmt.Sprint(m.Provider, m.Price.Input)}, err
 }
 
