@@ -127,6 +127,8 @@ func writer(cmd CursorCommand) (epoch uint64, owner events.Incarnation, ok bool)
 		return cmd.Epoch, cmd.Owner, true
 	case SettleMail:
 		return cmd.Epoch, cmd.Owner, true
+	case AdvanceMail:
+		return cmd.Epoch, cmd.Owner, true
 	case HoldMail:
 		return cmd.Epoch, cmd.Owner, true
 	case FreeMail:
@@ -191,7 +193,10 @@ func DecideCursor(handle string, box events.Mailbox, s Cursor, cmd CursorCommand
 	if epoch, owner, ok := writer(cmd); ok && (s.Epoch != epoch || s.Owner != owner) {
 		return nil, &FencedError{handle, epoch, s.Epoch, s.Owner}
 	}
+	limit := max(MaxOpenMail, len(s.Open)) // a seat that ran several turns at once may have left more
 	switch cmd := cmd.(type) {
+	case AdvanceMail:
+		return decideAdvance(body, cmd, len(s.Ahead) > 0)
 	case OpenCursor:
 		if s.Epoch > cmd.Epoch || (s.Epoch == cmd.Epoch && s.Owner != cmd.Owner) {
 			return nil, &FencedError{handle, cmd.Epoch, s.Epoch, s.Owner}
@@ -202,28 +207,23 @@ func DecideCursor(handle string, box events.Mailbox, s Cursor, cmd CursorCommand
 		return []events.Event{events.CursorOpened{CursorBody: body}}, nil
 	case AttemptMail:
 		body.Mail = cmd.Mail
-		return decideAttempt(body, cmd)
+		return decideAttempt(body, cmd, limit)
 	case SettleMail:
 		body.Mail = cmd.Mail
-		return decideSettle(body, cmd, len(s.Ahead) > 0)
+		return decideSettle(body, cmd, len(s.Ahead) > 0, limit)
 	case HoldMail:
 		body.Mail = cmd.Mail
-		return decideHold(body, cmd)
+		return decideHold(body, cmd, limit)
 	case RetireMail:
 		return decideRetire(body, cmd)
 	case FreeMail:
-		open := freed(body.Open, func(run string) bool { return run == cmd.Run })
-		if slices.Equal(open, body.Open) {
-			return nil, nil
-		}
-		body.Open = open
-		return []events.Event{events.CursorFreed{CursorBody: body}}, nil
+		return decideFree(body, cmd), nil
 	default:
 		panic(fmt.Sprintf("aggregates: no cursor command %T", cmd))
 	}
 }
 
-func decideAttempt(body events.CursorBody, cmd AttemptMail) ([]events.Event, error) {
+func decideAttempt(body events.CursorBody, cmd AttemptMail, limit int) ([]events.Event, error) {
 	before := len(body.Open)
 	body = see(body, cmd.Seen, cmd.Seqs)
 	for _, seq := range slices.Compact(slices.Sorted(slices.Values(cmd.Seqs))) { // one turn costs one attempt (D3)
@@ -238,7 +238,7 @@ func decideAttempt(body events.CursorBody, cmd AttemptMail) ([]events.Event, err
 		body.Open[i].Interrupted = false
 		body.Open[i].Running, body.Open[i].RanAt, body.Open[i].Run = true, body.Epoch, ""
 	}
-	if len(body.Open) > MaxOpenMail {
+	if len(body.Open) > limit {
 		return nil, &FullError{body.Handle, before}
 	}
 	return []events.Event{events.CursorAttempted{CursorBody: body}}, nil
@@ -265,7 +265,7 @@ func settled(s events.CursorSnapshot, seqs []uint64, done bool) events.CursorSna
 }
 
 // decideSettle settles what the command names. ahead: the log does not know yet all that is settled.
-func decideSettle(body events.CursorBody, cmd SettleMail, ahead bool) ([]events.Event, error) {
+func decideSettle(body events.CursorBody, cmd SettleMail, ahead bool, limit int) ([]events.Event, error) {
 	read, open, before := body.Read, len(body.Open), body.Open
 	body = see(body, cmd.Seen, cmd.Ack)
 	changed := ahead || body.Read != read || cmd.Undelivered
@@ -297,7 +297,7 @@ func decideSettle(body events.CursorBody, cmd SettleMail, ahead bool) ([]events.
 	} else if cmd.Undelivered {
 		body.Failed = failure(body.Open, []uint64{cmp.Or(cmd.Nak...)}, cmd)
 	}
-	if len(body.Open) > MaxOpenMail {
+	if len(body.Open) > limit {
 		return nil, &FullError{body.Handle, open}
 	}
 	if !changed && slices.Equal(body.Open, before) {
@@ -306,7 +306,7 @@ func decideSettle(body events.CursorBody, cmd SettleMail, ahead bool) ([]events.
 	return []events.Event{events.CursorSettled{CursorBody: body}}, nil
 }
 
-func decideHold(body events.CursorBody, cmd HoldMail) ([]events.Event, error) {
+func decideHold(body events.CursorBody, cmd HoldMail, limit int) ([]events.Event, error) {
 	if err := events.ValidHandle(cmd.Run); err != nil { // a run's id is part of a subject, under the same rule
 		return nil, fmt.Errorf("mail of %s is held behind a run: %w", body.Handle, err)
 	}
@@ -317,13 +317,22 @@ func decideHold(body events.CursorBody, cmd HoldMail) ([]events.Event, error) {
 			body.Open[i].Run = cmd.Run
 		}
 	}
-	if len(body.Open) > MaxOpenMail {
+	if len(body.Open) > limit {
 		return nil, &FullError{body.Handle, len(before)}
 	}
 	if body.Read == read && slices.Equal(body.Open, before) {
 		return nil, nil
 	}
 	return []events.Event{events.CursorHeld{CursorBody: body}}, nil
+}
+
+func decideFree(body events.CursorBody, cmd FreeMail) []events.Event {
+	open := freed(body.Open, func(run string) bool { return run == cmd.Run })
+	if slices.Equal(open, body.Open) {
+		return nil
+	}
+	body.Open = open
+	return []events.Event{events.CursorFreed{CursorBody: body}}
 }
 
 // see notes that these messages were read: what lies beyond Read becomes open.

@@ -57,11 +57,18 @@ const maxSupersedes = 3
 // this node may start nothing on the seat. seen are messages that were read on the
 // way to those and stay open.
 func (c *Cursors) Attempt(ctx context.Context, m *Mailbox, seqs []uint64, seen ...uint64) error {
+	if m.isShared() {
+		return c.share(ctx, m, &change{attempt: seqs}, seqs)
+	}
 	mail, err := c.seen(ctx, m.cursor, seqs, seen)
 	if err != nil {
 		return err
 	}
-	cmd := aggregates.AttemptMail{Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner, Mail: mail, Seqs: seqs, Seen: seen}
+	return c.attempt(ctx, m, aggregates.AttemptMail{Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner, Mail: mail, Seqs: seqs, Seen: seen})
+}
+
+// attempt writes a command that starts turns, until it is acknowledged first-hand.
+func (c *Cursors) attempt(ctx context.Context, m *Mailbox, cmd aggregates.CursorCommand) error {
 	for range maxSupersedes {
 		before, r, err := c.write(ctx, m, cmd)
 		if err != nil || r.FirstHand {
@@ -88,21 +95,27 @@ type Settlement struct {
 
 // Settle records how messages ended, and those that the cursor settled ahead of the log.
 // A refusal means that a successor decides about them now.
-func (c *Cursors) Settle(ctx context.Context, m *Mailbox, e Settlement) error {
-	mail, err := c.seen(ctx, m.cursor, e.Ack, e.Seen)
-	if err != nil {
-		return err
-	}
-	_, _, err = c.write(ctx, m, aggregates.SettleMail{
-		Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner, Mail: mail,
+func (c *Cursors) Settle(ctx context.Context, m *Mailbox, e Settlement) (err error) {
+	cmd := aggregates.SettleMail{
+		Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner,
 		Ack: e.Ack, Done: e.Done, Nak: e.Nak, Free: e.Free, Seen: e.Seen, Why: e.Why, At: time.Now().UTC(),
 		Interrupted: e.Interrupted, Cut: e.Cut, Undelivered: e.Undelivered,
-	})
+	}
+	if m.isShared() {
+		return c.share(ctx, m, &change{step: cmd}, e.Ack, e.Seen)
+	}
+	if cmd.Mail, err = c.seen(ctx, m.cursor, e.Ack, e.Seen); err != nil {
+		return err
+	}
+	_, _, err = c.write(ctx, m, cmd)
 	return err
 }
 
 // Hold keeps messages behind a run of the seat, without an attempt (D1).
 func (c *Cursors) Hold(ctx context.Context, m *Mailbox, run string, seqs []uint64) error {
+	if m.isShared() {
+		return c.share(ctx, m, &change{step: aggregates.HoldMail{Run: run, Seqs: seqs, Unfinished: true}}, seqs)
+	}
 	mail, err := c.seen(ctx, m.cursor, seqs)
 	if err != nil {
 		return err
@@ -113,6 +126,9 @@ func (c *Cursors) Hold(ctx context.Context, m *Mailbox, run string, seqs []uint6
 
 // Free makes unread again what is held behind a run that has ended.
 func (c *Cursors) Free(ctx context.Context, m *Mailbox, run string) error {
+	if m.isShared() {
+		return c.share(ctx, m, &change{step: aggregates.FreeMail{Run: run}})
+	}
 	_, _, err := c.write(ctx, m, aggregates.FreeMail{Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner, Run: run})
 	return err
 }

@@ -125,6 +125,9 @@ type CursorBody struct {
 	Handle         string  `json:"-"`
 	Mailbox        Mailbox `json:"-"`
 	CursorSnapshot         // inlined
+	// Grouped has Open stored as Groups, which needs feature level 3. Groups is nil outside the codec.
+	Grouped bool        `json:"-"`
+	Groups  []OpenGroup `json:"open_groups,omitempty"`
 	Kept
 }
 

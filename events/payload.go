@@ -26,6 +26,9 @@ func payload(e Event) ([]byte, error) {
 		}
 		e = c
 	}
+	if c, ok := e.(CursorEvent); ok {
+		e = stored(c)
+	}
 	return marshalKeep(e, e.kept())
 }
 
@@ -43,6 +46,11 @@ func (r *entry) decode(s Subjects, subject string, data []byte) (Event, error) {
 		return nil, err
 	}
 	into.Interface().(interface{ keep(Fields) }).keep(unknown)
+	if c, ok := into.Interface().(interface{ ungroup() error }); ok {
+		if err := c.ungroup(); err != nil {
+			return nil, err
+		}
+	}
 	e := into.Elem().Interface().(Event)
 	if d, ok := e.(digested); ok && !strings.Contains(subject+".", "."+d.digest()+".") {
 		return nil, fmt.Errorf("this %s does not belong under the subject of another", r.name)

@@ -34,6 +34,10 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 		// program that does not end, it is undead until that is gone (H6).
 		GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) },
 	}
+	worker.Concurrency = func(handle string) int {
+		role, _ := n.company().Role(handle)
+		return role.MaxTurns()
+	}
 	worker.Around = append(worker.Around, agents{n}.brief)
 	return worker
 }
@@ -122,6 +126,7 @@ func (n *Node) newRoster() *roster.Keeper {
 					updater.Applied()
 				}
 			}
+			n.inboxes.Revised()
 			n.modules.revised()
 			n.host.Applied(ctx, revision)
 		},

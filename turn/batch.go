@@ -9,23 +9,15 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/lane"
 )
 
-// Bounds of a batch: waiting mail of one conversation becomes one turn, see
-// ADR 0016.
+// Bounds of a batch, beside those of package lane.
 const (
-	// maxBatch is how many messages one turn takes at most.
-	maxBatch = 32
-	// maxBatchBytes bounds their data together: a turn is one line to a program.
+	// maxBatchBytes bounds the data of its messages together: a turn is one line to a program.
 	maxBatchBytes = 512 << 10
 	// maxLook is how many messages are looked at for those that belong together.
 	maxLook = 128
-	// singlyAfter is after how many attempts a message runs alone: two of a batch
-	// that failed, so that one bad message does not take the others along.
-	singlyAfter = 2
-	// yieldFor bounds how long a message that failed waits behind newer mail once
-	// its backoff is over: under a steady flow it must come, too.
-	yieldFor = time.Minute
 )
 
 // batch is what one turn is about: messages of one conversation, or one alone.
@@ -46,12 +38,15 @@ func (b batch) seqs() []uint64 {
 // conversation.
 func (b *mailbox) nextBatch(ctx context.Context, due []events.OpenMail) (batch, error) {
 	// Mail that failed comes behind newer mail (D1).
-	if len(due) == 0 || failedBefore(due[0]) && time.Since(b.due[due[0].Seq]) < yieldFor {
+	if len(due) == 0 || lane.Failed(due[0]) && time.Since(b.due[due[0].Seq]) < lane.YieldFor {
 		msg, err := b.unread(ctx)
-		if err == nil {
+		seen := slices.IndexFunc(due, func(o events.OpenMail) bool { return !lane.Failed(o) })
+		switch {
+		case err == nil && seen < 0:
 			return b.gather(ctx, msg, due)
-		}
-		if !errors.Is(err, errNothing) || len(due) == 0 {
+		case err == nil: // unread mail must not overtake open mail of its conversation
+			due = slices.Concat(due[seen:seen+1], due[:seen], due[seen+1:])
+		case !errors.Is(err, errNothing) || len(due) == 0:
 			return batch{}, err
 		}
 	}
@@ -61,11 +56,6 @@ func (b *mailbox) nextBatch(ctx context.Context, due []events.OpenMail) (batch, 
 	}
 	return b.gather(ctx, msg, due[1:])
 }
-
-// unfinished reports whether the last attempt on the message was cut off rather than failed.
-func unfinished(o events.OpenMail) bool { return o.Running || o.Interrupted }
-
-func failedBefore(o events.OpenMail) bool { return o.Attempts > 0 && !unfinished(o) }
 
 // dueNow lists the open mail that is due, the longest due first.
 func (b *mailbox) dueNow() (due []events.OpenMail) {
@@ -83,20 +73,20 @@ func (b *mailbox) dueNow() (due []events.OpenMail) {
 
 // unread returns the first message that was not seen yet.
 func (b *mailbox) unread(ctx context.Context) (events.Message, error) {
-	if b.none(b.cursor().Read) || b.atBound() {
+	if b.none(b.position()) || b.atBound() {
 		return events.Message{}, errNothing
 	}
 	if b.head != nil {
 		return *b.head, nil
 	}
-	msg, err := b.after(ctx, b.cursor().Read)
+	msg, err := b.after(ctx, b.position())
 	if err == nil {
 		b.head = &msg
 	}
 	if errors.Is(err, events.ErrNotFound) {
 		b.caught, b.follows = true, true
 		if b.level.at.IsZero() {
-			b.level = level{time.Now(), b.cursor().Read}
+			b.level = level{time.Now(), b.position()}
 		}
 		return events.Message{}, errNothing
 	}
@@ -115,18 +105,17 @@ func (b *mailbox) after(ctx context.Context, seq uint64) (events.Message, error)
 // is due, then unread mail. Mail without a conversation, unreadable mail and mail
 // that failed often enough runs alone.
 func (b *mailbox) gather(ctx context.Context, first events.Message, due []events.OpenMail) (batch, error) {
-	found := batch{msgs: []events.Message{first}}
-	mail, err := b.worker.decode(first)
-	if err != nil || !b.worker.takes(mail.Type) || mail.Conversation == "" || b.attempts(first.Seq) >= singlyAfter || b.singly(mail) {
+	g := b.gathering(first)
+	found := g.batch
+	if g.full() {
 		return found, nil
 	}
 	before, _ := aggregates.OpenMail(b.cursor().Open, first.Seq)
-	g := gathering{batch: found, mail: mail, ids: map[string]bool{mail.ID: true}, bytes: len(mail.Data), worker: b.worker}
 	looked := 0
 	for _, o := range due {
 		// An attempt that never finished is run again as it was: under the same work
 		// key, so that what it sent is not sent under another id (W1).
-		if o.Attempts >= singlyAfter || unfinished(o) != unfinished(before) || unfinished(o) && o.RanAt != before.RanAt {
+		if o.Attempts >= lane.SinglyAfter || lane.Unfinished(o) != lane.Unfinished(before) || lane.Unfinished(o) && o.RanAt != before.RanAt {
 			continue
 		}
 		if looked++; looked > maxLook || g.full() {
@@ -140,13 +129,23 @@ func (b *mailbox) gather(ctx context.Context, first events.Message, due []events
 			g.take(msg)
 		}
 	}
-	if unfinished(before) {
+	if lane.Unfinished(before) {
 		return g.ordered(), nil
 	}
-	if err := b.ahead(ctx, &g, max(first.Seq, b.cursor().Read), maxLook-looked); err != nil {
+	if err := b.ahead(ctx, g, max(first.Seq, b.cursor().Read), maxLook-looked); err != nil {
 		return found, err
 	}
 	return g.ordered(), nil
+}
+
+// gathering begins a batch, which is full if the message has to run alone.
+func (b *mailbox) gathering(first events.Message) *gathering {
+	g := &gathering{batch: batch{msgs: []events.Message{first}}, worker: b.worker}
+	mail, err := b.worker.decode(first)
+	if g.shut = err != nil || !b.worker.takes(mail.Type) || mail.Conversation == "" || b.attempts(first.Seq) >= lane.SinglyAfter || b.singly(mail); !g.shut {
+		g.mail, g.ids, g.bytes = mail, map[string]bool{mail.ID: true}, len(mail.Data)
+	}
+	return g
 }
 
 // singly reports whether jobs need the mail to be handled alone. Behind a job every message is examined before it is
@@ -203,7 +202,7 @@ func (g *gathering) ordered() batch {
 	return g.batch
 }
 
-func (g *gathering) full() bool { return g.shut || len(g.msgs) >= maxBatch }
+func (g *gathering) full() bool { return g.shut || len(g.msgs) >= lane.MaxBatch }
 
 // take adds the message if it belongs to the batch and fits.
 func (g *gathering) take(msg events.Message) bool {

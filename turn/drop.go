@@ -14,7 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/sagas"
 )
 
-// dropFor is how long a drop waits for the turn under way. An inbox does one thing at a time.
+// dropFor is how long a drop waits for the turn under way. With concurrency 1, an inbox does one thing at a time.
 const dropFor = 10 * time.Second
 
 // drop asks an inbox's loop to set waiting mail aside.
@@ -107,9 +107,11 @@ func (b *mailbox) drop(w drop) (mail []events.MailParked, err error) {
 // waiting reads a message that is not settled.
 func (b *mailbox) waiting(ctx context.Context, seq uint64) (events.Message, error) {
 	msg, err := b.mail.Next(ctx, b.seat(), b.m.Box, seq)
-	_, open := aggregates.OpenMail(b.cursor().Open, seq)
-	if errors.Is(err, events.ErrNotFound) || err == nil && (msg.Seq != seq || seq <= b.cursor().Read && !open) {
+	if _, open := b.m.Unsettled(seq); errors.Is(err, events.ErrNotFound) || err == nil && (msg.Seq != seq || !open) {
 		return msg, refusal.New(refusal.UnknownMail, "no mail of %s waits at %d; `tenure inbox ls %s` lists what does", b.seat(), seq, b.seat())
+	}
+	if b.reader != nil && b.reader.working(seq) {
+		return msg, refusal.New(refusal.TurnRunning, "seat %q is running a turn on the mail at %d; try again, or end the turn with `tenure seat stop %s --conversation`", b.seat(), seq, b.seat())
 	}
 	return msg, err
 }
@@ -117,7 +119,8 @@ func (b *mailbox) waiting(ctx context.Context, seq uint64) (events.Message, erro
 // unreadBefore lists the unread mail before a position, if the cursor has room for it.
 func (b *mailbox) unreadBefore(ctx context.Context, seq uint64) ([]uint64, error) {
 	var seen []uint64
-	for from := b.cursor().Read + 1; from < seq; {
+	open, limit := b.bound()
+	for from := b.position() + 1; from < seq; {
 		before, err := b.mail.Next(ctx, b.seat(), b.m.Box, from)
 		if err != nil {
 			return nil, err
@@ -125,8 +128,8 @@ func (b *mailbox) unreadBefore(ctx context.Context, seq uint64) ([]uint64, error
 		if before.Seq >= seq {
 			break
 		}
-		if seen = append(seen, before.Seq); len(seen)+len(b.cursor().Open) >= aggregates.MaxOpenMail {
-			return nil, &aggregates.FullError{Handle: b.seat(), Open: len(b.cursor().Open)}
+		if seen = append(seen, before.Seq); len(seen)+open >= limit {
+			return nil, &aggregates.FullError{Handle: b.seat(), Open: open}
 		}
 		from = before.Seq + 1
 	}
@@ -164,6 +167,6 @@ func (g *gate) enterPaused() bool {
 	if !g.holds.Lift(sagas.HoldPause).Free() {
 		return false
 	}
-	g.busy = true
+	g.busy++
 	return true
 }

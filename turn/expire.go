@@ -24,13 +24,16 @@ func (w *Worker) Expire(ctx context.Context, mail Mail, inbox *commands.Mailbox,
 	return b.purge(ctx)
 }
 
-func (b *mailbox) expire(ctx context.Context, seqs []uint64, reason string) error {
+func (b *mailbox) expire(ctx context.Context, seqs []uint64, reason string) (running error) {
 	for _, seq := range seqs {
-		if err := b.expireOne(ctx, seq, reason); err != nil && !refusal.Is(err, refusal.UnknownMail) {
+		switch err := b.expireOne(ctx, seq, reason); {
+		case refusal.Is(err, refusal.TurnRunning): // the others need not wait for it
+			running = err
+		case err != nil && !refusal.Is(err, refusal.UnknownMail):
 			return err
 		}
 	}
-	return nil
+	return running
 }
 
 func (b *mailbox) expireOne(ctx context.Context, seq uint64, reason string) error {

@@ -10,15 +10,15 @@ import (
 )
 
 // gate decides whether an inbox may start a turn. It is shut while it has a named hold,
-// and lets callers wait for the end of the turn in flight. Each caller lifts only its own
+// and lets callers wait for the end of the turns in flight. Each caller lifts only its own
 // holds (design §5).
 type gate struct {
-	mu     sync.Mutex
-	holds  sagas.Holds
-	busy   bool
-	change chan struct{} // closed and replaced at every change
-	flight *flight       // the turn under way, from its first step; nil for none
-	paused paused        // the newest pause that was told here
+	mu      sync.Mutex
+	holds   sagas.Holds
+	busy    int           // how many have entered
+	change  chan struct{} // closed and replaced at every change
+	flights []*flight     // the turns under way, from their first step, the oldest first
+	paused  paused        // the newest pause that was told here
 
 	wait atomic.Pointer[WaitError] // the newest; it may be over
 }
@@ -55,12 +55,12 @@ func (g *gate) enter() bool {
 	if !g.holds.Free() {
 		return false
 	}
-	g.busy = true
+	g.busy++
 	return true
 }
 
 // leave ends it.
-func (g *gate) leave() { g.update(func() { g.busy, g.flight = false, nil }) }
+func (g *gate) leave() { g.update(func() { g.busy-- }) }
 
 // watch returns the holds, and a channel that is closed at the next change.
 func (g *gate) watch() (sagas.Holds, <-chan struct{}) {
@@ -88,7 +88,7 @@ func (g *gate) still(ctx context.Context) error {
 		g.mu.Lock()
 		busy, change := g.busy, g.change
 		g.mu.Unlock()
-		if !busy {
+		if busy == 0 {
 			return nil
 		}
 		select {

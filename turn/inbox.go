@@ -3,6 +3,7 @@ package turn
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
@@ -22,6 +23,7 @@ type inbox struct {
 	started *child.Started
 	kept    *Programs
 	watch   func(name string) watchdog.Beat
+	lanes   atomic.Pointer[lanes] // nil while the seat runs one turn at a time; only the loop stores it
 
 	wake, quiesce chan struct{} // one slot each, never closed
 	drops         chan drop     // unbuffered: the loop answers each drop that it takes
@@ -51,35 +53,48 @@ func (b *inbox) run(ctx context.Context, established <-chan struct{}) {
 		box.restart()
 	}
 	for {
+		l := b.fit(ctx)
 		b.poll(ctx)
-		change := b.observe(ctx)
+		change := b.observe(ctx, l)
 		switch a := next(b.state, time.Now()); a.Verb {
 		case doStop:
+			if l != nil {
+				l.drain(ctx)
+			}
 			return
 		case doWait:
 			b.wait(ctx, a.Until, change)
 		default:
-			b.do(ctx, a)
+			b.do(ctx, a, l)
 		}
 	}
 }
 
 // observe brings the state up to date. It returns the channel that announces the gate's next change, if that
 // matters: an idle seat is not woken by every renewal.
-func (b *inbox) observe(ctx context.Context) (change <-chan struct{}) {
+func (b *inbox) observe(ctx context.Context, l *lanes) (change <-chan struct{}) {
 	s, now := &b.state, time.Now()
-	s.Reflecting = b.reflection != nil
-	alone := s.Reflecting || s.Stopping || b.alone(ctx)
+	s.Reflecting, s.Lanes, s.Start = b.reflection != nil, l != nil, time.Time{}
+	alone := s.Reflecting || s.Stopping || l.busy() || b.alone(ctx)
 	holds, change := b.gate.watch()
 	s.Shut, s.Paused = !alone || !holds.Lift(sagas.HoldPause).Free(), holds.Has(sagas.HoldPause)
 	if wait := b.gate.wait.Load(); wait != nil {
 		s.WaitUntil = wait.Until
 	}
-	holder := b.main.worker.holder(b.main)
-	s.Held = holder != ""
+	var holder string
+	if l != nil {
+		l.observe(s, now)
+	} else {
+		holder = b.main.worker.holder(b.main)
+		s.Held = holder != ""
+	}
 	for i, box := range b.boxes {
 		if s.Reflecting && box == b.reflection.box { // it belongs to the reflection's goroutine
 			s.Boxes[i] = boxState{Background: true}
+			continue
+		}
+		if box.reader != nil {
+			s.Boxes[i] = l.state(box, now)
 			continue
 		}
 		s.Boxes[i] = box.state(holder, now)
@@ -103,14 +118,22 @@ func (b *inbox) watched(ctx context.Context) (_ context.Context, done func()) {
 	return context.WithValue(ctx, beating{}, beat), beat.Done
 }
 
-func (b *inbox) do(ctx context.Context, a action) {
+func (b *inbox) do(ctx context.Context, a action, l *lanes) {
 	ctx, done := b.watched(ctx)
 	defer done()
 	box, v := b.boxes[a.Box], proceed
 	switch a.Verb {
 	case doDrop:
 		b.main.serve(ctx, b.drop)
-		b.drop, b.state.Drop = drop{}, false
+		if b.drop, b.state.Drop = (drop{}), false; l != nil {
+			l.dropped()
+		}
+	case doRead:
+		b.subscribe(ctx, box)
+		v = l.read(ctx, box)
+		l.start()
+	case doStart:
+		l.start()
 	case doPreempt:
 		b.reflection.preempt(errMadeWay)
 		b.reflected(ctx, <-b.reflection.done)
@@ -119,7 +142,11 @@ func (b *inbox) do(ctx context.Context, a action) {
 	case doReflect:
 		v = b.reflect(ctx, box)
 	case doFree:
-		v = box.free(ctx)
+		if l != nil {
+			v = l.free(ctx, box)
+		} else {
+			v = box.free(ctx)
+		}
 	case doPost:
 		v = box.deliver(ctx)
 	case doPeek:
@@ -228,6 +255,9 @@ func (b *inbox) wait(ctx context.Context, until time.Time, change <-chan struct{
 		b.reflected(ctx, v)
 	case <-ctx.Done():
 	case <-b.wake:
+		if l := b.lanes.Load(); l != nil {
+			l.narrowed = time.Time{} // a limit may have room now
+		}
 	case <-change:
 	case <-timer:
 	}

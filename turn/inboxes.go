@@ -230,7 +230,7 @@ func (x *Inboxes) Quiesce(ctx context.Context, handle, hold string) error {
 // Busy reports whether the seat has a turn in flight.
 func (x *Inboxes) Busy(handle string) bool {
 	b := x.of(handle)
-	return b != nil && b.gate.flying()
+	return b != nil && b.gate.flying() > 0
 }
 
 // Hold puts a named hold on the seat's inbox; the turn in flight goes on.
@@ -263,7 +263,7 @@ func (x *Inboxes) Cursor(handle string) (cursor events.CursorSnapshot, found boo
 	if b == nil {
 		return cursor, false
 	}
-	return b.main.cursor(), true
+	return b.main.m.Current().CursorSnapshot, true
 }
 
 func (x *Inboxes) of(handle string) *inbox {

@@ -12,7 +12,8 @@ import (
 	"github.com/seat-tenure/tenure/tool"
 )
 
-// Jobs keeps work that outlives its turn. A Worker calls it only from the loop of a seat that is up.
+// Jobs keeps work that outlives its turn. A Worker calls it only for a seat that is up, and for several
+// conversations at once.
 type Jobs interface {
 	// Any reports whether the seat has any job.
 	Any(handle string) bool
@@ -88,6 +89,12 @@ func (w *Worker) control(ctx context.Context, b *mailbox, found batch, t trigger
 		return w.park(ctx, b, found.msgs[0], t.mail, err.Error())
 	case err != nil || due == nil:
 		return w.settleControl(ctx, b, t.seq, err)
+	case b.run != nil && b.run.receives:
+		if err := insist(ctx, due.Claim); err != nil {
+			return w.jobFailed(b, err)
+		}
+		b.run.received = due
+		return held
 	}
 	holder := w.holder(b)
 	if behind := holder != "" && holder != due.ID(); behind || !b.gate.admits() {
@@ -124,8 +131,11 @@ func (w *Worker) jobFailed(b *mailbox, err error) disposition {
 	return unasked
 }
 
-// holder returns the job that holds the seat, or "".
+// holder returns the job that holds the seat, or in a lane its conversation, or "".
 func (w *Worker) holder(b *mailbox) string {
+	if b.run != nil {
+		return b.run.Holder
+	}
 	if w.Runs == nil {
 		return ""
 	}
@@ -135,6 +145,9 @@ func (w *Worker) holder(b *mailbox) string {
 // JobsChanged tells a seat's loop that it has control mail, or that the job that holds it may have changed.
 func (x *Inboxes) JobsChanged(handle string) {
 	if b := x.of(handle); b != nil {
+		if l := b.lanes.Load(); l != nil {
+			l.jobsChanged.Store(true)
+		}
 		b.remind(events.Control)
 	}
 }

@@ -33,10 +33,10 @@ func (x *Inboxes) Load(handle string) (load Load, found bool) {
 	if b == nil {
 		return load, false
 	}
-	if b.gate.flying() {
-		load.Running = 1
+	if l := b.lanes.Load(); l != nil {
+		load = l.load()
 	}
-	load.Concurrency = 1
+	load.Running, load.Concurrency = b.gate.turns(), b.main.worker.concurrency(handle)
 	return load, true
 }
 
@@ -44,5 +44,28 @@ func (x *Inboxes) Load(handle string) (load Load, found bool) {
 func (x *Inboxes) Wake(handle string) {
 	if b := x.of(handle); b != nil {
 		poke(b.wake)
+	}
+}
+
+// turns returns how many turns are under way, without a reflection.
+func (g *gate) turns() (n int) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, f := range g.flights {
+		if !f.reflects {
+			n++
+		}
+	}
+	return n
+}
+
+// Revised makes the seats follow a change of their concurrency. It does not block.
+func (x *Inboxes) Revised() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for _, b := range x.inbox {
+		if b.lanes.Load() != nil || x.worker.concurrency(b.main.seat()) > 1 {
+			poke(b.wake)
+		}
 	}
 }

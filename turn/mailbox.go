@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/lane"
 )
 
 // Mail reads a seat's mail from the stream's leader. Reading settles nothing; only the cursor
@@ -49,7 +50,9 @@ type mailbox struct {
 	m           *commands.Mailbox
 	gate        *gate // the seat's
 	node        *slog.Logger
-	unsubscribe func() // nil without a subscription
+	unsubscribe func()   // nil without a subscription
+	reader      *reader  // nil unless the loop reads it into lanes
+	run         *laneRun // nil unless it is the mailbox of one run in a lane
 
 	news
 	outbox
@@ -86,7 +89,7 @@ func (b *mailbox) restart() {
 	now := time.Now()
 	for _, o := range b.cursor().Open {
 		b.due[o.Seq] = now
-		if failedBefore(o) {
+		if lane.Failed(o) {
 			b.due[o.Seq] = aggregates.TriedAgain(o.Attempts, time.Time{}, now)
 		}
 	}
@@ -274,9 +277,10 @@ func (b *mailbox) sameMail(ctx context.Context) bool {
 // atBound says whether the cursor has as much open mail as it may keep, once in
 // the log.
 func (b *mailbox) atBound() bool {
-	full := len(b.cursor().Open) >= aggregates.MaxOpenMail
+	open, limit := b.bound()
+	full := open >= limit
 	if full && !b.full {
-		b.log().Error(logMailboxFull, "open", aggregates.MaxOpenMail, "do", "find out why this seat's turns keep failing, or what run it waits for; its newer mail waits")
+		b.log().Error(logMailboxFull, "open", open, "do", "find out why this seat's turns keep failing, or what run it waits for; its newer mail waits")
 	}
 	b.full = full
 	return full

@@ -48,6 +48,8 @@ type Turn struct {
 	Asked     string           // the id of the question that it ended with; "" for none
 	// AlsoAnswered has the second keys of the chat messages that its reply answers too (K2).
 	AlsoAnswered []string
+
+	flight *flight // nil before it runs
 }
 
 // begin makes a turn of its triggers.

@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -10,9 +11,9 @@ import (
 // news is what an inbox knows of mail that it has not read. Each message is announced with its position,
 // so that an inbox which has read up to there need not ask the log whether there is more.
 type news struct {
-	heard atomic.Uint64               // the newest position that was announced
-	whole atomic.Pointer[events.Wake] // the newest message that was announced with its data, until it is read
-	lost  atomic.Bool                 // an announcement may have been lost, or is of another stream
+	heard atomic.Uint64 // the newest position that was announced
+	announced
+	lost atomic.Bool // an announcement may have been lost, or is of another stream
 
 	// Of the loop.
 	head    *events.Message // the first unread message, if it was peeked at
@@ -26,23 +27,61 @@ type news struct {
 // another life of the stream.
 func (n *news) hear(w events.Wake) {
 	if n.heard.Swap(w.Seq) >= w.Seq {
-		n.whole.Store(nil)
+		n.forget()
 		n.lost.Store(true)
 		return
 	}
 	if w.Message != nil && w.Before > 0 { // 0 also means that the server could not read the message before
-		n.whole.Store(&w)
+		n.add(w)
 	}
 }
 
-// after returns the first message behind seq if it was announced whole. Then the log need not be read.
-func (n *news) after(seq uint64) (events.Message, bool) {
-	w := n.whole.Load()
-	if w == nil || w.Before > seq || w.Seq <= seq {
-		return events.Message{}, false
+// maxAnnounced bounds the bytes of announced messages that a mailbox keeps until it reads them.
+const maxAnnounced = 2 << 20
+
+// announced has the messages that were announced with their data, until they are read.
+type announced struct {
+	mu    sync.Mutex
+	whole []events.Wake // ascending
+	bytes int
+	all   bool // else only the newest is kept, since one turn at a time may leave the others unread for long
+}
+
+func (a *announced) add(w events.Wake) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !a.all {
+		a.whole, a.bytes = nil, 0
 	}
-	n.whole.CompareAndSwap(w, nil)
-	return *w.Message, true
+	if a.bytes < maxAnnounced {
+		a.whole, a.bytes = append(a.whole, w), a.bytes+sizeOf(w.Message)
+	}
+}
+
+func (a *announced) forget() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.whole, a.bytes = nil, 0
+}
+
+func (a *announced) keepAll(all bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.all = all
+}
+
+// after returns the first message behind seq if it was announced whole. Then the log need not be read.
+func (a *announced) after(seq uint64) (msg events.Message, told bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for len(a.whole) > 0 && a.whole[0].Before <= seq && !told {
+		w := a.whole[0]
+		a.whole[0], a.whole, a.bytes = events.Wake{}, a.whole[1:], a.bytes-sizeOf(w.Message)
+		if told = w.Seq > seq; told {
+			msg = *w.Message
+		}
+	}
+	return msg, told
 }
 
 // level is a moment at which an inbox had read all its mail. No earlier holder has worked on what came later.

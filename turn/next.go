@@ -21,7 +21,9 @@ type loopState struct {
 	Shut       bool      // no mail may be touched: a handoff, or an unproven lease
 	Paused     bool      // by a person
 	WaitUntil  time.Time // a rate limit or a budget allows no turn before
-	Held       bool      // by a job
+	Held       bool      // by a job; with Lanes, some conversation is
+	Lanes      bool      // turns run beside the loop, which reads the control mailbox and the inbox into lanes
+	Start      time.Time // with Lanes: when a run can start
 	LastTurn   time.Time // when the last turn ended
 	Reflecting bool
 	Pending    time.Time // since when reflection has had work
@@ -54,6 +56,8 @@ const (
 	doPost    verb = "post"
 	doPeek    verb = "peek" // find out whether there is new mail
 	doWork    verb = "work"
+	doRead    verb = "read" // sort mail into lanes, and start what can start
+	doStart   verb = "start"
 	doReceive verb = "receive" // take new control mail, and start nothing
 	doPromote verb = "promote" // put reflection ahead of mail
 	doReflect verb = "reflect"
@@ -67,11 +71,11 @@ type action struct {
 	Until time.Time // of doWait
 }
 
-// next decides what a seat does now. An agent does one thing at a time, so whatever needs the agent or the
-// gate preempts a reflection first.
+// next decides what a seat does now. Without lanes an agent does one thing at a time, so whatever needs the
+// agent or the gate preempts a reflection first.
 func next(s loopState, now time.Time) action {
 	a := (&scheduler{loopState: s, now: now}).choose()
-	exclusive := a.Verb == doStop || a.Verb == doDrop || a.Verb == doWork || a.Verb == doReceive
+	exclusive := a.Verb == doStop || a.Verb == doDrop && !s.Lanes || a.Verb == doWork || a.Verb == doReceive
 	if s.Reflecting && (exclusive || s.Shut || s.Paused) {
 		return action{Verb: doPreempt}
 	}
@@ -113,7 +117,7 @@ func (s *scheduler) choose() action {
 		return action{Verb: doStop}
 	}
 	turns := !s.Shut && !s.Paused && !s.before(s.WaitUntil)
-	reflects := turns && !s.Held && !s.Pending.IsZero()
+	reflects := turns && (!s.Held || s.Lanes) && !s.Pending.IsZero()
 	ahead := reflects && s.before(s.SliceEnd)
 	if reflects && !ahead && s.reached(s.Pending.Add(reflectWithin)) {
 		return action{Verb: doPromote}
@@ -121,6 +125,10 @@ func (s *scheduler) choose() action {
 	for i, b := range s.Boxes {
 		switch {
 		case s.Shut || s.before(b.Backoff):
+		case !b.Background && s.Lanes:
+			if v := s.laned(b); v != doWait {
+				return action{Verb: v, Box: i}
+			}
 		case !b.Background:
 			if v := s.foreground(b, turns && !ahead, !ahead); v != doWait {
 				return action{Verb: v, Box: i}
@@ -133,6 +141,9 @@ func (s *scheduler) choose() action {
 		if !s.before(b.Backoff) && s.reached(b.Tidy) {
 			return action{Verb: doTidy, Box: i}
 		}
+	}
+	if s.reached(s.Start) {
+		return action{Verb: doStart}
 	}
 	return action{Verb: doWait, Until: s.wake}
 }
@@ -155,6 +166,20 @@ func (s *scheduler) foreground(b boxState, turns, control bool) verb {
 	return doWait
 }
 
+// laned returns what a mailbox needs that is read into lanes. That goes on while no turn may start, so that the
+// results of jobs are recorded, and people see who waits.
+func (s *scheduler) laned(b boxState) verb {
+	switch {
+	case s.reached(b.Post):
+		return doPost
+	case b.Stale:
+		return doFree
+	case b.Unknown || s.reached(b.Due):
+		return doRead
+	}
+	return doWait
+}
+
 // idle reports whether the seat is in a gap that is long enough to begin a reflection.
 func (s *scheduler) idle() bool {
 	for _, b := range s.Boxes {
@@ -162,5 +187,5 @@ func (s *scheduler) idle() bool {
 			return false
 		}
 	}
-	return s.reached(s.LastTurn.Add(reflectAfterIdle))
+	return (s.Start.IsZero() || s.Start.Sub(s.now) > reflectAfterIdle) && s.reached(s.LastTurn.Add(reflectAfterIdle))
 }

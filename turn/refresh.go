@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/lane"
 )
 
 // RefreshFunc brings mail about a record up to date. It returns the data that the agent is to read, and why the mail
@@ -20,7 +21,7 @@ func (w *Worker) skipOutdated(ctx context.Context, in *mailbox, t *trigger, refr
 	}
 	var why string
 	t.mail.Data, why = refresh(ctx, t.mail)
-	if before, _ := aggregates.OpenMail(in.cursor().Open, t.seq); why == "" || before.Attempts > 0 || unfinished(before) {
+	if before, _ := aggregates.OpenMail(in.cursor().Open, t.seq); why == "" || before.Attempts > 0 || lane.Unfinished(before) {
 		return false
 	}
 	w.log(in.m, []trigger{*t}).Info(logTriggerSkipped, "why", events.SkipOutdated)

@@ -18,8 +18,10 @@ type tidiness struct {
 	tidyAt  time.Time // zero if nothing was settled since the last try
 }
 
-func (t *tidiness) noteSettled(messages int) {
-	t.settled, t.tidyAt = t.settled+messages, time.Now().Add(restFor)
+func (b *mailbox) noteSettled(messages int) {
+	if b.settled += messages; b.reader == nil || b.tidyAt.IsZero() { // lanes may never rest
+		b.tidyAt = time.Now().Add(restFor)
+	}
 }
 
 // tidy settles in the log what the cursor has settled ahead of it, and purges.

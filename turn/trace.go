@@ -76,6 +76,9 @@ func errorType(err error) string {
 // tracedAnswer asks the model in a span.
 func tracedAnswer(ctx context.Context, chat *openai.Chat, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
 	ctx, span := tracing.StartChat(ctx, chat.Model, chat.URL)
+	if chat.API == openai.Anthropic {
+		span.SetProvider("anthropic")
+	}
 	answer, err := chat.Answer(ctx, said, functions)
 	if used := answer.Usage; used != nil && used.Reported {
 		span.SetUsage(used.Input, used.Cached, used.Output)

@@ -95,13 +95,16 @@ type attempt struct {
 func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 	w.started(a.turn)
 	a.log.Info(logTurnStarted, "attempt", a.turn.Attempt, "type", a.todo[0].mail.Type)
+	running, flight := a.box.gate.begin(ctx, a.turn, a.agent.Runner)
+	defer a.box.gate.land(flight)
 	if w.Jobs != nil {
 		a.jobs = w.Jobs.Begin(a.turn, a.due)
 		defer func() { a.jobs.Close(a.recorded, a.err) }()
 	}
-	running, flight := a.box.gate.begin(ctx, a.turn, a.agent.Runner)
 	w.work(running, a)
-	flight.over(a.err)
+	if flight.over(a.err); a.box.run != nil {
+		a.box.run.leftover = flight.left != nil
+	}
 	return w.finish(ctx, a, outcomeOf(a.result(context.Cause(ctx))))
 }
 
@@ -250,6 +253,9 @@ func (w *Worker) fence(t *Turn) error {
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrFenced, err)
+	}
+	if t.flight != nil && t.flight.halted.Load() {
+		return fmt.Errorf("%w: %w", ErrFenced, ErrStoppedByPerson)
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/records", "internal/budget", "internal/job", "internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/lane", "internal/records", "internal/budget", "internal/job", "internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
@@ -79,9 +79,10 @@ var folders = map[string]folderRule{
 		"handoffs are driven through an interface of the host, which they may not reach into"},
 	"seat": {[]string{"handoff", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore"},
 		"the host runs seats; turns come to it through an interface of its own"},
-	"secret": {[]string{"company"}, "whatever needs a secret, it is read in one way, and no error tells it"},
-	"child":  {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
-	"turn": {[]string{"internal/tracing", "internal/job", "internal/budget", "internal/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
+	"secret":        {[]string{"company"}, "whatever needs a secret, it is read in one way, and no error tells it"},
+	"child":         {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
+	"internal/lane": {[]string{"events"}, "which conversation runs next follows from the mail that waits"},
+	"turn": {[]string{"internal/lane", "internal/tracing", "internal/job", "internal/budget", "internal/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
 		"a turn asks for admission through an interface; it may not reach into the host"},
 	"internal/peer": {[]string{"events", "refusal", "broker"},
 		"a request reaches its handler in one way, on this node or another"},

@@ -101,3 +101,8 @@ func Withdraw(j Record, why, replyTo string, now time.Time) (_ Record, changed b
 	}
 	return j, true, nil
 }
+
+// JoinedSince reports whether mail has joined a job between two of its records.
+func JoinedSince(then, now Record) bool {
+	return len(now.Mail) > 0 && !Names(&then, cmp.Or(now.Mail[len(now.Mail)-1].EventIDs...))
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -32,9 +33,9 @@ func (s *seat) reconcile(key string) {
 	var fresh []job.Effect
 	changed := false
 	s.track(key, func(t *tracked) {
-		holder := holding(s.jobs())
-		changed, s.holder = holder != s.holder, holder
-		if !t.busy {
+		now := holds(s.jobs())
+		changed, s.holds = !maps.Equal(now, s.holds), now
+		if t.busy == 0 {
 			owed := job.Owed(s.get(key))
 			fresh = slices.DeleteFunc(slices.Clone(owed), func(e job.Effect) bool { return slices.Contains(t.started, e) })
 			t.started = owed
@@ -52,10 +53,10 @@ func (s *seat) reconcile(key string) {
 func (s *seat) occupy(key string) (release func()) {
 	s.track(key, func(t *tracked) {
 		owed := job.Owed(s.get(key)) // an effect that is done may be owed anew, under the same name
-		t.busy, t.started = true, slices.DeleteFunc(t.started, func(e job.Effect) bool { return !slices.Contains(owed, e) })
+		t.busy, t.started = t.busy+1, slices.DeleteFunc(t.started, func(e job.Effect) bool { return !slices.Contains(owed, e) })
 	})
 	return func() {
-		s.track(key, func(t *tracked) { t.busy = false })
+		s.track(key, func(t *tracked) { t.busy-- })
 		s.reconcile(key)
 	}
 }

@@ -79,13 +79,15 @@ type seat struct {
 
 	mu      sync.Mutex // guards what follows
 	tracked map[string]*tracked
-	holder  string        // of which the seat's loop was told
-	slots   chan struct{} // bounds the stops under way
+	holds   map[string]string // of which the seat's loop was told
+	asking  int               // attempts that have asked for a new job, and are not over
+	slots   chan struct{}     // bounds the stops under way
 }
 
 // tracked is what a tenure knows of a job beyond its record.
 type tracked struct {
-	busy    bool         // the seat's loop is working on it, so no effect starts
+	busy    int          // turns that are working on it; no effect starts meanwhile
+	resumes bool         // one of them resumes it
 	started []job.Effect // those that are owed, and under way or done
 }
 
@@ -181,6 +183,21 @@ func holding(jobs []*job.Record) string {
 	return ""
 }
 
+// Holds implements turn.ConversationRuns.
+func (h *Host) Holds(handle string) map[string]string { return holds(h.Records.Jobs(handle)) }
+
+func holds(jobs []*job.Record) (byConversation map[string]string) {
+	for _, j := range slices.Backward(jobs) { // the first wins, as in holding
+		if j.Kind == events.JobSandbox && job.Holds(*j) {
+			if byConversation == nil {
+				byConversation = map[string]string{}
+			}
+			byConversation[j.Conversation] = j.ID()
+		}
+	}
+	return byConversation
+}
+
 // Decide applies a person's decision to a job of a seat that this node holds at epoch. It returns the position of the
 // new record, or 0 if the decision was made before.
 func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.Decision) (position uint64, err error) {
@@ -202,7 +219,7 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 		if j.To = approval.Decider(c, j); j.Server == "" && j.State == events.JobWaiting { // earlier builds stored none
 			j.Server = approval.ServerOf(c, j)
 		}
-		s.track(key, func(t *tracked) { j, changed, err = job.Decide(j, d, t.busy, utcNow()) })
+		s.track(key, func(t *tracked) { j, changed, err = job.Decide(j, d, t.busy > 0, utcNow()) })
 		if err == nil && (d.DryRun || commands.DryRuns(ctx)) {
 			err = commands.ErrDryRun
 		}

@@ -114,7 +114,13 @@ type joiners struct {
 	Calls  []tool.Past         `json:"calls,omitempty"`
 }
 
-var errJoinedTooLate = errors.New("the job that the turn repeated has just ended")
+var errJoinedTooLate = errors.New("the job that the turn repeated has just ended, or is being resumed")
+
+// resuming reports whether a turn is resuming the job now. Mail of one schedule or sender may run beside that turn.
+func (s *seat) resuming(key string) (is bool) {
+	s.track(key, func(t *tracked) { is = t.resumes })
+	return is
+}
 
 // join makes the turn's mail wait for the job that it repeated.
 func (a *attempt) join(ctx context.Context, e turn.TurnEnd) error {
@@ -129,7 +135,7 @@ func (a *attempt) join(ctx context.Context, e turn.TurnEnd) error {
 		switch {
 		case job.Names(&j, mail.EventIDs[0]):
 			return j, false, nil
-		case j.Kind == "" || !job.Open(j):
+		case j.Kind == "" || !job.Open(j) || a.resuming(key):
 			return j, false, errJoinedTooLate
 		}
 		return job.Join(j, mail, a.turn.Questions, a.turn.Baggage.ReplyTo), true, nil
@@ -189,6 +195,9 @@ func (a *attempt) withdrawTool() tool.Tool {
 		_, err := a.update(ctx, related[i].Key, func(j job.Record) (job.Record, bool, error) {
 			if j.Kind == "" {
 				return j, false, tool.Refuse(nameWithdraw, "job: %s has ended", args.Job)
+			}
+			if a.resuming(j.Key) {
+				return j, false, tool.Refuse(nameWithdraw, "job: it is too late, another turn is working on the result of %s", args.Job)
 			}
 			return job.Withdraw(j, args.Why, a.turn.Baggage.ReplyTo, utcNow())
 		})

@@ -28,6 +28,7 @@ type attempt struct {
 	approved  []tool.Past // the call, if this attempt made it
 	later     joiners     // turns that joined due
 	requested *job.Record
+	reserved  bool     // see reserve
 	joins     bool     // requested is a job that was open already
 	text      string   // its brief, question or arguments
 	releases  []func() // see occupy
@@ -92,11 +93,15 @@ func (a *attempt) restore(ctx context.Context, j job.Record) error {
 // resume claims the job for this attempt, settles its approved call, and tells the turn the outcome.
 func (a *attempt) resume(ctx context.Context, call caller) error {
 	key := a.due.j.Key
-	a.releases = append(a.releases, a.occupy(key))
+	a.track(key, func(t *tracked) { t.resumes = true })
+	a.releases = append(a.releases, func() { a.track(key, func(t *tracked) { t.resumes = false }) }, a.occupy(key))
 	args, unread := Load(ctx, a.Store, a.due.j, a.due.j.Args)
 	unread = cmp.Or(unread, a.restore(ctx, a.due.j), a.restoreJoiners(ctx, a.due.j))
-	var calls bool
+	var calls, joined bool
 	current, err := a.due.change(ctx, func(j job.Record) job.Record {
+		if calls, joined = false, job.JoinedSince(a.due.j, j); joined {
+			return j
+		}
 		if approval.ServerChanged(a.Company(), j) {
 			j = job.Void(j, "the call was not made, because the tool's server has changed since it was requested; call it again for a new approval")
 		}
@@ -105,6 +110,9 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 	})
 	if err == nil && !current {
 		return turn.ErrJobEnded
+	}
+	if err == nil && joined { // the turn would not know of that mail, nor answer who sent it
+		return &turn.WaitError{Why: "another turn has just joined " + a.due.ID(), Harmless: true}
 	}
 	if err = cmp.Or(err, unread); err != nil {
 		return err

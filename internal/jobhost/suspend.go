@@ -80,7 +80,7 @@ func (a *attempt) suspend(ctx context.Context, e turn.TurnEnd) error {
 }
 
 // keepContext stores a continuation for the answer to the turn's question. The question is already sent, but the
-// seat cannot work on the answer before this turn has ended.
+// seat does not work on the answer before this turn has ended (ADR 0038).
 func (a *attempt) keepContext(ctx context.Context, e turn.TurnEnd) error {
 	if a.Shell.Level() < level.Two {
 		return nil

@@ -150,8 +150,8 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 		return nil, tool.Refuse(name, "%s: it is empty", field)
 	case len(text) > job.MaxText:
 		return nil, tool.Refuse(name, "%s: %d bytes, and the limit is %d", field, len(text), job.MaxText)
-	case open >= job.MaxOpen:
-		return nil, tool.Refuse(name, "this seat has %d open jobs, which is the limit: finish with what you know", open)
+	case !a.reserve(open):
+		return nil, tool.Refuse(name, "this seat has %d open jobs, which is the limit: finish with what you know", max(open, job.MaxOpen))
 	}
 	if err := a.Shell.Require(ctx, level.Two, "a job"); refusal.Is(err, refusal.NeedsUpgrade) {
 		return nil, fmt.Errorf("%s refused (%s): %w", name, refusal.NeedsUpgrade, err)
@@ -161,4 +161,21 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 	j.Key = events.RowKey(rand.Text())
 	a.requested, a.text = &j, text
 	return map[string]string{"id": j.ID(), "next": stopNow}, nil
+}
+
+// reserve reports whether the seat has room for another job beside those that are open, and those that other turns
+// are about to create. The attempt keeps that room until it is over.
+func (a *attempt) reserve(open int) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !a.reserved && open+a.asking < job.MaxOpen {
+		a.reserved = true
+		a.asking++
+		a.releases = append(a.releases, func() {
+			a.mu.Lock()
+			defer a.mu.Unlock()
+			a.asking--
+		})
+	}
+	return a.reserved
 }

@@ -1,0 +1,219 @@
+// Package lane decides which conversations of a seat run when (ADR 0072). Each conversation has a lane, with its
+// unsettled mail, and at most one run at a time. The package does no I/O and reads no clock.
+package lane
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// Bounds of a batch: waiting mail of one conversation becomes one turn (ADR 0016).
+const (
+	// MaxBatch is how many messages one turn takes at most.
+	MaxBatch = 32
+	// SinglyAfter is after how many attempts a message runs alone, so that one bad message does not take the others
+	// of its batch along.
+	SinglyAfter = 2
+	// YieldFor bounds how long a message that failed waits behind newer mail once its backoff is over: under a steady
+	// flow it must come, too.
+	YieldFor = time.Minute
+)
+
+// Key names a lane. Mail without a conversation has a lane of its own, named by its position.
+type Key struct {
+	Conversation string
+	Seq          uint64
+}
+
+// KeyOf returns the lane of the inbox mail at seq.
+func KeyOf(conversation string, seq uint64) Key {
+	if conversation != "" {
+		return Key{Conversation: conversation}
+	}
+	return Key{Seq: seq}
+}
+
+// Mail is a message that is not settled.
+type Mail struct {
+	events.OpenMail // as the cursor has it
+
+	Job     string // that it launches or resumes, if it is control mail; else ""
+	ID      string
+	Chain   string
+	Answer  bool            // it may answer a question of this seat
+	Due     time.Time       // when it was read, or is tried again
+	Message *events.Message // nil if it has to be read again
+}
+
+// Unfinished reports whether the last attempt on the message was cut off rather than failed.
+func Unfinished(o events.OpenMail) bool { return o.Running || o.Interrupted }
+
+// Failed reports whether the last attempt on the message failed.
+func Failed(o events.OpenMail) bool { return o.Attempts > 0 && !Unfinished(o) }
+
+// Kind is what a run does.
+type Kind int
+
+// The kinds of runs, in the order in which they start.
+const (
+	Post    Kind = iota // delivers a reply; the conversation waits until then
+	Examine             // looks at mail behind a sandbox, which may answer another job's question
+	Resume              // is a turn in the place that its job holds
+	Turn                // needs a free place
+	kinds
+)
+
+// Run is one piece of work in a lane.
+type Run struct {
+	Key    Key
+	Kind   Kind
+	Holder string  // the job that holds the conversation; "" for none
+	Mail   []*Mail // the first, and those that may join its batch; none for a Post
+}
+
+// Places reports whether the run takes the place of a turn.
+func (k Kind) Places() bool { return k >= Resume }
+
+type lane struct {
+	key     Key
+	mail    []*Mail // ascending
+	holder  string
+	post    time.Time // when a reply is to be delivered; zero for none
+	after   time.Time // nothing runs before: the end of its last turn, or of a backoff
+	run     *Run      // under way
+	waiters []*lane   // that wait for it
+
+	// Its place in a queue.
+	queued bool
+	index  int
+	kind   Kind
+	at     time.Time
+	ticket uint64 // among equal times
+}
+
+// serves reports whether a run of that kind may take the message.
+func (l *lane) serves(kind Kind, m *Mail) bool {
+	switch kind {
+	case Resume:
+		return m.Job == l.holder
+	case Examine:
+		return m.Job == "" && m.Run != l.holder
+	default:
+		return true
+	}
+}
+
+// wants returns what the lane is to do next, and from when. ok is false if it has nothing to do.
+func (l *lane) wants() (kind Kind, at time.Time, ok bool) {
+	if !l.post.IsZero() {
+		return Post, later(l.post, l.after), true
+	}
+	choices := []Kind{Turn}
+	if l.holder != "" {
+		choices = []Kind{Resume, Examine}
+	}
+	for _, kind = range choices {
+		for _, m := range l.mail {
+			if l.serves(kind, m) && (!ok || m.Due.Before(at)) {
+				at, ok = m.Due, true
+			}
+		}
+		if ok {
+			break
+		}
+	}
+	return kind, later(at, l.after), ok
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// first chooses the message that the lane's next run is about. Control mail comes first. Mail that failed comes
+// behind newer mail (D1), for a while.
+func (l *lane) first(now time.Time) *Mail {
+	var control, fresh, failed *Mail
+	for _, m := range l.mail {
+		switch {
+		case m.Due.After(now) || !l.serves(l.kind, m):
+		case m.Job != "":
+			control = cmp.Or(control, m)
+		case !Failed(m.OpenMail):
+			fresh = cmp.Or(fresh, m)
+		case failed == nil || m.Due.Before(failed.Due):
+			failed = m
+		}
+	}
+	if failed != nil && now.Sub(failed.Due) >= YieldFor {
+		return cmp.Or(control, failed)
+	}
+	return cmp.Or(control, fresh, failed)
+}
+
+// next returns the run that the lane is queued for.
+func (l *lane) next(now time.Time) *Run {
+	r := &Run{Key: l.key, Kind: l.kind, Holder: l.holder}
+	if l.kind == Post {
+		return r
+	}
+	first := l.first(now)
+	if r.Mail = []*Mail{first}; l.kind != Turn || first.Job != "" || first.Attempts >= SinglyAfter {
+		return r
+	}
+	for _, m := range l.mail {
+		if len(r.Mail) == MaxBatch {
+			break
+		}
+		// An attempt that never finished runs again as it was, under the same work key (W1).
+		alike := Unfinished(m.OpenMail) == Unfinished(first.OpenMail) && (!Unfinished(m.OpenMail) || m.RanAt == first.RanAt)
+		if m != first && m.Job == "" && !m.Due.After(now) && m.Attempts < SinglyAfter && alike {
+			r.Mail = append(r.Mail, m)
+		}
+	}
+	return r
+}
+
+// mayAsk reports whether the lane has a turn, running or cut off, whose question would begin a conversation.
+func (l *lane) mayAsk() bool {
+	return l.key.Conversation == "" && len(l.mail) > 0 && l.post.IsZero() && (l.run != nil || Unfinished(l.mail[0].OpenMail))
+}
+
+func (l *lane) add(m *Mail) {
+	i := len(l.mail)
+	for i > 0 && l.mail[i-1].Seq > m.Seq {
+		i--
+	}
+	l.mail = slices.Insert(l.mail, i, m)
+}
+
+// queue is a heap of the lanes that want one kind of run, the longest wait first.
+type queue []*lane
+
+func (q queue) Len() int { return len(q) }
+
+func (q queue) Less(i, j int) bool {
+	return cmp.Or(q[i].at.Compare(q[j].at), cmp.Compare(q[i].ticket, q[j].ticket)) < 0
+}
+
+func (q queue) Swap(i, j int) {
+	q[i], q[j] = q[j], q[i]
+	q[i].index, q[j].index = i, j
+}
+
+func (q *queue) Push(x any) {
+	l := x.(*lane)
+	l.queued, l.index, *q = true, len(*q), append(*q, l)
+}
+
+func (q *queue) Pop() any {
+	last := len(*q) - 1
+	l := (*q)[last]
+	(*q)[last], *q, l.queued = nil, (*q)[:last], false
+	return l
+}
