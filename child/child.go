@@ -9,8 +9,6 @@
 package child
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -85,6 +83,8 @@ type Program struct {
 	Wrote func(line string, cut bool) // is told each line of stderr; nil: nothing is
 	Hide  Hide                        // is applied to all that the program writes
 	Skims bool                        // lines of stdout that are too long come as Cut, and end nothing
+	// Expected is Child.Expect from the start, for a program beside which others of its owner begin and end.
+	Expected bool
 	// MaxLine is the longest line of stdout that is read, in bytes and without its newline; 0 is MaxLine.
 	MaxLine int
 	// Stdout and Stderr, if set, get the output unchanged, instead of Lines, Log and Wrote. They must not block.
@@ -298,6 +298,7 @@ func (p Program) Start() (*Child, error) {
 		writing: make(chan struct{}), reading: make(chan struct{}), logging: make(chan struct{}),
 	}
 	c.Lines, c.Gone = c.lines, c.gone
+	c.run.expected.Store(p.Expected)
 	if c.stderr.wrote == nil {
 		c.stderr.wrote = func(string, bool) {}
 	}
@@ -396,93 +397,5 @@ func (c *Child) AwaitStart(ctx context.Context) error {
 		return fmt.Errorf("its keeper did not report within %v", StartLimit)
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	}
-}
-
-// Write hands the program a line. It reports false when ctx ended first. A program that has closed its
-// stdin does not count as an error: its exit will tell. Write may be called from several goroutines, also while
-// the program is being ended.
-func (c *Child) Write(ctx context.Context, line []byte) bool {
-	select {
-	case c.out <- line:
-		return true
-	case <-c.writing:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-// write feeds stdin and closes it in the end. After a failed write it only
-// drains: half a line must not be continued.
-func (c *Child) write() {
-	defer close(c.writing)
-	defer c.pipes.stdin.Close()
-	broken := false
-	for {
-		select {
-		case <-c.hushed:
-			c.unread = broken || abandoned(c.pipes.stdin)
-			return
-		case line := <-c.out:
-			if !broken {
-				_, err := c.pipes.stdin.Write(line)
-				broken = err != nil
-			}
-		}
-	}
-}
-
-// read splits stdout into lines. It goes on when its lines are not wanted any
-// more, so that a program cannot hang in a write while it is being ended.
-func (c *Child) read(raw io.Writer) {
-	defer close(c.reading)
-	if raw == nil {
-		c.split()
-		raw = io.Discard
-	}
-	close(c.lines)
-	_, _ = io.Copy(raw, c.pipes.stdout)
-}
-
-func (c *Child) split() {
-	in := bufio.NewReaderSize(c.pipes.stdout, 8<<10)
-	for {
-		line, err := readLine(in, c.longest, c.skims)
-		if err != nil && line == nil {
-			return
-		}
-		if len(line) > c.longest {
-			if !c.skims {
-				c.tooLong = true
-				return
-			}
-			line = []byte(Cut)
-		}
-		select {
-		case c.lines <- []byte(c.hide.Replace(string(line))):
-		case <-c.quit:
-			return
-		}
-	}
-}
-
-// readLine reads a line, without its end. Of one that is too long it returns the beginning, and reads the
-// rest only if the next line matters. At the end of the stream, the line is nil if there is none.
-func readLine(in *bufio.Reader, longest int, next bool) ([]byte, error) {
-	var line []byte
-	for {
-		chunk, err := in.ReadSlice('\n')
-		if len(line) <= longest+len("\r\n") {
-			line = append(line, chunk...)
-		} else if !next {
-			return line, nil
-		}
-		if !errors.Is(err, bufio.ErrBufferFull) {
-			if err == nil {
-				line = bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r"))
-			}
-			return line, err
-		}
 	}
 }

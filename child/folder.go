@@ -25,6 +25,19 @@ type Folder struct {
 	Home bool
 	// Group: of another user's programs, only those that also have the same group reach the folders. See User.Apart.
 	Group bool
+	// Slot tells apart programs that run at once. Each slot has its own folders for work and temporary files; all have
+	// one HOME, where logins are kept.
+	Slot int
+	// OneWork: all slots work in the folder of slot 0.
+	OneWork bool
+}
+
+// inSlot returns the name of the slot's folder: work, work-2, work-3 and so on.
+func (f Folder) inSlot(name string) string {
+	if f.Slot == 0 || f.OneWork && name == "work" {
+		return name
+	}
+	return name + "-" + strconv.Itoa(f.Slot+1)
 }
 
 // userFolder and a number name the folder of another user's programs.
@@ -46,7 +59,7 @@ func (f Folder) Open(user *User) (Home, error) {
 	if user != nil {
 		root = filepath.Join(root, userFolder+strconv.FormatUint(uint64(user.UID), 10))
 	}
-	h := Home{Work: filepath.Join(root, "work"), Tmp: filepath.Join(root, cmp.Or(f.Tmp, "tmp")), user: user}
+	h := Home{Work: filepath.Join(root, f.inSlot("work")), Tmp: filepath.Join(root, cmp.Or(f.Tmp, f.inSlot("tmp"))), user: user}
 	h.Env = []string{"TMPDIR=" + h.Tmp}
 	if f.Tmp == "" {
 		Remove(h.Tmp) // what the turns before left

@@ -11,11 +11,13 @@ import (
 
 // keptIfAsked returns the runner of an exec role, which keeps its program if the role has keep_alive.
 func (n *Node) keptIfAsked(role company.Role, program turn.Exec) turn.Runner {
+	program = n.inSlots(role, program)
 	if role.Runner.Exec.KeepAlive == 0 {
 		return program
 	}
 	return turn.KeptExec{
 		Exec: program, KeepAlive: role.Runner.Exec.KeepAlive, Acts: role.Runner.Acts, Programs: n.inboxes.Programs,
+		Multiplex: role.Runner.Exec.Multiplex,
 		Current: perRevision(n, func(c company.Company) bool {
 			now, _ := c.Role(role.Handle)
 			return reflect.DeepEqual(now, role)
@@ -24,4 +26,10 @@ func (n *Node) keptIfAsked(role company.Role, program turn.Exec) turn.Runner {
 			return n.memories.ScopeName(tool.Run{ID: rand.Text(), Seat: req.Seat, WorkKey: req.WorkKey, Baggage: req.Baggage})
 		},
 	}
+}
+
+// inSlots gives each running turn of the role folders of its own.
+func (n *Node) inSlots(role company.Role, program turn.Exec) turn.Exec {
+	program.Concurrency, program.Slots = role.MaxTurns(), n.inboxes.Programs
+	return program
 }

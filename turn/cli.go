@@ -175,7 +175,10 @@ func (c CLI) Run(ctx context.Context, req Request, calls Calls) (reply Reply, er
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	c.owned, c.skims = true, true
-	if c.Exec, err = c.settled(ctx); err != nil {
+	var release func()
+	c.Exec, release, err = c.settled(ctx, req.Seat)
+	defer release()
+	if err != nil {
 		return Reply{}, err
 	}
 	usage := &agentUsage{kind: c.Kind, attempt: meter.From(ctx), seen: map[string]bool{}}

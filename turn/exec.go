@@ -8,6 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,6 +56,10 @@ type Exec struct {
 	Limits child.Limits
 	// Hidden is what the program does not see, see child.Confinement; nil: it is not confined.
 	Hidden []string
+	// Concurrency is how many turns the seat runs at once; 0 means 1. Above 1, a program without Dir works in Folder.
+	Concurrency int
+	// Slots gives each running program of a seat its own folders in Folder; nil: all get the same.
+	Slots *Programs
 
 	env      Env                      // set by Run
 	token    func(text string) string // removes the token of the run; nil: it has none
@@ -88,15 +95,36 @@ func (e Exec) Check(ctx context.Context) error {
 	return nil
 }
 
-// settled returns a copy of e with its environment read, and its folders made.
-func (e Exec) settled(ctx context.Context) (_ Exec, err error) {
+// settled returns a copy of e with its environment read, and its folders made. Call release once the program has
+// ended, also after an error.
+func (e Exec) settled(ctx context.Context, seat string) (_ Exec, release func(), err error) {
+	release = func() {}
 	if e, err = e.withEnv(ctx); err != nil {
-		return e, err
+		return e, release, err
 	}
 	if parent := tracing.TraceParent(ctx); parent != "" {
 		e.env.Vars = append([]string{"TRACEPARENT=" + parent}, e.env.Vars...)
 	}
-	return e.withFolders()
+	if e.Slots != nil {
+		_, at := e.Slots.obtain(seat, programKey{}, e.Concurrency)
+		e.Folder.Slot, release = at.index, at.release
+		if err := e.noLeftovers(ctx, seat); err != nil {
+			return e, release, err
+		}
+	}
+	e, err = e.withFolders()
+	return e, release, err
+}
+
+// noLeftovers keeps a program from starting beside what an ended one has left (H6). Running ones do not count.
+func (e Exec) noLeftovers(ctx context.Context, seat string) error {
+	if e.Mark.Started == nil {
+		return nil
+	}
+	if err := e.Mark.Started.Ended(ctx, seat); err != nil {
+		return errors.Join(&WaitError{Why: "the seat's last program has not ended", Harmless: true}, err)
+	}
+	return nil
 }
 
 func (e Exec) withEnv(ctx context.Context) (_ Exec, err error) {
@@ -110,7 +138,10 @@ func (e Exec) withEnv(ctx context.Context) (_ Exec, err error) {
 
 func (e Exec) withFolders() (_ Exec, err error) {
 	if !e.owned && e.env.User == nil && e.Hidden == nil {
-		return e, nil
+		if e.Concurrency <= 1 || e.Dir != "" || e.Folder.OneWork || e.Folder.Path == "" {
+			return e, nil
+		}
+		e.Program = withAbsolutePaths(e.Program)
 	}
 	e.Folder.Home = e.Hidden != nil
 	if e.home, err = e.Folder.Open(e.env.User); err != nil {
@@ -122,6 +153,22 @@ func (e Exec) withFolders() (_ Exec, err error) {
 	}
 	e.env.Vars = append(e.home.Env, e.env.Vars...)
 	return e, nil
+}
+
+// withAbsolutePaths makes the arguments that name files in the node's working directory absolute, so that
+// [python3, agent.py] still runs when a higher concurrency gives it another one.
+func withAbsolutePaths(program []string) []string {
+	program = slices.Clone(program)
+	for i := 1; i < len(program); i++ {
+		info, err := os.Stat(program[i])
+		if err != nil || filepath.IsAbs(program[i]) || info.IsDir() && !strings.ContainsAny(program[i], "./") { // such as npm run build
+			continue
+		}
+		if path, err := filepath.Abs(program[i]); err == nil {
+			program[i] = path
+		}
+	}
+	return program
 }
 
 // verdict is how a conversation ended, before it is known how the program did.
@@ -158,7 +205,7 @@ func (e Exec) startWith(req Request, stderr func(line string, cut bool)) (*child
 		log = log.With(keySeat, req.Seat, keyEpoch, req.Epoch)
 	}
 	c, err := child.Program{
-		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Confined: e.confined, Hide: child.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims,
+		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Confined: e.confined, Hide: child.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims, Expected: true,
 	}.Start()
 	if err != nil {
 		return nil, &StartError{e.String(), err}
@@ -178,7 +225,8 @@ func (e Exec) Run(ctx context.Context, req Request, calls Calls) (reply Reply, e
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, errTimeout)
 	defer cancel()
-	e, err = e.settled(ctx)
+	e, release, err := e.settled(ctx, req.Seat)
+	defer release()
 	if err != nil {
 		return Reply{}, err
 	}
@@ -299,7 +347,7 @@ func (t *talk) line(ctx context.Context, text []byte) (v verdict, over bool) {
 		if errors.Is(err, ErrFenced) {
 			return verdict{farewell: farewellFenced, err: func(Trace) error { return err }}, true
 		}
-		if ctx.Err() != nil || !t.child.Write(ctx, encodeResult(l.ID, value, err)) {
+		if ctx.Err() != nil || !t.child.Write(ctx, encodeResult("", l.ID, value, err)) {
 			return t.stopped(ctx), true
 		}
 		return verdict{}, false
@@ -321,10 +369,14 @@ func (t *talk) stopped(ctx context.Context) verdict {
 	}}
 }
 
+const closedStdout = "it closed its stdout without a done or failed line and went on running"
+
+var lineTooLong = fmt.Sprintf("the line is longer than %d bytes", MaxLine)
+
 // fellSilent is the verdict when stdout ended without an answer.
 func (t *talk) fellSilent() verdict {
 	if t.child.TooLong() {
-		return t.broke(t.lines+1, fmt.Sprintf("the line is longer than %d bytes", MaxLine), nil)
+		return t.broke(t.lines+1, lineTooLong, nil)
 	}
 	if t.running && t.lines == 0 { // only once it has exited is it certain whether it read the turn
 		select {
@@ -337,16 +389,20 @@ func (t *talk) fellSilent() verdict {
 		if s.Own || s.Lost {
 			return exited(s)
 		}
-		return t.broke(0, "it closed its stdout without a done or failed line and went on running", nil)
+		return t.broke(0, closedStdout, nil)
 	}
 	return v
 }
 
 func (t *talk) broke(line int, what string, text []byte) verdict {
-	excerpt := clip(string(bytes.ToValidUTF8(text[:min(len(text), maxExcerpt)], []byte("�"))), maxExcerpt)
+	excerpt := excerptOf(text)
 	return verdict{farewell: farewellTerminate, err: func(t Trace) error {
 		return &ProtocolError{Line: line, What: what, Excerpt: excerpt, Trace: t}
 	}}
+}
+
+func excerptOf(line []byte) string {
+	return clip(string(bytes.ToValidUTF8(line[:min(len(line), maxExcerpt)], []byte("�"))), maxExcerpt)
 }
 
 func exited(s child.ExitStatus) verdict {

@@ -13,9 +13,14 @@ import (
 type Trace struct {
 	Program string   // as configured
 	Stderr  []string // its last lines, shortened; those of stdout too, if they are its answer
+
+	shared bool // it runs other turns too, and goes on
 }
 
 func (t Trace) String() string {
+	if t.shared {
+		return "; `tenure seat logs` has its stderr, which its turns share"
+	}
 	if len(t.Stderr) == 0 {
 		return "; it wrote nothing to stderr"
 	}

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 )
 
 // KeptExec is an Exec whose program stays after a done line, and reads the seat's next turn. Unlike other runners it
-// leaves processes behind, which Programs ends. A seat must run one turn at a time.
+// leaves processes behind, which Programs ends. Turns that run at once get a program each, unless Multiplex is set.
 type KeptExec struct {
 	Exec
 	KeepAlive time.Duration // how long the program may be idle
@@ -26,18 +27,29 @@ type KeptExec struct {
 	Recheck time.Duration
 	// Current reports whether the seat's role is still the one that this runner was made for.
 	Current func() bool
-	// Scope names the part of the seat's memory that a turn uses. A program only ever sees one.
+	// Scope names the part of the seat's memory that a turn uses. A program only ever sees one, unless it is
+	// multiplexed.
 	Scope func(Request) string
+	// Multiplex gives all turns of the seat to one program, which tells them apart by their run.
+	Multiplex bool
+	// CancelGrace is how long a multiplexed program may take to end a turn that was cancelled; 0 means two seconds.
+	CancelGrace time.Duration
 }
 
 // programKey is what must stay the same for a program to get another turn, beside its role.
 type programKey struct {
 	epoch      uint64
 	scope, env string
+	shared     bool
 }
 
-// Longest is how long Run may take, which may have to end an earlier program too.
-func (k KeptExec) Longest() time.Duration { return k.Exec.Longest() + abandonFor }
+// Longest is how long Run may take, which may have to end an earlier program or wait for a place too.
+func (k KeptExec) Longest() time.Duration {
+	if k.Multiplex {
+		return k.Exec.Longest() + abandonFor + placeFor
+	}
+	return k.Exec.Longest() + abandonFor
+}
 
 // Run implements Runner.
 func (k KeptExec) Run(ctx context.Context, req Request, calls Calls) (reply Reply, err error) {
@@ -48,7 +60,10 @@ func (k KeptExec) Run(ctx context.Context, req Request, calls Calls) (reply Repl
 	if err != nil {
 		return Reply{}, err
 	}
-	for { // twice at most: a new program misses no turn
+	if k.Multiplex {
+		return k.multiplex(ctx, req, first, calls)
+	}
+	for { // each miss ends a program, and a new one misses no turn
 		p, err := k.program(ctx, req)
 		if err != nil {
 			return Reply{}, err
@@ -59,32 +74,62 @@ func (k KeptExec) Run(ctx context.Context, req Request, calls Calls) (reply Repl
 	}
 }
 
-// program returns the seat's idle program if it fits the turn, and otherwise replaces it.
+// program returns an idle program of the seat that fits the turn, or a new one.
 func (k KeptExec) program(ctx context.Context, req Request) (*keptProgram, error) {
+	e, err := k.currentEnv(ctx, req.Seat)
+	if err != nil {
+		return nil, err
+	}
+	key := programKey{epoch: req.Epoch, scope: k.Scope(req), env: e.env.fingerprint()}
+	p, at := k.Programs.obtain(req.Seat, key, k.Concurrency)
+	if p != nil {
+		return p, nil
+	}
+	if p, err = k.launch(ctx, e, req, key, at); err == nil {
+		k.Programs.add(p)
+	}
+	return p, err
+}
+
+// currentEnv returns the runner's Exec with its environment as it is now.
+func (k KeptExec) currentEnv(ctx context.Context, seat string) (Exec, error) {
 	reading, cancel := context.WithTimeout(ctx, child.StartLimit)
 	defer cancel()
 	e, err := k.withEnv(reading)
-	if err != nil { // its secrets may have been revoked
-		k.Programs.stop(req.Seat, err)
+	if err != nil && ctx.Err() == nil { // its secrets may have been revoked
+		k.Programs.stop(seat, err)
+	}
+	return e, err
+}
+
+// launch starts a program in a slot, or releases the slot.
+func (k KeptExec) launch(ctx context.Context, e Exec, req Request, key programKey, at slot) (_ *keptProgram, err error) {
+	defer func() {
+		if err != nil {
+			at.release()
+		}
+	}()
+	if err := e.noLeftovers(ctx, req.Seat); err != nil {
 		return nil, err
 	}
-	key := programKey{req.Epoch, k.Scope(req), e.env.fingerprint()}
-	if p := k.Programs.of(req.Seat); p != nil && p.take(key) {
-		return p, nil
-	}
-	if started := k.Mark.Started; started != nil {
-		if err := started.Ended(ctx, req.Seat); err != nil { // no turn starts beside what the old program left (H6)
-			return nil, errors.Join(&WaitError{Why: "the seat's last program has not ended", Harmless: true}, err)
-		}
-	}
+	e.Folder.Slot, e.Folder.OneWork = at.index, k.Multiplex
 	if e, err = e.withFolders(); err != nil {
 		return nil, err
 	}
-	p, err := k.Programs.start(ctx, e, req, key, k.Current)
-	if err == nil && e.env.Hide != nil {
+	p := &keptProgram{
+		slot: at, key: key, current: k.Current, taken: make(chan struct{}), done: make(chan struct{}),
+		log: cmp.Or(e.Log, slog.New(slog.DiscardHandler)).With(keySeat, req.Seat, keyEpoch, req.Epoch),
+	}
+	p.request.Store(&req)
+	if p.child, err = e.startWith(req, func(line string, cut bool) { e.wrote(*p.request.Load())(line, cut) }); err != nil {
+		return nil, err
+	}
+	p.stopped, p.stop = context.WithCancelCause(context.WithoutCancel(ctx))
+	p.retired, p.retire = context.WithCancel(p.stopped)
+	if e.env.Hide != nil {
 		p.watcher.Go(func() { k.watchSecrets(p) }) //nolint:contextcheck // it lasts as long as the program
 	}
-	return p, err
+	return p, nil
 }
 
 func (e Env) fingerprint() string {
@@ -94,7 +139,7 @@ func (e Env) fingerprint() string {
 // watchSecrets retires an idle program once its secrets have changed or cannot be read: its next turn may be a day away.
 func (k KeptExec) watchSecrets(p *keptProgram) {
 	for pause(p.retired, cmp.Or(k.Recheck, time.Minute)) {
-		if p.busy.Load() {
+		if _, idle := p.idleFor(); !idle {
 			continue
 		}
 		reading, cancel := context.WithTimeout(p.retired, child.StartLimit)
@@ -116,6 +161,7 @@ func (k KeptExec) converse(ctx context.Context, p *keptProgram, req Request, fir
 	defer func() { // also when calls panics
 		if !kept {
 			_ = p.end(ctx, farewellTerminate)
+			p.leave()
 		}
 	}()
 	p.request.Store(&req)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -13,30 +12,52 @@ import (
 	"github.com/seat-tenure/tenure/child"
 )
 
-// defaultMaxIdle is how many programs a node keeps between turns.
+// defaultMaxIdle is for how many idle seats a node keeps programs.
 const defaultMaxIdle = 100
 
-// Programs has the programs that a node keeps, one for each seat at most. The zero value is ready to use.
+// Programs has the programs that a node keeps, and the slots of all that run. The zero value is ready to use.
 type Programs struct {
-	MaxIdle int // beyond it, the longest idle program is ended; 0 means 100
+	// MaxIdle bounds the seats that have programs and use none. Beyond it, the programs of the longest idle seat are
+	// ended; 0 means 100.
+	MaxIdle int
 
-	mu     sync.Mutex
-	bySeat map[string]*keptProgram
-	idle   []*keptProgram // longest idle first
+	mu     sync.Mutex // guards what follows, each seatPrograms, and the users of each program
+	bySeat map[string]*seatPrograms
+	idle   []*seatPrograms // longest idle first
+	places places
 }
 
-// keptProgram belongs to a turn, or between turns to the goroutine of wait. Only its owner talks to it or ends it.
+// seatPrograms are the programs of one seat.
+type seatPrograms struct {
+	handle   string
+	slots    []bool // which are taken
+	running  int    // how many are
+	reserved int    // turns that Limit has admitted
+	kept     []*keptProgram
+	busy     int // kept programs that have users
+
+	// Of a multiplexed seat.
+	shared   *keptProgram   // gets the next turn; nil for none
+	starting chan struct{}  // is closed when the turn that starts shared is done with that; nil if none does
+	private  int            // slots of programs that run a single turn
+	deaths   map[string]int // by mail id: how often a program ended under it
+}
+
+// keptProgram belongs to a turn, or between turns to the goroutine of wait. Only its owner talks to it or ends it. One that
+// is multiplexed belongs to the goroutine of sharedProgram.serve.
 type keptProgram struct {
-	programs *Programs
-	seat     string
-	key      programKey
-	current  func() bool
-	child    *child.Child
-	log      *slog.Logger
-	request  atomic.Pointer[Request] // of its latest turn
-	turns    int                     // that it has done
-	busy     atomic.Bool             // a turn owns it
-	watcher  sync.WaitGroup          // of watchSecrets
+	slot
+	key     programKey
+	current func() bool
+	child   *child.Child
+	log     *slog.Logger
+	request atomic.Pointer[Request] // of its latest turn
+	turns   int                     // that it has done
+	watcher sync.WaitGroup          // of watchSecrets
+	shared  *sharedProgram          // nil unless it is multiplexed
+
+	users     int // turns that use it, or wait for its slot
+	idleSince time.Time
 
 	// Once it is idle, retire ends it politely, and stop at once. Stopping implies retiring.
 	retired, stopped context.Context
@@ -47,73 +68,184 @@ type keptProgram struct {
 	done  chan struct{} // closed when it has been ended
 }
 
-// start starts a program, which the caller then owns.
-func (ps *Programs) start(ctx context.Context, e Exec, req Request, key programKey, current func() bool) (_ *keptProgram, err error) {
-	p := &keptProgram{
-		programs: ps, seat: req.Seat, key: key, current: current, taken: make(chan struct{}), done: make(chan struct{}),
-		log: cmp.Or(e.Log, slog.New(slog.DiscardHandler)).With(keySeat, req.Seat, keyEpoch, req.Epoch),
+// seatOf returns a seat's entry, known or new. The caller holds mu.
+func (ps *Programs) seatOf(handle string) *seatPrograms {
+	s := ps.bySeat[handle]
+	if s == nil {
+		if ps.bySeat == nil {
+			ps.bySeat = map[string]*seatPrograms{}
+		}
+		s = &seatPrograms{handle: handle}
+		ps.bySeat[handle] = s
 	}
-	p.request.Store(&req)
-	p.busy.Store(true)
-	if p.child, err = e.startWith(req, func(line string, cut bool) { e.wrote(*p.request.Load())(line, cut) }); err != nil {
-		return nil, err
-	}
-	p.child.Expect()
-	p.stopped, p.stop = context.WithCancelCause(context.WithoutCancel(ctx))
-	p.retired, p.retire = context.WithCancel(p.stopped)
-	ps.mu.Lock()
-	defer ps.mu.Unlock()
-	if ps.bySeat == nil {
-		ps.bySeat = map[string]*keptProgram{}
-	}
-	ps.bySeat[p.seat] = p
-	return p, nil
+	return s
 }
 
-func (ps *Programs) of(seat string) *keptProgram {
-	ps.mu.Lock()
-	defer ps.mu.Unlock()
-	return ps.bySeat[seat]
+// prune forgets a seat that has nothing. The caller holds mu.
+func (ps *Programs) prune(s *seatPrograms) {
+	if s.running+s.reserved+s.busy+len(s.deaths) == 0 && s.starting == nil {
+		delete(ps.bySeat, s.handle)
+	}
 }
 
-func (ps *Programs) all() []*keptProgram {
-	ps.mu.Lock()
-	defer ps.mu.Unlock()
-	return slices.Collect(maps.Values(ps.bySeat))
+// obtain returns an idle program that has the key, which the caller then owns, or else a slot for a new one. It ends an
+// idle program if the seat may have no more.
+func (ps *Programs) obtain(seat string, key programKey, concurrency int) (*keptProgram, slot) {
+	for {
+		p, at := ps.claim(seat, key, concurrency)
+		if p == nil || p.take(key) {
+			return p, at
+		}
+		p.leave()
+	}
 }
 
-// setIdle keeps the list of idle programs in order and within its bound.
-func (ps *Programs) setIdle(p *keptProgram, idle bool) {
+// claim sets aside an idle program for the caller to use or replace, or takes a slot.
+func (ps *Programs) claim(seat string, key programKey, concurrency int) (*keptProgram, slot) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
-	if !idle {
-		ps.idle = slices.DeleteFunc(ps.idle, func(other *keptProgram) bool { return other == p })
-	} else if ps.idle = append(ps.idle, p); len(ps.idle) > cmp.Or(ps.MaxIdle, defaultMaxIdle) {
-		ps.idle[0].retire()
+	s := ps.seatOf(seat)
+	p, spare := s.idleWith(key)
+	if grows := s.running < s.reserved || s.running < concurrency && ps.places.spare(); p == nil && !grows {
+		p = spare
+	}
+	if p == nil {
+		return nil, ps.takeSlot(s, false)
+	}
+	p.use()
+	return p, slot{}
+}
+
+// idleWith returns the idle program with the key that worked last, so that those which the seat does not need expire.
+// spare is the idle program that would be missed least. Either may be nil.
+func (s *seatPrograms) idleWith(key programKey) (match, spare *keptProgram) {
+	for _, p := range s.kept {
+		if p.key.epoch != key.epoch || p.key.env != key.env {
+			p.retire()
+		}
+		switch retired := p.retired.Err() != nil; {
+		case p.users > 0:
+		case p.key == key && !retired:
+			if match == nil || p.idleSince.After(match.idleSince) {
+				match = p
+			}
+		case spare == nil || spare.retired.Err() == nil && (retired || p.idleSince.Before(spare.idleSince)):
+			spare = p
+		}
+	}
+	return match, spare
+}
+
+// add takes in a new program, with the caller as its user.
+func (ps *Programs) add(p *keptProgram) {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	p.seat.kept = append(p.seat.kept, p)
+	p.use()
+}
+
+// use adds a user. The caller holds Programs.mu.
+func (p *keptProgram) use() {
+	if p.users++; p.users > 1 {
+		return
+	}
+	if p.seat.busy++; p.seat.busy == 1 {
+		p.programs.notIdle(p.seat)
+	}
+}
+
+// leave takes away a user, and keeps the idle seats within their bound.
+func (p *keptProgram) leave() {
+	ps, s := p.programs, p.seat
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	if p.users--; p.users > 0 {
+		return
+	}
+	if p.idleSince = time.Now(); p.shared != nil && p.retired.Err() != nil {
+		poke(p.shared.unused)
+	}
+	if s.busy--; s.busy == 0 && s.keeps() {
+		ps.idle = append(ps.idle, s)
+	}
+	if len(ps.idle) > cmp.Or(ps.MaxIdle, defaultMaxIdle) {
+		for _, old := range ps.idle[0].kept {
+			old.retire()
+		}
 		ps.idle = slices.Delete(ps.idle, 0, 1)
 	}
+	ps.prune(s)
 }
 
-// stop has the seat's program ended as soon as no turn owns it. It does not block.
+// keeps reports whether the seat has a program that may get another turn.
+func (s *seatPrograms) keeps() bool {
+	return slices.ContainsFunc(s.kept, func(p *keptProgram) bool { return p.retired.Err() == nil })
+}
+
+func (ps *Programs) notIdle(s *seatPrograms) {
+	ps.idle = slices.DeleteFunc(ps.idle, func(other *seatPrograms) bool { return other == s })
+}
+
+// idleFor returns for how long the program has had no user.
+func (p *keptProgram) idleFor() (_ time.Duration, idle bool) {
+	p.programs.mu.Lock()
+	defer p.programs.mu.Unlock()
+	if p.users > 0 {
+		return 0, false
+	}
+	return time.Since(p.idleSince), true
+}
+
+// unused returns the seat's programs that have no user.
+func (ps *Programs) unused(seat string) (found []*keptProgram) {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	if s := ps.bySeat[seat]; s != nil {
+		for _, p := range s.kept {
+			if p.users == 0 {
+				found = append(found, p)
+			}
+		}
+	}
+	return found
+}
+
+func (ps *Programs) all() (found []*keptProgram) {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	for _, s := range ps.bySeat {
+		found = append(found, s.kept...)
+	}
+	return found
+}
+
+// stop has each program of the seat ended as soon as no turn uses it. It does not block.
 func (ps *Programs) stop(seat string, cause error) {
-	if p := ps.of(seat); p != nil {
-		p.stop(cause)
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	if s := ps.bySeat[seat]; s != nil {
+		for _, p := range s.kept {
+			p.stop(cause)
+		}
+		s.deaths = nil
+		ps.prune(s)
 	}
 }
 
-// settle waits for the end of the seat's idle program if that will get no more turns. Afterwards child.Started tells
-// whether it left something. It reports false if ctx ended first.
+// settle waits for the end of the seat's idle programs that will get no more turns. Afterwards child.Started tells
+// whether they left something. It reports false if ctx ended first.
 func (ps *Programs) settle(ctx context.Context, seat string) bool {
-	p := ps.of(seat)
-	if p == nil || p.busy.Load() || !p.retireIfOutdated() {
-		return true
+	for _, p := range slices.DeleteFunc(ps.unused(seat), func(p *keptProgram) bool { return !p.retireIfOutdated() }) {
+		if _, idle := p.idleFor(); !idle { // a turn took it before it was retired
+			continue
+		}
+		select {
+		case <-p.done:
+		case <-ctx.Done():
+			return false
+		}
 	}
-	select {
-	case <-p.done:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return true
 }
 
 // Close ends all idle programs and waits for them. The others end with their turns.
@@ -123,7 +255,7 @@ func (ps *Programs) Close(ctx context.Context) {
 		p.stop(errDetached)
 	}
 	for _, p := range all {
-		ps.settle(ctx, p.seat)
+		ps.settle(ctx, p.seat.handle)
 	}
 }
 
@@ -149,10 +281,11 @@ func (p *keptProgram) take(key programKey) bool {
 		p.retire()
 		taken = nil
 	}
+	if p.shared != nil { // it would wait for this user to leave
+		poke(p.shared.abort)
+	}
 	select {
 	case taken <- struct{}{}:
-		p.busy.Store(true)
-		p.programs.setIdle(p, false)
 		return true
 	case <-p.done: // ending a program is bounded
 		return false
@@ -162,8 +295,7 @@ func (p *keptProgram) take(key programKey) bool {
 // keep gives up the ownership of a program that has done its turn.
 func (p *keptProgram) keep(keepAlive time.Duration) {
 	p.turns++
-	p.busy.Store(false)
-	p.programs.setIdle(p, true)
+	p.leave()
 	go p.wait(keepAlive)
 }
 
@@ -178,8 +310,7 @@ func (p *keptProgram) wait(keepAlive time.Duration) {
 	case line, ok := <-p.child.Lines:
 		if ok || p.child.TooLong() {
 			how = farewellTerminate
-			p.log.Warn("runner_output_between_turns", "line", clip(string(line), maxExcerpt),
-				"do", "have the program write nothing to stdout between a done line and its next turn")
+			p.warnOfOutput(line, "have the program write nothing to stdout between a done line and its next turn")
 		}
 	case <-p.child.Gone:
 	case <-timeout.C:
@@ -193,15 +324,27 @@ func (p *keptProgram) wait(keepAlive time.Duration) {
 	}
 }
 
+func (p *keptProgram) warnOfOutput(line []byte, do string) {
+	p.log.Warn("runner_output_between_turns", "line", excerptOf(line), "do", do)
+}
+
 // end ends the program and all that it started. Its owner calls it once.
 func (p *keptProgram) end(ctx context.Context, how child.Farewell) error {
 	defer close(p.done)
+	ps, s := p.programs, p.seat
 	p.retire()
-	p.programs.setIdle(p, false)
+	ps.mu.Lock()
+	if !s.keeps() {
+		ps.notIdle(s)
+	}
+	ps.mu.Unlock()
 	err := endProgram(ctx, p.child, how)
 	p.watcher.Wait()
-	p.programs.mu.Lock()
-	defer p.programs.mu.Unlock()
-	delete(p.programs.bySeat, p.seat)
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	if s.kept = slices.DeleteFunc(s.kept, func(other *keptProgram) bool { return other == p }); s.shared == p {
+		s.shared = nil
+	}
+	p.free()
 	return err
 }

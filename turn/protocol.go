@@ -52,6 +52,11 @@ func DecodeLine(line []byte) (Line, error) {
 	if err := json.Unmarshal(line, &l); err != nil {
 		return Line{}, fmt.Errorf("not a JSON object: %w", err)
 	}
+	return l.checked()
+}
+
+// checked returns what counts of a line of its type.
+func (l Line) checked() (Line, error) {
 	switch l.Type {
 	case LineCall:
 		return decodeCall(l)
@@ -147,15 +152,16 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 }
 
 // encodeResult answers a call. A value that is not JSON, or that would make the
-// line too long, becomes an error the program can read: the call was done.
-func encodeResult(id string, value json.RawMessage, callErr error) []byte {
+// line too long, becomes an error the program can read: the call was done. run is "" unless the program is multiplexed.
+func encodeResult(run, id string, value json.RawMessage, callErr error) []byte {
 	if callErr == nil {
 		line, err := json.Marshal(struct {
 			Type  string          `json:"type"`
+			Run   string          `json:"run,omitempty"`
 			ID    string          `json:"id"`
 			OK    bool            `json:"ok"`
 			Value json.RawMessage `json:"value"`
-		}{"result", id, true, value})
+		}{"result", run, id, true, value})
 		if err == nil && len(line) <= MaxLine {
 			return append(line, '\n')
 		}
@@ -165,18 +171,22 @@ func encodeResult(id string, value json.RawMessage, callErr error) []byte {
 	}
 	line, err := json.Marshal(struct {
 		Type  string `json:"type"`
+		Run   string `json:"run,omitempty"`
 		ID    string `json:"id"`
 		OK    bool   `json:"ok"`
 		Error string `json:"error"`
-	}{"result", id, false, clip(callErr.Error(), maxWhy)})
+	}{"result", run, id, false, clip(callErr.Error(), maxWhy)})
 	if err != nil {
-		panic(fmt.Sprintf("turn: two strings and a bool do not encode: %v", err))
+		panic(fmt.Sprintf("turn: strings and a bool do not encode: %v", err))
 	}
 	return append(line, '\n')
 }
 
 // fencedLine is the last line a program reads when its seat moved.
 var fencedLine = []byte(`{"type":"fenced"}` + "\n")
+
+// cancelLine tells a multiplexed program to end one turn. A run's name needs no escapes.
+func cancelLine(run string) []byte { return []byte(`{"type":"cancel","run":"` + run + "\"}\n") }
 
 // clip shortens s to at most limit bytes, at a rune boundary.
 func clip(s string, limit int) string {

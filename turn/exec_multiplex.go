@@ -1,0 +1,152 @@
+package turn
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// defaultCancelGrace is how long a multiplexed program may take to end a turn: as long as others have before SIGKILL.
+const defaultCancelGrace = 2 * time.Second
+
+// sharedTurn is one turn in a multiplexed program. It makes its calls on the goroutine of Run, as other turns do.
+type sharedTurn struct {
+	p     *keptProgram
+	req   Request
+	route *route
+	calls charging
+	trace Trace
+
+	open    bool   // the program has the turn, and has not written its last line
+	heard   bool   // it has written a line for it
+	died    bool   // it ended under the turn
+	pending []byte // a result that the program waits for
+}
+
+// multiplex has the seat's program do a turn beside its others. When it returns, the program has written the turn's last
+// line, or has ended.
+func (k KeptExec) multiplex(ctx context.Context, req Request, first []byte, calls Calls) (reply Reply, err error) {
+	p, route, err := k.sharedFor(ctx, req)
+	if err != nil {
+		return Reply{}, err
+	}
+	t := &sharedTurn{p: p, req: req, route: route, calls: charging{Calls: calls}, trace: Trace{Program: k.String(), shared: true}}
+	defer func() { // also when calls panics
+		if t.open {
+			t.cancel(ctx, cmp.Or(k.CancelGrace, defaultCancelGrace))
+		}
+		p.shared.close(req.run)
+		if t.died || reply.JSON != nil {
+			p.countDeath(req, t.died)
+		}
+		if p.leave(); t.died || p.private {
+			<-p.shared.over
+			err = errors.Join(err, p.shared.alive)
+		}
+	}()
+	running, cancel := context.WithTimeoutCause(ctx, k.limit(), errTimeout)
+	defer cancel()
+	if reply, err = t.run(running, first); errors.Is(err, errTimeout) {
+		err = &TimeoutError{After: k.limit(), Trace: t.trace}
+	}
+	if err != nil {
+		err = t.calls.blame(err)
+	}
+	return reply, err
+}
+
+// run hands over the turn and makes its calls, until its last line or until it has to be cancelled.
+func (t *sharedTurn) run(ctx context.Context, first []byte) (Reply, error) {
+	t.open = ctx.Err() == nil && t.p.child.Write(ctx, first)
+	for ctx.Err() == nil {
+		l, ok := t.next(ctx)
+		switch {
+		case !ok && !t.open:
+			return Reply{}, t.lost()
+		case !ok:
+		case l.fault != nil:
+			l.fault.Trace = t.trace
+			return Reply{}, l.fault
+		case l.Type == LineDone:
+			return Reply{JSON: l.Reply, Did: l.Did}, nil
+		case l.Type == LineFailed:
+			return Reply{Did: l.Did}, &FailedError{Why: l.Why, Trace: t.trace}
+		default:
+			value, err := t.calls.Call(ctx, l.ID, l.Tool, l.Args)
+			t.pending = encodeResult(t.req.run, l.ID, value, err)
+			if errors.Is(err, ErrFenced) {
+				return Reply{}, err
+			}
+			if ctx.Err() == nil && t.p.child.Write(ctx, t.pending) {
+				t.pending = nil
+			}
+		}
+	}
+	return Reply{}, fmt.Errorf("%s was stopped: %w", t.trace.Program, context.Cause(ctx))
+}
+
+// next waits for the turn's next line. It reports false if ctx or the program ends first.
+func (t *sharedTurn) next(ctx context.Context) (l routed, ok bool) {
+	for m, ended := t.p.shared, false; ; {
+		if l, ok = m.next(t.route); ok || ended {
+			t.open, t.heard = ok && !l.last, t.heard || ok
+			return l, ok
+		}
+		select {
+		case <-t.route.ready:
+		case <-m.over:
+			ended = true
+		case <-ctx.Done():
+			return l, false
+		}
+	}
+}
+
+// cancel tells the program to end the turn, and refuses the turn's calls until it has. If it does not, it is ended.
+func (t *sharedTurn) cancel(ctx context.Context, grace time.Duration) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
+	defer cancel()
+	c := t.p.child
+	if c.Write(ctx, cancelLine(t.req.run)); t.pending != nil {
+		c.Write(ctx, t.pending)
+	}
+	for t.open && ctx.Err() == nil {
+		if l, ok := t.next(ctx); ok && l.Type == LineCall {
+			c.Write(ctx, encodeResult(t.req.run, l.ID, nil, errTurnOver))
+		} else if !ok && !t.open {
+			t.died = true
+		}
+	}
+	if t.open {
+		t.p.log.Warn("runner_cancel_ignored", "after", grace, "do", "have the program answer a cancel line with a failed line for that run")
+		t.p.retire()
+		poke(t.p.shared.abort)
+		t.died = true
+	}
+}
+
+// lost returns the error of a turn whose program has ended. It costs an attempt only if no other turn can be at fault.
+func (t *sharedTurn) lost() error {
+	m, exit := t.p.shared, t.p.child.Exit()
+	trace := Trace{Program: t.trace.Program, Stderr: t.p.child.LastWords()}
+	var err error
+	switch {
+	case m.notStarted != nil:
+		return errors.Join(&StartError{trace.Program, m.notStarted}, m.alive)
+	case m.aborted:
+		return errors.Join(&WaitError{Why: trace.Program + " was ended, because it did not end another turn that was cancelled"}, m.alive)
+	case m.fault != nil:
+		err = &ProtocolError{Line: m.fault.Line, What: m.fault.What, Excerpt: m.fault.Excerpt, Trace: trace}
+	case exit.Own || exit.Lost:
+		err = &ExitError{ExitStatus: exit, Trace: trace}
+	default:
+		err = &ProtocolError{What: closedStdout, Trace: trace}
+	}
+	t.died = true
+	if leaving := m.served > 0 && !t.heard && exit.Good(); m.lost > 1 || leaving {
+		return &WaitError{Why: err.Error()}
+	}
+	return err
+}

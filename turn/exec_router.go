@@ -1,0 +1,131 @@
+package turn
+
+import (
+	"encoding/json"
+	"fmt"
+	"sync"
+)
+
+// How much a multiplexed program may write for one turn ahead of the node. Its pipe cannot hold it back as it does
+// other programs, because the lines of other turns are behind.
+const (
+	maxQueued      = 1024 // calls
+	maxQueuedBytes = 4 << 20
+)
+
+// router hands each line of a multiplexed program to the turn that it names. It never waits for a turn.
+type router struct {
+	mu       sync.Mutex
+	routes   map[string]*route // by run, until its last line
+	lines    int
+	finished int // turns whose last line has come
+	sealed   bool
+}
+
+// route has the lines that one turn has not taken yet. router.mu guards it.
+type route struct {
+	ready   chan struct{} // one slot: there may be lines
+	queue   []routed
+	bytes   int
+	faulted bool
+}
+
+// routed is a line for a turn.
+type routed struct {
+	Line
+	last  bool
+	fault *ProtocolError // the line is wrong, and only last counts
+	size  int
+}
+
+// open returns the route of a new turn, or nil once the router is sealed.
+func (r *router) open(run string) *route {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.sealed {
+		return nil
+	}
+	if r.routes == nil {
+		r.routes = map[string]*route{}
+	}
+	to := &route{ready: make(chan struct{}, 1)}
+	r.routes[run] = to
+	return to
+}
+
+func (r *router) close(run string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.routes, run)
+}
+
+// next takes a turn's oldest line.
+func (r *router) next(from *route) (l routed, ok bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(from.queue) == 0 {
+		return l, false
+	}
+	l, from.queue[0] = from.queue[0], routed{}
+	from.queue, from.bytes = from.queue[1:], from.bytes-l.size
+	return l, true
+}
+
+// stray is a line that no turn gets.
+type stray struct {
+	run, call string         // call is the id of a call that is to be refused
+	fault     *ProtocolError // it names no run, so any turn may be waiting for it
+}
+
+// route queues a line for its turn. It returns nil unless there is no such turn.
+func (r *router) route(text []byte) *stray {
+	var named struct {
+		Line
+		Run string `json:"run"`
+	}
+	l := routed{size: len(text)}
+	err := json.Unmarshal(text, &named) // a field of the wrong type leaves the others set
+	if err != nil {
+		err = fmt.Errorf("not a JSON object: %w", err)
+	} else {
+		l.Line, err = named.checked()
+	}
+	l.last = named.Type == LineDone || named.Type == LineFailed
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.lines++
+	fault := func(what string) *ProtocolError {
+		return &ProtocolError{Line: r.lines, What: what, Excerpt: excerptOf(text)}
+	}
+	to := r.routes[named.Run]
+	switch {
+	case named.Run == "" && err != nil:
+		return &stray{fault: fault(err.Error())}
+	case named.Run == "":
+		return &stray{fault: fault(`no "run": with multiplex, each line repeats that of its turn`)}
+	case to == nil:
+		return &stray{run: clip(named.Run, maxCallID), call: l.ID}
+	case err != nil:
+		l = routed{last: l.last, fault: fault(err.Error())}
+	case !l.last && (len(to.queue) >= maxQueued || to.bytes+l.size > maxQueuedBytes):
+		l = routed{fault: fault(fmt.Sprintf("the turn has over %d calls, or %d MiB of them, that wait for their results", maxQueued, maxQueuedBytes>>20))}
+	}
+	if l.last {
+		delete(r.routes, named.Run)
+		r.finished++
+	} else if l.fault != nil && to.faulted {
+		return nil
+	}
+	to.queue, to.bytes, to.faulted = append(to.queue, l), to.bytes+l.size, to.faulted || l.fault != nil
+	poke(to.ready)
+	return nil
+}
+
+// seal admits no more turns. It returns how many wait for their last line, and how many have had it.
+func (r *router) seal() (open, finished int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.sealed = true
+	return len(r.routes), r.finished
+}
