@@ -196,6 +196,8 @@ func (e *Endpoint) read(p protocol, body []byte, position int) (ChatMessage, err
 func (e *Endpoint) check(r reply) error {
 	why := unfinished[r.ended]
 	switch {
+	case r.failed != nil && brokeDown[r.ended] && e.api != "":
+		return e.failedMidway(*r.failed)
 	case r.failed != nil:
 		return e.refused(*r.failed, 0)
 	case r.message == nil: // Gemini does so when it blocks a conversation

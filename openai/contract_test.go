@@ -274,12 +274,14 @@ func TestContractFailures(t *testing.T) {
 			modeltest.NoCredit: {"later limited credit", nil}, modeltest.Down: {"later", nil},
 			modeltest.Declined: {"declined", &modeltest.Usage}, modeltest.TooLong: {"other", &modeltest.Usage},
 			modeltest.Broken: {"later", unknown}, modeltest.Ended: {"later", unknown}, modeltest.Stalled: {"later", unknown},
+			modeltest.Failed: {"later", unknown},
 		} {
 			synctest.Test(t, func(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 				defer cancel()
 				before := len(s.Requests())
-				m, err := s.Chat(string(fault)).Answer(ctx, opening(), shopTools)
+				said := append(opening(), openai.ChatMessage{Role: openai.User, Content: "Look.", Images: []openai.Image{photo}})
+				m, err := s.Chat(string(fault)).Answer(ctx, said, shopTools)
 				if class(err) != want.class || m.Content != "" || !cmp.Equal(m.Usage, want.usage) || len(s.Requests()) != before+1 {
 					t.Errorf("%s: got %q with %+v, and %q: %v; want %+v", fault, m.Content, m.Usage, class(err), err, want)
 				}

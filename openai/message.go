@@ -61,6 +61,14 @@ func newCall(id, name, arguments string) FunctionCall {
 	return call
 }
 
+// argumentsIn returns a call's arguments, which are JSON within a string, or on some servers the JSON itself.
+func argumentsIn(raw json.RawMessage) (arguments string) {
+	if json.Unmarshal(raw, &arguments) != nil {
+		return string(raw)
+	}
+	return arguments
+}
+
 // text is a message's content: a text, or a list of parts, of which some are texts.
 type text string
 
@@ -87,12 +95,24 @@ func (m *ChatMessage) UnmarshalJSON(written []byte) error {
 	type plain ChatMessage
 	read := struct {
 		*plain
-		Content text  `json:"content"`
-		Extra   extra `json:"tenure"`
+		Content text `json:"content"`
+		Calls   []struct {
+			ID, Type string
+			Function struct {
+				Name      string
+				Arguments json.RawMessage
+			}
+		} `json:"tool_calls"`
+		Extra extra `json:"tenure"`
 	}{plain: (*plain)(m)}
 	err := json.Unmarshal(written, &read)
 	m.Content, m.written = string(read.Content), append(json.RawMessage(nil), written...)
 	m.origin, m.items, m.Images = read.Extra.Origin, read.Extra.Items, read.Extra.Images
+	m.Calls = nil
+	for i, call := range read.Calls {
+		m.Calls = append(m.Calls, newCall(call.ID, call.Function.Name, argumentsIn(call.Function.Arguments)))
+		m.Calls[i].Type = call.Type
+	}
 	return err
 }
 

@@ -128,14 +128,6 @@ func readItems(items []json.RawMessage) (m ChatMessage, refusal string, err erro
 	return m, refusal, nil
 }
 
-// argumentsIn returns a call's arguments, which are JSON within a string, or on some servers the JSON itself.
-func argumentsIn(raw json.RawMessage) (arguments string) {
-	if json.Unmarshal(raw, &arguments) != nil {
-		return string(raw)
-	}
-	return arguments
-}
-
 func decodeResponse(body []byte) (reply, error) {
 	var response struct {
 		Status     string
@@ -143,11 +135,11 @@ func decodeResponse(body []byte) (reply, error) {
 		Error      *failure
 		Incomplete struct{ Reason string } `json:"incomplete_details"`
 	}
-	if err := json.Unmarshal(body, &response); err != nil || response.Error != nil || response.Status == "" && response.Output == nil {
+	if err := json.Unmarshal(body, &response); err != nil || response.Status == "" && response.Output == nil {
 		return reply{failed: response.Error}, err
 	}
 	m, refusal, err := readItems(response.Output)
-	r := reply{message: &m, refusal: refusal}
+	r := reply{message: &m, refusal: refusal, failed: response.Error}
 	switch {
 	case response.Status == "completed", response.Status == "":
 	case response.Status == "failed":

@@ -115,11 +115,12 @@ func TestCompletionStreamDialects(t *testing.T) {
 		deltas []string
 		want   string // as it goes back
 	}{
-		"no index":            {[]string{call(a), call(rest), call(b)}, two},
-		"always index 0":      {[]string{call(`"index":0,` + a), call(`"index":0,` + rest), call(`"index":0,` + b)}, two},
-		"interleaved":         {[]string{call(`"index":1,` + a), call(`"index":2,` + b), call(`"index":1,` + rest)}, two},
-		"name and id repeat":  {[]string{call(a), call(`"id":"x","function":{"name":"a","arguments":":1}"}`), call(b)}, two},
-		"a new id each chunk": {[]string{call(`"index":0,` + a), call(`"index":0,"id":"z",` + rest), call(`"index":1,` + b)}, two},
+		"no index":               {[]string{call(a), call(rest), call(b)}, two},
+		"always index 0":         {[]string{call(`"index":0,` + a), call(`"index":0,` + rest), call(`"index":0,` + b)}, two},
+		"interleaved":            {[]string{call(`"index":1,` + a), call(`"index":2,` + b), call(`"index":1,` + rest)}, two},
+		"name and id repeat":     {[]string{call(a), call(`"id":"x","function":{"name":"a","arguments":":1}"}`), call(b)}, two},
+		"a new id each chunk":    {[]string{call(`"index":0,` + a), call(`"index":0,"id":"z",` + rest), call(`"index":1,` + b)}, two},
+		"arguments as an object": {[]string{call(`"id":"x","function":{"name":"a","arguments":{"n":1}}`), call(b)}, two},
 		"a signature after its call": {
 			[]string{call(b), call(`"extra_content":{"google":{"thought_signature":"s"}}`)},
 			`{"content":"","role":"assistant","tool_calls":[{"extra_content":{"google":{"thought_signature":"s"}},"function":{"arguments":"{}","name":"b"},"id":"y","type":"function"}]}`,

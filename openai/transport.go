@@ -3,6 +3,7 @@ package openai
 import (
 	"net/http"
 	"sync"
+	"time"
 )
 
 // maxIdle is how many connections to a host are kept. With net/http's two, a seat that runs many turns at once would
@@ -12,6 +13,8 @@ const maxIdle = 1024
 var sharedTransport = sync.OnceValue(func() *http.Transport {
 	t := standardTransport.Clone()
 	t.MaxIdleConns, t.MaxIdleConnsPerHost = 4*maxIdle, maxIdle
+	// Requests share an HTTP/2 connection. Without pings, a dead one would take their retries too.
+	t.HTTP2 = &http.HTTP2Config{SendPingTimeout: time.Minute}
 	return t
 })
 

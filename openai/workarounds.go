@@ -8,8 +8,10 @@ import (
 	"strings"
 )
 
-// maxWorkarounds is how often one request is reworded. A tool that has to be left out takes two.
-const maxWorkarounds = 32
+const (
+	maxWorkarounds = 32 // times that one request is reworded
+	maxSimplified  = 3  // schemas that are simplified one by one; after them, all are at once
+)
 
 // workarounds are what a conversation does without, because its endpoint has refused it. Servers differ too much, and
 // change too often, for a table of who takes what; and a refused request costs nothing.
@@ -68,7 +70,7 @@ func (w workarounds) remedies(err error, messages int, functions []Function) (al
 	refused, badRequest := errors.AsType[*refusedError](err)
 	later, isLater := errors.AsType[*LaterError](err)
 	switch {
-	case badRequest && !errors.Is(err, ErrDeclined):
+	case badRequest && !errors.Is(err, ErrDeclined) && !errors.Is(err, ErrContextLength): // what to shorten is the caller's choice
 		text = refused.failure.text()
 	case isLater && !later.Limited:
 		text = later.failure.text()
@@ -81,10 +83,6 @@ func (w workarounds) remedies(err error, messages int, functions []Function) (al
 		all = append(all, next)
 	}
 	noImages := func(w *workarounds) { w.imagesFrom = messages }
-	if errors.Is(err, ErrContextLength) { // the caller can shorten only texts
-		add(noImages)
-		return all
-	}
 	if i := blamedTool(text, w.offered(functions)); i >= 0 || aboutSchema.MatchString(text) {
 		all = w.schemaRemedies(w.offered(functions), i)
 	}
@@ -109,15 +107,19 @@ func (w workarounds) remedies(err error, messages int, functions []Function) (al
 func (w workarounds) schemaRemedies(offered []Function, blamed int) []workarounds {
 	w.flat = true
 	first, second := w, w
+	var all []string
+	for _, f := range offered {
+		all = append(all, f.Name)
+	}
 	if blamed < 0 {
-		first.typed, second.simplified = true, nil
-		for _, f := range offered {
-			second.simplified = append(second.simplified, f.Name)
-		}
+		first.typed, second.simplified = true, all
 		return []workarounds{w, first, second}
 	}
 	name := []string{offered[blamed].Name}
 	first.simplified, second.omitted = slices.Concat(w.simplified, name), slices.Concat(w.omitted, name)
+	if len(w.simplified) >= maxSimplified {
+		first.simplified = all
+	}
 	if len(offered) == 1 { // an endpoint that takes no tool at all must not seem to work
 		return []workarounds{w, first}
 	}

@@ -57,7 +57,7 @@ func TestWorkarounds(t *testing.T) {
 		"a long answer":      {openai.Anthropic, has(`"max_tokens":16384`), 400, "max_tokens: 16384 > 8192, which is the maximum"},
 		"images, with 500":   {openai.ChatCompletions, has(`image_url`), 500, "image input is not supported"},
 		"images, with 404":   {openai.ChatCompletions, has(`image_url`), 404, "No endpoints found that support image input"},
-		"images, too large":  {openai.Anthropic, has(`base64`), 413, ""},
+		"images, too large":  {openai.Anthropic, has(`base64`), 400, "image exceeds 5 MB maximum"},
 		"images, in silence": {"", has(`image_url`), 400, "content must be a string"},
 	} {
 		before := modeltest.New(openai.Anthropic, always(modeltest.Answer{Calls: []modeltest.Call{{Name: "hours", ID: "foreign"}}}))
@@ -126,6 +126,27 @@ func TestToolThatIsRefused(t *testing.T) {
 		if m, err = chat.Answer(t.Context(), append(opening(), m), tools); err != nil || m.Omitted != nil || *refusals != first {
 			t.Errorf("%s, again: left out %q after %d more refusals: %v", name, m.Omitted, *refusals-first, err)
 		}
+	}
+}
+
+func TestManyToolsThatAreRefused(t *testing.T) {
+	t.Parallel()
+	var tools []openai.Function
+	for i := range 50 {
+		tools = append(tools, openai.Function{Name: fmt.Sprint("t", i), Parameters: json.RawMessage(`{"type":"object","properties":{"url":{"type":"string","format":"uri"}}}`)})
+	}
+	requests := 0
+	m, err := transport(func(r *http.Request) (int, io.Reader) {
+		var asked struct{ Tools []json.RawMessage }
+		json.NewDecoder(r.Body).Decode(&asked)
+		requests++
+		if i := slices.IndexFunc(asked.Tools, func(tool json.RawMessage) bool { return has(`"format":`)(string(tool)) }); i >= 0 {
+			return 400, strings.NewReader(fmt.Sprintf(`{"error":{"param":"tools[%d].function.parameters"}}`, i))
+		}
+		return 200, strings.NewReader(`{"choices":[{"message":{"content":"Done."}}]}`)
+	}).chat("").Answer(t.Context(), opening(), tools)
+	if err != nil || m.Omitted != nil || requests != 5 {
+		t.Errorf("left out %q after %d requests: %v", m.Omitted, requests, err)
 	}
 }
 
