@@ -81,6 +81,7 @@ func (x *Index) SearchExcept(query string, vector Vector, limit int, except []st
 
 // SearchAmong is SearchWith over some documents. It is faster where those are few.
 func (x *Index) SearchAmong(query string, vector Vector, limit int, among []string) []Hit {
+	x = x.narrowed(among)
 	s := x.newSearch()
 	clear(s.kept)
 	for _, id := range among {
@@ -185,7 +186,7 @@ func (s *search) lookUp(w *word) {
 			return
 		}
 		weight := factor * w.prior * s.idf(max(frequency, n))
-		for _, p := range t.postings {
+		for _, p := range s.postingsOf(t) {
 			if s.kept[p.slot()] {
 				count, sum := float64(p.count), s.sum(p.slot())
 				long := 1 - byLength + byLength*s.lengths[p.slot()]/s.meanLength
@@ -210,7 +211,7 @@ func (s *search) frequency(t *term) (n int) {
 	if t == nil {
 		return 0
 	}
-	for _, p := range t.postings {
+	for _, p := range s.postingsOf(t) {
 		if s.kept[p.slot()] {
 			n++
 		}
