@@ -181,6 +181,18 @@ interop: ## slow trials against outside programs, outside CI; ONLY=part,part cho
 interop-agents:
 	@tools/agents/run $(CURDIR)/.cache/agents slow
 
+OLLAMA ?= ollama
+
+# Outside CI: it downloads models from Hugging Face, and computes for a long time.
+.PHONY: real-model
+real-model: build ## a small open model in Tenure and in a bare loop, and recall with embeddings (Ollama, or OLLAMA=path); ONLY=Conversations, Protocols or Recall; ARGS=-real.threads=1
+	@CGO_ENABLED=0 go test -count=1 -v -timeout 0 $(if $(ONLY),-run '$(ONLY)') ./internal/realmodel -real.tenure=$(CURDIR)/bin/tenure \
+		-real.cache=$(CURDIR)/.cache/real-model -real.ollama='$(if $(findstring /,$(OLLAMA)),$(abspath $(OLLAMA)),$(OLLAMA))' $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
+
+.PHONY: sdk-check
+sdk-check: ## the model client against the makers' Go SDKs
+	cd internal/modeltest/sdkcheck && go test ./...
+
 # Outside CI, since a new advisory would fail a commit that changed nothing.
 .PHONY: govulncheck
 govulncheck: $(VULNCHECK) ## known vulnerabilities in the code that the program calls; asks vuln.go.dev, or VULNDB=url
@@ -210,11 +222,18 @@ bench-temporal: $(TEMPORAL) ## bench-agents without Restate (Node.js); it prints
 
 # In a network namespace with loopback only: Restate looks for updates even with its telemetry off.
 .PHONY: bench-agents
-bench-agents: $(TEMPORAL) .cache/restate/node_modules ## user code on Tenure, Restate and Temporal, into docs/bench/temporal.json (Node.js 22, iproute2); TEMPORAL=path uses an installed server
+bench-agents: $(TEMPORAL) .cache/restate/node_modules bench-conversations ## bench-conversations, then user code on Tenure, Restate and Temporal, into docs/bench/temporal.json (Node.js 22, iproute2); TEMPORAL=path uses an installed server
 	go list -deps ./cmd/node >/dev/null
 	cd bench/temporal && go build -o $(BIN)/bench-agents .
 	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-agents -server $(TEMPORAL) \
 		-restate $(CURDIR)/.cache/restate/node_modules $(if $(SHORT),-short,-out $(BENCH_OUT)/temporal.json)
+
+.PHONY: bench-conversations
+bench-conversations: .cache/restate/node_modules ## one role with many conversations beside Restate, into docs/bench/conversations.json (Node.js 22, iproute2); ONLY=100-1s,1000-1s,64-0s chooses
+	go list -deps ./cmd/node >/dev/null
+	go build -o $(BIN)/bench-conversations ./bench/conversations
+	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-conversations -restate $(CURDIR)/.cache/restate/node_modules \
+		$(if $(SHORT),-short,-out $(BENCH_OUT)/conversations.json) $(if $(ONLY),-only $(ONLY))
 
 .cache/restate/node_modules: bench/temporal/restate/package-lock.json
 	mkdir -p $(@D) && cp $(<D)/package*.json $(@D)

@@ -1,0 +1,165 @@
+package realmodel_test
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// model is served at a URL, below which are /v1/chat/completions and the like.
+type model struct{ url, name string }
+
+// weights are a repository on Hugging Face, and those of its files that Ollama imports.
+type weights struct {
+	repository, files string
+	begins            string // each answer
+	quantize          string // "" keeps the weights as they are
+}
+
+const noThoughts = "<think>\n\n</think>\n\n"
+
+// languageModels are tried in order. All take the template in testdata.
+var languageModels = []weights{
+	{"Qwen/Qwen3-1.7B-GGUF", "Qwen3-1.7B-Q8_0.gguf", noThoughts, ""},
+	{"Qwen/Qwen3-0.6B-GGUF", "Qwen3-0.6B-Q8_0.gguf", noThoughts, ""},
+	{"HuggingFaceTB/SmolLM2-135M-Instruct", "config.json model.safetensors special_tokens_map.json tokenizer.json tokenizer_config.json", "", "q8_0"},
+}
+
+var embeddingModel = weights{
+	repository: "sentence-transformers/all-MiniLM-L6-v2",
+	files:      "1_Pooling/config.json config.json model.safetensors modules.json special_tokens_map.json tokenizer.json tokenizer_config.json",
+}
+
+var errUnavailable = errors.New("not available")
+
+func (w weights) path(file string) string { return filepath.Join(*cache, w.repository, file) }
+
+// download gets the files that the cache lacks.
+func (w weights) download() error {
+	for file := range strings.FieldsSeq(w.files) {
+		if _, err := os.Stat(w.path(file)); err == nil {
+			continue
+		}
+		url := cmp.Or(os.Getenv("HF_ENDPOINT"), "https://huggingface.co") + "/" + w.repository + "/resolve/main/" + file
+		if err := fetch(url, w.path(file)); err != nil {
+			return fmt.Errorf("%s: %w", w.repository, err)
+		}
+	}
+	return nil
+}
+
+func fetch(url, path string) error {
+	r, err := http.Get(url)
+	if err != nil {
+		return err
+	}
+	defer r.Body.Close()
+	switch r.StatusCode {
+	case http.StatusOK:
+	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound:
+		return fmt.Errorf("%w (%s)", errUnavailable, r.Status)
+	default:
+		return errors.New(r.Status)
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	part, err := os.Create(path + ".part")
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(part, r.Body)
+	if err = errors.Join(err, part.Close()); err != nil {
+		return err
+	}
+	return os.Rename(part.Name(), path)
+}
+
+// startOllama returns the URL of a server that keeps its files in the cache, and talks to nobody else.
+func startOllama(t *testing.T) string {
+	program, err := exec.LookPath(*ollama)
+	if err != nil {
+		t.Fatalf("%v: install Ollama, which conda-forge has too, or name it with OLLAMA=path", err)
+	}
+	address := freeAddress(t)
+	cmd := exec.CommandContext(t.Context(), program, "serve")
+	cmd.Env = append(os.Environ(), "HOME="+filepath.Join(*cache, "home"), "OLLAMA_MODELS="+filepath.Join(*cache, "imported"),
+		"OLLAMA_HOST="+address, "OLLAMA_NO_CLOUD=1", "OLLAMA_CONTEXT_LENGTH=8192", "OLLAMA_NUM_PARALLEL=1")
+	start(t, cmd, func() bool {
+		r, err := http.Get("http://" + address)
+		return err == nil && r.Body.Close() == nil
+	})
+	return "http://" + address
+}
+
+// load imports weights. It uses the API, because `ollama create` confuses files of one name in different folders.
+func (w weights) load(t *testing.T, url, template string, stop ...string) model {
+	files := map[string]string{}
+	for file := range strings.FieldsSeq(w.files) {
+		files[file] = upload(t, url, w.path(file))
+	}
+	parameters := object{"num_thread": *threads, "repeat_penalty": 1}
+	if len(stop) > 0 {
+		parameters["stop"] = stop
+	}
+	name := strings.ToLower(filepath.Base(w.repository))
+	post(t, url+"/api/create", object{"model": name, "files": files, "quantize": w.quantize, "template": template, "parameters": parameters, "stream": false}, new(any))
+	return model{url, name}
+}
+
+func upload(t *testing.T, url, path string) (digest string) {
+	file, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	sum := sha256.New()
+	size, err := io.Copy(sum, file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	digest = fmt.Sprintf("sha256:%x", sum.Sum(nil))
+	if r, err := http.Head(url + "/api/blobs/" + digest); err == nil && r.Body.Close() == nil && r.StatusCode == http.StatusOK {
+		return digest
+	}
+	r, err := http.Post(url+"/api/blobs/"+digest, "application/octet-stream", io.NewSectionReader(file, 0, size))
+	if err != nil || r.Body.Close() != nil || r.StatusCode != http.StatusCreated {
+		t.Fatalf("uploading %s: %v, %v", path, r, err)
+	}
+	return digest
+}
+
+// languageModel serves the best model that can be downloaded, unless the flags name another. If call is not empty,
+// the template has the model copy that call after each mail, and then begins one sentence for it.
+func languageModel(t *testing.T, call string) model {
+	if *serverURL != "" {
+		return model{*serverURL, *modelName}
+	}
+	for _, w := range languageModels {
+		if err := w.download(); errors.Is(err, errUnavailable) {
+			t.Log(err)
+			continue
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		t.Log("the model is", w.repository)
+		template := string(read(t, "testdata/chatml.tmpl")) + w.begins
+		if call == "" {
+			return w.load(t, startOllama(t), template, "<|im_end|>")
+		}
+		// Ollama takes for the mark of a call what the template writes before one. Without a mark it looks for JSON.
+		template = strings.Replace(template, "{{ if .ToolCalls }}<tool_call>\n", "{{ if .ToolCalls }}", 1)
+		template += `{{ if eq $last "user" }}` + strings.Repeat("<tool_call>\n"+call+"\n</tool_call>\n", 3) + "<tool_call>\n{{ else }}Your order is{{ end }}"
+		return w.load(t, startOllama(t), template, "<|im_end|>", "</tool_call>", ".")
+	}
+	t.Fatal("no model can be downloaded")
+	return model{}
+}
