@@ -43,13 +43,15 @@ func (n *Node) execRunner(role company.Role) turn.Runner {
 }
 
 func (n *Node) cliRunner(role company.Role) turn.Runner {
-	agent, program := role.Runner.Agent, n.program(role)
+	agent, program := role.Runner.Agent, n.inSlots(role, n.program(role))
 	kind, task := turn.CLIKinds[agent.Name], agent.Prompt+howTurnsWork+whoseTools
 	if agent.Name == company.OtherAgent {
 		kind, task = turn.OtherCLI(agent.Command, agent.Env, agent.Config), agent.Prompt+howTurnsWork
 	}
 	program.Program, program.Timeout = kind.Program[:1], agent.Timeout
-	return turn.CLI{Exec: program, Kind: kind.ForSeat(agent.Args, role.MemoryScope != events.ScopeSeat), Task: task, Gateway: n.Gateway}
+	// Agents keep sessions by folder, so turns that share one at once must not continue the newest.
+	forgets := role.MemoryScope != events.ScopeSeat || role.MaxTurns() > 1 && role.Dir != ""
+	return turn.CLI{Exec: program, Kind: kind.ForSeat(agent.Args, forgets), Task: task, Gateway: n.Gateway}
 }
 
 func (n *Node) modelRunner(role company.Role) turn.Runner {
