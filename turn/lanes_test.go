@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
+	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/seat/seattest"
@@ -138,6 +139,12 @@ func (w *wide) wantSettled() {
 	}
 }
 
+// writes returns how many writes CURSOR has had.
+func (w *wide) writes() uint64 {
+	info, _ := w.f.Conn.Stream(events.StreamCursor).Info(w.t.Context())
+	return info.Last
+}
+
 func (w *wide) load() turn.Load {
 	load, _ := w.inboxes.Load("dev")
 	return load
@@ -147,12 +154,14 @@ func TestLanesRunConversationsInOrderOfTheirWait(t *testing.T) {
 	withWide(t, 2, func(w *wide) {
 		w.say("a1")
 		w.pass(100 * time.Millisecond)
-		w.say("b1", "a2", "c1", "a3", "-1", "c2")
+		w.say("b1", "a2")
+		w.pass(10 * time.Millisecond)
+		w.say("c1", "a3", "-1", "c2")
 		w.want("a1", "b1")
 		if got := w.load(); got.Running != 2 || got.Waiting != 2 || got.Limit != turn.LimitConcurrency || !got.Since.Equal(time.Now()) {
 			w.t.Errorf("load %+v", got)
 		}
-		w.pass(900 * time.Millisecond)
+		w.pass(890 * time.Millisecond)
 		w.want("c1+c2") // a has just had a turn
 		w.pass(100 * time.Millisecond)
 		w.want("-1")
@@ -205,14 +214,10 @@ func TestLanesShareWritesOfTheCursor(t *testing.T) {
 			w.say(fmt.Sprint("-", i))
 		}
 		w.conn.Faults.Delay(time.Millisecond)
-		writes := func() uint64 {
-			info, _ := w.f.Conn.Stream(events.StreamCursor).Info(w.t.Context())
-			return info.Last
-		}
-		before := writes()
+		before := w.writes()
 		w.tells(events.SeatResumed{Handle: "dev"})
 		w.wantSettled()
-		if n := writes() - before; n > 5 || w.most != 200 {
+		if n := w.writes() - before; n > 5 || w.most != 200 {
 			w.t.Errorf("%d writes for %d turns at once", n, w.most)
 		}
 	})
@@ -527,5 +532,81 @@ func TestLanesOutliveLostWritesOfTheCursor(t *testing.T) {
 			}
 		}
 		w.wantSettled()
+	})
+}
+
+func TestH6NoLaneStartsBesideLeftovers(t *testing.T) {
+	withWide(t, 3, func(w *wide) {
+		w.onTurn(func(_ context.Context, req turn.Request, _ turn.Calls) error {
+			if req.Events[0].ID == "b1" && req.Attempt == 1 {
+				return child.ErrAlive
+			}
+			return nil
+		})
+		w.say("a1", "b1", "c1")
+		w.pass(900 * time.Millisecond)
+		w.want("a1", "b1")
+		w.pass(100 * time.Millisecond) // nothing runs, and the loop finds no process
+		w.want("b1", "c1")
+	})
+}
+
+// TestD4LanesStartOnAFirstHandRecordOnly: a record whose acknowledgement was lost admits nothing, and is written again.
+func TestD4LanesStartOnAFirstHandRecordOnly(t *testing.T) {
+	withWide(t, 3, func(w *wide) {
+		before := w.writes()
+		w.conn.Faults.DropAnswer(events.StreamCursor, w.f.Subjects.Cursor("dev", events.Inbox), 1)
+		w.onTurn(func(_ context.Context, req turn.Request, _ turn.Calls) error {
+			if n := w.writes() - before; n != 2 || req.Attempt != 1 {
+				w.t.Errorf("attempt %d starts after %d writes", req.Attempt, n)
+			}
+			return nil
+		})
+		w.say("a1")
+		w.wantSettled()
+		w.want("a1")
+	})
+}
+
+// TestLanesKeepWhatAFailedWriteWasToSettle: mail whose turn is done stays settled while the log refuses writes.
+func TestLanesKeepWhatAFailedWriteWasToSettle(t *testing.T) {
+	withWide(t, 3, func(w *wide) {
+		w.say("a1")
+		w.pass(time.Second)
+		w.conn.Faults.Refuse(events.StreamCursor, w.f.Subjects.Cursor("dev", events.Inbox), 1, errors.New("the disk is full"))
+		w.say("b1")
+		w.wantSettled()
+		w.want("a1", "b1")
+	})
+}
+
+// TestUnreadMailDoesNotOvertakeOpenMail: lanes can leave more open mail than one turn at a time looks at, behind mail
+// that has failed and so yields to newer mail.
+func TestUnreadMailDoesNotOvertakeOpenMail(t *testing.T) {
+	withWide(t, 2, func(w *wide) {
+		w.onTurn(func(_ context.Context, req turn.Request, _ turn.Calls) error {
+			if req.Events[0].ID == "f1" && req.Attempt == 1 {
+				return errors.New("no")
+			}
+			return nil
+		})
+		w.say("f1")
+		w.tells(events.SeatPaused{Handle: "dev"})
+		w.pass(time.Second)
+		for i := range 200 {
+			w.say(fmt.Sprint("a", i))
+		}
+		w.say("b1", "x1")
+		at := positions(w.t, w.desk)
+		if _, err := w.inboxes.Drop(w.t.Context(), "dev", w.tenure.Epoch, at[len(at)-1:], "r"); err != nil { // the cursor passes all
+			w.t.Fatal(err)
+		}
+		w.set(1)
+		w.say("b2")
+		w.tells(events.SeatResumed{Handle: "dev"})
+		w.pass(time.Minute)
+		if got := strings.Join(w.began(), "+"); !strings.Contains(got, "b1") || strings.Index(got, "b1") > strings.Index(got, "b2") {
+			w.t.Errorf("began %s", got)
+		}
 	})
 }

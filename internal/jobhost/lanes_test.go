@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -129,6 +130,67 @@ func TestNoTurnJoinsAJobThatIsBeingResumed(t *testing.T) {
 		release()
 		if second := r.jobOf("m2"); second == first {
 			t.Errorf("m2 has joined %s", first)
+		}
+	})
+}
+
+// TestAResumeIsNotWithdrawnUnderItsTurn has two lanes of one sender, as above.
+func TestAResumeIsNotWithdrawnUnderItsTurn(t *testing.T) {
+	onOneNode(t, func(r *rig) {
+		r.setConcurrency(4, "    memory: {scope: sender}\n")
+		r.post(events.Mail{ID: "m1", Sender: "web:kim", Data: asJSON([]string{callAsk})})
+		id := r.jobOf("m1")
+		release := r.holdTurn(job.FinishedID(id))
+		r.must(r.decide(id, job.Answer))
+		r.Advance(time.Second)
+		r.post(events.Mail{ID: "m2", Sender: "web:kim", Data: asJSON([]string{`withdraw {"job":"` + id + `"}`})})
+		if got := string(r.completion("m2").Reply); !strings.Contains(got, "too late") {
+			t.Errorf("the withdrawal got %s", got)
+		}
+		release()
+		r.wantResume(id, "Monday")
+	})
+}
+
+// TestAResumeKnowsOfMailThatJoinedAtTheLastMoment has a turn join while the resume's attempt is being recorded.
+func TestAResumeKnowsOfMailThatJoinedAtTheLastMoment(t *testing.T) {
+	withRig(t, 15*time.Second, func(r *rig) {
+		r.model.Store(true)
+		joined := make(chan struct{})
+		r.holds(r.boot(func(_ *rigNode, w events.Write, store func()) {
+			if w.Subject == r.Subjects.Cursor("dev", events.Control) && w.Header.Get(events.HeaderType) == "cursor-attempted" {
+				<-joined
+			}
+			store()
+		}))
+		r.setConcurrency(4, "    memory: {scope: sender}\n")
+		r.post(events.Mail{ID: "m1", Sender: "web:kim", Data: asJSON([]string{callAsk})})
+		id := r.jobOf("m1")
+		r.must(r.decide(id, job.Answer))
+		r.Advance(time.Second)
+		r.post(events.Mail{ID: "m2", Sender: "web:kim", Data: asJSON([]string{callAsk})})
+		r.until("m2 joins", func() bool { return len(r.job(id).Mail) == 2 })
+		close(joined)
+		r.wantResume(id, `"joined"`, `"m2"`)
+	})
+}
+
+func TestTurnsAtOnceKeepTheLimitOfOpenJobs(t *testing.T) {
+	onOneNode(t, func(r *rig) {
+		r.setConcurrency(job.MaxOpen+1, "")
+		var refused atomic.Int64
+		r.onTurn(func(ctx context.Context, _ turn.Request, calls turn.Calls) error {
+			if err := makeCall(ctx, calls, callAsk); err != nil && strings.Contains(err.Error(), "open jobs") {
+				refused.Add(1)
+			}
+			<-ctx.Done() // no job is stored
+			return ctx.Err()
+		})
+		for i := range job.MaxOpen + 1 {
+			r.post(events.Mail{ID: fmt.Sprint("m", i), Data: asJSON(nil)})
+		}
+		if r.Advance(time.Second); refused.Load() != 1 {
+			t.Errorf("%d were refused", refused.Load())
 		}
 	})
 }

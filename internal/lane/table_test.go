@@ -186,3 +186,22 @@ func TestTableKeepsItsRules(t *testing.T) {
 		t.Errorf("runs by kind: %v", seen)
 	}
 }
+
+// TestAnAnswerWaitsForATurnThatWasCutOff, even if that is not due yet.
+func TestAnAnswerWaitsForATurnThatWasCutOff(t *testing.T) {
+	var table lane.Table
+	now, gate := time.Unix(1e9, 0), lane.Gate{Concurrency: 2, Mail: true, Turns: true}
+	table.Add(lane.KeyOf("", 1), &lane.Mail{OpenMail: events.OpenMail{Seq: 1, Attempts: 1, Running: true}, Chain: "c", Due: now.Add(time.Second)})
+	table.Add(lane.KeyOf("question", 2), &lane.Mail{OpenMail: events.OpenMail{Seq: 2}, Chain: "c", Answer: true, Due: now})
+	if r := table.Next(now, gate); r != nil {
+		t.Fatalf("%+v starts first", r.Key)
+	}
+	for _, seq := range []uint64{1, 2} {
+		r := table.Next(now.Add(time.Second), gate)
+		if r == nil || r.Mail[0].Seq != seq {
+			t.Fatalf("got %+v, want the mail at %d", r, seq)
+		}
+		table.Start(r)
+		table.Finish(r, now, func(*lane.Mail) bool { return false })
+	}
+}
