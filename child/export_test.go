@@ -56,3 +56,6 @@ var (
 	ChooseCgroup  = chooseCgroup
 	PrepareCgroup = cgroup.prepare
 )
+
+// MemoryWithin is Memory for a machine and its control groups.
+var MemoryWithin = memoryWithin

@@ -87,3 +87,9 @@ func thisBoot() string {
 	id, _ := unix.Sysctl("kern.bootsessionuuid")
 	return id
 }
+
+// machineMemory returns the machine's memory in bytes, 0 if that is not known.
+func machineMemory() uint64 {
+	bytes, _ := unix.SysctlUint64("hw.memsize")
+	return bytes
+}

@@ -101,8 +101,10 @@ func (ps *Programs) count(s *seatPrograms, running, reserved int) {
 
 // Limit bounds the node's programs beyond each seat's first, idle ones included, to extra. Where seats compete, the one
 // that has fewest comes first, and among equals the one that has waited longest. needs reports whether each turn of a
-// seat needs a program. wake tells a seat to ask again, and must not block. Call Limit once, before the first turn.
+// seat needs a program. wake tells a seat to ask again, and must not block.
 func (ps *Programs) Limit(extra int, needs func(handle string) bool, wake func(handle string)) Limit {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
 	ps.places.size, ps.places.wake = extra, wake
 	return Limit{Name: LimitExtraPrograms, Reserve: func(handle string, _ int) (func(), bool) {
 		if !needs(handle) {

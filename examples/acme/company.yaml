@@ -67,11 +67,14 @@ roles:
     kind: agent
     runner: {exec: [tenure, demo-agent, support], timeout: 1m}
     price: {input: 2, output: 10}
+    # Up to eight customers are served at once, and the mail of each in order.
+    concurrency: 8
     # What one customer says is never shown in the turn of another.
     memory: {scope: sender}
     budget: {usd: {day: 20}}
     schedules:
-      - {name: complaints, every: 30s, data: {chore: complaints}}
+      # As one conversation, two checks never run at once.
+      - {name: complaints, every: 30s, conversation: complaints, data: {chore: complaints}}
     # Its mail to other seats waits until the owner approves it.
     supervisor: owner
     approve: [send]

@@ -42,6 +42,7 @@ roles:
           outcome is unknown, look the order up again instead of refunding twice.
           Ask ada when you are unsure. Write to no other colleague, and keep customers'
           details out of tasks, pages and files, which every conversation can read.
+    concurrency: 50 # conversations at once
     price: &price {input: 2, cached: 0.2, output: 10} # your model's dollars per million tokens
     budget: {turns: {day: 300}}
     memory: {scope: conversation}
@@ -64,6 +65,7 @@ roles:
              it can ask a question by writing it to the file $JOB_QUESTION_FILE and stopping.
           3. If that succeeds, set the task to done, with the branch in a note. Otherwise
              give the task to ada, with the reason in a note.
+    concurrency: 3 # issues at once, each with its sandbox
     price: *price
     budget: {turns: {day: 30}}
     memory: {scope: conversation}

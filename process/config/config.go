@@ -6,6 +6,7 @@ package config
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -76,13 +77,25 @@ type CoordinationSection struct {
 	LeaseTTLSeconds int    // the fleet's own value wins once it has one (L7)
 }
 
-// SeatSection bounds a placement pass (P2, P4, P5).
+// SeatSection bounds a placement pass (P2, P4, P5), and the programs of seats.
 type SeatSection struct {
 	Limits               string // adaptive: the limits below are floors; fixed: they hold exactly
 	SweepInterval        time.Duration
 	ClaimLimitPerSweep   int
 	ReleaseLimitPerSweep int
+	ExtraPrograms        OrAuto // bounds the programs beyond each seat's first
 }
+
+// OrAuto is a whole number as it was written, or "" where the node chooses, which is written "auto".
+type OrAuto string
+
+// Int returns the number, and false if there is none.
+func (o OrAuto) Int() (n int, set bool) {
+	n, err := strconv.Atoi(string(o))
+	return n, err == nil
+}
+
+const auto = "auto"
 
 // MailboxSection times the retirement of removed seats' mailboxes (R1, R4, R8), and questions between seats.
 type MailboxSection struct {

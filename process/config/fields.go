@@ -46,6 +46,7 @@ var everyField = []field{
 	{path: "seat.sweep_interval", at: func(c *Config) any { return &c.Seat.SweepInterval }, usage: "time between two placement passes"},
 	{path: "seat.claim_limit_per_sweep", at: func(c *Config) any { return &c.Seat.ClaimLimitPerSweep }, usage: "seats one pass may claim"},
 	{path: "seat.release_limit_per_sweep", at: func(c *Config) any { return &c.Seat.ReleaseLimitPerSweep }, usage: "seats one pass may give back"},
+	{path: "seat.extra_programs", at: func(c *Config) any { return &c.Seat.ExtraPrograms }, usage: "programs that may run beyond each seat's first; auto is one for each 128 MiB of memory"},
 	{path: "mailbox.grace", at: func(c *Config) any { return &c.Mailbox.Grace }, usage: "how long a removed seat's mailbox is kept"},
 	{path: "mailbox.tick", at: func(c *Config) any { return &c.Mailbox.Tick }, usage: "time between two sweeps for removed seats"},
 	{path: "mailbox.retire_budget", at: func(c *Config) any { return &c.Mailbox.RetireBudget }, usage: "time that one retirement may take"},
@@ -119,6 +120,12 @@ func setFromNode(at any, n strictyaml.Place) bool {
 		return keep(at)(n.Text())
 	case *int:
 		return keep(at)(n.Int())
+	case *OrAuto:
+		text, ok := n.Scalar()
+		if ok {
+			setFromText(at, text)
+		}
+		return ok
 	case *float64:
 		return keep(at)(n.Number())
 	case *bool:
@@ -162,6 +169,10 @@ func setFromText(at any, text string) (message, fix string) {
 			return strictyaml.Quote(text) + " is not a whole number", "write digits alone"
 		}
 		*at = n
+	case *OrAuto:
+		if *at = OrAuto(text); text == auto {
+			*at = ""
+		}
 	case *float64:
 		n, err := strconv.ParseFloat(text, 64)
 		if err != nil {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -135,6 +136,11 @@ func (f field) value(c *Config) any {
 		return *at
 	case *int:
 		return *at
+	case *OrAuto:
+		if n, set := at.Int(); set {
+			return n
+		}
+		return cmp.Or(string(*at), auto)
 	case *bool:
 		return *at
 	case *time.Duration:

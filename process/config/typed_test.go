@@ -30,3 +30,18 @@ func TestNodeFilesAsPeopleWriteThem(t *testing.T) {
 		}
 	}
 }
+
+func TestExtraPrograms(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for text, want := range map[string]config.OrAuto{
+		"auto": "", "0": "0", "40": "40", "-1": "error", "100001": "error", "many": "error", "1.5": "error",
+	} {
+		os.WriteFile("node.yaml", []byte("seat: {extra_programs: "+text+"}"), 0o600)
+		for path, flags := range map[string]map[string]string{"node.yaml": nil, "": {"seat-extra-programs": text}} {
+			got, _, err := config.Load(path, nil, flags)
+			if (err != nil) != (want == "error") || err == nil && got.Seat.ExtraPrograms != want {
+				t.Errorf("%s in %q: got %+v, %v", text, path, got.Seat.ExtraPrograms, err)
+			}
+		}
+	}
+}

@@ -170,10 +170,17 @@ func (k *check) mailbox() {
 	}
 }
 
+const maxExtraPrograms = 100_000
+
 func (k *check) seat() {
 	k.oneOf("seat.limits", k.c.Seat.Limits, "adaptive", "fixed")
 	k.between("seat.claim_limit_per_sweep", k.c.Seat.ClaimLimitPerSweep, 1, maxPerSweep)
 	k.between("seat.release_limit_per_sweep", k.c.Seat.ReleaseLimitPerSweep, 1, maxPerSweep)
+	if extra, set := k.c.Seat.ExtraPrograms.Int(); set {
+		k.between("seat.extra_programs", extra, 0, maxExtraPrograms)
+	} else if text := string(k.c.Seat.ExtraPrograms); text != "" {
+		k.refuse("seat.extra_programs", strictyaml.Quote(text)+" is not a whole number", "write digits alone, or auto")
+	}
 	if d := k.c.Seat.SweepInterval; d < minSweepInterval || d > maxSweepInterval {
 		k.refuse("seat.sweep_interval", fmt.Sprintf("%s is outside %s to %s", strictyaml.ShortDuration(d), strictyaml.ShortDuration(minSweepInterval), strictyaml.ShortDuration(maxSweepInterval)), "write 5s")
 	}
