@@ -9,6 +9,9 @@
 // agents do is told to a file that no node can touch, and that file, the log and
 // the answers of the nodes are the evidence.
 //
+// TestConversations is a run of its own, on three nodes: an outside witness sees
+// the calls of seats that serve many conversations at once.
+//
 // A seed gives the same script of faults, not the same run: processes and
 // networks have timings of their own.
 package robust

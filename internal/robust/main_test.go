@@ -11,7 +11,13 @@ const agentArg = "robust-agent"
 // orphanArg makes it what such a program leaves behind.
 const orphanArg = "robust-orphan"
 
+// clerkArg makes it the program of a seat with many conversations.
+const clerkArg = "robust-clerk"
+
 func TestMain(m *testing.M) {
+	if len(os.Args) == 2 && os.Args[1] == clerkArg {
+		os.Exit(runClerk())
+	}
 	if len(os.Args) == 3 && os.Args[1] == agentArg {
 		os.Exit(runAgent(os.Args[2]))
 	}

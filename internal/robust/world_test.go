@@ -87,11 +87,6 @@ func newWorld(t *testing.T, dir string, network, wall bool) (*world, error) {
 	if w.transcript, err = os.Create(filepath.Join(dir, "transcript")); err != nil {
 		return nil, err
 	}
-	for path, text := range map[string]string{w.tokens(): "robust:" + token, w.token(): token} {
-		if err := os.WriteFile(path, []byte(text+"\n"), 0o600); err != nil {
-			return nil, err
-		}
-	}
 	if network {
 		if err := openNetwork(); err != nil {
 			return nil, err
@@ -99,17 +94,27 @@ func newWorld(t *testing.T, dir string, network, wall bool) (*world, error) {
 	} else {
 		w.free = natstest.FreePorts(t, nodeCount+2*brokers)
 	}
-	for i := range nodeCount {
+	return w, w.layOut(nodeCount)
+}
+
+// layOut makes room for that many nodes.
+func (w *world) layOut(count int) error {
+	for path, text := range map[string]string{w.tokens(): "robust:" + token, w.token(): token} {
+		if err := os.WriteFile(path, []byte(text+"\n"), 0o600); err != nil {
+			return err
+		}
+	}
+	for i := range count {
 		n, err := w.place(i)
 		if err == nil {
 			err = n.connect()
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 		w.nodes = append(w.nodes, n)
 	}
-	return w, w.configure()
+	return w.configure()
 }
 
 func (w *world) tokens() string { return filepath.Join(w.dir, "tokens") } // of the nodes
