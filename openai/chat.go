@@ -107,7 +107,7 @@ func (c *Chat) Answer(ctx context.Context, said []ChatMessage, functions []Funct
 	if err != nil {
 		return ChatMessage{}, err
 	}
-	var first error
+	var first string // the first refusal, as text: only the last one has a class
 	for retries := 0; ; retries++ {
 		m, err := c.answer(ctx, body, w, len(said))
 		if err == nil {
@@ -120,12 +120,12 @@ func (c *Chat) Answer(ctx context.Context, said []ChatMessage, functions []Funct
 			w, next = c.reword(said, functions, w.remedies(err, len(said), functions), body)
 		}
 		if next == nil {
-			if first != nil && errors.Is(err, ErrBadRequest) && !errors.Is(err, ErrContextLength) {
-				err = fmt.Errorf("%s; and to a simpler request: %w", first.Error(), err) // only the last error's class counts
+			if first != "" && errors.Is(err, ErrBadRequest) && !errors.Is(err, ErrContextLength) {
+				err = fmt.Errorf("%s; and to a simpler request: %w", first, err)
 			}
 			return m, err
 		}
-		body, first = next, cmp.Or(first, err)
+		body, first = next, cmp.Or(first, err.Error())
 	}
 }
 
