@@ -39,7 +39,7 @@ var suites = []suite{
 
 func main() {
 	out := flag.String("out", "", "file to write the figures to, as JSON; figures of suites that are not run stay in it")
-	only := flag.String("only", "", "suites to run, by comma: leases, renew, takeover, rebuild, move, nodes; all when empty. With -base: restart")
+	only := flag.String("only", "", "suites to run, by comma: leases, renew, takeover, rebuild, move, nodes; all when empty. With -base: restart or serial")
 	base := flag.String("base", "", "measure this build against that of the commit, or the program at this absolute path, and nothing else")
 	short := flag.Bool("short", false, "small sizes and few rounds: whether it runs, not how fast")
 	flag.Parse()
@@ -47,7 +47,7 @@ func main() {
 	defer stop()
 	err := error(nil)
 	if *base != "" {
-		err = compare(ctx, *base, *only == "restart", *short)
+		err = compare(ctx, *base, *only, *short)
 	} else {
 		err = run(ctx, *out, *only, *short)
 	}
@@ -89,7 +89,7 @@ func run(ctx context.Context, out, only string, short bool) error {
 }
 
 // compare measures the build of the checkout and that of a commit in turn.
-func compare(ctx context.Context, commit string, restart, short bool) error {
+func compare(ctx context.Context, commit, only string, short bool) error {
 	dir, err := os.MkdirTemp("", "tenure-bench-")
 	if err != nil {
 		return err
@@ -110,9 +110,14 @@ func compare(ctx context.Context, commit string, restart, short bool) error {
 		rounds, seats, many, mails = 1, 20, 20, 5
 	}
 	var figures []measure.Figure
-	if restart {
+	switch only {
+	case "restart":
 		figures, err = nodes.CompareRestarts(ctx, this, base, rounds, many)
-	} else {
+	case "serial": // seats that run one turn at a time, with the runner that hides nothing of the engine's cost
+		before, goals := nodes.Tenure(base), map[string]measure.Figure{"mail/tenure-over-base/throughput": {Goal: 0.95}}
+		before.Name = "base"
+		figures, err = nodes.ComparePeers(ctx, nodes.PeerRounds(short), goals, nodes.Tenure(this), before)
+	default:
 		figures, err = nodes.Compare(ctx, this, base, rounds, seats, mails)
 	}
 	if err != nil {

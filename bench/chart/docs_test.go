@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -29,7 +30,11 @@ func TestDocsQuoteTheFigures(t *testing.T) {
 	if err := run(dir); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"README.md", "docs/benchmarks.md", "docs/bench/claims.svg"} {
+	pages, err := fs.Glob(os.DirFS(root), "docs/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range append(pages, "README.md", "docs/bench/claims.svg") {
 		committed, made := read(t, filepath.Join(root, name)), read(t, filepath.Join(dir, name))
 		if committed != made {
 			t.Errorf("%s does not have the figures of docs/bench: run `go run ./bench/chart`", name)

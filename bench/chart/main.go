@@ -1,6 +1,6 @@
 // Command chart brings the figures of docs/bench into the docs: it draws them as
 // bars, in plain SVG, readable on light and on dark ground, and fills them into
-// docs/benchmarks.md and README.md.
+// the pages of docs and README.md.
 //
 //	go run ./bench/chart
 package main
@@ -57,8 +57,12 @@ func claims(title, prefix string) group {
 
 func run(root string) error {
 	dir := filepath.Join(root, "docs", "bench")
-	for _, name := range []string{"README.md", "docs/benchmarks.md"} {
-		if err := fill(filepath.Join(root, name), dir); err != nil {
+	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
+	if err != nil {
+		return err
+	}
+	for _, page := range append(pages, filepath.Join(root, "README.md")) {
+		if err := fill(page, dir); err != nil {
 			return err
 		}
 	}
@@ -81,8 +85,12 @@ func run(root string) error {
 // fill puts the figures into a document.
 func fill(path, dir string) error {
 	var reports []measure.Report
-	for _, name := range []string{"peers.json", "temporal.json", "tenure.json", "scale.json"} {
-		report, err := measure.Load(filepath.Join(dir, name))
+	files, err := filepath.Glob(filepath.Join(dir, "*.json"))
+	if err != nil {
+		return err
+	}
+	for _, file := range files {
+		report, err := measure.Load(file)
 		if err != nil {
 			return err
 		}

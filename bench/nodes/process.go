@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -22,14 +23,22 @@ import (
 
 // Build builds the program into dir, with the product's own modules: who calls this may
 // belong to another one.
-func Build(ctx context.Context, dir string) (program string, err error) {
+func Build(ctx context.Context, dir string) (program string, err error) { return build(ctx, dir) }
+
+func sourceDir(ctx context.Context) (string, error) {
 	source, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/seat-tenure/tenure").Output()
 	if err != nil {
 		return "", fmt.Errorf("find the program's source: %w", err)
 	}
+	return strings.TrimSpace(string(source)), nil
+}
+
+func build(ctx context.Context, dir string, flags ...string) (program string, err error) {
 	program = filepath.Join(dir, "tenure")
-	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", program, "./cmd/node")
-	cmd.Dir = strings.TrimSpace(string(source))
+	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-buildvcs=false", "-o", program}, flags, []string{"./cmd/node"})...)
+	if cmd.Dir, err = sourceDir(ctx); err != nil {
+		return "", err
+	}
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the program: %w\n%s", err, out)

@@ -49,8 +49,7 @@ func Restate(modules string) Peer {
 		if err := os.WriteFile(filepath.Join(dir, "restate.toml"), fmt.Appendf(nil, restateConfig, admin, ingress, fabric), 0o600); err != nil {
 			return nil, err
 		}
-		platform := "restate-server-" + runtime.GOOS + "-" + strings.Replace(runtime.GOARCH, "amd64", "x64", 1)
-		server := Command(ctx, filepath.Join(modules, "@restatedev", platform, "bin", "restate-server"), "--no-logo", "-c", "restate.toml")
+		server := Command(ctx, restateServer(modules), "--no-logo", "-c", "restate.toml")
 		handler := Command(ctx, "node", "-e", restateHandler, service)
 		server.Dir, handler.Env = dir, append(os.Environ(), "NODE_PATH="+modules, "RESTATE_LOGGING=ERROR")
 		if err := server.Start(); err != nil {
@@ -83,20 +82,34 @@ func Restate(modules string) Peer {
 	}}
 }
 
+func restateServer(modules string) string {
+	platform := "restate-server-" + runtime.GOOS + "-" + strings.Replace(runtime.GOARCH, "amd64", "x64", 1)
+	return filepath.Join(modules, "@restatedev", platform, "bin", "restate-server")
+}
+
 func post(ctx context.Context, client *http.Client, url, key, body string) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+url, strings.NewReader(body))
+	_, err := roundTrip(ctx, client, "http://"+url, "", key, body)
+	return err
+}
+
+// roundTrip posts JSON with an idempotency key and, unless it is "", a token.
+func roundTrip(ctx context.Context, client *http.Client, url, token, key, body string) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(body))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	req.Header = http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {key}}
+	if token != "" {
+		req.Header.Set("Authorization", "Bearer "+token)
+	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	if resp.StatusCode >= http.StatusMultipleChoices {
-		return fmt.Errorf("%s: %s", resp.Status, text)
+		return nil, fmt.Errorf("%s: %s", resp.Status, text)
 	}
-	return err
+	return text, err
 }

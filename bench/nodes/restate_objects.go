@@ -1,0 +1,97 @@
+package nodes
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+)
+
+// restateWaiting is restateHandler with a wait. A plain timer costs Restate less than a journaled step would.
+const restateWaiting = `
+const restate = require('@restatedev/restate-sdk');
+async function turn(context, message) {
+  if (message.wait) await new Promise(resolve => setTimeout(resolve, message.wait));
+  context.set('last', message);
+  return message;
+}
+const services = [restate.object({name: 'conversation', handlers: {turn}})];
+const [host, port] = process.argv[1].split(':');
+require('http2').createServer(restate.createEndpointHandler({services})).listen(port, host);
+`
+
+// restateCluster is the setting that Restate's manual gives for three servers. As in Tenure, a write is on two of them
+// before it counts.
+const restateCluster = `
+node-name = "node-%d"
+cluster-name = "bench"
+auto-provision = %t
+default-replication = 2
+metadata-client.addresses = [%s]
+`
+
+// RestateObjects is Restate with a virtual object for each conversation. modules is as for Restate.
+func RestateObjects(modules string) System {
+	return System{Name: "restate", Start: func(ctx context.Context, dir string, servers int) (_ *Serving, err error) {
+		addrs := make([]string, 3*servers+1)
+		for i := range addrs {
+			if addrs[i], err = freeAddr(ctx); err != nil {
+				return nil, err
+			}
+		}
+		admin, ingress, fabric, service := addrs[:servers], addrs[servers:2*servers], addrs[2*servers:3*servers], addrs[3*servers]
+		handler := Command(ctx, "node", "-e", restateWaiting, service)
+		handler.Env = append(os.Environ(), "NODE_PATH="+modules, "RESTATE_LOGGING=ERROR")
+		commands, members := []*exec.Cmd{handler}, ""
+		for _, addr := range fabric {
+			members += `"http://` + addr + `",`
+		}
+		for i := range servers {
+			config, name := fmt.Appendf(nil, restateConfig, admin[i], ingress[i], fabric[i]), fmt.Sprintf("restate-%d.toml", i+1)
+			if servers > 1 {
+				config = fmt.Appendf(config, restateCluster, i+1, i == 0, members)
+			}
+			if err := os.WriteFile(filepath.Join(dir, name), config, 0o600); err != nil {
+				return nil, err
+			}
+			server := Command(ctx, restateServer(modules), "--no-logo", "-c", name)
+			server.Dir, commands = dir, append(commands, server)
+		}
+		client := manyCallers()
+		s := &Serving{Send: func(ctx context.Context, server int, conversation, id, body string) error {
+			return post(ctx, client, ingress[server]+"/conversation/"+conversation+"/turn", id, body)
+		}}
+		s.Stop = func() string {
+			client.CloseIdleConnections()
+			for _, cmd := range commands[:len(s.Processes)] {
+				Kill(cmd)
+			}
+			return "" // they write to stderr
+		}
+		for _, cmd := range commands {
+			if err := cmd.Start(); err != nil {
+				s.Stop()
+				return nil, err
+			}
+			s.Processes = append(s.Processes, cmd.Process.Pid)
+		}
+		starting, cancel := context.WithTimeout(ctx, 2*time.Minute)
+		defer cancel()
+		for {
+			err = post(starting, client, admin[0]+"/deployments", "deploy", `{"uri":"http://`+service+`"}`)
+			if err == nil || pause(starting, lookEvery) != nil {
+				break
+			}
+		}
+		if err == nil {
+			err = s.ready(ctx, servers)
+		}
+		if err != nil {
+			s.Stop()
+			return nil, fmt.Errorf("it did not start (its SDK needs Node.js 22): %w", err)
+		}
+		return s, nil
+	}}
+}
