@@ -93,7 +93,7 @@ func costs() generated.ComplexityRoot {
 		return listCost(child+costLogRead, first, 50)
 	}
 	c.Subscription.Events = func(child int, _ *model.EventFilter, _ *string) int { return child + costLogRead }
-	for _, add := range []func(*generated.ComplexityRoot){usageCosts, operationCosts, jobCosts, turnCosts, overviewCosts, estateCosts, memoryCosts} {
+	for _, add := range []func(*generated.ComplexityRoot){usageCosts, operationCosts, jobCosts, turnCosts, overviewCosts, estateCosts, memoryCosts, loadCosts} {
 		add(&c)
 	}
 	return c
@@ -260,5 +260,6 @@ func operationCosts(c *generated.ComplexityRoot) {
 	c.Mutation.ReleaseSeat = func(int, string, *bool, string) int { return costMail }
 	c.Mutation.FenceSeat = func(int, string, *bool, string) int { return costMail }
 	c.Mutation.PauseSeat = func(int, string, *bool, *bool, string) int { return costMail }
+	c.Mutation.StopConversation = func(int, string, string, *bool, string) int { return costMail }
 	c.Mutation.ResumeSeat = func(int, string, *bool, string) int { return costMail }
 }

@@ -39,6 +39,7 @@ type Deps struct {
 	Jobs        Jobs          // nil in a replay
 	Usage       usageReader   // nil: usage is not known here
 	Estate      estateService // nil in a replay
+	Loads       loadReader    // nil in a replay
 
 	// Duties lists the fleet's duties; nil if no node runs.
 	Duties func(context.Context) ([]*model.Duty, error)

@@ -65,9 +65,11 @@ models:
       unplaceable: {resolver: true}
       logReplicas: {resolver: true}
       limitsReached: {resolver: true}
+      load: {resolver: true}
   Node:
     fields:
       presenceExpiresAt: {resolver: true}
+      load: {resolver: true}
       seats: {resolver: true}
   Seat:
     fields:

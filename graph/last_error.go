@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/projections"
 )
 
-// withCursors lets the seats of one list read their inboxes' cursors. The first that asks reads
+// withCursors lets the seats of one list read their inboxes' cursors, and their loads. The first that asks reads
 // them for all.
 func (r *reading) withCursors(ctx context.Context, seats ...*model.Seat) {
 	handles := make([]string, len(seats))
@@ -17,8 +17,9 @@ func (r *reading) withCursors(ctx context.Context, seats ...*model.Seat) {
 		handles[i] = s.Handle
 	}
 	read := sync.OnceValues(func() (map[string]model.InboxCursor, error) { return r.deps.Inboxes.Cursors(ctx, handles) })
+	loads := sync.OnceValue(func() map[string]*model.Load { return r.seatLoads(ctx, seats) })
 	for _, s := range seats {
-		s.Cursors = read
+		s.Cursors, s.Loads = read, loads
 	}
 }
 

@@ -14,7 +14,8 @@ const (
 	maxNodes       = 1000    // nodes of a fleet that are listed at once
 	maxExpiryReads = 50      // seats of a list whose expiry is read from the log
 
-	maxText         = 128 // bytes of a mail's type or conversation
+	maxText         = 128     // bytes of a mail's type or conversation
+	maxConversation = 4 << 10 // bytes of one that an operator names: mail that is not sent through the API may have a long one
 	maxWait         = 10 * time.Minute
 	maxIdle         = 30 * time.Second // of a stream that an export reads: a replica may be unreadable
 	boundsAgain     = 500 * time.Millisecond
@@ -32,7 +33,7 @@ const (
 	maxWeight       = 64 << 20  // of one request's variables; any one mail fits
 	maxDecoded      = 128 << 20 // of all that are not light
 	maxUnread       = 64 << 20  // bytes of larger answers that callers have not taken yet
-	maxWaiters      = 2000      // callers that wait for a completion at once; one token has at most half
+	maxWaiters      = 10_000    // callers that wait for a completion at once; one token has at most half
 	maxFollowers    = 64        // followers of /events and /transcript at once; one token has at most half
 	maxSockets      = 1000      // clients with subscriptions at once, also at most half
 	maxAnonymous    = 256       // sockets that have not shown a token yet; like one token, they get half

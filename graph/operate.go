@@ -55,6 +55,18 @@ func (m mutationResolver) PauseSeat(ctx context.Context, handle string, stopTurn
 	return m.onSeat(ctx, handle, asked(reason, dryRun), PauseSeat{handle, is(stopTurn)})
 }
 
+// StopConversation ends one turn of a seat.
+func (m mutationResolver) StopConversation(ctx context.Context, handle, conversation string, dryRun *bool, reason string) (model.OperationResult, error) {
+	if err := line("conversation", conversation, maxConversation); err != nil {
+		return nil, err
+	}
+	result, err := m.onSeat(ctx, handle, asked(reason, dryRun), StopConversation{handle, conversation})
+	if e, is := errors.AsType[*model.Error](err); is && e.More["outcome"] == "unknown" {
+		e.Message = "the turn may have been ended; check before you ask again, which would end the conversation's next turn"
+	}
+	return result, err
+}
+
 // PausedTurn asks the seat's holder.
 func (q queryResolver) PausedTurn(ctx context.Context, handle string, position model.Position) (*model.PausedTurn, error) {
 	if err := token("handle", handle); err != nil {
@@ -145,7 +157,7 @@ func (m mutationResolver) carryOut(ctx context.Context, by Act, do func(context.
 	if done.Saga != "" {
 		out.SagaID = &done.Saga
 	}
-	out.Copies = done.Copies
+	out.Copies, out.Turn = done.Copies, done.Turn
 	if by.DryRun {
 		err = m.deps.withReading(ctx, func(_ context.Context, r *reading) { out.DryRun = &model.DryRun{Would: done.Would, AsOf: r.asOf} })
 	}

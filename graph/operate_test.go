@@ -32,6 +32,8 @@ func TestOperations(t *testing.T) {
 		`pauseSeat(handle: "ada", reason: "r")`:                   graph.PauseSeat{Handle: "ada"},
 		`pauseSeat(handle: "ada", stopTurn: true, reason: "r")`:   graph.PauseSeat{Handle: "ada", StopTurn: true},
 		`resumeSeat(handle: "ada", reason: "r")`:                  graph.ResumeSeat{Handle: "ada"},
+
+		`stopConversation(handle: "ada", conversation: "c 1", reason: "r")`: graph.StopConversation{Handle: "ada", Conversation: "c 1"},
 	} {
 		w := acme(t)
 		got := ask(t, w, `mutation { m: `+call+outcome+` }`, nil)

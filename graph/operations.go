@@ -13,7 +13,8 @@ type Operator interface {
 	// Operate returns once the operation is done or, where it takes long, has
 	// begun. A refusal says that nothing has changed, and why.
 	// events.ErrUnavailable: nothing was done, now; events.ErrUnknown: it may have
-	// been done, or be done later. All operations may be asked for again.
+	// been done, or be done later. All operations may be asked for again, but a second
+	// StopConversation ends the turn that runs by then.
 	Operate(ctx context.Context, by Act, op Operation) (Done, error)
 	// Apply makes the document the newest revision, or with dry says what that
 	// would do. What is wrong with the document is part of the answer. Errors:
@@ -60,6 +61,8 @@ type (
 		Handle   string
 		StopTurn bool
 	}
+	// StopConversation ends the turn that runs in one conversation of the seat.
+	StopConversation struct{ Handle, Conversation string }
 	// ResumeSeat ends a pause.
 	ResumeSeat struct{ Handle string }
 )
@@ -125,6 +128,8 @@ func (PinSkill) operation()      {}
 func (RestoreSkill) operation()  {}
 func (TeachSkill) operation()    {}
 
+func (StopConversation) operation() {}
+
 // Done says where the result of an operation can be found.
 type Done struct {
 	Position uint64 // in FLEET, or after it
@@ -132,4 +137,5 @@ type Done struct {
 	Would    string // what a dry run found
 	// Copies says, for people, where copies of what was forgotten may still be.
 	Copies []string
+	Turn   *model.PausedTurn // that StopConversation found
 }

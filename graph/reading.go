@@ -28,6 +28,7 @@ type reading struct {
 	roster   func() (roster, error)          // read once, when first asked for
 	unproven func() map[string]time.Duration // Host.Unproven, also once
 	lives    sync.Map                        // see liveness
+	loads    sync.Map                        // see nodeLoad
 
 	pasts   sync.Map // by the key of a field in the request: the reading for all below it
 	hasPast atomic.Bool

@@ -69,7 +69,8 @@ var needs = map[string]TokenRole{
 	"applyCompany":   RoleAdmin,
 	"retireMailbox":  RoleAdmin,
 
-	"removeLogServer": RoleAdmin,
+	"removeLogServer":  RoleAdmin,
+	"stopConversation": RoleOperate,
 }
 
 // Needs returns the role that a mutation asks for. decided is false for a mutation that

@@ -245,19 +245,19 @@ func TestWaitersAreBounded(t *testing.T) {
 		h := graph.New(w.deps(t))
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan answer)
-		for range 1000 {
+		for range 5000 {
 			go func() { ended <- post(h, request(send, message(vars{"wait": "PT10M"})).WithContext(ctx)) }()
 		}
 		synctest.Wait()
 		got := post(h, request(send, message(vars{"wait": "PT10M"})))
-		if got.code() != "UNAVAILABLE" || len(w.sent) != 1000 {
+		if got.code() != "UNAVAILABLE" || len(w.sent) != 5000 {
 			t.Errorf("got %s after %d mails", got.Raw, len(w.sent))
 		}
 		if got := post(h, request(send, message(nil))); got.code() != "" {
 			t.Errorf("without wait: got %s", got.Raw)
 		}
 		cancel()
-		for range 1000 {
+		for range 5000 {
 			<-ended
 		}
 		w.complete("ada", "mail-7")

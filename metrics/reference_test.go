@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/placement"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/seat"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 // nobody is a host without seats, which sees one silent node.
@@ -50,6 +51,7 @@ func whole() *metrics.Set {
 	})
 	m.Seats().Swept(seat.Swept{End: seat.SweepDone, Counted: true, Groups: []placement.Group{{Name: "anywhere", Held: 1, Room: 1}}})
 	m.Turns().Started("dev", 1, time.Second)
+	m.ReadLoads(func() []string { return []string{"dev"} }, func(string) (turn.Load, bool) { return turn.Load{Counted: true}, true })
 	return m
 }
 

@@ -16,3 +16,10 @@ func DrainStopped(ctx context.Context) error {
 	_ = o.drains(over)
 	return o.wish(ctx, drainWish{})
 }
+
+// How a seat's load is shown.
+var (
+	LoadOf     = loadOf
+	SerialLoad = serialLoad
+	PausedTurn = pausedTurn
+)

@@ -21,6 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/projections"
@@ -53,6 +54,9 @@ type Deps struct {
 	Log      *slog.Logger
 
 	LogServers *LogServers
+	Inboxes    graph.Inboxes // the mail that waits
+	// Stored counts the messages that MAIL has in that mailbox of each seat, settled or not.
+	Stored func(context.Context, events.Mailbox) (map[string]uint64, error)
 }
 
 // Operator carries out operators' commands, from any goroutine while Run runs. It implements
@@ -79,6 +83,7 @@ const (
 	cmdRestore  = "skill-restore"
 	cmdTeach    = "skill-teach"
 	cmdDrop     = "mail-drop"
+	cmdStop     = "conversation-stop"
 
 	// dryRun begins the name of a command that is only to be judged. A field would not do:
 	// a node that does not know it would act.
@@ -97,12 +102,16 @@ type busArgs struct {
 	Body     string        `json:"body,omitempty"`
 	Mail     []uint64      `json:"mail,omitempty"` // positions in MAIL
 	Job      *job.Decision `json:"job,omitempty"`
+
+	Conversation string `json:"conversation,omitempty"`
 }
 
 type busDone struct {
 	Position uint64   `json:"position"`
 	Saga     string   `json:"saga,omitempty"`
 	Copies   []string `json:"copies,omitempty"`
+
+	Turn *model.PausedTurn `json:"turn,omitempty"`
 }
 
 // work carries out one command on this node.
@@ -120,6 +129,7 @@ func New(d Deps) *Operator {
 		})
 	}
 	o.pausedMethod().Serve()
+	o.loadMethod().Serve()
 	return o
 }
 
@@ -128,7 +138,7 @@ func (o *Operator) works() map[string]work {
 		cmdDrain: unlessDry(o.drain), cmdCordon: unlessDry(o.cordon), cmdUncordon: unlessDry(o.uncordon),
 		cmdMove: o.move, cmdRelease: o.release,
 		cmdForget: o.forget, cmdPin: o.pin, cmdRestore: o.restore, cmdTeach: o.teach,
-		cmdDrop: o.dropMail, cmdJob: o.decideJobHere,
+		cmdDrop: o.dropMail, cmdJob: o.decideJobHere, cmdStop: unlessDry(o.stopConversation),
 	}
 }
 
@@ -162,7 +172,7 @@ func (o *Operator) serve(ctx context.Context, name string, do work, req broker.R
 	if err != nil && !errors.Is(err, commands.ErrDryRun) {
 		return nil, err
 	}
-	return json.Marshal(busDone{done.Position, done.Saga, done.Copies})
+	return json.Marshal(busDone{done.Position, done.Saga, done.Copies, done.Turn})
 }
 
 // here carries a command out on this node, unless the command is too old by now.
@@ -176,6 +186,9 @@ func (o *Operator) here(ctx context.Context, name string, do work, by graph.Act,
 	args := []any{"command", name, "actor", by.Actor, "reason", by.Reason}
 	if a.Handle != "" {
 		args = append(args, "seat", a.Handle)
+	}
+	if a.Conversation != "" {
+		args = append(args, "conversation", a.Conversation)
 	}
 	if err != nil {
 		args = append(args, "err", err)
@@ -215,7 +228,7 @@ func (o *Operator) on(ctx context.Context, node string, only events.Incarnation,
 	if err := json.Unmarshal(raw, &done); err != nil {
 		return graph.Done{}, fmt.Errorf("what node %s answered to %s: %w", node, name, err)
 	}
-	return graph.Done{Position: done.Position, Saga: done.Saga, Copies: done.Copies}, nil
+	return graph.Done{Position: done.Position, Saga: done.Saga, Copies: done.Copies, Turn: done.Turn}, nil
 }
 
 // Operate implements graph.Operator. A dry run is the act itself, which ends before its first
@@ -256,6 +269,8 @@ func (o *Operator) act(ctx context.Context, by graph.Act, op graph.Operation) (g
 		return o.onHolder(ctx, op.Handle, cmdMove, by, busArgs{Handle: op.Handle, To: op.To})
 	case graph.ReleaseSeat:
 		return o.onHolder(ctx, op.Handle, cmdRelease, by, busArgs{Handle: op.Handle})
+	case graph.StopConversation:
+		return o.stopOnHolder(ctx, by, op)
 	case graph.ForgetMemory:
 		return o.forgetMemory(ctx, by, op)
 	case graph.PinSkill:

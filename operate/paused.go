@@ -54,7 +54,7 @@ func (o *Operator) Paused(ctx context.Context, handle string, position uint64) *
 			return notKnown("the log does not say which node holds the seat, so it is not known whether a turn runs")
 		}
 		if now.Status == aggregates.LeaseFree { // its last holder has proven that nothing of it is left (H6)
-			return &model.PausedTurn{State: model.PausedTurnStateNone, Mail: []string{}}
+			return &model.PausedTurn{State: model.PausedTurnStateNone, Turns: new(0), Mail: []string{}}
 		}
 		found, err := o.pausedMethod().Call(ctx, now.Owner.NodeID(), askPaused{handle, now.Epoch, position})
 		switch {
@@ -83,6 +83,9 @@ func pausedTurn(f turn.PauseFound) *model.PausedTurn {
 		return notKnown("the seat's holder says %q, which this node does not understand", f.State)
 	}
 	out := &model.PausedTurn{State: state, Mail: append([]string{}, f.Mail...), Processes: f.Processes}
+	if out.Turns = &f.Turns; f.Turns == 0 && len(f.Mail) > 0 { // an older build runs one turn, and does not say so
+		out.Turns = new(1)
+	}
 	if f.State == turn.FoundNone {
 		return out
 	}

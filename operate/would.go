@@ -41,6 +41,8 @@ func (o *Operator) would(ctx context.Context, op graph.Operation) (string, error
 			ends = "end its turn in flight, if there is one, and "
 		}
 		return o.wouldPause(op.Handle, ends+"hold its mail until it is resumed", ends+"pause it anew; it is paused already")
+	case graph.StopConversation:
+		return fmt.Sprintf("%s: end the turn that runs in conversation %q, if there is one, and pause nothing", op.Handle, op.Conversation), nil
 	case graph.ResumeSeat:
 		return o.wouldPause(op.Handle, "change nothing: it is not paused", "run the mail that is held")
 	case graph.RetireMailbox:

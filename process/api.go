@@ -24,6 +24,7 @@ func (n *Node) handler() http.Handler {
 		Connected: n.answered, StoreStopped: n.StoreStopped, NotReady: n.NotReady, MissingReplicas: n.logServers.Missing,
 	})
 	n.Metrics.ReadBudgets(n.meter.Overview)
+	n.Metrics.ReadLoads(n.host.Held, n.inboxes.Load)
 	deps := n.apiDeps()
 	mux := http.NewServeMux()
 	mux.Handle("/metrics", graph.Beside(deps, n.Metrics.Handler()))
@@ -44,8 +45,8 @@ func (n *Node) apiDeps() graph.Deps {
 	a := answers{n}
 	deps := graph.Deps{
 		Node: n.Config.Node.ID, Self: n.self, LeaseTTL: n.Store.LeaseTTL(), Subjects: n.Store.Subjects(),
-		Views: a, Leases: a, Company: a, Inboxes: a, Mailboxes: a, Completions: a, Events: a, Feed: n.feed, Duties: n.listDuties,
-		Mail: n.shell, Host: n.host, Operator: n.operator, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,
+		Views: a, Leases: a, Company: a, Inboxes: newInboxReader(n), Mailboxes: a, Completions: a, Events: a, Feed: n.feed, Duties: n.listDuties,
+		Mail: n.shell, Host: n.host, Operator: n.operator, Loads: n.operator, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,
 	}
 	n.modules.api(&deps)
 	return deps

@@ -5,14 +5,40 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/coalesce"
 )
 
 // What the API asks about mail is read from the leaders of MAIL, CURSOR and DEAD.
+
+// inboxReader implements graph.Inboxes. Every caller that waits for a turn polls its seat's cursor, so callers that
+// ask together share one read.
+type inboxReader struct {
+	answers
+	reads *coalesce.Group[foundCursor]
+}
+
+type foundCursor struct {
+	cursor model.InboxCursor // shared: nobody changes it
+	found  bool
+}
+
+func newInboxReader(n *Node) inboxReader {
+	return inboxReader{answers{n}, new(coalesce.Group[foundCursor])}
+}
+
+func (a inboxReader) inboxCursor(ctx context.Context, handle string) (model.InboxCursor, bool, error) {
+	read, err := a.reads.Do(ctx, handle, func() (read foundCursor, err error) {
+		read.cursor, read.found, err = a.answers.inboxCursor(ctx, handle)
+		return read, err
+	})
+	return read.cursor, read.found, err
+}
 
 // Parked implements graph.Inboxes.
 func (a answers) Parked(ctx context.Context, position uint64) (events.Recorded, error) {
@@ -22,7 +48,7 @@ func (a answers) Parked(ctx context.Context, position uint64) (events.Recorded, 
 // Waiting implements graph.Inboxes. The cursor is read first: what it has as open
 // or unread may be settled by the time its message is looked for, and is left out
 // then, or shown as it was.
-func (a answers) Waiting(ctx context.Context, handle string, after uint64, limit int) (mail []graph.Waiting, cursor model.InboxCursor, more, found bool, err error) {
+func (a inboxReader) Waiting(ctx context.Context, handle string, after uint64, limit int) (mail []graph.Waiting, cursor model.InboxCursor, more, found bool, err error) {
 	cursor, found, err = a.inboxCursor(ctx, handle)
 	if err != nil || !found {
 		return nil, cursor, false, false, err
@@ -39,10 +65,8 @@ func (a answers) Waiting(ctx context.Context, handle string, after uint64, limit
 		mail = append(mail, graph.Waiting{Message: msg, Mail: m, Unreadable: unreadable, Open: o})
 		return true, nil
 	}
-	for _, o := range cursor.Open {
-		if o.Seq <= after {
-			continue
-		}
+	first := sort.Search(len(cursor.Open), func(i int) bool { return cursor.Open[i].Seq > after })
+	for _, o := range cursor.Open[first:] {
 		if len(mail) == limit {
 			return mail, cursor, true, true, nil
 		}
@@ -64,7 +88,7 @@ func (a answers) Waiting(ctx context.Context, handle string, after uint64, limit
 
 // Cursors implements graph.Inboxes. This node knows the cursors of the seats that it runs. Those of
 // others are read from any replica, in one request, and that of a single seat from the leader.
-func (a answers) Cursors(ctx context.Context, handles []string) (map[string]model.InboxCursor, error) {
+func (a inboxReader) Cursors(ctx context.Context, handles []string) (map[string]model.InboxCursor, error) {
 	found := make(map[string]model.InboxCursor, len(handles))
 	if len(handles) == 1 {
 		c, is, err := a.inboxCursor(ctx, handles[0])
@@ -121,6 +145,15 @@ const mostLooks = 16
 // leaveOutDone removes from open mail what the ledger has: the cursor's own record may say so
 // a second later. Beyond the bound a message may be shown as running that long.
 func (a answers) leaveOutDone(ctx context.Context, handle string, c *model.InboxCursor, looks *int) {
+	running := 0
+	for _, o := range c.Open {
+		if o.Running {
+			running++
+		}
+	}
+	if running > mostLooks { // some would be left, so the seat is shown as working either way
+		return
+	}
 	c.Open = slices.DeleteFunc(c.Open, func(o events.OpenMail) bool {
 		if !o.Running || *looks == 0 {
 			return false

@@ -88,6 +88,6 @@ func (f scheduledFleet) SeatState(ctx context.Context, handle string, mailSeq ui
 	if err != nil || mailSeq == 0 {
 		return paused, false, err
 	}
-	waiting, _, _, _, err := answers(f).Waiting(ctx, handle, mailSeq-1, 1)
+	waiting, _, _, _, err := newInboxReader(f.n).Waiting(ctx, handle, mailSeq-1, 1)
 	return paused, len(waiting) > 0 && waiting[0].Message.Seq == mailSeq, err
 }

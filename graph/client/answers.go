@@ -36,7 +36,23 @@ type Seat struct {
 	Error   LastError   `json:"lastError"`
 	Start   *string     `json:"startError"` // why no node could start it
 	Silence *SilentNode `json:"silence"`
+	Load    *Load       `json:"load"` // nil: not known, or not asked for
 }
+
+// Load is what one seat, or several together, are working on.
+type Load struct {
+	RunningTurns         int     `json:"runningTurns"`
+	Concurrency          *int    `json:"concurrency"`
+	HeldConversations    int     `json:"heldConversations"`
+	WaitingConversations *int    `json:"waitingConversations"`
+	MoreWaiting          bool    `json:"moreWaiting"`
+	OldestWait           *string `json:"oldestWait"`
+	OldestWaitSeat       *string `json:"oldestWaitSeat"`
+	WaitsFor             *string `json:"waitsFor"`
+}
+
+// LoadFields asks for a Load.
+const LoadFields = `load { runningTurns concurrency heldConversations waitingConversations moreWaiting oldestWait oldestWaitSeat waitsFor }`
 
 // SeatFields asks for a Seat.
 const SeatFields = `handle agentId title state owner epoch since paused working startError ` + LastErrorFields + ` ` + SilenceFields
@@ -104,13 +120,17 @@ const maxSeats = 200_000 // that one list may have
 const seatsQuery = `query($filter: SeatFilter, $first: Int, $after: String) {
   seats(filter: $filter, first: $first, after: $after) {
     ` + AsOfFields + `
-    edges { node { ` + SeatFields + ` } }
+    edges { node { %s } }
     pageInfo { hasNextPage endCursor }
   }
 }`
 
 // SeatPage asks for the first seats of a list, or for those after a cursor.
 func (cl *Client) SeatPage(ctx context.Context, filter map[string]any, first int, after *string) (Page[Seat], error) {
+	return cl.seatPage(ctx, SeatFields, filter, first, after)
+}
+
+func (cl *Client) seatPage(ctx context.Context, fields string, filter map[string]any, first int, after *string) (Page[Seat], error) {
 	variables := map[string]any{"first": first}
 	if len(filter) > 0 {
 		variables["filter"] = filter
@@ -118,16 +138,25 @@ func (cl *Client) SeatPage(ctx context.Context, filter map[string]any, first int
 	if after != nil {
 		variables["after"] = *after
 	}
-	got, err := Ask[struct{ Seats Page[Seat] }](ctx, cl, seatsQuery, variables)
+	got, err := Ask[struct{ Seats Page[Seat] }](ctx, cl, fmt.Sprintf(seatsQuery, fields), variables)
 	return got.Seats, err
 }
 
 // Seats calls fn with every page of the list, and returns how current the first and the last page
 // are.
 func (cl *Client) Seats(ctx context.Context, filter map[string]any, fn func([]Seat) error) (first, last AsOf, err error) {
+	return cl.seats(ctx, SeatFields, filter, fn)
+}
+
+// SeatsWithLoad is Seats with each seat's Load, for which the node asks the holders.
+func (cl *Client) SeatsWithLoad(ctx context.Context, filter map[string]any, fn func([]Seat) error) (first, last AsOf, err error) {
+	return cl.seats(ctx, SeatFields+" "+LoadFields, filter, fn)
+}
+
+func (cl *Client) seats(ctx context.Context, fields string, filter map[string]any, fn func([]Seat) error) (first, last AsOf, err error) {
 	var after *string
 	for read := 0; ; {
-		page, err := cl.SeatPage(ctx, filter, MaxPage, after)
+		page, err := cl.seatPage(ctx, fields, filter, MaxPage, after)
 		if err != nil {
 			return first, last, err
 		}

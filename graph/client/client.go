@@ -62,7 +62,7 @@ func New(addr string, timeout time.Duration) (*Client, error) {
 			},
 			TLSHandshakeTimeout: timeout,
 			ForceAttemptHTTP2:   true,
-			MaxIdleConnsPerHost: 64, // with the usual two, most of many callers at once dial anew each time
+			MaxIdleConnsPerHost: 1024, // with the usual two, most of many callers at once dial anew each time
 		},
 	}
 	return cl, nil

@@ -18,14 +18,30 @@ type Accepted struct {
 	SagaID   *string `json:"sagaId"`
 	// Copies says where copies of what was forgotten may still be.
 	Copies []string `json:"copies,omitempty"`
+	// Turn is what stopConversation found.
+	Turn *PausedTurn `json:"turn,omitempty"`
 }
+
+// PausedTurn tells of the turns that a pause or a stop found.
+type PausedTurn struct {
+	State     string   `json:"state"`
+	Turns     *int     `json:"turns"`
+	Mail      []string `json:"mail"`
+	Program   *string  `json:"program"`
+	Processes *int     `json:"processes"`
+	Ran       *string  `json:"ran"`
+	Detail    *string  `json:"detail"`
+}
+
+// PausedTurnFields are the fields of a PausedTurn.
+const PausedTurnFields = `state turns mail program processes ran detail`
 
 // argumentTypes has the types of the arguments of operators' mutations.
 var argumentTypes = map[string]string{
 	"id": "ID!", "handle": "ID!", "to": "ID!", "deadline": "Duration", "positions": "[Position!]!",
 	"now": "Boolean", "stopTurn": "Boolean", "dryRun": "Boolean", "reason": "String!",
 	"name": "String!", "pinned": "Boolean", "summary": "String", "body": "String!", "text": "String!", "launch": "Int",
-	"kind": "String!", "op": "String", "from": "ID", "fromLog": "Boolean",
+	"kind": "String!", "op": "String", "from": "ID", "fromLog": "Boolean", "conversation": "String!",
 }
 
 // DryRun says what a command would do.
@@ -44,15 +60,18 @@ type done struct {
 // Operate sends an operator's command by the name of its mutation, such as drainNode. A refusal has
 // its code.
 func (cl *Client) Operate(ctx context.Context, act string, arguments map[string]any) (Accepted, error) {
-	fields := "position sagaId"
-	if act == "forgetMemory" { // an older node does not know the field
+	fields, twice := "position sagaId", "though asking twice does no harm"
+	switch act { // an older node does not know these fields
+	case "forgetMemory":
 		fields += " copies"
+	case "stopConversation":
+		fields, twice = fields+" turn { "+PausedTurnFields+" }", "which would end the conversation's next turn"
 	}
 	got, err := cl.operate(ctx, act, arguments, fields)
 	var lost *LostError
 	switch {
 	case errors.As(err, &lost):
-		return Accepted{}, fmt.Errorf("%w; the node may have done it: check before you ask again, though asking twice does no harm", err)
+		return Accepted{}, fmt.Errorf("%w; the node may have done it: check before you ask again, %s", err, twice)
 	case got.Typename == "Refused":
 		return Accepted{}, fmt.Errorf("refused: %w", got.refusal())
 	}

@@ -41,6 +41,7 @@ func TestActs(t *testing.T) {
 		"drainNode": {"id", "deadline", "reason"}, "cordonNode": {"id", "reason"}, "uncordonNode": {"id", "reason"},
 		"moveSeat": seat("to"), "releaseSeat": seat(), "fenceSeat": seat(), "pauseSeat": seat("stopTurn"), "resumeSeat": seat(),
 		"retireMailbox": seat("now"), "replayParked": seat("positions"), "dropParked": seat("positions"), "dropWaiting": seat("positions"),
+		"stopConversation": seat("conversation"),
 	} {
 		arguments := map[string]any{}
 		for _, name := range names {

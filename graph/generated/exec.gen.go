@@ -49,6 +49,7 @@ type ComplexityRoot struct {
 		DryRun   func(childComplexity int) int
 		Position func(childComplexity int) int
 		SagaID   func(childComplexity int) int
+		Turn     func(childComplexity int) int
 	}
 
 	ApplyResult struct {
@@ -265,6 +266,7 @@ type ComplexityRoot struct {
 		LeaseTTL      func(childComplexity int) int
 		Level         func(childComplexity int) int
 		LimitsReached func(childComplexity int) int
+		Load          func(childComplexity int) int
 		LogReplicas   func(childComplexity int) int
 		Nodes         func(childComplexity int) int
 		SeatCount     func(childComplexity int) int
@@ -364,6 +366,17 @@ type ComplexityRoot struct {
 	LimitReached struct {
 		Seats func(childComplexity int) int
 		Why   func(childComplexity int) int
+	}
+
+	Load struct {
+		Concurrency          func(childComplexity int) int
+		HeldConversations    func(childComplexity int) int
+		MoreWaiting          func(childComplexity int) int
+		OldestWait           func(childComplexity int) int
+		OldestWaitSeat       func(childComplexity int) int
+		RunningTurns         func(childComplexity int) int
+		WaitingConversations func(childComplexity int) int
+		WaitsFor             func(childComplexity int) int
 	}
 
 	LogReplicas struct {
@@ -466,42 +479,43 @@ type ComplexityRoot struct {
 	}
 
 	Mutation struct {
-		AddTask         func(childComplexity int, title string, text *string, owner *string, priority *int, labels []string, needs []string, op *string) int
-		AnswerJob       func(childComplexity int, id string, text string, launch *int, reason *string, dryRun *bool) int
-		ApplyCompany    func(childComplexity int, document string, expectedRevision *int, dryRun *bool, reason string) int
-		ApproveJob      func(childComplexity int, id string, reason *string, dryRun *bool) int
-		CancelJob       func(childComplexity int, id string, reason *string, dryRun *bool) int
-		ClaimTask       func(childComplexity int, as string, id *string, label *string, op *string) int
-		CordonNode      func(childComplexity int, id string, dryRun *bool, reason string) int
-		DeleteRecord    func(childComplexity int, kind string, id string, op *string, dryRun *bool, reason string) int
-		DenyJob         func(childComplexity int, id string, reason *string, dryRun *bool) int
-		DraftSkill      func(childComplexity int, name string, like []string) int
-		DrainNode       func(childComplexity int, id string, deadline *time.Duration, dryRun *bool, reason string) int
-		DropParked      func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		DropWaiting     func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		EvictNode       func(childComplexity int, id string, dryRun *bool, reason string) int
-		FenceSeat       func(childComplexity int, handle string, dryRun *bool, reason string) int
-		ForgetMemory    func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
-		MoveSeat        func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
-		PauseSeat       func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
-		PinSkill        func(childComplexity int, handle string, name string, pinned *bool, dryRun *bool, reason string) int
-		ReadmitNode     func(childComplexity int, id string, dryRun *bool, reason string) int
-		Reanchor        func(childComplexity int, from *string, fromLog *bool, dryRun *bool, reason string) int
-		ReleaseSeat     func(childComplexity int, handle string, dryRun *bool, reason string) int
-		RemoveLogServer func(childComplexity int, id string, dryRun *bool, reason string) int
-		ReplayParked    func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		RestoreSkill    func(childComplexity int, handle string, name string, dryRun *bool, reason string) int
-		ResumeSeat      func(childComplexity int, handle string, dryRun *bool, reason string) int
-		RetireMailbox   func(childComplexity int, handle string, now *bool, dryRun *bool, reason string) int
-		RetryJob        func(childComplexity int, id string, reason *string, dryRun *bool) int
-		RunIntegration  func(childComplexity int, kind string) int
-		RunSchedule     func(childComplexity int, handle string, name string, id *string) int
-		SendMessage     func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) int
-		TeachSkill      func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
-		UncordonNode    func(childComplexity int, id string, dryRun *bool, reason string) int
-		UpdateTask      func(childComplexity int, id string, state *string, owner *string, priority *int, labels []string, title *string, text *string, note *string, version *int, op *string) int
-		UpgradeFleet    func(childComplexity int, dryRun *bool, reason *string) int
-		WritePage       func(childComplexity int, path string, text string, version *int, op *string) int
+		AddTask          func(childComplexity int, title string, text *string, owner *string, priority *int, labels []string, needs []string, op *string) int
+		AnswerJob        func(childComplexity int, id string, text string, launch *int, reason *string, dryRun *bool) int
+		ApplyCompany     func(childComplexity int, document string, expectedRevision *int, dryRun *bool, reason string) int
+		ApproveJob       func(childComplexity int, id string, reason *string, dryRun *bool) int
+		CancelJob        func(childComplexity int, id string, reason *string, dryRun *bool) int
+		ClaimTask        func(childComplexity int, as string, id *string, label *string, op *string) int
+		CordonNode       func(childComplexity int, id string, dryRun *bool, reason string) int
+		DeleteRecord     func(childComplexity int, kind string, id string, op *string, dryRun *bool, reason string) int
+		DenyJob          func(childComplexity int, id string, reason *string, dryRun *bool) int
+		DraftSkill       func(childComplexity int, name string, like []string) int
+		DrainNode        func(childComplexity int, id string, deadline *time.Duration, dryRun *bool, reason string) int
+		DropParked       func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		DropWaiting      func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		EvictNode        func(childComplexity int, id string, dryRun *bool, reason string) int
+		FenceSeat        func(childComplexity int, handle string, dryRun *bool, reason string) int
+		ForgetMemory     func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
+		MoveSeat         func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
+		PauseSeat        func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
+		PinSkill         func(childComplexity int, handle string, name string, pinned *bool, dryRun *bool, reason string) int
+		ReadmitNode      func(childComplexity int, id string, dryRun *bool, reason string) int
+		Reanchor         func(childComplexity int, from *string, fromLog *bool, dryRun *bool, reason string) int
+		ReleaseSeat      func(childComplexity int, handle string, dryRun *bool, reason string) int
+		RemoveLogServer  func(childComplexity int, id string, dryRun *bool, reason string) int
+		ReplayParked     func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		RestoreSkill     func(childComplexity int, handle string, name string, dryRun *bool, reason string) int
+		ResumeSeat       func(childComplexity int, handle string, dryRun *bool, reason string) int
+		RetireMailbox    func(childComplexity int, handle string, now *bool, dryRun *bool, reason string) int
+		RetryJob         func(childComplexity int, id string, reason *string, dryRun *bool) int
+		RunIntegration   func(childComplexity int, kind string) int
+		RunSchedule      func(childComplexity int, handle string, name string, id *string) int
+		SendMessage      func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) int
+		StopConversation func(childComplexity int, handle string, conversation string, dryRun *bool, reason string) int
+		TeachSkill       func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
+		UncordonNode     func(childComplexity int, id string, dryRun *bool, reason string) int
+		UpdateTask       func(childComplexity int, id string, state *string, owner *string, priority *int, labels []string, title *string, text *string, note *string, version *int, op *string) int
+		UpgradeFleet     func(childComplexity int, dryRun *bool, reason *string) int
+		WritePage        func(childComplexity int, path string, text string, version *int, op *string) int
 	}
 
 	Node struct {
@@ -512,6 +526,7 @@ type ComplexityRoot struct {
 		Incarnation       func(childComplexity int) int
 		Labels            func(childComplexity int) int
 		Level             func(childComplexity int) int
+		Load              func(childComplexity int) int
 		Posture           func(childComplexity int) int
 		PresenceExpiresAt func(childComplexity int) int
 		Protocol          func(childComplexity int) int
@@ -623,6 +638,7 @@ type ComplexityRoot struct {
 		Program   func(childComplexity int) int
 		Ran       func(childComplexity int) int
 		State     func(childComplexity int) int
+		Turns     func(childComplexity int) int
 	}
 
 	PlacementExplanation struct {
@@ -784,6 +800,7 @@ type ComplexityRoot struct {
 		Handoff         func(childComplexity int) int
 		Holder          func(childComplexity int) int
 		LastError       func(childComplexity int) int
+		Load            func(childComplexity int) int
 		Owner           func(childComplexity int) int
 		Pause           func(childComplexity int) int
 		Paused          func(childComplexity int) int
@@ -1041,6 +1058,7 @@ type FleetResolver interface {
 	Unplaceable(ctx context.Context, obj *model.Fleet) ([]string, error)
 	LimitsReached(ctx context.Context, obj *model.Fleet) ([]*model.LimitReached, error)
 	LogReplicas(ctx context.Context, obj *model.Fleet) (*model.LogReplicas, error)
+	Load(ctx context.Context, obj *model.Fleet) (*model.Load, error)
 }
 type MutationResolver interface {
 	RunIntegration(ctx context.Context, kind string) (*model.Integration, error)
@@ -1053,6 +1071,7 @@ type MutationResolver interface {
 	ReleaseSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error)
 	FenceSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error)
 	PauseSeat(ctx context.Context, handle string, stopTurn *bool, dryRun *bool, reason string) (model.OperationResult, error)
+	StopConversation(ctx context.Context, handle string, conversation string, dryRun *bool, reason string) (model.OperationResult, error)
 	RemoveLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
 	UpgradeFleet(ctx context.Context, dryRun *bool, reason *string) (model.OperationResult, error)
 	ApplyCompany(ctx context.Context, document string, expectedRevision *int, dryRun *bool, reason string) (*model.ApplyResult, error)
@@ -1082,6 +1101,8 @@ type MutationResolver interface {
 }
 type NodeResolver interface {
 	PresenceExpiresAt(ctx context.Context, obj *model.Node) (*time.Time, error)
+
+	Load(ctx context.Context, obj *model.Node) (*model.Load, error)
 
 	Seats(ctx context.Context, obj *model.Node, first *int, after *string) (*model.SeatConnection, error)
 }
@@ -1197,6 +1218,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Accepted.SagaID(childComplexity), true
+	case "Accepted.turn":
+		if e.ComplexityRoot.Accepted.Turn == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Accepted.Turn(childComplexity), true
 
 	case "ApplyResult.added":
 		if e.ComplexityRoot.ApplyResult.Added == nil {
@@ -2085,6 +2112,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Fleet.LimitsReached(childComplexity), true
+	case "Fleet.load":
+		if e.ComplexityRoot.Fleet.Load == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Fleet.Load(childComplexity), true
 	case "Fleet.logReplicas":
 		if e.ComplexityRoot.Fleet.LogReplicas == nil {
 			break
@@ -2492,6 +2525,55 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.LimitReached.Why(childComplexity), true
+
+	case "Load.concurrency":
+		if e.ComplexityRoot.Load.Concurrency == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Load.Concurrency(childComplexity), true
+	case "Load.heldConversations":
+		if e.ComplexityRoot.Load.HeldConversations == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Load.HeldConversations(childComplexity), true
+	case "Load.moreWaiting":
+		if e.ComplexityRoot.Load.MoreWaiting == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Load.MoreWaiting(childComplexity), true
+	case "Load.oldestWait":
+		if e.ComplexityRoot.Load.OldestWait == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Load.OldestWait(childComplexity), true
+	case "Load.oldestWaitSeat":
+		if e.ComplexityRoot.Load.OldestWaitSeat == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Load.OldestWaitSeat(childComplexity), true
+	case "Load.runningTurns":
+		if e.ComplexityRoot.Load.RunningTurns == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Load.RunningTurns(childComplexity), true
+	case "Load.waitingConversations":
+		if e.ComplexityRoot.Load.WaitingConversations == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Load.WaitingConversations(childComplexity), true
+	case "Load.waitsFor":
+		if e.ComplexityRoot.Load.WaitsFor == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Load.WaitsFor(childComplexity), true
 
 	case "LogReplicas.current":
 		if e.ComplexityRoot.LogReplicas.Current == nil {
@@ -3207,6 +3289,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.SendMessage(childComplexity, args["handle"].(string), args["type"].(string), args["data"].(model.JSON), args["id"].(*string), args["conversation"].(*string), args["sender"].(*model.MessageSender), args["wait"].(*time.Duration)), true
+	case "Mutation.stopConversation":
+		if e.ComplexityRoot.Mutation.StopConversation == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_stopConversation_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.StopConversation(childComplexity, args["handle"].(string), args["conversation"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
 	case "Mutation.teachSkill":
 		if e.ComplexityRoot.Mutation.TeachSkill == nil {
 			break
@@ -3305,6 +3398,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Node.Level(childComplexity), true
+	case "Node.load":
+		if e.ComplexityRoot.Node.Load == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Node.Load(childComplexity), true
 	case "Node.posture":
 		if e.ComplexityRoot.Node.Posture == nil {
 			break
@@ -3755,6 +3854,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.PausedTurn.State(childComplexity), true
+	case "PausedTurn.turns":
+		if e.ComplexityRoot.PausedTurn.Turns == nil {
+			break
+		}
+
+		return e.ComplexityRoot.PausedTurn.Turns(childComplexity), true
 
 	case "PlacementExplanation.eligible":
 		if e.ComplexityRoot.PlacementExplanation.Eligible == nil {
@@ -4677,6 +4782,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Seat.LastError(childComplexity), true
+	case "Seat.load":
+		if e.ComplexityRoot.Seat.Load == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Seat.Load(childComplexity), true
 	case "Seat.owner":
 		if e.ComplexityRoot.Seat.Owner == nil {
 			break
@@ -6358,15 +6469,26 @@ type Mutation {
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
-  "Makes a seat start no turn, wherever it runs, until it is resumed. Its mail is kept. pausedTurn says what became of the turn in flight."
+  "Makes a seat start no turn, wherever it runs, until it is resumed. Its mail is kept. pausedTurn says what became of its running turns."
   pauseSeat(
     "Handle of the seat."
     handle: ID!
-    "End the turn in flight too, with all processes that it started; what it was about is recorded and not run again."
+    "End its running turns too, with all processes that they started; their mail is recorded and not run again."
     stopTurn: Boolean = false
     "Judge it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
+    reason: String!
+  ): OperationResult!
+  "Ends the turn that runs in one conversation, and pauses nothing: the conversation's next mail starts as usual. Its mail is recorded and not run again. Accepted.turn says what was ended. Refused with NOT_HELD, MOVING, or UNKNOWN_COMMAND if an older build holds the seat."
+  stopConversation(
+    "Handle of the seat."
+    handle: ID!
+    "The conversation, as its mail names it."
+    conversation: String!
+    "Judge it and say what it would do, and change nothing."
+    dryRun: Boolean = false
+    "The reason, which the holder logs: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
   "Removes a dead server from the embedded cluster, and moves its replicas to the replacement. Refused with UNKNOWN_SERVER, SERVER_ONLINE, TOO_FEW_SERVERS, NO_QUORUM or NOT_EMBEDDED."
@@ -6816,6 +6938,28 @@ type Accepted {
   dryRun: DryRun
   "Where copies of what was forgotten may still be, a sentence each; null for other operations. If the answer was lost, ask again; the second answer names fewer rows."
   copies: [String!]
+  "What stopConversation found; null for other operations."
+  turn: PausedTurn
+}
+
+"What one seat, or several together, are working on."
+type Load {
+  "Turns that run."
+  runningTurns: Int!
+  "How many turns the seat may run at once; null for several seats."
+  concurrency: Int
+  "Conversations that a running sandbox holds, each in place of a turn. A seat with concurrency 1 does not count them."
+  heldConversations: Int!
+  "Conversations whose mail is due, and in which no turn runs; null when it is not known."
+  waitingConversations: Int
+  "Not all mail was looked at, so more conversations may wait."
+  moreWaiting: Boolean!
+  "The longest of those waits; null when none is known."
+  oldestWait: Duration
+  "The seat that has that wait."
+  oldestWaitSeat: ID
+  "What keeps that seat from running more turns: a key such as roles[].concurrency or seat.extra_programs. Null when its mail does not wait behind other conversations."
+  waitsFor: String
 }
 
 "What an act would do that would not be refused."
@@ -6880,6 +7024,8 @@ type Fleet {
   limitsReached: [LimitReached!]
   "Whether the event log has all its replicas. Always as of now; null if it is not replicated."
   logReplicas: LogReplicas
+  "The load of all seats that nodes hold. Null while that of a node is not known."
+  load: Load
   "How long a lease lasts without a renewal."
   leaseTtl: Duration!
   "The fleet's feature level. Features above it are refused with NEEDS_UPGRADE; upgradeFleet raises it."
@@ -6988,6 +7134,8 @@ type Node {
   since: Time
   "How many seats have a tenure in force by this node."
   seatsHeld: Int
+  "The load of those seats. Null when the node does not answer, or runs an older build."
+  load: Load
   "It cannot serve its seats and has given them back; no share counts on it."
   seatsWithdrawn: Boolean!
   "Revision of the company that the node has applied, mailboxes and all; null until it says."
@@ -7071,6 +7219,8 @@ type Seat {
   silence: Silence
   "Whether a turn of the tenure in force runs now; null when the log does not say."
   working: Boolean
+  "Its running turns and waiting conversations, as its holder says now. Null when no node runs the seat, or its holder does not answer or runs an older build."
+  load: Load
   "The newest failure on its mail, and when the seat tries that mail again."
   lastError: LastError!
   "Why the last attempt to start the seat failed. It stays during retries, and is null once a node has started the seat."
@@ -7372,7 +7522,9 @@ type SeatScheduleConnection {
 type PausedTurn {
   "What became of it."
   state: PausedTurnState!
-  "Event ids of its mail."
+  "How many turns there were; null when it is not known. Of several, the other fields tell together."
+  turns: Int
+  "Event ids of its mail, 100 at most."
   mail: [ID!]!
   "The program that ran it; null when none did."
   program: String
@@ -8864,6 +9016,8 @@ func (ec *executionContext) childFields_Fleet(ctx context.Context, field graphql
 		return ec.fieldContext_Fleet_limitsReached(ctx, field)
 	case "logReplicas":
 		return ec.fieldContext_Fleet_logReplicas(ctx, field)
+	case "load":
+		return ec.fieldContext_Fleet_load(ctx, field)
 	case "leaseTtl":
 		return ec.fieldContext_Fleet_leaseTtl(ctx, field)
 	case "level":
@@ -9034,6 +9188,28 @@ func (ec *executionContext) childFields_LimitReached(ctx context.Context, field 
 		return ec.fieldContext_LimitReached_why(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type LimitReached", field.Name)
+}
+
+func (ec *executionContext) childFields_Load(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "runningTurns":
+		return ec.fieldContext_Load_runningTurns(ctx, field)
+	case "concurrency":
+		return ec.fieldContext_Load_concurrency(ctx, field)
+	case "heldConversations":
+		return ec.fieldContext_Load_heldConversations(ctx, field)
+	case "waitingConversations":
+		return ec.fieldContext_Load_waitingConversations(ctx, field)
+	case "moreWaiting":
+		return ec.fieldContext_Load_moreWaiting(ctx, field)
+	case "oldestWait":
+		return ec.fieldContext_Load_oldestWait(ctx, field)
+	case "oldestWaitSeat":
+		return ec.fieldContext_Load_oldestWaitSeat(ctx, field)
+	case "waitsFor":
+		return ec.fieldContext_Load_waitsFor(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Load", field.Name)
 }
 
 func (ec *executionContext) childFields_LogReplicas(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -9258,6 +9434,8 @@ func (ec *executionContext) childFields_Node(ctx context.Context, field graphql.
 		return ec.fieldContext_Node_since(ctx, field)
 	case "seatsHeld":
 		return ec.fieldContext_Node_seatsHeld(ctx, field)
+	case "load":
+		return ec.fieldContext_Node_load(ctx, field)
 	case "seatsWithdrawn":
 		return ec.fieldContext_Node_seatsWithdrawn(ctx, field)
 	case "companyRevision":
@@ -9450,6 +9628,8 @@ func (ec *executionContext) childFields_PausedTurn(ctx context.Context, field gr
 	switch field.Name {
 	case "state":
 		return ec.fieldContext_PausedTurn_state(ctx, field)
+	case "turns":
+		return ec.fieldContext_PausedTurn_turns(ctx, field)
 	case "mail":
 		return ec.fieldContext_PausedTurn_mail(ctx, field)
 	case "program":
@@ -9682,6 +9862,8 @@ func (ec *executionContext) childFields_Seat(ctx context.Context, field graphql.
 		return ec.fieldContext_Seat_silence(ctx, field)
 	case "working":
 		return ec.fieldContext_Seat_working(ctx, field)
+	case "load":
+		return ec.fieldContext_Seat_load(ctx, field)
 	case "lastError":
 		return ec.fieldContext_Seat_lastError(ctx, field)
 	case "startError":
@@ -11356,6 +11538,44 @@ func (ec *executionContext) field_Mutation_sendMessage_args(ctx context.Context,
 	return args, nil
 }
 
+func (ec *executionContext) field_Mutation_stopConversation_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "conversation",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["conversation"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["dryRun"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "reason",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["reason"] = arg3
+	return args, nil
+}
+
 func (ec *executionContext) field_Mutation_teachSkill_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -12995,6 +13215,38 @@ func (ec *executionContext) _Accepted_copies(ctx context.Context, field graphql.
 }
 func (ec *executionContext) fieldContext_Accepted_copies(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Accepted", field, false, false, "String")
+}
+
+func (ec *executionContext) _Accepted_turn(ctx context.Context, field graphql.CollectedField, obj *model.Accepted) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Accepted_turn(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Turn, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.PausedTurn) graphql.Marshaler {
+			return ec.marshalOPausedTurn2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPausedTurn(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Accepted_turn(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Accepted",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_PausedTurn(ctx, field)
+		},
+	}
+	return fc, nil
 }
 
 func (ec *executionContext) _ApplyResult_revision(ctx context.Context, field graphql.CollectedField, obj *model.ApplyResult) (ret graphql.Marshaler) {
@@ -16562,6 +16814,38 @@ func (ec *executionContext) fieldContext_Fleet_logReplicas(_ context.Context, fi
 	return fc, nil
 }
 
+func (ec *executionContext) _Fleet_load(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Fleet_load(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Fleet().Load(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Load) graphql.Marshaler {
+			return ec.marshalOLoad2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLoad(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Fleet_load(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Fleet",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Load(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Fleet_leaseTtl(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -18077,6 +18361,190 @@ func (ec *executionContext) _LimitReached_why(ctx context.Context, field graphql
 }
 func (ec *executionContext) fieldContext_LimitReached_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("LimitReached", field, false, false, "String")
+}
+
+func (ec *executionContext) _Load_runningTurns(ctx context.Context, field graphql.CollectedField, obj *model.Load) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Load_runningTurns(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.RunningTurns, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Load_runningTurns(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Load", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Load_concurrency(ctx context.Context, field graphql.CollectedField, obj *model.Load) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Load_concurrency(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Concurrency, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int) graphql.Marshaler {
+			return ec.marshalOInt2ᚖint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Load_concurrency(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Load", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Load_heldConversations(ctx context.Context, field graphql.CollectedField, obj *model.Load) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Load_heldConversations(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.HeldConversations, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Load_heldConversations(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Load", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Load_waitingConversations(ctx context.Context, field graphql.CollectedField, obj *model.Load) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Load_waitingConversations(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.WaitingConversations, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int) graphql.Marshaler {
+			return ec.marshalOInt2ᚖint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Load_waitingConversations(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Load", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Load_moreWaiting(ctx context.Context, field graphql.CollectedField, obj *model.Load) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Load_moreWaiting(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.MoreWaiting, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Load_moreWaiting(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Load", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Load_oldestWait(ctx context.Context, field graphql.CollectedField, obj *model.Load) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Load_oldestWait(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.OldestWait, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Duration) graphql.Marshaler {
+			return ec.marshalODuration2ᚖtimeᚐDuration(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Load_oldestWait(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Load", field, false, false, "Duration")
+}
+
+func (ec *executionContext) _Load_oldestWaitSeat(ctx context.Context, field graphql.CollectedField, obj *model.Load) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Load_oldestWaitSeat(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.OldestWaitSeat, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Load_oldestWaitSeat(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Load", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Load_waitsFor(ctx context.Context, field graphql.CollectedField, obj *model.Load) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Load_waitsFor(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.WaitsFor, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Load_waitsFor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Load", field, false, false, "String")
 }
 
 func (ec *executionContext) _LogReplicas_wanted(ctx context.Context, field graphql.CollectedField, obj *model.LogReplicas) (ret graphql.Marshaler) {
@@ -20025,6 +20493,50 @@ func (ec *executionContext) fieldContext_Mutation_pauseSeat(ctx context.Context,
 	return fc, nil
 }
 
+func (ec *executionContext) _Mutation_stopConversation(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_stopConversation(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().StopConversation(ctx, fc.Args["handle"].(string), fc.Args["conversation"].(string), fc.Args["dryRun"].(*bool), fc.Args["reason"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.OperationResult) graphql.Marshaler {
+			return ec.marshalNOperationResult2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐOperationResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_stopConversation(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type OperationResult does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_stopConversation_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Mutation_removeLogServer(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -21438,6 +21950,38 @@ func (ec *executionContext) _Node_seatsHeld(ctx context.Context, field graphql.C
 }
 func (ec *executionContext) fieldContext_Node_seatsHeld(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Node", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Node_load(ctx context.Context, field graphql.CollectedField, obj *model.Node) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Node_load(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Node().Load(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Load) graphql.Marshaler {
+			return ec.marshalOLoad2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLoad(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Node_load(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Node",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Load(ctx, field)
+		},
+	}
+	return fc, nil
 }
 
 func (ec *executionContext) _Node_seatsWithdrawn(ctx context.Context, field graphql.CollectedField, obj *model.Node) (ret graphql.Marshaler) {
@@ -22989,6 +23533,29 @@ func (ec *executionContext) _PausedTurn_state(ctx context.Context, field graphql
 }
 func (ec *executionContext) fieldContext_PausedTurn_state(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("PausedTurn", field, false, false, "PausedTurnState")
+}
+
+func (ec *executionContext) _PausedTurn_turns(ctx context.Context, field graphql.CollectedField, obj *model.PausedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_PausedTurn_turns(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Turns, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int) graphql.Marshaler {
+			return ec.marshalOInt2ᚖint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_PausedTurn_turns(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("PausedTurn", field, false, false, "Int")
 }
 
 func (ec *executionContext) _PausedTurn_mail(ctx context.Context, field graphql.CollectedField, obj *model.PausedTurn) (ret graphql.Marshaler) {
@@ -27080,6 +27647,38 @@ func (ec *executionContext) _Seat_working(ctx context.Context, field graphql.Col
 }
 func (ec *executionContext) fieldContext_Seat_working(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Seat", field, true, false, "Boolean")
+}
+
+func (ec *executionContext) _Seat_load(ctx context.Context, field graphql.CollectedField, obj *model.Seat) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Seat_load(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Load(), nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Load) graphql.Marshaler {
+			return ec.marshalOLoad2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLoad(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Seat_load(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Seat",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Load(ctx, field)
+		},
+	}
+	return fc, nil
 }
 
 func (ec *executionContext) _Seat_lastError(ctx context.Context, field graphql.CollectedField, obj *model.Seat) (ret graphql.Marshaler) {
@@ -32276,6 +32875,11 @@ func (ec *executionContext) _Accepted(ctx context.Context, sel ast.SelectionSet,
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "turn":
+			out.Values[i] = ec._Accepted_turn(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -33683,6 +34287,12 @@ func (ec *executionContext) _Fleet(ctx context.Context, sel ast.SelectionSet, ob
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Fleet_logReplicas(ctx, field, obj)
 				})
+		case "load":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Fleet_load(ctx, field, obj)
+				})
 		case "leaseTtl":
 			out.Values[i] = ec._Fleet_leaseTtl(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
@@ -34309,6 +34919,74 @@ func (ec *executionContext) _LimitReached(ctx context.Context, sel ast.Selection
 		case "why":
 			out.Values[i] = ec._LimitReached_why(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var loadImplementors = []string{"Load"}
+
+func (ec *executionContext) _Load(ctx context.Context, sel ast.SelectionSet, obj *model.Load) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, loadImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Load")
+		case "runningTurns":
+			out.Values[i] = ec._Load_runningTurns(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "concurrency":
+			out.Values[i] = ec._Load_concurrency(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "heldConversations":
+			out.Values[i] = ec._Load_heldConversations(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "waitingConversations":
+			out.Values[i] = ec._Load_waitingConversations(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "moreWaiting":
+			out.Values[i] = ec._Load_moreWaiting(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "oldestWait":
+			out.Values[i] = ec._Load_oldestWait(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "oldestWaitSeat":
+			out.Values[i] = ec._Load_oldestWaitSeat(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "waitsFor":
+			out.Values[i] = ec._Load_waitsFor(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:
@@ -35081,6 +35759,13 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "stopConversation":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_stopConversation(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		case "removeLogServer":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_removeLogServer(ctx, field)
@@ -35347,6 +36032,12 @@ func (ec *executionContext) _Node(ctx context.Context, sel ast.SelectionSet, obj
 			if out.Values[i] == graphql.RequiredNull {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
+		case "load":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Node_load(ctx, field, obj)
+				})
 		case "seatsWithdrawn":
 			out.Values[i] = ec._Node_seatsWithdrawn(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
@@ -36025,6 +36716,11 @@ func (ec *executionContext) _PausedTurn(ctx context.Context, sel ast.SelectionSe
 		case "state":
 			out.Values[i] = ec._PausedTurn_state(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "turns":
+			out.Values[i] = ec._PausedTurn_turns(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		case "mail":
@@ -37159,6 +37855,11 @@ func (ec *executionContext) _Seat(ctx context.Context, sel ast.SelectionSet, obj
 				})
 		case "working":
 			out.Values[i] = ec._Seat_working(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "load":
+			out.Values[i] = ec._Seat_load(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
@@ -41229,6 +41930,13 @@ func (ec *executionContext) marshalOLimitReached2ᚕᚖgithubᚗcomᚋseatᚑten
 	return ret
 }
 
+func (ec *executionContext) marshalOLoad2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLoad(ctx context.Context, sel ast.SelectionSet, v *model.Load) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._Load(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalOLogReplicas2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLogReplicas(ctx context.Context, sel ast.SelectionSet, v *model.LogReplicas) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
@@ -41384,6 +42092,13 @@ func (ec *executionContext) marshalOPause2ᚖgithubᚗcomᚋseatᚑtenureᚋtenu
 		return graphql.Null
 	}
 	return ec._Pause(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalOPausedTurn2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPausedTurn(ctx context.Context, sel ast.SelectionSet, v *model.PausedTurn) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._PausedTurn(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalOPlacementExplanation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPlacementExplanation(ctx context.Context, sel ast.SelectionSet, v *model.PlacementExplanation) graphql.Marshaler {

@@ -32,6 +32,8 @@ type Accepted struct {
 	DryRun *DryRun `json:"dryRun,omitempty"`
 	// Where copies of what was forgotten may still be, a sentence each; null for other operations. If the answer was lost, ask again; the second answer names fewer rows.
 	Copies []string `json:"copies,omitempty"`
+	// What stopConversation found; null for other operations.
+	Turn *PausedTurn `json:"turn,omitempty"`
 }
 
 func (Accepted) IsOperationResult() {}
@@ -822,7 +824,9 @@ type Pause struct {
 type PausedTurn struct {
 	// What became of it.
 	State PausedTurnState `json:"state"`
-	// Event ids of its mail.
+	// How many turns there were; null when it is not known. Of several, the other fields tell together.
+	Turns *int `json:"turns,omitempty"`
+	// Event ids of its mail, 100 at most.
 	Mail []string `json:"mail"`
 	// The program that ran it; null when none did.
 	Program *string `json:"program,omitempty"`

@@ -62,7 +62,12 @@ type Seat struct {
 	// Cursors reads those of the inboxes of all seats in that list, once. With an error it returns
 	// those that are known all the same.
 	Cursors func() (map[string]InboxCursor, error)
+	// Loads asks the holders of all seats in that list, once. It leaves out what is not known.
+	Loads func() map[string]*Load
 }
+
+// Load returns nil if the seat's load is not known.
+func (s *Seat) Load() *Load { return s.Loads()[s.Handle] }
 
 // Inbox returns the cursor of the seat's inbox. A seat without a mailbox had no mail.
 func (s *Seat) Inbox() InboxCursor {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -122,7 +123,7 @@ func (s *Sweeper) scan(ctx context.Context, handle string, c events.CursorSnapsh
 
 // nextUnsettled returns the first position after seq at which mail may wait.
 func nextUnsettled(c events.CursorSnapshot, seq uint64) uint64 {
-	if i := slices.IndexFunc(c.Open, func(o events.OpenMail) bool { return o.Seq > seq }); i >= 0 {
+	if i := sort.Search(len(c.Open), func(i int) bool { return c.Open[i].Seq > seq }); i < len(c.Open) {
 		return c.Open[i].Seq
 	}
 	return max(c.Read, seq) + 1

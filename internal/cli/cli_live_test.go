@@ -38,9 +38,9 @@ func TestCLIAgainstARealNode(t *testing.T) {
 		t.Errorf("fleet: got %+v", fleet)
 	}
 	for verb, want := range map[string]string{
-		"fleet":            `(?s)seats +5 of 5 held\nfailing +0\nunplaceable +-\nlease +45s\n\nNODE +STATE +SEATS +REVISION +ROLES +LABELS\ndev +READY +5 +1 `,
+		"fleet":            `(?s)seats +5 of 5 held\nturns +0\nwaiting +0 conversations\nfailing +0\nunplaceable +-\nlease +45s\n\nNODE +STATE +SEATS +TURNS +WAITING +REVISION +ROLES +LABELS\ndev +READY +5 +0 +0 +1 `,
 		"node ls":          `(?m)^dev +READY +5 .* in \d+m?s +dev:[0-9a-f]{8}$`,
-		"seat ls":          `(?m)^writer +HELD +dev +1 +\d+m?s ago `,
+		"seat ls":          `(?m)^writer +HELD +dev +1 +\d+m?s ago +0/1 +0 `,
 		"seat show writer": `(?s)expires +in \d+m?s.*in force`,
 		"seat who writer":  `(?s)node +dev\nepoch +1\n.*ended +not yet`,
 	} {

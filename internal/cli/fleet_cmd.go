@@ -17,11 +17,11 @@ import (
 )
 
 type apiFleet struct {
-	AsOf      asOf      `json:"asOf"`
-	Nodes     []apiNode `json:"nodes"`
-	SeatCount int       `json:"seatCount"`
-	HeldCount int       `json:"heldCount"`
-	LeaseTTL  string    `json:"leaseTtl"`
+	AsOf      asOf         `json:"asOf"`
+	Nodes     []loadedNode `json:"nodes"`
+	SeatCount int          `json:"seatCount"`
+	HeldCount int          `json:"heldCount"`
+	LeaseTTL  string       `json:"leaseTtl"`
 	// Level is nil if the node is too old to say.
 	Level *int `json:"level"`
 	// Unplaceable is nil while nobody can tell.
@@ -32,9 +32,16 @@ type apiFleet struct {
 	LogReplicas *model.LogReplicas `json:"logReplicas,omitempty"`
 	// LimitsReached are exhausted caps and stopped loops.
 	LimitsReached []limitReached `json:"limitsReached,omitempty"`
+	// Load is nil while that of a node is not known.
+	Load *client.Load `json:"load"`
 }
 
-const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` } limitsReached { seats why } logReplicas { wanted current } seatCount heldCount leaseTtl level } }`
+type loadedNode struct {
+	apiNode
+	Load *client.Load `json:"load"`
+}
+
+const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` ` + client.LoadFields + ` } ` + client.LoadFields + ` limitsReached { seats why } logReplicas { wanted current } seatCount heldCount leaseTtl level } }`
 
 // Asked alone: while one node may be alive or not, this part cannot be seen, and
 // must not take the rest of the fleet with it.
@@ -48,7 +55,8 @@ func (c *cli) fleetCommand() *cobra.Command {
 		Long: `Shows the nodes that are present and how many seats each holds, how many of the
 company's seats are held, the seats that no live node may run, and up to 10 seats that
 could not be started or whose newest turn failed, with why. REVISION is the company's
-revision that the node applies.
+revision that the node applies. TURNS and WAITING are the running turns and waiting
+conversations of the seats that are held, as in "tenure seat ls".
 
 The answer is as current as the node that you ask: the last line, on stderr, says up to
 which position it has read the log. What it does not know is shown as unknown.`,
@@ -164,6 +172,8 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 	err := o.table(nil, append([][]string{
 		{"nodes", nodes},
 		{"seats", seats},
+		{"turns", turnsCell(f.Load)},
+		{"waiting", waitingRow(f.Load)},
 		{"failing", failing},
 		{"unplaceable", unplaceable},
 		{"lease", ttl},
@@ -176,9 +186,9 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 	}
 	rows := make([][]string, len(f.Nodes))
 	for i, n := range f.Nodes {
-		rows[i] = []string{plain.Text(n.ID), n.condition(now), known(n.SeatsHeld), known(n.CompanyRevision), n.roleList(), n.labelList()}
+		rows[i] = []string{plain.Text(n.ID), n.condition(now), known(n.SeatsHeld), turnsCell(n.Load), waitingCell(n.Load), known(n.CompanyRevision), n.roleList(), n.labelList()}
 	}
-	err = o.table([]string{"NODE", "STATE", "SEATS", "REVISION", "ROLES", "LABELS"}, rows)
+	err = o.table([]string{"NODE", "STATE", "SEATS", "TURNS", "WAITING", "REVISION", "ROLES", "LABELS"}, rows)
 	if err != nil || len(f.Failing) == 0 {
 		return err
 	}

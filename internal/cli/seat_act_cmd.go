@@ -48,14 +48,14 @@ func (c *cli) seatPauseCommand() *cobra.Command {
 	var stop bool
 	return c.seatCommandOf("pause", "hold a seat's mail",
 		`A paused seat starts no turn until you resume it, even if it moves to another node. Its mail
-is kept. A turn that is running goes on, and the command says so. --stop-turn ends it, as
+is kept. Turns that are running go on, and the command says so. --stop-turn ends them, as
 "tenure seat stop" does.`,
 		"  tenure seat pause writer --reason 'answers too fast'\n  tenure seat pause writer --stop-turn --reason 'runs in circles'",
 		func(v *seatVerb) error {
 			v.arguments["stopTurn"] = stop
 			return nil
 		}, func(cmd *cobra.Command) {
-			cmd.Flags().BoolVar(&stop, "stop-turn", false, "end the turn in flight too")
+			cmd.Flags().BoolVar(&stop, "stop-turn", false, "end the running turns too")
 		})
 }
 
@@ -156,6 +156,9 @@ func (c *cli) seatOperation(cmd *cobra.Command, a *act, v seatVerb) error {
 	}
 	if v.act == "pauseSeat" {
 		return c.paused(cmd, cl, a, v, op)
+	}
+	if v.act == stopConversation {
+		return out.stoppedConversation(v, op)
 	}
 	if v.wait == 0 {
 		return out.accepted(v.verb+" seat "+v.handle, op)

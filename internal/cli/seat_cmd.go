@@ -44,7 +44,11 @@ func (c *cli) seatListCommand() *cobra.Command {
 the tenure in force by the log: a holder that died is listed until the seat is claimed
 again, and STATE tells the difference. A seat is working while a turn runs. LAST ERROR says
 why the newest turn failed, and when the seat tries that mail again, until a turn completes.
-"tenure seat show" has the whole error.`,
+"tenure seat show" has the whole error.
+
+TURNS are those that run, of how many may. WAITING counts the conversations whose mail is
+due and in which no turn runs, with the longest wait; a + means that there may be more. Both
+are unknown if the holder does not answer, or runs an older build.`,
 		Example: "  tenure seat ls\n  tenure seat ls --state UNOWNED\n  tenure seat ls --failing\n  tenure seat ls --node node-1 -o jsonl\n  tenure seat ls --prefix sales-",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -77,7 +81,7 @@ func (c *cli) listSeats(cmd *cobra.Command, filter map[string]any) error {
 	defer cl.Close()
 	out := c.output(cmd)
 	all := seatList{Seats: []apiSeat{}}
-	first, last, err := cl.Seats(cmd.Context(), filter, func(page []apiSeat) error {
+	first, last, err := cl.SeatsWithLoad(cmd.Context(), filter, func(page []apiSeat) error {
 		if out.format != formatJSONL {
 			all.Seats = append(all.Seats, page...)
 			return nil
@@ -155,8 +159,9 @@ func (c *cli) seatTable(out output, seats []apiSeat) error {
 	rows := make([][]string, len(seats))
 	for i, s := range seats {
 		rows[i] = []string{
-			plain.Text(s.Handle), condition(s, c.now()), holder(s), given(s.Epoch), ofHolder(s, c.since(s.Since)), given(s.Title), seatError(s, c.now()),
+			plain.Text(s.Handle), condition(s, c.now()), holder(s), given(s.Epoch), ofHolder(s, c.since(s.Since)),
+			ofHolder(s, func() string { return turnsCell(s.Load) }), ofHolder(s, func() string { return waitingCell(s.Load) }), given(s.Title), seatError(s, c.now()),
 		}
 	}
-	return out.table([]string{"SEAT", "STATE", "NODE", "EPOCH", "SINCE", "TITLE", "LAST ERROR"}, rows)
+	return out.table([]string{"SEAT", "STATE", "NODE", "EPOCH", "SINCE", "TURNS", "WAITING", "TITLE", "LAST ERROR"}, rows)
 }

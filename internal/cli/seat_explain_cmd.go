@@ -22,7 +22,7 @@ type explanation struct {
 }
 
 const explainQuery = `query($handle: ID!, $without: [ID!]) { ` + asOfFields + ` explanation: explainPlacement(handle: $handle, without: $without) { ` + explanationFields + ` }
-  seat(handle: $handle) { budgetWait pause { ` + pauseFields + ` } ` + client.LastErrorFields + ` } }`
+  seat(handle: $handle) { budgetWait pause { ` + pauseFields + ` } ` + client.LastErrorFields + ` ` + client.LoadFields + ` } }`
 
 type explained struct {
 	AsOf        asOf         `json:"asOf"`
@@ -31,6 +31,7 @@ type explained struct {
 		Pause      *pause           `json:"pause"`
 		Error      client.LastError `json:"lastError"`
 		BudgetWait *string          `json:"budgetWait,omitempty"`
+		Load       *client.Load     `json:"load"`
 	} `json:"seat"`
 }
 
@@ -48,7 +49,9 @@ holder does not match its placement); waiting (its holder is gone, its lease not
 yet over); unproven (its teardown keeps failing); free; unplaceable (no node may
 run it); removed (the company has no such seat); unknown. The turns of a seat that is
 placed may still fail: its last error says why. docs/conformance.md has the rules behind
-a verdict, by their ids.`,
+a verdict, by their ids.
+
+If mail waits behind other conversations, "limited by" names the key that lets more turns run.`,
 		Example: "  tenure seat explain writer\n  tenure seat explain writer --without node-1,node-2",
 		Args:    oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -102,6 +105,9 @@ func (c *cli) writeExplanation(cmd *cobra.Command, e explained) error {
 	if s := e.Seat; s != nil { // placed, and perhaps doing nothing
 		if s.Pause != nil {
 			rows = append(rows, s.Pause.row(c.now()))
+		}
+		if x.Holder != nil {
+			rows = append(rows, loadRows(s.Load)...)
 		}
 		rows = append(rows, budgetRows(s.BudgetWait)...)
 		rows = append(rows, errorRows(s.Error, s.Pause != nil, c.now())...)

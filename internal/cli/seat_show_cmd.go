@@ -16,7 +16,7 @@ const recentTenures = 5
 const seatQuery = `query($handle: ID!, $tenures: Int) {
   ` + asOfFields + `
   seat(handle: $handle) {
-    ` + client.SeatFields + ` expiresAt preferred paused pause { ` + pauseFields + ` } unprovenSeconds unprovenWhy unknownCalls budgetWait handoff { id step to }
+    ` + client.SeatFields + ` ` + client.LoadFields + ` expiresAt preferred paused pause { ` + pauseFields + ` } unprovenSeconds unprovenWhy unknownCalls budgetWait handoff { id step to }
     tenures(first: $tenures) { edges { node { ` + tenureFields + ` } } pageInfo { hasNextPage endCursor } }
   }
 }`
@@ -94,6 +94,9 @@ func (c *cli) seatCard(out output, s apiSeatInFull) error {
 	}
 	if s.Start != nil {
 		rows = append(rows, []string{"start error", plain.Line(*s.Start)})
+	}
+	if s.Owner != nil {
+		rows = append(rows, loadRows(s.Load)...)
 	}
 	rows = append(rows, budgetRows(s.BudgetWait)...)
 	rows = append(rows, errorRows(s.Error, s.Paused, c.now())...)

@@ -13,39 +13,74 @@ import (
 
 func (c *cli) seatStopCommand() *cobra.Command {
 	var drop bool
-	cmd := c.seatCommandOf("stop", "end what a seat's agent does, now",
-		`Ends the turn that a seat runs, on any node and whatever the agent is doing. The turn's
+	var conversation string
+	var cmd *cobra.Command
+	cmd = c.seatCommandOf("stop", "end what a seat's agent does, now",
+		`Ends the turns that a seat runs, on any node and whatever the agent is doing. A turn's
 program is killed within three seconds, with all processes that it started. The mail of
 the turn is recorded as stopped and is not run again.
 
 The seat stays paused, and its waiting mail is kept, until "tenure seat resume".
---drop-mail drops that mail, too. The command says what it ended. Its exit code is 4 if
-the command cannot tell, or if a program of the turn still runs.`,
-		"  tenure seat stop writer\n  tenure seat stop writer --drop-mail --reason 'sends the same mail again and again'\n  tenure seat resume writer --reason 'repaired'",
+--drop-mail drops that mail, too. --conversation ends only the turn of that conversation,
+and pauses nothing, so its next mail starts as usual.
+
+The command says what it ended. Its exit code is 4 if the command cannot tell, or if a
+program of a turn still runs.`,
+		`  tenure seat stop writer
+  tenure seat stop writer --drop-mail --reason 'sends the same mail again and again'
+  tenure seat resume writer --reason 'repaired'
+  tenure seat stop support --conversation order-17`,
 		func(v *seatVerb) error {
-			v.act, v.dropMail = "pauseSeat", drop
-			v.arguments["stopTurn"] = true
+			switch {
+			case !cmd.Flags().Changed("conversation"):
+				v.act, v.dropMail, v.arguments["stopTurn"] = "pauseSeat", drop, true
+			case conversation == "": // an unset variable in a script must not stop the whole seat
+				return exit.Usagef("--conversation is empty; `tenure inbox ls %s` shows the conversations that run", v.handle)
+			case drop:
+				return exit.Usagef("--drop-mail drops the mail of all conversations; leave it out, and drop this one's with `tenure inbox drop %s --waiting`", v.handle)
+			default:
+				v.act, v.arguments["conversation"] = stopConversation, conversation
+				v.verb = fmt.Sprintf("stop conversation %q of", conversation)
+			}
 			return nil
 		}, func(cmd *cobra.Command) {
 			cmd.Flags().BoolVar(&drop, "drop-mail", false, "drop the waiting mail, too")
+			cmd.Flags().StringVar(&conversation, "conversation", "", "end only the turn of this conversation, and pause nothing")
 		})
 	cmd.SuggestFor = []string{"kill", "abort", "cancel", "interrupt", "terminate", "end", "halt"}
 	return unasked(cmd, "stopped by hand") // a person in a hurry need not give a reason
 }
 
+const stopConversation = "stopConversation"
+
+// stoppedConversation prints what the stop of one conversation found.
+func (o output) stoppedConversation(v seatVerb, op client.Accepted) error {
+	if op.Turn == nil {
+		op.Turn = &client.PausedTurn{State: unknownTurn, Mail: []string{}, Detail: new("the node did not say")}
+	}
+	t := pausedTurn(*op.Turn)
+	became := t.became(v.handle)
+	if t.State == "NONE" {
+		became = "none runs in this conversation, so nothing was ended; `tenure inbox ls " + v.handle + "` shows what runs and waits"
+	}
+	var err error
+	if o.format != formatText {
+		err = o.json(op)
+	} else {
+		err = o.table(nil, [][]string{{"accepted", v.verb + " seat " + v.handle}, {"turn", became}})
+	}
+	if err == nil && (t.State == unknownTurn || t.State == "ENDING") {
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("something of the turn may still run; `tenure inbox ls %s` shows when it has ended", v.handle)}
+	}
+	return err
+}
+
 const pausedTurnQuery = `query($handle: ID!, $position: Position!) {
-  pausedTurn(handle: $handle, position: $position) { state mail program processes ran detail }
+  pausedTurn(handle: $handle, position: $position) { ` + client.PausedTurnFields + ` }
 }`
 
-// pausedTurn is the API's answer about the turn that a pause found.
-type pausedTurn struct {
-	State     string   `json:"state"`
-	Mail      []string `json:"mail"`
-	Program   *string  `json:"program"`
-	Processes *int     `json:"processes"`
-	Ran       *string  `json:"ran"`
-	Detail    *string  `json:"detail"`
-}
+// pausedTurn is the API's answer about the turns that a pause found.
+type pausedTurn client.PausedTurn
 
 const unknownTurn = "UNKNOWN"
 
@@ -130,6 +165,9 @@ func (o output) paused(v seatVerb, op client.Accepted, t pausedTurn, dropped int
 
 // became says in a line what became of the turn.
 func (t pausedTurn) became(handle string) string {
+	if t.Turns != nil && *t.Turns > 1 {
+		return t.severalBecame(handle)
+	}
 	switch t.State {
 	case "NONE":
 		return "none runs"
@@ -146,9 +184,31 @@ func (t pausedTurn) became(handle string) string {
 	}
 }
 
-// what names the turn.
+func (t pausedTurn) severalBecame(handle string) string {
+	turns := plain.Count(*t.Turns, "turn")
+	switch t.State {
+	case "RUNNING":
+		return turns + " ran at the pause, and not all have ended: " + t.what() + "; `tenure seat stop " + handle + "` ends them"
+	case "STOPPED":
+		return turns + " killed, not run again: " + t.what()
+	case "ENDED":
+		return turns + " ended by themselves: " + t.what()
+	case "ENDING":
+		return "not all of " + turns + " have ended yet: " + given(t.Detail)
+	default:
+		return "not known: " + given(t.Detail)
+	}
+}
+
+// maxMailNamed is how many ids of mail a line has; -o json has more.
+const maxMailNamed = 10
+
+// what names the turns.
 func (t pausedTurn) what() string {
-	text := "mail " + plain.Text(strings.Join(t.Mail, ", "))
+	text := "mail " + plain.Text(strings.Join(t.Mail[:min(len(t.Mail), maxMailNamed)], ", "))
+	if len(t.Mail) > maxMailNamed {
+		text += " and more"
+	}
 	if t.Program == nil {
 		return text
 	}
