@@ -41,7 +41,7 @@ seat:
   sweep_interval: 5s                  # time between two placement passes
   claim_limit_per_sweep: 4
   release_limit_per_sweep: 2
-  extra_programs: auto                # beyond each seat's first; auto: one for each 128 MiB of memory
+  # extra_programs: 40                # beyond each seat's first; without it, one for each 128 MiB of memory
 
 api:
   listen: 127.0.0.1:8420              # beyond this machine, tokens are required

@@ -86,7 +86,7 @@ type SeatSection struct {
 	ExtraPrograms        OrAuto // bounds the programs beyond each seat's first
 }
 
-// OrAuto is a whole number as it was written, or "" where the node chooses, which is written "auto".
+// OrAuto is a whole number as it was written, or "" where the node chooses.
 type OrAuto string
 
 // Int returns the number, and false if there is none.
@@ -94,8 +94,6 @@ func (o OrAuto) Int() (n int, set bool) {
 	n, err := strconv.Atoi(string(o))
 	return n, err == nil
 }
-
-const auto = "auto"
 
 // MailboxSection times the retirement of removed seats' mailboxes (R1, R4, R8), and questions between seats.
 type MailboxSection struct {

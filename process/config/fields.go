@@ -46,7 +46,7 @@ var everyField = []field{
 	{path: "seat.sweep_interval", at: func(c *Config) any { return &c.Seat.SweepInterval }, usage: "time between two placement passes"},
 	{path: "seat.claim_limit_per_sweep", at: func(c *Config) any { return &c.Seat.ClaimLimitPerSweep }, usage: "seats one pass may claim"},
 	{path: "seat.release_limit_per_sweep", at: func(c *Config) any { return &c.Seat.ReleaseLimitPerSweep }, usage: "seats one pass may give back"},
-	{path: "seat.extra_programs", at: func(c *Config) any { return &c.Seat.ExtraPrograms }, usage: "programs that may run beyond each seat's first; auto is one for each 128 MiB of memory"},
+	{path: "seat.extra_programs", at: func(c *Config) any { return &c.Seat.ExtraPrograms }, usage: "programs that may run beyond each seat's first; if empty, one for each 128 MiB of memory"},
 	{path: "mailbox.grace", at: func(c *Config) any { return &c.Mailbox.Grace }, usage: "how long a removed seat's mailbox is kept"},
 	{path: "mailbox.tick", at: func(c *Config) any { return &c.Mailbox.Tick }, usage: "time between two sweeps for removed seats"},
 	{path: "mailbox.retire_budget", at: func(c *Config) any { return &c.Mailbox.RetireBudget }, usage: "time that one retirement may take"},
@@ -122,10 +122,7 @@ func setFromNode(at any, n strictyaml.Place) bool {
 		return keep(at)(n.Int())
 	case *OrAuto:
 		text, ok := n.Scalar()
-		if ok {
-			setFromText(at, text)
-		}
-		return ok
+		return keep(at)(OrAuto(text), ok)
 	case *float64:
 		return keep(at)(n.Number())
 	case *bool:
@@ -170,9 +167,7 @@ func setFromText(at any, text string) (message, fix string) {
 		}
 		*at = n
 	case *OrAuto:
-		if *at = OrAuto(text); text == auto {
-			*at = ""
-		}
+		*at = OrAuto(text)
 	case *float64:
 		n, err := strconv.ParseFloat(text, 64)
 		if err != nil {

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -140,7 +139,7 @@ func (f field) value(c *Config) any {
 		if n, set := at.Int(); set {
 			return n
 		}
-		return cmp.Or(string(*at), auto)
+		return string(*at)
 	case *bool:
 		return *at
 	case *time.Duration:

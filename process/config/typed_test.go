@@ -34,7 +34,7 @@ func TestNodeFilesAsPeopleWriteThem(t *testing.T) {
 func TestExtraPrograms(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for text, want := range map[string]config.OrAuto{
-		"auto": "", "0": "0", "40": "40", "-1": "error", "100001": "error", "many": "error", "1.5": "error",
+		"0": "0", "40": "40", "-1": "error", "100001": "error", "many": "error", "1.5": "error",
 	} {
 		os.WriteFile("node.yaml", []byte("seat: {extra_programs: "+text+"}"), 0o600)
 		for path, flags := range map[string]map[string]string{"node.yaml": nil, "": {"seat-extra-programs": text}} {

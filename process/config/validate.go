@@ -179,7 +179,7 @@ func (k *check) seat() {
 	if extra, set := k.c.Seat.ExtraPrograms.Int(); set {
 		k.between("seat.extra_programs", extra, 0, maxExtraPrograms)
 	} else if text := string(k.c.Seat.ExtraPrograms); text != "" {
-		k.refuse("seat.extra_programs", strictyaml.Quote(text)+" is not a whole number", "write digits alone, or auto")
+		k.refuse("seat.extra_programs", strictyaml.Quote(text)+" is not a whole number", "write digits alone, or remove the key")
 	}
 	if d := k.c.Seat.SweepInterval; d < minSweepInterval || d > maxSweepInterval {
 		k.refuse("seat.sweep_interval", fmt.Sprintf("%s is outside %s to %s", strictyaml.ShortDuration(d), strictyaml.ShortDuration(minSweepInterval), strictyaml.ShortDuration(maxSweepInterval)), "write 5s")
