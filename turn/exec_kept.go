@@ -91,17 +91,6 @@ func (k KeptExec) program(ctx context.Context, req Request) (*keptProgram, error
 	return p, err
 }
 
-// currentEnv returns the runner's Exec with its environment as it is now.
-func (k KeptExec) currentEnv(ctx context.Context, seat string) (Exec, error) {
-	reading, cancel := context.WithTimeout(ctx, child.StartLimit)
-	defer cancel()
-	e, err := k.withEnv(reading)
-	if err != nil && ctx.Err() == nil { // its secrets may have been revoked
-		k.Programs.stop(seat, err)
-	}
-	return e, err
-}
-
 // launch starts a program in a slot, or releases the slot.
 func (k KeptExec) launch(ctx context.Context, e Exec, req Request, key programKey, at slot) (_ *keptProgram, err error) {
 	defer func() {

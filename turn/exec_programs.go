@@ -35,6 +35,7 @@ type seatPrograms struct {
 	reserved int    // turns that Limit has admitted
 	kept     []*keptProgram
 	busy     int // kept programs that have users
+	env      envReads
 
 	// Of a multiplexed seat.
 	shared   *keptProgram   // gets the next turn; nil for none
@@ -83,7 +84,7 @@ func (ps *Programs) seatOf(handle string) *seatPrograms {
 
 // prune forgets a seat that has nothing. The caller holds mu.
 func (ps *Programs) prune(s *seatPrograms) {
-	if s.running+s.reserved+s.busy+len(s.deaths) == 0 && s.starting == nil {
+	if s.running+s.reserved+s.busy+s.env.waiting+len(s.deaths) == 0 && s.starting == nil {
 		delete(ps.bySeat, s.handle)
 	}
 }
