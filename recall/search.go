@@ -119,7 +119,7 @@ func (s *search) run(text string, vector Vector, limit int) (hits []Hit) {
 		s.sums, s.gains = zeroed(s.sums, len(s.rows)), s.gains[:0]
 		matches := s.byWords()
 		if len(vector.Values) > 0 {
-			matches = s.fuse(matches, s.near(vector, s.kept))
+			matches = s.fuse(matches, s.byMeaning(vector, s.kept))
 		}
 		hits = s.hits(matches, limit)
 	}

@@ -70,17 +70,15 @@ func (x *Index) PutVector(id string, v Vector) {
 }
 
 const (
-	fusion    = 60  // softens the difference between the first ranks: the customary constant
 	standsOut = 0.3 // how far a similarity must be on the way from the usual one to identity
 	few       = 8   // documents that say as little about what is usual as the query itself
-
 )
 
 // Meaning is in a hit's Why if its vector matched.
 const Meaning = "meaning"
 
-// SearchWith is Search with the query's vector as well: documents are ranked by words and by
-// meaning, and the two ranks are joined. Vectors of another model or width are passed over.
+// SearchWith is Search with the query's vector as well: documents are scored by words and by
+// meaning, and the two scores are added. Vectors of another model or width are passed over.
 func (x *Index) SearchWith(query string, vector Vector, limit int, keep func(id string) bool) []Hit {
 	s := x.newSearch()
 	if keep != nil {
@@ -91,31 +89,36 @@ func (x *Index) SearchWith(query string, vector Vector, limit int, keep func(id 
 	return s.run(query, vector, limit)
 }
 
-// fuse joins two rankings by reciprocal rank. Weak matches count half, so that a stray word does
-// not outrank a close meaning.
-func (x *Index) fuse(byWords, near []match) []match {
-	if len(near) == 0 {
+// fuse adds to each document's score by words, as a share of the best, how close its meaning is. Ranks would hide by
+// how much a document leads, so that a crowd of similar texts could outvote the one with the rare word. If all words
+// match weakly they count half, so that a stray word does not outrank a close meaning.
+func (x *Index) fuse(byWords, byMeaning []match) []match {
+	if len(byMeaning) == 0 {
 		return byWords
 	}
-	slices.SortFunc(byWords, x.order)
-	joined := make([]match, len(x.rows))
-	for rank, m := range byWords {
-		if m.score = 1 / float64(fusion+rank+1); !m.strong {
-			m.score /= 2
+	best, weight := 0.0, 0.5
+	for _, m := range byWords {
+		if best = max(best, m.score); m.strong {
+			weight = 1
 		}
+	}
+	joined := make([]match, len(x.rows))
+	for _, m := range byWords {
+		m.score *= weight / best
 		joined[m.slot] = m
 	}
-	for rank, n := range near {
-		m := &joined[n.slot]
-		m.slot, m.near, m.score = n.slot, true, m.score+1/float64(fusion+rank+1)
+	for _, n := range byMeaning {
+		if m := &joined[n.slot]; m.score > 0 || n.near {
+			m.slot, m.near, m.score = n.slot, n.near, m.score+n.score
+		}
 	}
 	return slices.DeleteFunc(joined, func(m match) bool { return m.score == 0 })
 }
 
-// near returns the documents whose meaning stands out as close to a vector, the closest first.
+// byMeaning scores the documents that are more similar to a vector than is usual: from 0 for that to 1 for identity.
 // How similar unrelated texts are differs from model to model, so the mean over the kept documents
 // says what is usual. A few documents say little about it, so there the query's own Usual counts.
-func (x *Index) near(vector Vector, kept []bool) []match {
+func (x *Index) byMeaning(vector Vector, kept []bool) []match {
 	var all []match
 	sum, size := few*vector.Usual, length(vector.Values)
 	for slot, r := range x.rows {
@@ -128,10 +131,11 @@ func (x *Index) near(vector Vector, kept []bool) []match {
 		}
 	}
 	usual := sum / float64(len(all)+few)
-	all = slices.DeleteFunc(all, func(m match) bool {
-		return m.score < usual+standsOut*(1-usual)
-	})
-	slices.SortFunc(all, x.order)
+	all = slices.DeleteFunc(all, func(m match) bool { return min(m.score, 1) <= usual })
+	for i, m := range all {
+		score := (min(m.score, 1) - usual) / (1 - usual)
+		all[i].score, all[i].near = score, score >= standsOut
+	}
 	return all
 }
 

@@ -1,6 +1,7 @@
 package recall_test
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"testing"
@@ -73,5 +74,30 @@ func TestSearchWith(t *testing.T) {
 		if got, want := ids(x.SearchWith("boat", unusable, 5, nil)), ids(x.Search("boat", 5, nil)); got != want {
 			t.Errorf("with vector %v: got %q, want %q as without", unusable, got, want)
 		}
+	}
+}
+
+// TestSimilarTextsDoNotOutvoteARareWord: greetings that share the question's name are all near it, and the answer is not.
+func TestSimilarTextsDoNotOutvoteARareWord(t *testing.T) {
+	x := index(recall.Document{ID: "answer", Text: "I sold the kayak.", About: []string{"Signe"}})
+	x.PutVector("answer", vector(t, "m", 0.1, 0, 1))
+	for i := range 20 {
+		greeting, other := fmt.Sprint("greeting", i), fmt.Sprint("other", i)
+		x.Put(recall.Document{ID: greeting, Text: "Hello, Signe!"})
+		x.PutVector(greeting, vector(t, "m", 1, 1, 0))
+		x.Put(recall.Document{ID: other, Text: "Soup."})
+		x.PutVector(other, vector(t, "m", 0.01, 1, 0))
+	}
+	if got := ids(x.SearchWith("What became of Signe's kayak?", vector(t, "m", 1, 0, 0), 1, nil)); got != "answer" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAStrayWordDoesNotOutrankAMeaning(t *testing.T) {
+	x := index(recall.Document{ID: "stray", Text: "The kitchen is painted green."}, recall.Document{ID: "meant", Text: "Our ferry came late."})
+	x.PutVector("stray", vector(t, "m", 0, 1))
+	x.PutVector("meant", vector(t, "m", 2, 1))
+	if got := ids(x.SearchWith("Which green vessel suffered postponement yesterday?", vector(t, "m", 1, 0), 5, nil)); got != "meant stray" {
+		t.Errorf("got %q", got)
 	}
 }
