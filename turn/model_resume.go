@@ -20,8 +20,7 @@ func (m Model) opening(req Request) ([]openai.ChatMessage, error) {
 	var earlier []openai.ChatMessage
 	if req.Resume != nil && json.Unmarshal(req.Resume.Messages, &earlier) == nil && len(earlier) > 0 {
 		// Some chat templates refuse a user's message directly after a tool's.
-		waiting := openai.ChatMessage{}
-		_ = json.Unmarshal([]byte(`{"role":"assistant","content":"Waiting for the result."}`), &waiting) // decoded, it counts as the endpoint's own
+		waiting := openai.ChatMessage{Role: openai.Assistant, Content: "Waiting for the result."}
 		said, req.Resume = append(slices.Concat(said, earlier), waiting), nil
 	}
 	line, err := encodeTurn(req)

@@ -1,0 +1,124 @@
+package turn_test
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+
+	"github.com/seat-tenure/tenure/internal/modeltest"
+	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// picture begins as a PNG does.
+func picture(n int) openai.Image {
+	return openai.Image{MediaType: "image/png", Data: base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "\x89PNG\r\n\x1a\n%064d", n))}
+}
+
+func imagesIn(r modeltest.Request) (images []openai.Image) {
+	for _, m := range r.Messages {
+		images = append(images, m.Images...)
+	}
+	return images
+}
+
+// looksAt has a model call a tool so many times, and returns the last request that it accepts. More than room images
+// overflow its context.
+func looksAt(t *testing.T, api openai.API, times, room int, result func(n int) (json.RawMessage, error)) (last modeltest.Request) {
+	t.Helper()
+	calls := 0
+	server := modeltest.New(api, func(r modeltest.Request) modeltest.Answer {
+		if len(imagesIn(r)) > room {
+			return modeltest.Answer{Fault: modeltest.Overflow}
+		}
+		if last = r; calls < times {
+			return modeltest.Answer{Calls: []modeltest.Call{{Name: "look"}}}
+		}
+		return modeltest.Answer{Text: "Seen."}
+	})
+	does := func(string, json.RawMessage) (json.RawMessage, error) { calls++; return result(calls) }
+	req := turn.Request{Tools: []tool.Tool{{Name: "look", Args: json.RawMessage(`{"type":"object"}`)}}}
+	if _, err := (turn.Model{Chat: server.Chat("m"), Task: "Look."}).Run(t.Context(), req, asks{does, func() bool { return false }}); err != nil {
+		t.Fatalf("%s: %v; refused: %q", api, err, server.Refusals())
+	}
+	return last
+}
+
+var modelAPIs = []openai.API{openai.ChatCompletions, openai.Responses, openai.Anthropic}
+
+// TestModelSeesImages: the images of a result reach the model as images, once, and other binary data does not.
+func TestModelSeesImages(t *testing.T) {
+	t.Parallel()
+	one, two := picture(1), picture(2)
+	sound := base64.StdEncoding.EncodeToString([]byte("ID3" + strings.Repeat("la", 40)))
+	result := fmt.Appendf(nil, `{"content":[{"type":"text","text":"Sheet 9"},{"type":"image","mimeType":"image/jpeg","data":%q},`+
+		`{"type":"audio","data":%q},{"type":"resource","resource":{"blob":%q}},{"type":"image","data":%[1]q}],"structuredContent":{"png":%[1]q}}`, one.Data, sound, two.Data)
+	for _, api := range modelAPIs {
+		for _, err := range []error{nil, &tool.ResultError{Text: "Sheet 9", Result: result}} {
+			got := looksAt(t, api, 1, 20, func(int) (json.RawMessage, error) { return result, err })
+			text := got.Last().Content
+			if !slices.Equal(imagesIn(got), []openai.Image{one, two}) || !strings.Contains(text, "Sheet 9") || strings.Contains(text, one.Data) || strings.Contains(text, sound) {
+				t.Errorf("%s, %v: it got %v and %s", api, err, imagesIn(got), text)
+			}
+		}
+	}
+}
+
+// TestModelKeepsTheNewestImages: too many images for a provider, or for the context, cost the oldest and no text.
+func TestModelKeepsTheNewestImages(t *testing.T) {
+	t.Parallel()
+	for room, want := range map[int]int{100: 11, 3: 2} {
+		got := looksAt(t, openai.Anthropic, 22, room, func(n int) (json.RawMessage, error) {
+			return fmt.Appendf(nil, `{"content":[{"type":"image","data":%q},{"type":"text","text":%q}]}`, picture(n).Data, strings.Repeat("row ", 500)), nil
+		})
+		images, first := imagesIn(got), got.Messages[2].Content
+		if len(images) != want || images[want-1] != picture(22) || !strings.Contains(first, "left out") || strings.Contains(first, "shortened") {
+			t.Errorf("with room for %d it got %d images, and first %q", room, len(images), first)
+		}
+	}
+}
+
+// TestModelIsCorrectedInEachProtocol: providers accept the conversation that follows an empty answer.
+func TestModelIsCorrectedInEachProtocol(t *testing.T) {
+	t.Parallel()
+	for _, api := range modelAPIs {
+		script := []modeltest.Answer{{Thinking: "Hm.", Calls: []modeltest.Call{{Name: "look"}}}, {Thinking: "Hm."}, {}, {Text: "Seen."}}
+		server := modeltest.New(api, func(modeltest.Request) (a modeltest.Answer) { a, script = script[0], script[1:]; return a })
+		does := func(string, json.RawMessage) (json.RawMessage, error) { return []byte(`{}`), nil }
+		req := turn.Request{Tools: []tool.Tool{{Name: "look", Args: json.RawMessage(`{"type":"object"}`)}}}
+		reply, err := turn.Model{Chat: server.Chat("m"), Task: "Look."}.Run(t.Context(), req, asks{does, func() bool { return false }})
+		if err != nil || reply.Did.Account != "Seen." || len(server.Refusals()) > 0 {
+			t.Errorf("%s: %s, %v; refused: %q", api, reply.JSON, err, server.Refusals())
+		}
+	}
+}
+
+// TestModelRunsManyTurnsAtOnce: turns that share a Model and its tools do not mix.
+func TestModelRunsManyTurnsAtOnce(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		server := modeltest.New(openai.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
+			if r.Last().Role == openai.Tool {
+				return modeltest.Answer{Text: "<think>Hm.</think>" + r.Last().Content}
+			}
+			return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__read"}, {Name: "shop__read"}}}
+		})
+		m, tools := turn.Model{Chat: server.Chat("m"), Task: "Read."}, []tool.Tool{{Name: "shop__read", Hints: []byte(`{}`), Args: json.RawMessage(`{"type":"object"}`)}}
+		var turns sync.WaitGroup
+		for i := range 100 {
+			turns.Go(func() {
+				does := func(string, json.RawMessage) (json.RawMessage, error) { return json.Marshal(i) }
+				if reply, err := m.Run(t.Context(), turn.Request{Tools: tools}, asks{does, func() bool { return false }}); err != nil || reply.Did.Account != fmt.Sprint(i) {
+					t.Errorf("turn %d: %s, %v", i, reply.JSON, err)
+				}
+			})
+		}
+		turns.Wait()
+	})
+}
