@@ -52,7 +52,7 @@ func playBare(t *testing.T, m model, s *shop, c conversation) (replies []string)
 		}
 		choice := response.Choices[0]
 		if err := json.Unmarshal(choice.Message, &answer); err != nil || choice.Ended == "length" {
-			t.Logf("cut off: %.200q", answer.Content)
+			t.Log("no reply: the answer is cut off")
 			return replies
 		}
 		messages = append(messages, choice.Message)

@@ -119,7 +119,10 @@ func (n *node) run(result any, args ...string) int {
 	return cmd.ProcessState.ExitCode()
 }
 
-var attemptFailed = regexp.MustCompile(`msg=turn_(failed|broke_after_acting) .*`)
+var (
+	attemptFailed = regexp.MustCompile(`msg=turn_(failed|broke_after_acting) .*`)
+	seatFailed    = regexp.MustCompile(`msg=seat_acquire_failed .*`)
+)
 
 // write sends a customer's mail, and returns the reply. Meanwhile the owner approves and answers whatever she is asked.
 // The first attempt that fails ends the conversation, since the bare loop has no second either.
@@ -130,6 +133,9 @@ func (n *node) write(id, text string) (reply string, ok bool) {
 			Completion struct{ Reply struct{ Text string } }
 		}
 		code := n.run(&sent, "send", "support", "--id", id, "--data", string(data), "--conversation", "customer", "--wait=5s", "--follow")
+		if why := seatFailed.Find(read(n.t, n.log)); why != nil {
+			n.t.Fatalf("the seat does not start: %s", why)
+		}
 		if why := attemptFailed.Find(read(n.t, n.log)); why != nil || code == 1 {
 			n.t.Logf("no reply: %.500s", why)
 			return "", false

@@ -145,7 +145,7 @@ func TestProtocols(t *testing.T) {
 	for _, api := range []string{"openai-chat", "openai-responses", "anthropic"} {
 		t.Run(api, func(t *testing.T) {
 			s := &shop{orders: all.Orders}
-			n := startNode(t, m, api, prompt, s, object{"seat_tools": []string{}, "tools": object{"shop": []string{"get_order"}}})
+			n := startNode(t, m, api, prompt, s, object{"seat_tools": []string{}, "approve": []string{}, "tools": object{"shop": []string{"get_order"}}})
 			reply, ok := n.write("mail", "Where is order B-22?")
 			if !ok || strings.TrimSpace(reply) == "" || !slices.Contains(s.calls(), shopCall{Tool: "get_order", Order: "B-22"}) {
 				t.Error("want the order looked up, and a reply")
