@@ -115,9 +115,7 @@ func readServerLimits(s *ToolServer, fields strictyaml.Map) {
 		s.Result = readSize(result, 1e3, 4<<20, "the size of a result from 1KB to 4MiB", "100KB")
 	}
 	if calls, has := fields.Get("calls"); has {
-		if s.Calls, has = calls.Int(); has && (s.Calls < 1 || s.Calls > MaxCalls) {
-			calls.Refuse(fmt.Sprintf("is outside 1 to %d", MaxCalls), "write 1 if the server can do one call at a time")
-		}
+		s.Calls = readServerCalls(calls)
 	}
 	if effects, has := fields.Get("effects"); has {
 		s.Here = readEffects(effects)

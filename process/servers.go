@@ -20,6 +20,11 @@ func (n *Node) wireServers(ctx context.Context) {
 	n.servers.Gone = func(handle string) { n.old.start(isolation.EmptyServerFolders(folderOf(n.SeatsDir, handle))) }
 	// Another node may reach the server. Where none does the seat fails to start, which operators see, and its mail waits.
 	n.servers.Unreachable = func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) } // it may be leaving already
+	n.servers.Overlap = func(handle string) bool {
+		c, _ := n.roster.Current()
+		role, _ := c.Role(handle)
+		return role.MaxTurns() > 1
+	}
 }
 
 // serversStartTime returns the longest start_timeout of a seat's servers.
@@ -66,7 +71,7 @@ func (a agents) servers(ctx context.Context, handle string) ([]servers.Spec, err
 		at := strings.NewReplacer(company.SeatDir, place.SeatDir)
 		spec := servers.Spec{
 			Name: s.Name, Dir: place.Home.Work, Env: place.Home.Env, User: place.User, URL: s.URL, Here: s.Here, Reads: s.Reads,
-			Timeout: s.Timeout, Result: int(s.Result), Calls: s.Calls, Limits: child.Limits(role.Limits), Confined: confined,
+			Timeout: s.Timeout, Result: int(s.Result), Calls: s.CallsAtOnce(role), Limits: child.Limits(role.Limits), Confined: confined,
 			StartTimeout: s.StartTimeout, Tools: s.Tools,
 		}
 		for _, arg := range s.Command {

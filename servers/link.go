@@ -26,7 +26,8 @@ type link struct {
 
 	mu        sync.Mutex  // guards what follows
 	suspect   bool        // a request went unanswered
-	timeouts  int         // calls in a row
+	timeouts  int         // calls in a row, each sent after the one before had timed out
+	counted   int         // timeouts so far
 	deadlines []time.Time // of the requests that have no answer yet, abandoned ones included
 }
 
@@ -34,14 +35,15 @@ type link struct {
 func (l *link) call(ctx context.Context, method string, params any) (json.RawMessage, error) {
 	deadline, _ := ctx.Deadline()
 	l.mu.Lock()
+	counted := l.counted
 	l.deadlines = append(slices.DeleteFunc(l.deadlines, time.Now().After), deadline)
 	l.mu.Unlock()
 	result, err := l.session.Call(ctx, method, params)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil && ctx.Err() != nil {
-		if l.suspect = true; errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			l.timeouts++
+		if l.suspect = true; errors.Is(ctx.Err(), context.DeadlineExceeded) && counted == l.counted {
+			l.timeouts, l.counted = l.timeouts+1, l.counted+1
 		}
 		return nil, err
 	}

@@ -28,10 +28,13 @@ type seat struct {
 	wake   chan struct{} // has a value when there may be signals
 	loop   sync.WaitGroup
 
+	retiring sync.WaitGroup // goroutines that end replaced servers
+
 	// Guarded by Servers.mu.
 	pending signals
 	phase   phase
 	tools   []tool.Tool // of running, for a turn that cannot wait for the loop
+	users   *users      // of those tools
 
 	// Owned by Up, then by the loop, then by Down.
 	running *set
@@ -63,6 +66,7 @@ func (p signals) any() bool { return p.revised || p.retry || p.check || len(p.tu
 type turnRequest struct {
 	tools  chan []tool.Tool // unbuffered, so that the loop knows whether the turn took them
 	gaveUp <-chan struct{}
+	use    func(*users) (undo func()) // counts the turn
 }
 
 // backoff schedules the retries of one operation. The zero value schedules none.
@@ -154,7 +158,7 @@ func (st *seat) run(ctx context.Context) {
 func (st *seat) next() (todo signals, _ phase) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
-	todo, st.pending, st.tools = st.pending, signals{}, st.running.tools
+	todo, st.pending, st.tools, st.users = st.pending, signals{}, st.running.tools, &st.running.users
 	switch {
 	case todo.any():
 		st.phase = working
@@ -262,14 +266,22 @@ func (st *seat) refresh(ctx context.Context, forTurn bool) {
 // serve gives a turn its tools. Staged servers take over only if it still waits: else it has begun with the old ones.
 func (st *seat) serve(turn turnRequest) {
 	next := cmp.Or(st.staged, st.running)
+	undo := turn.use(&next.users)
 	select {
 	case turn.tools <- next.tools:
 	case <-turn.gaveUp:
+		undo()
 		return
 	}
 	if old := st.running; old != next {
 		st.running, st.staged = next, nil
-		st.beside.Go(func() { _ = old.end(st.life) }) // what is left is remembered, and ended with the seat
+		st.mu.Lock()
+		st.tools, st.users = next.tools, &next.users
+		st.mu.Unlock()
+		st.retiring.Go(func() {
+			old.users.wait(st.ctx)
+			_ = old.end(st.ctx) // what is left is remembered, and ended with the seat
+		})
 		st.log.Info("seat_servers_replaced", "seat", st.handle)
 	}
 }

@@ -171,9 +171,12 @@ func (s *server) connected(ctx context.Context) (*link, error) {
 	}
 	s.why = ""
 	s.stale.Store(true) // it may be another version now
-	ctx, cancel := s.withinStart(ctx)
+	starting, cancel := s.withinStart(ctx)
 	defer cancel()
-	if err := s.connect(ctx); err != nil {
+	if err := s.connect(starting); err != nil {
+		if errors.Is(ctx.Err(), context.Canceled) && s.URL == "" { // a turn that was stopped must not cost the others a restart
+			s.deaths = s.deaths[:len(s.deaths)-1]
+		}
 		return nil, err
 	}
 	return s.link, nil

@@ -5,6 +5,7 @@
 //   - warm.go: a handoff starts them before the seat arrives.
 //   - reconcile.go: the loop that replaces a seat's servers after a revision or a rotated secret.
 //   - set.go, server.go, link.go: a seat's servers, one server, and one connection to it.
+//   - users.go: servers that were replaced stay for the turns that began with them.
 //   - catalog.go, names.go, resources.go: the tools that agents are offered.
 //   - call.go, result.go: a call, which is executed at most once, and its result.
 package servers
@@ -78,6 +79,9 @@ type Servers struct {
 	Gone func(handle string) // if set, Down calls it once no process of the seat's servers is left
 	// Unreachable, if set, is called when a server of the seat has stayed unreachable. It must not wait for Down.
 	Unreachable func(handle string)
+	// Overlap, if set, reports whether the seat runs several turns at once. Each then keeps the servers that it began
+	// with until the context that it gave to Tools ends.
+	Overlap func(handle string) bool
 
 	of     func(ctx context.Context, handle string) ([]Spec, error)
 	mark   child.Mark
@@ -129,6 +133,7 @@ func (s *Servers) Close() {
 	s.mu.Unlock()
 	for _, st := range seats {
 		st.loop.Wait()
+		st.retiring.Wait()
 	}
 	s.beside.Wait()
 }
@@ -174,7 +179,7 @@ func (s *Servers) Up(ctx context.Context, held part.Held) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	st.running, st.tools, st.phase = one, one.tools, dormant
+	st.running, st.tools, st.users, st.phase = one, one.tools, &one.users, dormant
 	if len(specs) > 0 || st.pending.any() {
 		st.rouse()
 	}
@@ -191,6 +196,7 @@ func (s *Servers) Down(ctx context.Context, handle string, _ part.Mode) error {
 	s.mu.Unlock()
 	if st != nil {
 		st.loop.Wait()
+		st.retiring.Wait()
 		_ = errors.Join(st.running.end(ctx), st.staged.end(ctx)) // what is left now may be gone when Down is called again
 	}
 	if err := s.mark.Started.EndChildren(ctx, owner(handle)); err != nil {
@@ -208,9 +214,15 @@ func (s *Servers) Down(ctx context.Context, handle string, _ part.Mode) error {
 // Tools returns the tools of a seat's servers, for the turn that begins. If a new revision of the company or a new
 // value of a secret gives the seat other servers, they replace the old ones now, between two turns.
 func (s *Servers) Tools(ctx context.Context, handle string) []tool.Tool {
+	life, overlaps := ctx, s.Overlap != nil && s.Overlap(handle)
 	ctx, cancel := context.WithTimeout(ctx, turnWait)
 	defer cancel()
-	turn := turnRequest{tools: make(chan []tool.Tool), gaveUp: ctx.Done()}
+	turn := turnRequest{tools: make(chan []tool.Tool), gaveUp: ctx.Done(), use: func(u *users) (undo func()) {
+		if overlaps {
+			return u.add(life)
+		}
+		return func() {}
+	}}
 	st := s.signal(handle, func(p *signals) { p.turns = append(p.turns, turn) })
 	if st == nil {
 		return nil
@@ -223,6 +235,7 @@ func (s *Servers) Tools(ctx context.Context, handle string) []tool.Tool {
 	case <-ctx.Done():
 		s.mu.Lock()
 		defer s.mu.Unlock()
+		turn.use(st.users)
 		return st.tools
 	}
 }

@@ -17,6 +17,7 @@ type set struct {
 	specs   []Spec
 	servers []*server
 	tools   []tool.Tool
+	users   users
 }
 
 // startThese starts servers for a seat. epoch is of its tenure, 0 if that is yet to come.

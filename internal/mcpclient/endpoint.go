@@ -25,7 +25,9 @@ type Endpoint struct {
 // defaultTransport has a pool of its own: when others close a shared pool, a response can be lost with it.
 var defaultTransport = sync.OnceValue(func() http.RoundTripper {
 	if shared, ok := http.DefaultTransport.(*http.Transport); ok {
-		return shared.Clone()
+		own := shared.Clone()
+		own.MaxIdleConnsPerHost, own.MaxIdleConns = maxCalls, 4*maxCalls // else each wave of calls would dial anew
+		return own
 	}
 	return http.DefaultTransport
 })

@@ -27,7 +27,8 @@ const (
 	protocolVersion = "2025-11-25"    // the newest that begins with a handshake, which most servers know
 	discoverTimeout = 5 * time.Second // older servers may ignore that request, and why they refused matters more
 	notifyTimeout   = 2 * time.Second
-	maxNotifying    = 32 // one-way messages in flight; more are dropped
+	maxNotifying    = 2 * maxCalls // one-way messages in flight; more are dropped
+	maxCalls        = 256          // that a seat has under way on a server
 )
 
 var clientInfo = map[string]string{"name": "tenure", "version": "1"}
