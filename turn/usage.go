@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
@@ -19,24 +18,44 @@ import (
 // up every window.
 const maxCuts = 3
 
-// maxLimitBackoff is the longest pause after a rate limit whose end is not known.
-const maxLimitBackoff = 15 * time.Minute
+// The names of the limits that Meter adds.
+const (
+	LimitBudget    = "budget"
+	LimitRateLimit = "rate_limit"
+)
 
-// Meter has the worker's attempts counted by m, and makes seats wait at their caps and at providers' rate limits.
+// Meter has the worker's attempts counted by m, and makes seats narrow and wait at their caps and at providers' rate
+// limits.
 func (w *Worker) Meter(m *meter.Meter) {
-	w.Ready = func(ctx context.Context, handle string) error { return waitForRoom(m.Admit(ctx, handle), false) }
-	limits := &rateLimits{backoff: map[string]time.Duration{}}
+	limits := &rateLimits{seats: map[string]*throttle{}, concurrency: m.Concurrency}
+	w.Ready = func(ctx context.Context, handle string) error {
+		if err := limits.waiting(handle); err != nil {
+			return err
+		}
+		return waitForRoom(m.Admit(ctx, handle), false, false)
+	}
+	w.Limits = append(w.Limits,
+		Limit{Name: LimitRateLimit, Reserve: limits.reserve},
+		Limit{Name: LimitBudget, Reserve: func(handle string, _ int) (func(), bool) { return m.Reserve(handle) }},
+	)
 	w.Around = append(w.Around, func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) {
 		attempt, err := w.startMeter(ctx, m, t)
 		if err != nil {
-			return Reply{}, waitForRoom(err, false)
+			return Reply{}, waitForRoom(err, false, false)
 		}
 		defer func() { t.Usage = attempt.End(ctx) }()
+		began := time.Now()
 		reply, err := next(attempt.Into(ctx))
 		if errors.Is(err, ErrFenced) || errors.Is(err, child.ErrAlive) {
 			return reply, err
 		}
-		return reply, waitForRoom(limits.wait(t.Seat, err), true)
+		noRoom, stopped := errors.AsType[*meter.NoRoomError](err)
+		if err == nil {
+			attempt.Finished()
+		} else if stopped && noRoom.Exhausted {
+			attempt.Cut()
+		}
+		return reply, waitForRoom(limits.ended(t.Seat, began, err), true, stopped && attempt.Crowded())
 	})
 }
 
@@ -48,41 +67,18 @@ func (w *Worker) startMeter(ctx context.Context, m *meter.Meter, t *Turn) (*mete
 }
 
 // waitForRoom turns a *meter.NoRoomError into the outcome that keeps the mail's attempt. ran says that the agent had
-// started.
-func waitForRoom(err error, ran bool) error {
+// started. crowded says that other turns spent beside it, so that a cut says nothing about its mail.
+func waitForRoom(err error, ran, crowded bool) error {
 	var noRoom *meter.NoRoomError
 	if !errors.As(err, &noRoom) {
 		return err
 	}
+	ran = ran && !noRoom.Idle
 	wait := &WaitError{Until: time.Now().Add(noRoom.Retry), Why: noRoom.Why, Harmless: !ran}
-	if ran && noRoom.Exhausted {
+	if ran && noRoom.Exhausted && !crowded {
 		wait.Limit, wait.Reason = maxCuts, "over_budget: a cap cut its turn short three times; raise the cap, and replay the mail"
 	}
 	return wait
-}
-
-// rateLimits remembers the seats whose last attempt met a rate limit, so that their pauses grow.
-type rateLimits struct {
-	mu      sync.Mutex
-	backoff map[string]time.Duration
-}
-
-// wait turns a *rateLimitError into the outcome that keeps the mail's attempt.
-func (l *rateLimits) wait(seat string, err error) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	var limit *rateLimitError
-	if !errors.As(err, &limit) {
-		delete(l.backoff, seat)
-		return err
-	}
-	until := limit.until
-	if !until.After(time.Now()) {
-		l.backoff[seat] = min(max(limit.backoff, 2*l.backoff[seat]), maxLimitBackoff)
-		until = time.Now().Add(l.backoff[seat])
-	}
-	why := "a rate or usage limit is reached, and mail waits until " + until.UTC().Format(time.RFC3339) + ": " + limit.Error()
-	return &WaitError{Until: until, Why: why, Harmless: limit.idle}
 }
 
 // nameCharge names the call by which a program reports what it spent.

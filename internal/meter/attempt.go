@@ -19,7 +19,10 @@ import (
 
 // Attempt meters one attempt at a turn, or one learning pass. A nil Attempt counts nothing and always has room.
 type Attempt struct {
-	m *Meter
+	m      *Meter
+	seat   string
+	isTurn bool
+	share  share
 
 	mu       sync.Mutex          // guards what follows
 	record   events.UsageCharged // as it was last queued
@@ -28,6 +31,7 @@ type Attempt struct {
 	admitted bool          // Admit has checked the caps for the next step
 	open     bool          // final figures are due
 	final    bool          // the figures so far are not provisional
+	answered bool          // its steps are requests to a model
 	gap      bool          // the usage of some step is unknown
 	baseline *events.Usage // of the agent's session, before this attempt
 }
@@ -53,22 +57,32 @@ func (m *Meter) Learning(seat string) *Attempt {
 	}
 	c, _ := m.company()
 	role, _ := c.Role(seat)
-	return &Attempt{m: m, record: events.UsageCharged{Handle: seat, Attempt: uuid.NewString()}, tally: budget.Tally{Price: role.Price}}
+	return &Attempt{m: m, seat: seat, share: m.join(role), record: events.UsageCharged{Handle: seat, Attempt: uuid.NewString()}, tally: budget.Tally{Price: role.Price}}
 }
 
 // Start counts an attempt that Admit has let through, and returns its meter. The caller must call End,
 // unless the error, a *NoRoomError, says that the attempt may not run.
 func (m *Meter) Start(ctx context.Context, seat, workKey string) (*Attempt, error) {
 	a := m.Learning(seat)
-	a.record.WorkKey, a.turns, a.admitted = workKey, 1, true
+	a.record.WorkKey, a.turns, a.admitted, a.isTurn = workKey, 1, true, true
 	if !m.capped(seat, anyCap) {
 		return a, nil // its first step or charge records it
 	}
 	c, _ := m.company()
-	a.change(func() { a.open = usesModel(c, seat) })
-	if err := a.settle(ctx); err != nil {
+	count := func() { a.change(func() { a.open = usesModel(c, seat) }) }
+	var err error
+	if m.capped(seat, turnCap) {
+		err = a.claimTurn(ctx, count)
+	} else {
+		count()
+		if err = a.settle(ctx); err != nil {
+			err = unknown(err)
+		}
+	}
+	if err != nil {
 		a.change(func() { a.turns, a.open = 0, false })
-		return nil, unknown(err)
+		a.leave()
+		return nil, err
 	}
 	return a, nil
 }
@@ -103,7 +117,7 @@ func (a *Attempt) change(f func()) {
 
 // settle waits until the charges of a capped seat are stored.
 func (a *Attempt) settle(ctx context.Context) error {
-	if !a.m.capped(a.record.Handle, anyCap) {
+	if !a.m.capped(a.seat, anyCap) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
@@ -116,10 +130,20 @@ func (a *Attempt) settle(ctx context.Context) error {
 const electionTime = 15 * time.Second
 
 // Step is called before a model or an agent is asked. It returns a *NoRoomError if that is not allowed.
+// Near a cap it may wait for other steps of the seat.
 func (a *Attempt) Step(ctx context.Context) error {
 	var admitted bool
 	a.change(func() { admitted, a.admitted = a.admitted, false })
-	if !admitted {
+	if a != nil && a.share.load != nil && a.m.capped(a.seat, stepCap) {
+		err := a.awaitStep(ctx, admitted)
+		if noRoom, is := errors.AsType[*NoRoomError](err); is && admitted {
+			noRoom.Idle = true
+			a.change(func() { a.open = false })
+		}
+		if err != nil {
+			return err
+		}
+	} else if !admitted {
 		if err := a.awaitCheck(ctx); err != nil {
 			return err
 		}
@@ -133,7 +157,7 @@ func (a *Attempt) Check(ctx context.Context) error {
 	if a == nil {
 		return nil
 	}
-	return a.m.check(ctx, a.record.Handle, stepCap)
+	return a.m.check(ctx, a.seat, stepCap)
 }
 
 func (a *Attempt) awaitCheck(ctx context.Context) error {
@@ -146,12 +170,16 @@ func (a *Attempt) awaitCheck(ctx context.Context) error {
 	}
 }
 
-// Dollars returns the least that a dollar cap has left, in microdollars, or 0 if none applies.
+// Dollars returns the least that a dollar cap has left, in microdollars, or 0 if none applies. Attempts of a seat
+// that run together each get a part.
 func (a *Attempt) Dollars() (left int64) {
 	if a == nil {
 		return 0
 	}
-	gauges, _ := a.m.Gauges(a.record.Handle) // the check before this step has just read them
+	if a.share.load != nil {
+		return a.divideDollars()
+	}
+	gauges, _ := a.m.Gauges(a.seat) // the check before this step has just read them
 	for _, g := range gauges {
 		if rest := max(1, g.Limit-g.Used); g.Unit == budget.USD && (left == 0 || rest < left) {
 			left = rest
@@ -165,17 +193,20 @@ func (a *Attempt) Answered(u *openai.TokenUsage) { a.AnsweredAt(u, nil) }
 
 // AnsweredAt is Answered for a model that has a price of its own. If price is nil, the role's applies.
 func (a *Attempt) AnsweredAt(u *openai.TokenUsage, price *budget.Price) {
+	known := false
+	defer func() { a.endStep(known) }()
 	if u == nil {
 		return
 	}
 	a.change(func() {
+		a.answered = true
 		r := budget.Report{Input: u.Input, Cached: u.Cached, Output: u.Output, Written: u.Written}
 		if stated := (budget.Report{USD: u.USD}); u.USD > 0 && stated.Plausible() { // proxies state 0 for models that they do not know
 			r.USD, r.Priced = u.USD, true
 		}
 		if u.Reported && r.Plausible() {
 			a.tally.AddAt(r, cmp.Or(price, a.tally.Price))
-			a.final = true
+			a.final, known = true, true
 		} else {
 			a.gap = true
 		}
@@ -204,7 +235,7 @@ func (a *Attempt) Totals(session string, r budget.Report, worked bool) {
 	var earlier events.Usage // if it is unknown, all is charged
 	if session != "" {
 		session = events.Digest(session)
-		a.m.peek(0, func(l *budget.Ledger, _ company.Company, _ time.Time) { earlier = l.Session(a.record.Handle, session) })
+		a.m.peek(0, func(l *budget.Ledger, _ company.Company, _ time.Time) { earlier = l.Session(a.seat, session) })
 	}
 	a.change(func() {
 		if a.baseline == nil {
@@ -222,6 +253,7 @@ func (a *Attempt) Charge(ctx context.Context, r budget.Report) error {
 		return err
 	}
 	a.change(func() { a.tally.Add(r) })
+	a.endStep(false)
 	return a.awaitCheck(ctx)
 }
 
@@ -230,7 +262,10 @@ const endTimeout = time.Second
 
 // End records that the attempt is over, and returns its totals.
 func (a *Attempt) End(ctx context.Context) events.Usage {
-	if a == nil || a.last().Number == 0 {
+	if a == nil {
+		return events.Usage{}
+	}
+	if a.leave(); a.last().Number == 0 {
 		return events.Usage{}
 	}
 	a.change(func() { a.open = a.open && !a.final })
@@ -251,6 +286,9 @@ func (m *Meter) Launched(ctx context.Context, seat, id string) {
 	a := m.Learning(seat)
 	a.change(func() { a.record.Attempt, a.turns = id, 1 })
 	a.End(ctx)
+	if a.share.load != nil {
+		_ = m.check(ctx, seat, turnCap) // so that Reserve sees the launch once its turn is over
+	}
 }
 
 // LaunchUsed charges what a launch reported, in the form of the arguments of charge. Repeats add nothing.

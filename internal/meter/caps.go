@@ -15,6 +15,7 @@ type NoRoomError struct {
 	Why       string
 	Exhausted bool          // false: it is unknown whether there is room
 	Retry     time.Duration // when to ask again
+	Idle      bool          // the attempt has taken no step
 }
 
 func (e *NoRoomError) Error() string { return e.Why }
@@ -40,6 +41,7 @@ func gaugesOf(l *budget.Ledger, c company.Company, seat string, now time.Time) [
 // The caps that are checked before an attempt, and within one.
 func anyCap(budget.Cap) bool    { return true }
 func stepCap(c budget.Cap) bool { return c.Unit != budget.Turns }
+func turnCap(c budget.Cap) bool { return c.Unit == budget.Turns }
 
 func (m *Meter) capped(seat string, applies func(budget.Cap) bool) bool {
 	c, _ := m.company()
@@ -62,7 +64,12 @@ func (m *Meter) check(ctx context.Context, seat string, applies func(budget.Cap)
 		return unknown(err)
 	}
 	m.warn(gauges)
-	if g := budget.Binding(slices.DeleteFunc(gauges, func(g budget.Gauge) bool { return !applies(g.Cap) })); g != nil {
+	return m.exhausted(slices.DeleteFunc(gauges, func(g budget.Gauge) bool { return !applies(g.Cap) }), at)
+}
+
+// exhausted returns a *NoRoomError if one of the caps is exhausted at that time.
+func (m *Meter) exhausted(gauges []budget.Gauge, at time.Time) error {
+	if g := budget.Binding(gauges); g != nil {
 		// Half a heartbeat, so that a raised cap is noticed within one.
 		return &NoRoomError{Why: g.Why(), Exhausted: true, Retry: min(g.Until.Sub(at), m.store.LeaseTTL()/6)}
 	}

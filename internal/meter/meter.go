@@ -1,7 +1,8 @@
 // Package meter records what a node's agents spend, and holds them to the company's caps and loop limit.
 //
 // Before each step under a cap it stores the node's charges and reads USAGE up to the leader's end, so a cap is
-// overshot by at most one step for each attempt under way. Charges of uncapped seats are stored in the background.
+// overshot by at most one step for each attempt under way. A seat that runs several turns at once also holds room for
+// its steps, and narrows near a cap (width.go). Charges of uncapped seats are stored in the background.
 // Below feature level 2 nothing is stored. All methods are safe for concurrent use.
 package meter
 
@@ -38,6 +39,7 @@ type Meter struct {
 	company func() (company.Company, bool)
 	log     *slog.Logger
 	outbox  outbox
+	leading chan struct{} // has a value while a round is under way
 
 	mu      sync.Mutex // guards what follows
 	view    view
@@ -46,6 +48,10 @@ type Meter struct {
 	clock   brokerClock
 	alarms  map[alarm]time.Time // what was logged, and until when it need not be repeated
 	local   *budget.Ledger      // this node's own chain mail, for when USAGE is unavailable
+	next    *round              // that has not begun; nil if nobody waits for one
+	claims  map[string]claim    // by attempt
+	loads   map[string]*load    // by seat
+	charged []*hold             // of steps that have ended, in that order
 }
 
 // view is this node's fold of USAGE.
@@ -70,6 +76,7 @@ func New(store broker.Store, shell *commands.Shell, current func() (company.Comp
 		store: store, shell: shell, company: current, log: log,
 		outbox:  outbox{shell: shell, log: log, wake: make(chan struct{}, 1), progress: make(chan struct{})},
 		changed: make(chan struct{}), restart: func() {}, alarms: map[alarm]time.Time{}, local: budget.NewLedger(time.UTC),
+		leading: make(chan struct{}, 1), claims: map[string]claim{}, loads: map[string]*load{},
 	}
 }
 
@@ -127,6 +134,7 @@ func (m *Meter) follow(ctx context.Context) error {
 
 func (m *Meter) apply(batch []events.Message, caughtUp bool) (err error) {
 	charged := map[string]bool{} // by this node, which raises their alarms
+	c, _ := m.company()
 	m.update(func(v *view) {
 		for _, msg := range batch {
 			if !msg.Foreign() {
@@ -137,6 +145,7 @@ func (m *Meter) apply(batch []events.Message, caughtUp bool) (err error) {
 				v.Apply(r.Event, r.At)
 				if e, is := r.Event.(events.UsageCharged); is && r.Meta.Source == m.shell.Self() {
 					charged[e.Handle] = true
+					m.judge(e.Attempt, c, r.At)
 				}
 			}
 			v.position, v.stored = msg.Seq, msg.At
@@ -203,11 +212,8 @@ func (m *Meter) await(ctx context.Context, position uint64, read reader) error {
 	return nil
 }
 
-// sync calls read on a ledger with all that this node has charged and all that others have stored. It takes two round
-// trips, or one if there is nothing to store.
-func (m *Meter) sync(ctx context.Context, read reader) error {
-	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
-	defer cancel()
+// catchUp waits until the view has all that this node has charged and all that others have stored.
+func (m *Meter) catchUp(ctx context.Context) error {
 	stored, err := m.outbox.flush(ctx)
 	if err != nil {
 		return err
@@ -219,5 +225,5 @@ func (m *Meter) sync(ctx context.Context, read reader) error {
 	if info.Messages == 0 { // all have expired, so the follower will see none
 		info.Last = 0
 	}
-	return m.await(ctx, max(info.Last, stored), read)
+	return m.await(ctx, max(info.Last, stored), func(*budget.Ledger, company.Company, time.Time) {})
 }
