@@ -46,13 +46,14 @@ func withStrictProviders(t *testing.T, from, to openai.API, fault modeltest.Faul
 			}
 			return a
 		})}
+		// The node has no chat, so no reflection adds requests.
 		doc := fmt.Sprintf(`company: {name: Acme}
 providers:
   first: {api: %s, url: "http://first.example/v1"}
   second: {api: %s, url: "http://second.example/v1"}
 roles:
   - {handle: sink, runner: {echo: {}}}
-  - {handle: support, runner: {model: {prompt: Help., provider: first, name: big, fallback: [{provider: second, name: small}]}}%s}
+  - {handle: support, learning: {by: chat}, runner: {model: {prompt: Help., provider: first, name: big, fallback: [{provider: second, name: small}]}}%s}
 `, from, to, moreKeys)
 		d := &frontDesk{Fleet: newFleet(t), t: t}
 		d.node = boot(t, d.Fleet, "a", []byte(doc), func(g *process.Given) {
