@@ -112,6 +112,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wireSchedules(),
 		n.wireIntegrations(),
 		n.wireEstate(worker),
+		n.wirePrograms(worker),
 	}
 	n.modules.servePeers()
 	n.assembleSeats(worker)

@@ -27,7 +27,7 @@ var shell = []string{
 	"openai", "internal/meter", "internal/retry",
 	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
 	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/robust",
-	"internal/mcpclient", "internal/tracing",
+	"internal/mcpclient", "internal/tracing", "internal/provider",
 }
 
 // folderRule is a row of the import table: what a folder, with all below it that
@@ -40,7 +40,7 @@ type folderRule struct {
 const everything = "*"
 
 // anywhere are the folders that every other may import: tables and parsers with no behaviour of their own.
-var anywhere = []string{"internal/platform", "internal/retry", "internal/units", "internal/level", "internal/streams"}
+var anywhere = []string{"internal/runners", "internal/platform", "internal/retry", "internal/units", "internal/level", "internal/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.
@@ -62,6 +62,9 @@ var folders = map[string]folderRule{
 	"duty": {[]string{"internal/borrow", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "broker", "badgerstore"},
 		"what one node does for the whole fleet holds leases of its own; it runs no seats and may not reach into the host"},
 	"internal/level":   {[]string{"refusal"}, "every layer asks which level a feature needs"},
+	"internal/runners": {nil, "every layer asks for a runner's traits, so that none asks for its kind"},
+	"internal/provider": {[]string{"internal/budget", "company", "openai", "secret"},
+		"turns, learning and the command line reach a role's models in one way"},
 	"internal/streams": {[]string{"events"}, "the streams are listed once"},
 	"internal/upgrade": {[]string{"events", "refusal", "aggregates", "projections", "commands", "broker"},
 		"raising the level needs the log and the views, and nothing that runs a seat"},
@@ -82,8 +85,9 @@ var folders = map[string]folderRule{
 	"secret":        {[]string{"company"}, "whatever needs a secret, it is read in one way, and no error tells it"},
 	"child":         {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
 	"internal/lane": {[]string{"events"}, "which conversation runs next follows from the mail that waits"},
-	"turn": {[]string{"internal/lane", "internal/tracing", "internal/job", "internal/budget", "internal/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
+	"turn": {[]string{"internal/provider", "internal/lane", "internal/tracing", "internal/job", "internal/budget", "internal/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
 		"a turn asks for admission through an interface; it may not reach into the host"},
+	"internal/coalesce": {nil, "sharing a read needs nothing of Tenure"},
 	"internal/peer": {[]string{"events", "refusal", "broker"},
 		"a request reaches its handler in one way, on this node or another"},
 	"internal/sandbox": {[]string{"events", "refusal", "company", "child", "secret", "internal/peer"},
@@ -116,7 +120,7 @@ var folders = map[string]folderRule{
 		"it asks models, and what the answers are for is not its business"},
 	"knowledge": {[]string{"events", "recall"}, "what a seat knows is a fold of its rows, and the same wherever it is read"},
 	"learning":  {[]string{"events", "knowledge", "recall"}, "what to keep, merge and drop is decided from what a seat knows"},
-	"memory": {[]string{"internal/meter", "internal/peer", "events", "refusal", "aggregates", "company", "clock", "commands", "part", "child", "tool", "turn", "knowledge", "learning", "recall", "openai", "broker"},
+	"memory": {[]string{"internal/provider", "internal/meter", "internal/peer", "events", "refusal", "aggregates", "company", "clock", "commands", "part", "child", "tool", "turn", "knowledge", "learning", "recall", "openai", "broker"},
 		"a seat's memory is told about tenures; it may not reach into the host"},
 	"transcript": {[]string{"internal/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
 		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
@@ -142,7 +146,7 @@ var folders = map[string]folderRule{
 	"web": {[]string{"events", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "graph"},
 		"the console talks to the API and to nothing behind it"},
 	"cmd": {[]string{"internal/cli"}, "both import paths of the program are the same command line"},
-	"internal/cli": {[]string{"internal/backup", "internal/records", "graph", "refusal", "internal/schedule", "internal/slack", "audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway", "examples", "internal/setup"},
+	"internal/cli": {[]string{"internal/provider", "internal/backup", "internal/records", "graph", "refusal", "internal/schedule", "internal/slack", "audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway", "examples", "internal/setup"},
 		"a command asks a node or starts one; what a seat, a lease or a broker is, it need not know"},
 	"internal/platform": {nil,
 		"every folder may import it, so that systems are told apart in one way"},
@@ -167,8 +171,8 @@ var folders = map[string]folderRule{
 		"every node registers its company's mailboxes, whatever runs there"},
 	"operate": {[]string{"internal/approval", "internal/backup", "internal/job", "internal/upgrade", "internal/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
 		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
-	"process": {[]string{"internal/backup", "internal/estate", "internal/records", "internal/tracing", "internal/job", "internal/jobhost", "internal/meter", "internal/posture", "internal/integration", "internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
-		"internal/isolation", "internal/restart", "internal/asktimeout", "internal/borrow", "internal/preflight", "internal/replicas", "internal/peer", "lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir"},
+	"process": {[]string{"internal/provider", "internal/backup", "internal/estate", "internal/records", "internal/tracing", "internal/job", "internal/jobhost", "internal/meter", "internal/posture", "internal/integration", "internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
+		"internal/isolation", "internal/restart", "internal/asktimeout", "internal/borrow", "internal/preflight", "internal/replicas", "internal/coalesce", "internal/peer", "lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir"},
 		"a node runs without a command line, and asks no other through its API"},
 	"bench":           {[]string{everything}, "measures whatever there is"},
 	"sim":             {[]string{everything}, "drives whatever there is"},
@@ -244,6 +248,7 @@ var checks = map[string]func(tree) []string{
 	"core wiring":  checkCoreWiring,
 	"modules":      checkModules,
 	"borrowing":    checkBorrowing,
+	"runner kinds": checkRunnerKinds,
 	"third party":  checkThirdParty,
 	"pure imports": checkPureImports,
 	"goroutines":   checkGoStatements,
