@@ -15,6 +15,7 @@ const cautiously = 1.0 / 8
 // throttle is how a seat recovers from a provider's rate limit. It waits, starts again with one turn, and doubles its
 // width with each round of turns, as TCP's slow start does. From half its earlier width on it grows by an eighth.
 type throttle struct {
+	epoch     uint64    // of the tenure that waits
 	until     time.Time // turns that began before this belong to the same hit
 	why       string
 	backoff   time.Duration
@@ -66,13 +67,16 @@ type rateLimits struct {
 }
 
 // ended takes in the error of a turn, and turns a *rateLimitError into the outcome that keeps the mail's attempt.
-func (l *rateLimits) ended(seat string, began time.Time, err error) error {
+func (l *rateLimits) ended(seat string, epoch uint64, began time.Time, err error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	t := l.seats[seat]
+	if t != nil && t.epoch < epoch { // a release ends the wait
+		t.epoch, t.until = epoch, time.Time{}
+	}
 	if limit, hit := errors.AsType[*rateLimitError](err); hit {
 		if t == nil {
-			t = &throttle{width: float64(l.concurrency(seat))}
+			t = &throttle{epoch: epoch, width: float64(l.concurrency(seat))}
 			l.seats[seat] = t
 		}
 		t.hit(limit, began, time.Now())
@@ -84,17 +88,6 @@ func (l *rateLimits) ended(seat string, began time.Time, err error) error {
 		}
 	}
 	return err
-}
-
-// waiting returns the wait of a seat that runs several turns at once, or nil. The seat keeps only the last wait that
-// a turn asked for, which may be a shorter one.
-func (l *rateLimits) waiting(seat string) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if t := l.seats[seat]; t != nil && time.Now().Before(t.until) && l.concurrency(seat) > 1 {
-		return t.wait(true)
-	}
-	return nil
 }
 
 // reserve is a Limit's Reserve.

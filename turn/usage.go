@@ -28,12 +28,7 @@ const (
 // limits.
 func (w *Worker) Meter(m *meter.Meter) {
 	limits := &rateLimits{seats: map[string]*throttle{}, concurrency: m.Concurrency}
-	w.Ready = func(ctx context.Context, handle string) error {
-		if err := limits.waiting(handle); err != nil {
-			return err
-		}
-		return waitForRoom(m.Admit(ctx, handle), false, false)
-	}
+	w.Ready = func(ctx context.Context, handle string) error { return waitForRoom(m.Admit(ctx, handle), false, false) }
 	w.Limits = append(w.Limits,
 		Limit{Name: LimitRateLimit, Reserve: limits.reserve},
 		Limit{Name: LimitBudget, Reserve: func(handle string, _ int) (func(), bool) { return m.Reserve(handle) }},
@@ -55,7 +50,7 @@ func (w *Worker) Meter(m *meter.Meter) {
 		} else if stopped && noRoom.Exhausted {
 			attempt.Cut()
 		}
-		return reply, waitForRoom(limits.ended(t.Seat, began, err), true, stopped && attempt.Crowded())
+		return reply, waitForRoom(limits.ended(t.Seat, t.Epoch, began, err), true, stopped && attempt.Crowded())
 	})
 }
 

@@ -29,6 +29,7 @@ import (
 // spender is a metered seat with a concurrency of 100. Each of its steps takes a second and 10 tokens.
 type spender struct {
 	f       *seattest.Fleet
+	seat    *desk
 	company atomic.Pointer[company.Company]
 
 	mu      sync.Mutex
@@ -63,7 +64,7 @@ func spending(t *testing.T, role string, mails int, run func(*spender, context.C
 		for i := range mails {
 			sayIn(t, s.f, fmt.Sprint("c", i), fmt.Sprint("m", i))
 		}
-		sit(t, s.f, a, func(w *turn.Worker) {
+		s.seat = sit(t, s.f, a, func(w *turn.Worker) {
 			w.Runs, w.Concurrency = nil, m.Concurrency
 			w.Meter(m)
 		})
@@ -241,6 +242,38 @@ func TestWideSeatWidensAfterARateLimit(t *testing.T) {
 		}
 		if _, done := s.after(10 * time.Second); done != 100 {
 			t.Errorf("%d turns are done", done)
+		}
+	})
+}
+
+// TestReleaseEndsTheWaitOfAWideSeat: the provider names a time an hour away, and an operator knows better.
+func TestReleaseEndsTheWaitOfAWideSeat(t *testing.T) {
+	t.Parallel()
+	var lifted atomic.Bool
+	asks := func(s *spender, ctx context.Context, req turn.Request, calls turn.Calls) error {
+		if lifted.Load() {
+			s.step(time.Second)
+			return nil
+		}
+		chat := &openai.Chat{Endpoint: openai.Endpoint{URL: "http://127.0.0.1:1/v1/chat/completions", Model: "m"}}
+		chat.Client.Transport = limitedEndpoint(func(*http.Request) (*http.Response, error) {
+			return &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {"3600"}}, Body: http.NoBody}, nil
+		})
+		_, err := turn.Model{Chat: chat, Task: "Help."}.Run(ctx, req, calls)
+		return err
+	}
+	spending(t, modelRole+"title: Dev", 15, asks, func(t *testing.T, s *spender) {
+		s.after(5 * time.Second)
+		lifted.Store(true)
+		if _, done := s.after(5 * time.Second); done > 0 {
+			t.Fatal("the seat does not wait")
+		}
+		s.seat.detach(true)
+		s.seat.hold()
+		s.seat.attach()
+		s.seat.admit(nil)
+		if widths, done := s.after(6 * time.Second); done != 15 {
+			t.Errorf("%d turns are done, at widths of %v", done, widths)
 		}
 	})
 }
