@@ -248,13 +248,14 @@ func decideAttempt(body events.CursorBody, cmd AttemptMail, limit int) ([]events
 func settled(s events.CursorSnapshot, seqs []uint64, done bool) events.CursorSnapshot {
 	s.Open, s.Tried = slices.Clone(s.Open), slices.Clone(s.Tried)
 	ran := false
-	for _, seq := range seqs {
-		if i, ok := find(s.Open, seq); ok {
-			ran = ran || s.Open[i].Attempts > 0
-			s.Open = slices.Delete(s.Open, i, i+1)
-			s.Tried = forget(s.Tried, seq)
+	seqs = slices.Sorted(slices.Values(seqs))
+	s.Open = slices.DeleteFunc(s.Open, func(o events.OpenMail) bool {
+		_, named := slices.BinarySearch(seqs, o.Seq)
+		if named {
+			ran, s.Tried = ran || o.Attempts > 0, forget(s.Tried, o.Seq)
 		}
-	}
+		return named
+	})
 	if !ran && slices.Contains(s.Failed.Seqs, 0) { // a skipped copy of its mail must not hide that a post failed
 		return s
 	}

@@ -3,6 +3,7 @@ package aggregates
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -31,35 +32,92 @@ func (AdvanceMail) cursorCommand() {}
 // decideAdvance gives the cursor the state that the commands would give it one by one.
 func decideAdvance(body events.CursorBody, cmd AdvanceMail, ahead bool) ([]events.Event, error) {
 	read, before := body.Read, len(body.Open)
-	body.Mail = cmd.Mail
-	if len(cmd.Seen) > 0 {
-		body = see(body, cmd.Seen, nil)
-	}
-	changed := ahead || body.Read != read
-	steps := cmd.Steps
+	steps := slices.Clip(cmd.Steps)
 	if len(cmd.Attempt) > 0 {
-		steps = append(steps[:len(steps):len(steps)], AttemptMail{Seqs: cmd.Attempt})
+		steps = append(steps, AttemptMail{Seqs: cmd.Attempt})
 	}
+	seen := slices.Clone(cmd.Seen)
 	for _, step := range steps {
-		decided, err := decideStep(body, step)
-		if err != nil {
+		seen = append(seen, slices.DeleteFunc(seenBy(step), func(seq uint64) bool { return seq <= read })...)
+	}
+	a := advance{CursorBody: see(body, seen, nil), gone: map[uint64]bool{}}
+	a.Mail, a.changed = cmd.Mail, ahead || a.Read != read
+	for _, step := range steps {
+		if err := a.apply(step); err != nil {
 			return nil, err
 		}
-		if len(decided) > 0 {
-			_, _, body.CursorSnapshot = decided[0].(events.CursorEvent).Cursor()
-			changed = true
-		}
 	}
-	body.Grouped = len(body.Open) > groupAbove
+	if len(a.gone) > 0 {
+		a.Open = slices.DeleteFunc(a.Open, func(o events.OpenMail) bool { return a.gone[o.Seq] })
+	}
+	a.Grouped = len(a.Open) > groupAbove
 	switch {
-	case len(body.Open) > max(MaxWideMail, before):
+	case len(a.Open) > max(MaxWideMail, before):
 		return nil, &FullError{body.Handle, before}
 	case len(cmd.Attempt) > 0:
-		return []events.Event{events.CursorAttempted{CursorBody: body}}, nil
-	case changed:
-		return []events.Event{events.CursorSettled{CursorBody: body}}, nil
+		return []events.Event{events.CursorAttempted{CursorBody: a.CursorBody}}, nil
+	case a.changed:
+		return []events.Event{events.CursorSettled{CursorBody: a.CursorBody}}, nil
 	}
 	return nil, nil
+}
+
+// seenBy returns the messages that a step makes the cursor see, in a slice of their own.
+func seenBy(step CursorCommand) []uint64 {
+	switch step := step.(type) {
+	case AttemptMail:
+		return slices.Concat(step.Seqs, step.Seen)
+	case SettleMail:
+		return slices.Concat(step.Ack, step.Seen)
+	case HoldMail:
+		return slices.Clone(step.Seqs)
+	}
+	return nil
+}
+
+// advance is a cursor between the steps of an AdvanceMail. It owns its Open.
+type advance struct {
+	events.CursorBody
+	gone    map[uint64]bool // settled, and still in Open
+	changed bool
+}
+
+// apply decides a step on a cursor that has only the mail which matters to it. On the whole cursor, a thousand turns
+// that are stopped together would copy all open mail a thousand times.
+func (a *advance) apply(step CursorCommand) error {
+	seqs := slices.Concat(seenBy(step), a.Failed.Seqs)
+	switch step := step.(type) {
+	case SettleMail:
+		seqs = append(seqs, step.Nak...)
+	case FreeMail:
+		for _, o := range a.Open {
+			if o.Run == step.Run {
+				seqs = append(seqs, o.Seq)
+			}
+		}
+	}
+	slices.Sort(seqs)
+	part, at := a.CursorBody, []int(nil)
+	part.Open = nil
+	for _, seq := range slices.Compact(seqs) {
+		if i, open := find(a.Open, seq); open && !a.gone[seq] {
+			part.Open, at = append(part.Open, a.Open[i]), append(at, i)
+		}
+	}
+	decided, err := decideStep(part, step)
+	if err != nil || len(decided) == 0 {
+		return err
+	}
+	_, _, after := decided[0].(events.CursorEvent).Cursor()
+	for _, i := range at {
+		if o, open := OpenMail(after.Open, a.Open[i].Seq); open {
+			a.Open[i] = o
+		} else {
+			a.gone[a.Open[i].Seq] = true
+		}
+	}
+	a.Tried, a.Failed, a.changed = after.Tried, after.Failed, true
+	return nil
 }
 
 func decideStep(body events.CursorBody, step CursorCommand) ([]events.Event, error) {

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -83,5 +84,25 @@ func TestAdvanceIsFencedAndBounded(t *testing.T) {
 	c.Epoch++
 	if _, err := aggregates.DecideCursor("dev", events.Inbox, c, cmd); !errors.As(err, new(*aggregates.FencedError)) {
 		t.Errorf("under a successor: %v", err)
+	}
+}
+
+// BenchmarkAdvance stops a thousand turns, beside little and much other open mail.
+func BenchmarkAdvance(b *testing.B) {
+	for _, open := range []int{1000, aggregates.MaxWideMail} {
+		c, cmd := heldCursor(), aggregates.AdvanceMail{Epoch: 1, Owner: advancing}
+		for c.Read < uint64(open) {
+			c.Read++
+			if c.Open = append(c.Open, events.OpenMail{Seq: c.Read}); c.Read <= 1000 {
+				cmd.Steps = append(cmd.Steps, aggregates.SettleMail{Ack: []uint64{c.Read}})
+			}
+		}
+		b.Run(strconv.Itoa(open), func(b *testing.B) {
+			for b.Loop() {
+				if _, err := aggregates.DecideCursor("dev", events.Inbox, c, cmd); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }

@@ -161,11 +161,6 @@ func (m *Mailbox) nextWrite() (batch []*change, cmd aggregates.AdvanceMail, ahea
 	s.noted = s.noted[from:]
 	to, _ := slices.BinarySearch(s.noted, last+1)
 	cmd.Seen = slices.Clone(s.noted[:to])
-	for _, step := range cmd.Steps { // an operator's drop may have read further than the loop
-		if settle, is := step.(aggregates.SettleMail); is {
-			cmd.Seen = append(cmd.Seen, settle.Seen...)
-		}
-	}
 	return batch, cmd, ahead
 }
 
