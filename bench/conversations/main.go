@@ -40,7 +40,7 @@ var (
 	servers  = flag.Int("servers", 0, "1 or 3; 0 for both")
 	only     = flag.String("only", "", "workloads to run, by comma: 100-1s, 1000-1s, 64-0s; all when empty")
 	rounds   = flag.Int("rounds", 3, "how often each system is started and measured")
-	slot     = flag.Duration("slot", 5*time.Second, "how long a workload is measured")
+	slot     = flag.Duration("slot", 4*time.Second, "how long a workload is measured")
 	warm     = flag.Duration("warm", 2*time.Second, "how long it runs before that")
 	out      = flag.String("out", "", "file to write the figures to, as JSON; those that are not measured stay in it")
 	short    = flag.Bool("short", false, "one brief round: whether it runs, not how fast")

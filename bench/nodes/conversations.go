@@ -129,18 +129,20 @@ type exchange struct{ sent, answered time.Time }
 
 // flow is the messages of one workload.
 type flow struct {
-	begun sync.WaitGroup // conversations that have had no answer yet
-	over  atomic.Bool
+	begun, ended   sync.WaitGroup // conversations that have had no answer yet; that have had none since the slot
+	measured, over atomic.Bool    // the slot is past; senders may stop
 
 	mu   sync.Mutex
 	done []exchange
 }
 
-// measure looks at a slot of a steady flow: every conversation has had an answer before it, and none ends in it.
+// measure looks at a slot of a steady flow: every conversation has an answer before it, and all go on until each has
+// had one after it.
 func (c Comparison) measure(ctx context.Context, s *Serving, w Workload) (map[string]float64, error) {
 	var f flow
 	g, ctx := errgroup.WithContext(ctx)
 	f.begun.Add(w.Conversations)
+	f.ended.Add(w.Conversations)
 	for i := range w.Conversations {
 		g.Go(func() error { return c.converse(ctx, s, w, i, &f) })
 	}
@@ -156,34 +158,38 @@ func (c Comparison) measure(ctx context.Context, s *Serving, w Workload) (map[st
 		from = time.Now()
 		until = from.Add(c.Slot)
 		used, err = s.watch(ctx, fmt.Sprintf("R%d-%v", c.Servers, w), until)
+		f.measured.Store(true)
+		f.ended.Wait()
 		return err
 	})
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
+	// A message counts by the part of its time that lies in the slot. Whole answers may come in waves, and their number
+	// would depend on where the slot falls.
 	var added []time.Duration
+	var messages float64
 	for _, e := range f.done {
-		if !e.answered.Before(from) && e.answered.Before(until) {
-			added = append(added, e.answered.Sub(e.sent)-w.Wait)
+		took := e.answered.Sub(e.sent)
+		if inside := min(took, c.Slot, e.answered.Sub(from), until.Sub(e.sent)); inside > 0 {
+			added, messages = append(added, took-w.Wait), messages+float64(inside)/float64(took)
 		}
 	}
-	if len(added) == 0 {
-		return nil, fmt.Errorf("no message was answered in %v", c.Slot)
-	}
 	return map[string]float64{
-		rate:     float64(len(added)) / c.Slot.Seconds(),
+		rate:     messages / c.Slot.Seconds(),
 		addedP50: milliseconds(measure.Percentile(added, 50)),
 		addedP99: milliseconds(measure.Percentile(added, 99)),
 		memory:   float64(used.memory) / (1 << 20),
-		cpu:      milliseconds(used.cpu) / float64(len(added)),
+		cpu:      milliseconds(used.cpu) / messages,
 	}, nil
 }
 
 // converse sends the messages of the i-th conversation. Conversations begin evenly over one wait: in step they would
 // share more writes than real ones do.
 func (c Comparison) converse(ctx context.Context, s *Serving, w Workload, i int, f *flow) error {
-	begun := sync.OnceFunc(f.begun.Done)
+	begun, ended := sync.OnceFunc(f.begun.Done), sync.OnceFunc(f.ended.Done)
 	defer begun()
+	defer ended()
 	if err := pause(ctx, w.Wait*time.Duration(i)/time.Duration(w.Conversations)); err != nil {
 		return err
 	}
@@ -194,7 +200,9 @@ func (c Comparison) converse(ctx context.Context, s *Serving, w Workload, i int,
 			return err
 		}
 		e := exchange{sent, time.Now()}
-		begun()
+		if begun(); f.measured.Load() {
+			ended()
+		}
 		f.mu.Lock()
 		f.done = append(f.done, e)
 		f.mu.Unlock()
