@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/plain"
 )
@@ -68,7 +69,11 @@ func loadRows(l *client.Load) [][]string {
 	limit := plain.Text(*l.WaitsFor)
 	switch limit {
 	case "roles[].concurrency":
-		limit += ": " + known(l.Concurrency) + "; raise it in the company file to serve more conversations at once"
+		advice := "raise it in the company file to serve more conversations at once"
+		if l.Concurrency != nil && *l.Concurrency >= company.MaxConcurrency {
+			advice = "that is the most, so divide the conversations among several roles"
+		}
+		limit += ": " + known(l.Concurrency) + "; " + advice
 	case "seat.extra_programs":
 		limit += "; raise it in the holder's node file, or let one program take all turns with runner.multiplex"
 	}
