@@ -97,7 +97,7 @@ func TestAStrayWordDoesNotOutrankAMeaning(t *testing.T) {
 	x := index(recall.Document{ID: "stray", Text: "The kitchen is painted green."}, recall.Document{ID: "meant", Text: "Our ferry came late."})
 	x.PutVector("stray", vector(t, "m", 0, 1))
 	x.PutVector("meant", vector(t, "m", 2, 1))
-	if got := ids(x.SearchWith("Which green vessel suffered postponement yesterday?", vector(t, "m", 1, 0), 5, nil)); got != "meant stray" {
+	if got := ids(x.SearchWith("Warum hatte unser green Schiff gestern Verspätung?", vector(t, "m", 1, 0), 5, nil)); got != "meant stray" {
 		t.Errorf("got %q", got)
 	}
 }

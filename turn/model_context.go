@@ -114,12 +114,13 @@ func functionsOf(tools []tool.Tool) []openai.Function {
 			continue
 		}
 		// OpenAI insists on keywords that JSON Schema makes optional. Other schemas keep the order of their keys.
-		if schema["properties"] == nil {
+		bare := schema["properties"] == nil
+		if bare {
 			schema["type"], schema["properties"] = "object", struct{}{}
-			functions[i].Parameters = schema
 		}
-		if addItems(schema) {
-			functions[i].Parameters = schema
+		if addItems(schema) || bare {
+			encoded, _ = json.Marshal(schema) // a waiting turn holds it, and as maps it is several times as large
+			functions[i].Parameters = json.RawMessage(encoded)
 		}
 	}
 	return functions

@@ -18,7 +18,7 @@ import (
 )
 
 // patience is long, so that a busy machine changes no score.
-const patience = 30 * time.Minute
+const patience = time.Hour
 
 const maxRounds = 24 // as in a turn
 
@@ -121,7 +121,7 @@ func (n *node) run(result any, args ...string) int {
 
 var (
 	attemptFailed = regexp.MustCompile(`msg=turn_(failed|broke_after_acting) .*`)
-	seatFailed    = regexp.MustCompile(`msg=seat_acquire_failed .*`)
+	notPlayed     = regexp.MustCompile(`msg=seat_acquire_failed .*|msg=turn_failed .*(has sent nothing|was not done within).*`)
 )
 
 // write sends a customer's mail, and returns the reply. Meanwhile the owner approves and answers whatever she is asked.
@@ -133,8 +133,8 @@ func (n *node) write(id, text string) (reply string, ok bool) {
 			Completion struct{ Reply struct{ Text string } }
 		}
 		code := n.run(&sent, "send", "support", "--id", id, "--data", string(data), "--conversation", "customer", "--wait=5s", "--follow")
-		if why := seatFailed.Find(read(n.t, n.log)); why != nil {
-			n.t.Fatalf("the seat does not start: %s", why)
+		if why := notPlayed.Find(read(n.t, n.log)); why != nil {
+			n.t.Fatalf("this is no fault of the model: %s", why)
 		}
 		if why := attemptFailed.Find(read(n.t, n.log)); why != nil || code == 1 {
 			n.t.Logf("no reply: %.500s", why)
