@@ -40,7 +40,7 @@ type folderRule struct {
 const everything = "*"
 
 // anywhere are the folders that every other may import: tables and parsers with no behaviour of their own.
-var anywhere = []string{"internal/runners", "internal/platform", "internal/retry", "internal/units", "internal/level", "internal/streams"}
+var anywhere = []string{"internal/runners", "internal/modeltext", "internal/platform", "internal/retry", "internal/units", "internal/level", "internal/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.
@@ -148,6 +148,8 @@ var folders = map[string]folderRule{
 	"cmd": {[]string{"internal/cli"}, "both import paths of the program are the same command line"},
 	"internal/cli": {[]string{"internal/provider", "internal/backup", "internal/records", "graph", "refusal", "internal/schedule", "internal/slack", "audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway", "examples", "internal/setup"},
 		"a command asks a node or starts one; what a seat, a lease or a broker is, it need not know"},
+	"internal/modeltext": {nil, "every folder may import it, so that a model's text is read in one way"},
+	"internal/realmodel": {nil, "tries real models on the program; it has only tests"},
 	"internal/platform": {nil,
 		"every folder may import it, so that systems are told apart in one way"},
 	"internal/restart": {[]string{"events"},
@@ -222,7 +224,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/standard-webhooks/", []string{"internal/hook"}, nil, "deliveries are verified where they arrive"},
 	{"golang.org/x/text", []string{"recall"}, nil, "a search treats equivalent Unicode spellings as equal"},
 	{"github.com/blevesearch/", []string{"recall"}, nil, "word breaking and stems are for searching texts, and nothing else reads them"},
-	{"github.com/modelcontextprotocol/", []string{"gateway", "servers", "cmd", "internal/cli"}, []string{"turn"}, "gateway/ speaks MCP with agents, and servers/ with servers; the demo company in cmd/ has one"},
+	{"github.com/modelcontextprotocol/", []string{"gateway", "servers", "cmd", "internal/cli"}, []string{"turn", "internal/realmodel"}, "gateway/ speaks MCP with agents, and servers/ with servers; the demo company in cmd/ has one"},
 	{"golang.org/x/oauth2", []string{"internal/mcpclient"}, nil, "only MCP servers take access tokens"},
 	{"go.opentelemetry.io/", []string{"internal/tracing"}, []string{"turn", "process", "internal/cli"}, "what a span records is decided in one place"},
 	{"google.golang.org/protobuf", nil, []string{"internal/cli"}, "tests read the spans that nodes export"},
