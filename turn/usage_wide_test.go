@@ -237,8 +237,8 @@ func TestWideSeatWidensAfterARateLimit(t *testing.T) {
 				t.Errorf("%v after the first, %d requests were made, want %d", time.Since(began), len(widths), c.requests)
 			}
 		}
-		if widths, _ := s.after(2 * time.Second); slices.Max(widths[99:]) != 4 {
-			t.Errorf("after two rounds, the widths were %v", widths[99:])
+		if widths, _ := s.after(2 * time.Second); len(widths) < 100 || slices.Max(widths[99:]) != 4 {
+			t.Errorf("after two rounds, the widths were %v", widths)
 		}
 		if _, done := s.after(10 * time.Second); done != 100 {
 			t.Errorf("%d turns are done", done)
