@@ -3,7 +3,6 @@ package metrics
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -40,30 +39,22 @@ func (loads) Describe(to chan<- *prometheus.Desc) {
 func (c loads) Collect(to chan<- prometheus.Metric) {
 	type seatLoad struct {
 		turn.Load
-		seat   string
-		waited time.Duration
+		seat string
 	}
 	var all []seatLoad
-	now := time.Now()
 	for _, handle := range c.held() {
-		l, up := c.load(handle)
-		if !up {
-			continue
+		if l, up := c.load(handle); up {
+			all = append(all, seatLoad{l, handle})
 		}
-		s := seatLoad{Load: l, seat: handle}
-		if !l.Since.IsZero() {
-			s.waited = max(now.Sub(l.Since), 0)
-		}
-		all = append(all, s)
 	}
 	slices.SortFunc(all, func(x, y seatLoad) int {
-		return cmp.Or(cmp.Compare(y.waited, x.waited), cmp.Compare(y.Running, x.Running), cmp.Compare(y.Concurrency, x.Concurrency), cmp.Compare(x.seat, y.seat))
+		return cmp.Or(cmp.Compare(y.Waited, x.Waited), cmp.Compare(y.Running, x.Running), cmp.Compare(y.Concurrency, x.Concurrency), cmp.Compare(x.seat, y.seat))
 	})
 	for _, s := range all[:min(len(all), maxSeats)] {
 		to <- prometheus.MustNewConstMetric(seatRunning, prometheus.GaugeValue, float64(s.Running), s.seat)
 		if s.Counted {
 			to <- prometheus.MustNewConstMetric(seatWaiting, prometheus.GaugeValue, float64(s.Waiting), s.seat)
-			to <- prometheus.MustNewConstMetric(seatOldestWait, prometheus.GaugeValue, s.waited.Seconds(), s.seat)
+			to <- prometheus.MustNewConstMetric(seatOldestWait, prometheus.GaugeValue, s.Waited.Seconds(), s.seat)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 func TestLoads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		loads := map[string]turn.Load{
-			"wide":   {Running: 4, Concurrency: 4, Counted: true, Waiting: 7, Since: time.Now().Add(-time.Minute)},
+			"wide":   {Running: 4, Concurrency: 4, Counted: true, Waiting: 7, Waited: time.Minute},
 			"idle":   {Concurrency: 4, Counted: true},
 			"serial": {Running: 1, Concurrency: 1},
 		}

@@ -233,8 +233,12 @@ func (l *lanes) dropped() {
 // load reports what the lanes do. Any goroutine may call it.
 func (l *lanes) load() Load {
 	n := int(l.concurrency.Load())
-	c := l.table.Count(time.Now(), n)
+	now := time.Now()
+	c := l.table.Count(now, n)
 	load := Load{Concurrency: n, Counted: true, Held: c.Held, Waiting: c.Waiting, Since: c.Since}
+	if c.Waiting > 0 {
+		load.Waited = now.Sub(c.Since)
+	}
 	switch limit := l.limit.Load(); {
 	case c.Waiting == 0:
 	case c.Full:

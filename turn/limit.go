@@ -21,10 +21,11 @@ type Load struct {
 	Concurrency int
 	// Counted is false for a seat that runs one turn at a time. It does not read ahead, so the rest is unknown.
 	Counted bool
-	Held    int       // conversations that a sandbox holds; each takes the place of a turn
-	Waiting int       // conversations whose mail is due, and in which no turn runs
-	Since   time.Time // when the longest of those waits began; zero if none waits
-	Limit   string    // the name of the Limit that they wait for; "" for none
+	Held    int           // conversations that a sandbox holds; each takes the place of a turn
+	Waiting int           // conversations whose mail is due, and in which no turn runs
+	Since   time.Time     // when the longest of those waits began; zero if none waits
+	Waited  time.Duration // how long it has lasted
+	Limit   string        // the name of the Limit that they wait for; "" for none
 }
 
 // Load returns the load of a seat. found is false if the seat is not up here.

@@ -12,10 +12,10 @@ import (
 // sharedTypeNames are those that may stand in several packages.
 var sharedTypeNames = map[string][]string{
 	"one thing, as each layer has it": {
-		"AsOf", "BeforeHistoryError", "Bounds", "Claim", "Company", "Duty", "Fleet", "Hit", "Lease", "Limits", "Mailbox", "MailboxState",
+		"AsOf", "BeforeHistoryError", "Bounds", "Claim", "Company", "Duty", "Fleet", "Hit", "Lease", "Limits", "Load", "Mailbox", "MailboxState",
 		"Mailboxes", "Memories", "Node", "Page", "Retirement", "Seat", "Tenure", "TranscriptEntry",
 	},
-	"a word that the package's name completes": {"Code", "Config", "Deps", "Document", "Error", "Request", "Runner", "Source", "View", "Writer"},
+	"a word that the package's name completes": {"API", "Code", "Config", "Deps", "Document", "Error", "Request", "Runner", "Source", "View", "Writer"},
 }
 
 // checkTypeNames: who reads a type's name anywhere knows what it is. An interface is
