@@ -37,13 +37,7 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 		a.knew(req)
 	}
 	a.p.gate.wait()
-	d := sim.Deed{
-		Seat: req.Seat, Epoch: req.Epoch, Owner: a.p.Self,
-		Seqs: a.p.wire.turns.on(req.Seat, req.Epoch), Rerun: a.p.log.heard.take(req.Seat, req.Epoch, req.Events[0].ID),
-	}
-	for _, e := range req.Events {
-		d.Mails = append(d.Mails, e.ID)
-	}
+	d := a.deed(req)
 	began := d
 	began.Start, began.At = true, time.Now()
 	if a.p.dead.Load() {
@@ -51,15 +45,16 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	}
 	a.p.w.judge.Did(began)
 	defer a.p.w.judge.Ended(began)
-	if since, is := a.p.ignored(req.Seat); is {
-		a.p.w.fault("%v, and %s has known since %s that a person paused the seat", began, a.p.Self, since.UTC().Format("15:04:05.000"))
-	}
-	defer a.p.idle(req.Seat)
+	defer a.watchStop(ctx, began)()
+	defer a.checkPause(began)()
 	ctx = context.WithValue(ctx, turnKey{}, &deeds{Deed: d, sent: map[string]bool{}})
 	plan := a.p.w.plans.take(req.Seat)
 	draw := drawFor(a.p.w.script.Seed, req.Seat, d.Mails[0], req.Attempt)
 	learning := drawFor(a.p.w.script.Seed, "memory", req.Seat, d.Mails[0], req.Attempt)
 	if err := pass(ctx, shortest); err != nil {
+		return turn.Reply{}, err
+	}
+	if err := a.order(ctx, req, calls); err != nil {
 		return turn.Reply{}, err
 	}
 	pause := 400 // a few turns take long: they are the ones that outlive their tenure
@@ -94,6 +89,18 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 		return turn.Reply{}, err
 	}
 	return turn.Reply{JSON: json.RawMessage(`{"text":"done"}`)}, nil
+}
+
+// deed describes the turn to the judge.
+func (a agent) deed(req turn.Request) sim.Deed {
+	d := sim.Deed{
+		Seat: req.Seat, Epoch: req.Epoch, Owner: a.p.Self, Conversation: req.Events[0].Conversation, Answers: questionAnswered(req.Events[0]),
+		Seqs: a.p.wire.turns.on(req), Rerun: a.p.log.heard.take(req.Seat, req.Epoch, req.Events[0].ID),
+	}
+	for _, e := range req.Events {
+		d.Mails = append(d.Mails, e.ID)
+	}
+	return d
 }
 
 // call does one call. What it sends is seen on the wire; a question counts as something

@@ -33,6 +33,8 @@ func (w *world) happen(s sim.Step) {
 		}
 	case sim.Move, sim.Release, sim.Fence, sim.Pause:
 		w.operate(s)
+	case sim.Concurrency, sim.Cap, sim.Burst, sim.Interrupt, sim.Runs:
+		w.converse(s)
 	case sim.Lull: // see recipient
 	case sim.Drop:
 		w.drop(s)

@@ -26,7 +26,9 @@ type Deed struct {
 	Rerun bool     // it began, and the node's log says that an earlier attempt never ended
 	At    time.Time
 
-	Reflection bool // the turn reflects, and has no triggers
+	Reflection   bool   // the turn reflects, and has no triggers
+	Conversation string // of its triggers; "" for none
+	Answers      string // the text of the seat's question, if the trigger is the answer
 }
 
 func (d Deed) String() string {
@@ -41,8 +43,11 @@ func (d Deed) String() string {
 // bubble's time, and says what should not have been:
 //
 //   - a turn begins on the record of its attempt and on no other proof, once for
-//     each record, one at a time on a seat, and never on a mail whose completion
-//     is in the ledger;
+//     each record, and never on a mail whose completion is in the ledger;
+//   - a conversation has one turn at a time, in the order of its mail, and a seat no
+//     more turns and sandboxes than its concurrency, nor more turns than its cap;
+//   - no answer or resume overtakes the turn that caused it, no outside call is made
+//     twice, and a person's stop reaches every turn that it is meant for;
 //   - no seat is given back while a turn runs there (H6);
 //   - no turn begins or does anything after a later tenure was claimed, after its
 //     own was given back, or once the time that its last renewal bought is over;
@@ -68,8 +73,8 @@ type Judge struct {
 	records map[attempt]*record
 	starts  map[attempt]int
 	begun   map[string]map[uint64]int // turns, by seat and mail
-	running map[string]Deed
-	given   map[letter]bool // to a turn
+	running map[string][]*running     // by owner and seat
+	given   map[letter]time.Time      // to its first turn
 	done    map[letter]time.Time
 	stopped map[letter]bool // a person did not want it done
 	parked  map[letter]string
@@ -88,6 +93,16 @@ type Judge struct {
 	questions map[letter]*question
 	drops     map[uint64]time.Time // by position in MAIL: when a node confirmed the drop; zero until then
 
+	overlaps      []overlap            // not judged yet
+	arrivals      map[uint64]time.Time // by position in MAIL
+	mails         map[uint64]letter    // the same
+	failed        map[letter]bool      // an attempt on it ended, and left it open
+	conversations map[letter][]Deed    // their turns, by seat and conversation
+	calls         map[letter]time.Time
+	caps          map[string]*turnCap
+	concurrency   map[uint64]map[string]int // by revision and seat
+	adoptions     map[events.Incarnation][]adoption
+
 	faults []string
 	tally  Tally
 }
@@ -102,6 +117,9 @@ type Tally struct {
 	Edges                        int // events of FLEET but renewals
 	Reruns                       int // turns that were reported as run again
 	Duplicated                   int // deeds past the end of a tenure, after an uncounted pause
+	Overlaps                     int // turns that began beside another of their seat
+	Calls                        int // that reached outside
+	Capped                       int // seats that used up a cap
 }
 
 type tenure struct {
@@ -139,11 +157,14 @@ type post struct {
 func NewJudge(ttl time.Duration) *Judge {
 	return &Judge{
 		ttl: ttl, seats: map[string][]*tenure{}, cursors: map[string]events.CursorSnapshot{},
-		records: map[attempt]*record{}, starts: map[attempt]int{}, begun: map[string]map[uint64]int{}, running: map[string]Deed{},
-		given: map[letter]bool{}, done: map[letter]time.Time{}, stopped: map[letter]bool{}, parked: map[letter]string{}, excused: map[string]bool{},
+		records: map[attempt]*record{}, starts: map[attempt]int{}, begun: map[string]map[uint64]int{}, running: map[string][]*running{},
+		given: map[letter]time.Time{}, done: map[letter]time.Time{}, stopped: map[letter]bool{}, parked: map[letter]string{}, excused: map[string]bool{},
 		naps:     map[events.Incarnation][]time.Time{},
 		memories: map[string]*memory{}, episodes: map[letter]bool{}, works: map[letter]string{},
 		questions: map[letter]*question{}, jobs: map[string]*jobHistory{}, drops: map[uint64]time.Time{},
+		arrivals: map[uint64]time.Time{}, mails: map[uint64]letter{}, failed: map[letter]bool{}, conversations: map[letter][]Deed{},
+		calls: map[letter]time.Time{}, caps: map[string]*turnCap{},
+		concurrency: map[uint64]map[string]int{}, adoptions: map[events.Incarnation][]adoption{},
 	}
 }
 
@@ -166,21 +187,12 @@ func (j *Judge) Did(d Deed) {
 	if d.Reflection {
 		j.tally.Reflections++
 	}
-	here := string(d.Owner) + " " + d.Seat
-	if before, busy := j.running[here]; busy {
-		j.fault("%v while that one had not ended: %v", d, before)
-	}
-	j.running[here] = d
+	j.enter(d)
 	for _, id := range d.Mails {
-		j.given[letter{d.Seat, id}] = true
+		if l := (letter{d.Seat, id}); j.given[l].IsZero() {
+			j.given[l] = d.At
+		}
 	}
-}
-
-// Ended takes in that the turn of that deed is over.
-func (j *Judge) Ended(d Deed) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	delete(j.running, string(d.Owner)+" "+d.Seat)
 }
 
 // Napped takes in that a process woke from a pause that its clocks do not show.
@@ -225,6 +237,11 @@ func (j *Judge) Look() []string {
 		j.acted(d)
 	}
 	j.deeds = j.deeds[:0]
+	for _, o := range j.overlaps {
+		j.checkPlaces(o)
+	}
+	j.overlaps = j.overlaps[:0]
+	j.checkStops()
 	for _, k := range j.knew {
 		if k.Stored {
 			j.stored(k)
@@ -256,6 +273,7 @@ func (j *Judge) began(d Deed) {
 	for i, id := range d.Mails {
 		j.beganOn(d, letter{d.Seat, id}, d.Seqs[i])
 	}
+	j.checkOrder(d)
 }
 
 func (j *Judge) beganOn(d Deed, mail letter, seq uint64) {
@@ -348,7 +366,7 @@ func (j *Judge) Finish(kept func(seq uint64) bool) []string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, m := range j.sent {
-		if _, done := j.done[m.letter]; done && !j.given[m.letter] && !j.stopped[m.letter] {
+		if _, done := j.done[m.letter]; done && j.given[m.letter].IsZero() && !j.stopped[m.letter] {
 			j.fault("mail %s to %s, sent at %s as %d, is recorded as done, and no turn was given it", m.id, m.seat, clockOf(m.at), m.seq)
 		}
 		if !j.settled(m.letter) {

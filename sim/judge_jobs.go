@@ -59,19 +59,39 @@ func (j *Judge) callBegun(e events.CallBegun, at time.Time) {
 	h.caller = e.Run
 }
 
-// beganBesideJobs checks that a turn begins neither behind a running job (S2) nor on mail that a job consumed.
+// beganBesideJobs checks that a turn begins neither behind a running job of its conversation (S2) nor on mail that a job consumed.
 func (j *Judge) beganBesideJobs(d Deed) {
 	for id, h := range j.jobs {
 		if h.Handle != d.Seat || j.slept(d.Owner, h.created, d.At) {
 			continue
 		}
-		if h.State == events.JobRunning && h.changed.Before(d.At) {
+		if h.ranAt(d.At) && (d.Conversation != "" && d.Conversation == h.Conversation || j.widest(d, time.Time{}) == 1) {
 			j.fault("%v while %s was running", d, id)
 		}
 		if h.created.Before(d.At) && slices.ContainsFunc(d.Mails, func(m string) bool { return slices.Contains(h.Mail[0].EventIDs, m) }) {
 			j.fault("%v, and %s had consumed that mail", d, id)
 		}
 	}
+}
+
+func (h *jobHistory) ranAt(t time.Time) bool {
+	return h.State == events.JobRunning && h.changed.Before(t)
+}
+
+// sandboxesBeside returns the jobs that took places of the seat when a turn began. The resume of a sandbox takes
+// over that one's place, also if the seat has fewer by now.
+func (j *Judge) sandboxesBeside(o overlap) (ids []string) {
+	if len(o.Mails) > 0 {
+		if h := j.resumedJob(o.Mails[0]); h != nil && h.Kind == events.JobSandbox {
+			return nil
+		}
+	}
+	for id, h := range j.jobs {
+		if h.Handle == o.Seat && h.ranAt(o.At) && !j.slept(o.Owner, h.created, o.At) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // OpenJobs returns the newest records of the jobs that are not over, the oldest first.

@@ -28,8 +28,10 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 		if t := j.tenureOf(e.Lease, e.Epoch); t != nil {
 			t.released = at
 		}
-		if d, busy := j.running[string(e.Owner)+" "+e.Lease.ID]; busy && d.Epoch == e.Epoch && e.Lease.Kind == events.KindSeat {
-			j.fault("at %s %s gave %s back while that turn had not ended: %v", clockOf(at), e.Owner, e.Lease.ID, d)
+		for _, r := range j.turnsOf(e.Owner, e.Lease.ID) {
+			if r.Epoch == e.Epoch && e.Lease.Kind == events.KindSeat {
+				j.fault("at %s %s gave %s back while that turn had not ended: %v", clockOf(at), e.Owner, e.Lease.ID, r.Deed)
+			}
 		}
 	case events.TurnCompleted:
 		l := letter{e.Handle, e.EventID}
@@ -37,6 +39,7 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 			j.fault("the completion of %s on %s was recorded twice", e.EventID, e.Handle)
 		}
 		j.done[l] = at
+		j.checkNotOvertaken(e, at)
 		j.stopped[l] = e.Outcome == events.OutcomeStopped
 		if job := j.resumedJob(e.EventID); e.WorkKey != "" && (e.Attempts > 0 || e.Next == "") && (job == nil || !j.stopped[l]) { // a cancellation and an answer by mail have no turn
 			j.works[l] = e.WorkKey
@@ -103,6 +106,9 @@ func (j *Judge) cursor(e events.CursorEvent, landed time.Time) {
 		j.fault("the cursor of %s went back from epoch %d to %d", handle, before.Epoch, now.Epoch)
 	}
 	for _, o := range now.Open {
+		if o.Attempts > 0 && !o.Running && !o.Interrupted {
+			j.failed[j.mails[o.Seq]] = true
+		}
 		was := openAt(before.Open, o.Seq)
 		if o.Attempts <= was.Attempts {
 			continue

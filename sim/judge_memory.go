@@ -30,7 +30,7 @@ type version struct {
 	seq   uint64
 	epoch uint64
 	text  string
-	told  bool // its writer's agent was told that it is stored
+	told  time.Time // when its writer's agent was told that it is stored; zero if it was not
 	at    time.Time
 }
 
@@ -92,7 +92,7 @@ func (j *Judge) recalled(k Knew) {
 	for id, versions := range m.rows {
 		may := []string{""}
 		for _, v := range versions {
-			if v.seq < opened || v.epoch == k.Epoch && v.told {
+			if v.seq < opened || v.epoch == k.Epoch && !v.told.IsZero() && v.told.Before(k.At) {
 				may = may[:0]
 			}
 			if !v.at.After(k.At) {
@@ -118,7 +118,9 @@ func (j *Judge) stored(k Knew) {
 			j.fault("at %s epoch %d of %s was told that %q is stored as %s of %s, and the log does not have it", clockOf(k.At), k.Epoch, k.Owner, text, id, k.Seat)
 			continue
 		}
-		versions[i].told = true
+		if versions[i].told.IsZero() {
+			versions[i].told = k.At
+		}
 	}
 }
 

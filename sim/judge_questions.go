@@ -23,12 +23,13 @@ func (q *question) open() bool { return len(q.answers) == 0 && !q.excused }
 // Mailed takes in the next message of MAIL, whether or not its sender learned that it was stored. It pairs answers
 // with questions by the question's text, which agents must make unique, and so does not rely on the product's ids.
 func (j *Judge) Mailed(m events.Mail, seq uint64, at time.Time) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.arrivals[seq], j.mails[seq] = at, letter{m.Handle, m.ID}
 	var data struct{ Question string }
 	if json.Unmarshal(m.Data, &data) != nil || data.Question == "" {
 		return
 	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
 	switch m.Type {
 	case events.A2ARequest:
 		if l := (letter{m.Handle, m.ID}); j.questions[l] == nil {

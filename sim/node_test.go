@@ -15,6 +15,7 @@ import (
 	node "github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/nodetest"
 	"github.com/seat-tenure/tenure/sim"
+	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -59,12 +60,12 @@ func (w *world) boot(id string) {
 	}
 	nodetest.Start(w.ctx, w.f, id, func(n *nodetest.Node, g *node.Given) {
 		p.Node = n // before anything of it runs
-		p.wire = &wire{Store: n.Conn, p: p, turns: writes{attempts: map[tenureOf]map[uint64]int{}, admitted: map[tenureOf][]uint64{}}}
+		p.wire = &wire{Store: n.Conn, p: p, turns: writes{attempts: map[tenureOf]map[uint64]int{}, admitted: map[admission]uint64{}}}
 		p.log = &ears{Handler: g.Log.Handler(), p: p, heard: &heard{reran: map[string]int{}}}
 		g.Log, g.Store, g.Prune = slog.New(p.log), p.wire, pruneEvery
 		p.inherit(w.nodes[id], g)
 		p.connectSlack(g)
-		g.Sandboxes = &w.boxes
+		g.Sandboxes, g.Tools = &w.boxes, []tool.Tool{p.orderTool()}
 		if w.script.Seed%3 == 1 { // so short that timeouts race with turns, moves and crashes
 			g.Config.Mailbox.AskTimeout, g.Config.Mailbox.Tick = time.Second, 2*time.Second
 		}

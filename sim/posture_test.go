@@ -46,10 +46,11 @@ func (w *world) unreadable(s sim.Step) {
 	w.apply()
 }
 
-func (p *process) acceptRevision(uint64) error {
+func (p *process) acceptRevision(revision uint64) error {
 	if p.rejects.Load() > 0 {
 		return errors.New("this node cannot read it")
 	}
+	p.w.judge.Adopted(p.Self, revision, time.Now())
 	return nil
 }
 

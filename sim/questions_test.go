@@ -41,11 +41,13 @@ func (a agent) maybeAsk(ctx context.Context, req turn.Request, calls turn.Calls)
 		return nil
 	}
 	text := fmt.Sprintf("%s at %s", req.Events[0].ID, time.Now().Format(time.StampNano))
+	a.p.w.judge.Asks(ctx.Value(turnKey{}).(*deeds).Deed, text)
 	a.p.gate.wait()
 	err := a.call(ctx, calls, "q", tool.NameAsk, fmt.Sprintf(`{"to":%q,"question":%q}`, a.p.w.recipient(draw), text))
 	if errors.Is(err, turn.ErrFenced) {
 		return err
 	}
+	a.linger(ctx, req)
 	return nil // if it was refused, the agent answers without
 }
 
@@ -58,7 +60,8 @@ func (a agent) reflect(ctx context.Context, req turn.Request, calls turn.Calls) 
 	began := sim.Deed{Seat: req.Seat, Epoch: req.Epoch, Owner: a.p.Self, Start: true, Reflection: true, At: time.Now()}
 	a.p.w.judge.Did(began)
 	defer a.p.w.judge.Ended(began)
-	defer a.p.idle(req.Seat)
+	defer a.watchStop(ctx, began)()
+	defer a.p.idle(a.p.w.laneOf(began))
 	draw := drawFor(a.p.w.script.Seed, "reflect", req.Seat, began.At.UnixNano())
 	for i := range 2 {
 		if err := pass(ctx, shortest+time.Duration(draw.IntN(10_000))*time.Millisecond); err != nil {

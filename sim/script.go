@@ -74,10 +74,16 @@ const (
 	Turns   Verb = "turns"   // the next times turns of seat: how=fail, panic, break, hang, stubborn or steady, for
 
 	Unreadable Verb = "unreadable" // a new revision fails to apply on node, or on all, for that long
+
+	Concurrency Verb = "concurrency" // a revision lets seat run times turns at once
+	Cap         Verb = "cap"         // seat may begin times turns, for that long; before it has mail
+	Burst       Verb = "burst"       // seat gets times mails at once, in several conversations and in none
+	Interrupt   Verb = "interrupt"   // an operator stops one conversation of seat
+	Runs        Verb = "runs"        // nothing happens: seat has to run times turns now; for stories
 )
 
 var verbs = []Verb{
-	Unreadable,
+	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs,
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
 	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }

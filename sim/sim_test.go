@@ -140,12 +140,15 @@ func (s *sum) missing() (all []string) {
 	seen["question"] = s.tally.Questions
 	if s.seeds >= enough {
 		seen["backup"] = s.granted["backup"]
+		seen["turn beside another"] = s.tally.Overlaps
+		seen["outside call"] = s.tally.Calls
+		seen["cap that was used up"] = s.tally.Capped
 		seen["job"] = s.tally.Jobs
 		seen["reflection"] = s.tally.Reflections
 		seen["post to Slack"] = s.tally.Posts
 		seen["turn that was run again"] = s.tally.Reruns
 		seen["pass of an integration"] = s.granted[sim.Unreadable]
-		for _, verb := range []sim.Verb{sim.Upgrade, sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Drop, sim.Cordon, sim.Drain} {
+		for _, verb := range []sim.Verb{sim.Upgrade, sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Drop, sim.Cordon, sim.Drain, sim.Interrupt} {
 			seen[string(verb)+" that a node accepted"] = s.granted[verb]
 		}
 	}
@@ -170,6 +173,9 @@ func (s *sum) add(o outcome) {
 	s.tally.Questions += o.tally.Questions
 	s.tally.Reflections += o.tally.Reflections
 	s.tally.AskTimeouts += o.tally.AskTimeouts
+	s.tally.Overlaps += o.tally.Overlaps
+	s.tally.Calls += o.tally.Calls
+	s.tally.Capped += o.tally.Capped
 	s.tally.Jobs += o.tally.Jobs
 	s.tally.Turns += o.tally.Turns
 	s.tally.Deeds += o.tally.Deeds
@@ -181,6 +187,6 @@ func (s *sum) add(o outcome) {
 func (s *sum) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return fmt.Sprintf("%d seeds: %d mails, %d questions (%d timed out), %d jobs, %d reflections, %d turns with %d deeds, %d tenures, %d turns run again and reported, %d deeds duplicated by uncounted pauses; nodes accepted %v; at rest after %v at the latest",
-		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.AskTimeouts, s.tally.Jobs, s.tally.Reflections, s.tally.Turns, s.tally.Deeds-s.tally.Turns, s.tally.Tenures, s.tally.Reruns, s.tally.Duplicated, s.granted, s.longest.Round(time.Millisecond))
+	return fmt.Sprintf("%d seeds: %d mails, %d questions (%d timed out), %d jobs, %d reflections, %d turns (%d beside another) with %d deeds and %d outside calls, %d caps used up, %d tenures, %d turns run again and reported, %d deeds duplicated by uncounted pauses; nodes accepted %v; at rest after %v at the latest",
+		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.AskTimeouts, s.tally.Jobs, s.tally.Reflections, s.tally.Turns, s.tally.Overlaps, s.tally.Deeds-s.tally.Turns, s.tally.Calls, s.tally.Capped, s.tally.Tenures, s.tally.Reruns, s.tally.Duplicated, s.granted, s.longest.Round(time.Millisecond))
 }

@@ -163,7 +163,7 @@ func TestRateLimitsSpendNoAttempt(t *testing.T) {
 			probes := 0
 			model := func(r modelRequest) string {
 				if len(r.results) < c.calls && opens.IsZero() {
-					return modelCalls("send", `{"to":"s0"}`)
+					return modelCalls("send", `{"to":"sink"}`)
 				}
 				if opens.IsZero() {
 					opens = time.Now().Add(90 * time.Second)
@@ -174,7 +174,7 @@ func TestRateLimitsSpendNoAttempt(t *testing.T) {
 				}
 				return modelDone
 			}
-			spend(t, "a", "company: {name: Acme}\nroles: [{handle: s0, runner: {timeout: 1m, model: {prompt: Help.}}}]", model, func(t *testing.T, s *spenders) {
+			spend(t, "a", "company: {name: Acme}\nroles: [{handle: sink, runner: {echo: {}}}, {handle: s0, runner: {timeout: 1m, model: {prompt: Help.}}}]", model, func(t *testing.T, s *spenders) {
 				s.send("s0", "1")
 				s.send("s0", "2")
 				s.Advance(140 * time.Second)

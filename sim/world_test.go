@@ -53,8 +53,9 @@ type world struct {
 	asked   int // how often operators asked for something
 	notes   []line
 
-	postures postures
-	timeline timeline
+	postures      postures
+	timeline      timeline
+	conversations conversations
 
 	mu      sync.Mutex
 	history map[events.Stream][]events.Message // guarded by mu
@@ -84,6 +85,7 @@ func play(t *testing.T, s sim.Script) outcome {
 		script: s, began: time.Now(), f: seattest.New(t, s.TTL), judge: sim.NewJudge(s.TTL), plans: &plans{next: map[string][]trouble{}, over: make(chan struct{})}, ctx: ctx,
 		nodes: map[string]*process{}, removed: map[string]int{}, placed: map[string]string{},
 		history: map[events.Stream][]events.Message{}, granted: map[sim.Verb]int{},
+		conversations: conversations{concurrency: map[string]int{}, caps: map[string]int{}},
 	}
 	w.triggers = newTriggers(t, s.Seed)
 	defer func() {
@@ -133,6 +135,10 @@ func (w *world) watch(st events.Stream) {
 	news := make(chan struct{}, 1)
 	w.f.Conn.Tell(st, func(m events.Message) {
 		w.timeline.add(m)
+		if st == events.StreamMail { // at once, because its turn may begin before landed has it
+			mail, _ := events.DecodeMail(w.f.Subjects, m)
+			w.conversations.mail.Store(m.Seq, storedMail{mail, time.Now()})
+		}
 		mu.Lock()
 		defer mu.Unlock()
 		landed = append(landed, m)
@@ -176,6 +182,9 @@ func (w *world) landed(st events.Stream, batch []events.Message) {
 		if err != nil {
 			w.fault("%s has what nobody can read: %v", st, err)
 			continue
+		}
+		if e, is := r.Event.(events.CompanyApplied); is {
+			w.revised(e)
 		}
 		w.checkLevel(r)
 		w.triggers.logged(r.Event)
@@ -241,17 +250,19 @@ func (w *world) send() {
 	if draw.IntN(40) == 0 {
 		kind = "news" // which runs no turn, and is parked
 	}
-	seat := w.recipient(draw)
+	w.post(w.recipient(draw), id, kind, []string{"", "c1", "c2"}[draw.IntN(3)])
+	w.after(w.script.Mail/2+time.Duration(draw.Int64N(int64(w.script.Mail))), w.send)
+}
+
+func (w *world) post(seat, id, kind, conversation string) {
 	seq, err := w.f.Op.Send(w.ctx, events.Mail{
-		Handle: seat, Mailbox: events.Inbox, ID: id, Type: kind, Time: time.Now(), Data: []byte(`"work"`),
-		Conversation: []string{"", "c1", "c2"}[draw.IntN(3)],
+		Handle: seat, Mailbox: events.Inbox, ID: id, Type: kind, Time: time.Now(), Data: []byte(`"work"`), Conversation: conversation,
 	})
 	if err != nil {
 		w.fault("mail %s to %s was not stored: %v", id, seat, err)
 	} else {
 		w.judge.Sent(seat, id, seq, time.Now())
 	}
-	w.after(w.script.Mail/2+time.Duration(draw.Int64N(int64(w.script.Mail))), w.send)
 }
 
 // apply makes the company what it is to be now.
@@ -272,7 +283,7 @@ func (w *world) roleKeys(seat string) string {
 	if seat == person {
 		return "kind: human"
 	}
-	keys := "runner: {exec: [simulated]}" + w.jobKeys(seat)
+	keys := "runner: {exec: [simulated]}" + w.jobKeys(seat) + w.conversationKeys(seat)
 	if i := slices.Index(w.script.Seats, seat); i%2 == 0 || i >= busySeats {
 		keys += ", learning: {by: runner}"
 	}
@@ -291,6 +302,9 @@ func (w *world) heal() {
 	w.postures.healed = true
 	clear(w.placed)
 	clear(w.removed)
+	for seat := range w.conversations.caps {
+		w.liftCap(seat)
+	}
 	w.apply()
 	for _, seat := range w.script.Seats {
 		if _, err := w.f.Op.Resume(w.ctx, seat, "all is well", "ops"); err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/sim"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 // writes are what a process's writes say of its turns: a runner is not told on which mail
@@ -14,13 +15,31 @@ import (
 type writes struct {
 	mu       sync.Mutex
 	attempts map[tenureOf]map[uint64]int // on the seat's open mail, as the tenure wrote it last; guarded by mu
-	admitted map[tenureOf][]uint64       // mail of each tenure's newest turn; guarded by mu
+	admitted map[admission]uint64        // where the mail of the newest attempt is in MAIL; guarded by mu
 }
 
 // tenureOf names a tenure within a process.
 type tenureOf struct {
 	handle string
 	epoch  uint64
+}
+
+// admission names a mail as the turns of one tenure know it. Its sender may have used the id more than once.
+type admission struct {
+	tenureOf
+	id, conversation string
+}
+
+// storedMail is a message of MAIL.
+type storedMail struct {
+	events.Mail
+	stored time.Time
+}
+
+func (w *world) mailAt(seq uint64) storedMail {
+	m, _ := w.conversations.mail.Load(seq)
+	stored, _ := m.(storedMail) // zero for a foreign message
+	return stored
 }
 
 // deeds are what one turn does.
@@ -65,14 +84,14 @@ func (p *process) wrote(st events.Stream, w events.Write, seq uint64) {
 	case events.StreamCursor:
 		r, err := events.Decode(p.w.f.Subjects, msg)
 		if e, is := r.Event.(events.CursorEvent); err == nil && is {
-			p.wire.turns.cursor(e)
+			p.wire.turns.cursor(e, p.w.mailAt)
 		}
 	default: // the judge reads it in the log
 	}
 }
 
 // cursor finds the mail of a turn by the attempts that have become more.
-func (w *writes) cursor(e events.CursorEvent) {
+func (w *writes) cursor(e events.CursorEvent, mailAt func(uint64) storedMail) {
 	handle, box, now := e.Cursor()
 	if box == events.Reflect {
 		return
@@ -83,20 +102,26 @@ func (w *writes) cursor(e events.CursorEvent) {
 	of := tenureOf{handle, now.Epoch}
 	inBox := tenureOf{handle + " " + string(box), now.Epoch}
 	before, attempts := w.attempts[inBox], map[uint64]int{}
-	var more []uint64
 	for _, o := range now.Open {
 		if attempts[o.Seq] = o.Attempts; o.Attempts > before[o.Seq] && o.Running && o.RanAt == now.Epoch {
-			more = append(more, o.Seq)
+			m := mailAt(o.Seq)
+			w.admitted[admission{of, m.ID, m.Conversation}] = o.Seq
 		}
 	}
 	w.attempts[inBox] = attempts
-	if _, is := e.(events.CursorAttempted); is && len(more) > 0 { // else it tells the same attempt again
-		w.admitted[of] = more
-	}
 }
 
-func (w *writes) on(handle string, epoch uint64) []uint64 {
+// on returns the positions of a turn's mail, as far as attempts on it were written.
+func (w *writes) on(req turn.Request) (seqs []uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.admitted[tenureOf{handle, epoch}]
+	for _, e := range req.Events {
+		if e.Type == events.JobFinished { // only the job knows its conversation
+			e.Conversation = ""
+		}
+		if seq, written := w.admitted[admission{tenureOf{req.Seat, req.Epoch}, e.ID, e.Conversation}]; written {
+			seqs = append(seqs, seq)
+		}
+	}
+	return seqs
 }

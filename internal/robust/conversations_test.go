@@ -43,13 +43,14 @@ func TestConversations(t *testing.T) {
 		for range fleettest.Times(1, 10) {
 			faults = append(faults, func(t *testing.T) { d.killHolder(t, seat) }, func(t *testing.T) { d.move(t, seat) })
 		}
-		t.Run(seat+"/kills-and-moves", func(t *testing.T) { d.trial(t, seat, "kills", faults) })
-
 		var revisions []func(*testing.T)
 		for _, n := range slices.Repeat([]int{1, 2 * d.concurrency, 2, d.concurrency}, fleettest.Times(1, 2)) {
 			revisions = append(revisions, func(t *testing.T) { d.revise(t, n) })
 		}
-		t.Run(seat+"/revisions", func(t *testing.T) { d.trial(t, seat, "revisions", revisions) })
+		if !t.Run(seat+"/kills-and-moves", func(t *testing.T) { d.trial(t, seat, "kills", faults) }) ||
+			!t.Run(seat+"/revisions", func(t *testing.T) { d.trial(t, seat, "revisions", revisions) }) {
+			return // its mail would disturb the next
+		}
 	}
 	if _, err := d.tenureCLI(t.Context(), d.nodes[0], stepLimit, "audit"); err != nil {
 		t.Error(err)
@@ -136,16 +137,16 @@ func (d *desk) trial(t *testing.T, seat, name string, disturbances []func(*testi
 	}
 	began, sent := time.Now(), 0
 	for i, disturb := range disturbances {
-		first := sent + 1
+		before := d.witness.count()
 		for ; sent < (i+1)*d.messages/len(disturbances); sent++ {
 			for _, c := range numbers {
 				c <- sent + 1
 			}
 		}
-		await(t, func() error { return d.booked(first, d.conversations/4) })
+		d.awaitBookings(t, before+d.conversations/2)
 		disturb(t)
 	}
-	await(t, func() error { return d.booked(d.messages, d.conversations) })
+	d.awaitBookings(t, d.conversations*d.messages)
 	await(t, func() error { return d.drained(t.Context(), seat) }) // a repeat could still come
 	d.witness.mu.Lock()
 	defer d.witness.mu.Unlock()
@@ -193,11 +194,17 @@ func await(t *testing.T, try func() error) {
 	}
 }
 
-func (d *desk) booked(number, conversations int) error {
-	if n := d.witness.reached(number); n < conversations {
-		return fmt.Errorf("%d conversations have booked message %d, want %d", n, number, conversations)
+// awaitBookings waits until the witness has that many, for as long as they keep coming.
+func (d *desk) awaitBookings(t *testing.T, want int) {
+	t.Helper()
+	for had := d.witness.count(); had < want; had = d.witness.count() {
+		await(t, func() error {
+			if d.witness.count() == had {
+				return fmt.Errorf("the witness still has %d bookings, want %d", had, want)
+			}
+			return nil
+		})
 	}
-	return nil
 }
 
 func (d *desk) drained(ctx context.Context, seat string) error {

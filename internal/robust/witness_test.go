@@ -102,14 +102,11 @@ func (v *witness) lookup(b booking) bool {
 	return slices.Contains(v.booked[b.Conversation], b.Number)
 }
 
-// reached counts the conversations that have booked that number.
-func (v *witness) reached(number int) (n int) {
+func (v *witness) count() (n int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for _, numbers := range v.booked {
-		if slices.Contains(numbers, number) {
-			n++
-		}
+		n += len(numbers)
 	}
 	return n
 }
