@@ -162,11 +162,6 @@ func (c *fencedCalls) end(ctx context.Context, ended events.CallReturned, why er
 
 // rewords reports whether a runner's agent words things differently in each run.
 func rewords(r Runner) bool {
-	switch r := r.(type) {
-	case CLI, Model:
-		return true
-	case interface{ Rewords() bool }:
-		return r.Rewords()
-	}
-	return false
+	agent, ok := r.(interface{ Rewords() bool })
+	return ok && agent.Rewords()
 }

@@ -86,7 +86,7 @@ func (s *spender) step(takes time.Duration) {
 	s.running++
 	s.widths = append(s.widths, s.running)
 	s.mu.Unlock()
-	time.Sleep(takes)
+	<-time.After(takes)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.running--
@@ -216,7 +216,7 @@ func TestWideSeatWidensAfterARateLimit(t *testing.T) {
 	asks := func(s *spender, ctx context.Context, req turn.Request, calls turn.Calls) error {
 		first.Do(func() { began = time.Now() })
 		if req.Events[0].ID == "m0" {
-			time.Sleep(1500 * time.Millisecond)
+			<-time.After(1500 * time.Millisecond)
 			return nil
 		}
 		chat := &openai.Chat{Endpoint: openai.Endpoint{URL: "http://127.0.0.1:1/v1/chat/completions", Model: "m"}}

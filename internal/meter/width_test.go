@@ -81,7 +81,7 @@ func ask(t *testing.T, m rig) (steps int64) {
 	}
 	a, err := m.Start(t.Context(), "a", "")
 	for ; err == nil && steps < 2 && a.Step(t.Context()) == nil; steps++ {
-		time.Sleep(roundTrip)
+		<-time.After(roundTrip)
 		a.Answered(answer)
 	}
 	a.End(t.Context())
