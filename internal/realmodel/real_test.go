@@ -33,6 +33,7 @@ func needModels(t *testing.T) {
 	if *tenure == "" {
 		t.Skip("run make real-model")
 	}
+	t.Cleanup(http.DefaultClient.CloseIdleConnections)
 }
 
 var loops = []struct {
