@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,15 +13,13 @@ import (
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
-// multiplexedClerk answers with its process id. It leaves the mail "hang" open, and for "job" and "question" it makes
-// the call that ends such a turn.
+// multiplexedClerk answers with its process id. It leaves the mail "hang" open, and for "question" it asks a seat.
 const multiplexedClerk = `while read -r line; do
 	run=${line#*'"run":"'}; run='"run":"'${run%%'"'*}'"'
 	case ${line%%',"memory":'*} in
 	*'"type":"fenced"'*) exit ;;
 	*'"type":"cancel"'*) echo '{"type":"failed",'$run'}' ;;
 	*'"events":[{"id":"hang"'*) echo hanging >&2 ;;
-	*'"events":[{"id":"job"'*) echo '{"type":"call",'$run',"id":"1","tool":"send","args":{"to":"boss","data":{}}}' ;;
 	*'"events":[{"id":"question"'*) echo '{"type":"call",'$run',"id":"1","tool":"ask","args":{"to":"boss","question":"May I?"}}' ;;
 	*) echo '{"type":"done",'$run',"reply":'$$'}' ;;
 	esac
@@ -30,27 +29,30 @@ done`
 func TestMultiplexOnANode(t *testing.T) {
 	t.Parallel()
 	program, _ := json.Marshal([]string{"sh", "-c", multiplexedClerk})
-	company := companyFile(t, "company.yaml", "handle: boss, runner: {echo: {}}",
-		"handle: clerk, concurrency: 10, approve: [send], memory: {scope: conversation}, runner: {keep_alive: 5m, multiplex: true, exec: "+string(program)+"}")
-	node := startNode(t, "dev", "--ephemeral", "--listen", "127.0.0.1:0", "--seat-extra-programs", "0", "--company", company)
-	send := func(id string) string {
-		t.Helper()
-		var sent struct {
-			Completion struct{ Reply json.RawMessage }
+	role := ", concurrency: 10, memory: {scope: conversation}, runner: {keep_alive: 5m, multiplex: true, exec: " + string(program) + "}"
+	company := companyFile(t, "company.yaml", "handle: boss, runner: {echo: {}}", "handle: clerk"+role, "handle: intern, approve: [send]"+role)
+	node := startNode(t, "run", "--data-dir", t.TempDir(), "--api-listen", "127.0.0.1:0", "--seat-extra-programs", "0", "--company", company)
+	node.awaitHeld(0, 3, startLimit)
+	for seat, ending := range map[string]string{"clerk": `"asked"`, "intern": `"job"`} {
+		send := func(id string) string {
+			t.Helper()
+			var sent struct {
+				Completion struct{ Reply json.RawMessage }
+			}
+			node.must(&sent, "send", seat, "--id", id, "--conversation", id, "--wait", "-o", "json")
+			return string(sent.Completion.Reply)
 		}
-		node.must(&sent, "send", "clerk", "--id", id, "--conversation", id, "--wait", "-o", "json")
-		return string(sent.Completion.Reply)
-	}
-	node.must(nil, "send", "clerk", "--id", "hang", "--conversation", "hang")
-	node.await(time.Minute, `msg=runner_stderr .*hanging`)
-	pid := send("first")
-	if job, question := send("job"), send("question"); !strings.Contains(job, "suspended") || !strings.Contains(question, "asked") {
-		t.Errorf("got the replies %s and %s", job, question)
-	}
-	node.must(nil, "seat", "stop", "clerk", "--conversation", "hang")
-	node.await(time.Minute, `msg=turn_stopped .*event=hang`)
-	if last := send("last"); last != pid {
-		t.Errorf("process %s answered first, and %s last", pid, last)
+		node.must(nil, "send", seat, "--id", "hang", "--conversation", "hang")
+		node.await(time.Minute, `msg=runner_stderr seat=`+seat+` .*hanging`)
+		pid := send("first")
+		if reply := send("question"); !strings.Contains(reply, ending) {
+			t.Errorf("%s replied %s, want %s", seat, reply, ending)
+		}
+		node.must(nil, "seat", "stop", seat, "--conversation", "hang")
+		node.await(time.Minute, `msg=turn_stopped_by_person seat=`+seat+` .*event=hang`)
+		if last := send("last"); last != pid {
+			t.Errorf("%s: process %s answered first, and %s last", seat, pid, last)
+		}
 	}
 }
 
@@ -61,7 +63,8 @@ func TestMailWaitsForAPlace(t *testing.T) {
 	program, _ := json.Marshal([]string{"sh", "-c", `read -r turn; echo "$PWD" >> "$0/folders"
 until [ -e "$0/go" ]; do sleep 0.05; done; echo '{"type":"done"}'`, dir})
 	company := companyFile(t, "company.yaml", "handle: clerk, concurrency: 10, runner: {exec: "+string(program)+"}")
-	node := startNode(t, "dev", "--ephemeral", "--listen", "127.0.0.1:0", "--seat-extra-programs", "1", "--company", company)
+	node := startNode(t, "run", "--data-dir", t.TempDir(), "--api-listen", "127.0.0.1:0", "--seat-extra-programs", "1", "--company", company)
+	node.awaitHeld(0, 1, startLimit)
 	folders := func() (used map[string]bool) {
 		used = map[string]bool{}
 		text, _ := os.ReadFile(filepath.Join(dir, "folders"))
@@ -84,5 +87,23 @@ until [ -e "$0/go" ]; do sleep 0.05; done; echo '{"type":"done"}'`, dir})
 	}
 	if used := folders(); len(used) != 2 || !used["work"] || !used["work-2"] {
 		t.Errorf("turns ran in %v, want work and work-2", used)
+	}
+}
+
+// TestMultiplexPageIsTrue follows the page without `make agents`, which TestDocsAreTrue needs for it.
+func TestMultiplexPageIsTrue(t *testing.T) {
+	if exec.CommandContext(t.Context(), "python3", "-c", "from asyncio import to_thread").Run() != nil {
+		t.Skip("needs Python 3.9")
+	}
+	t.Parallel()
+	blocks, _ := docsBlocks(read(t, "../../docs/howto/concurrent-programs.md"))
+	r := newDocsRun(t)
+	for _, b := range blocks {
+		switch b.language {
+		case "python":
+			writeFile(t, filepath.Join(r.dir, b.file), b.text)
+		case "sh":
+			r.follow(b)
+		}
 	}
 }
