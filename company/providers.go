@@ -207,6 +207,8 @@ func readProviderHeaders(n strictyaml.Place) map[string]string {
 			values[i].Refuse("is too long, or has a line break or another control character", "write it on one line")
 		case slices.ContainsFunc(secrets, func(s string) bool { return !ValidSecret(s) }):
 			values[i].Refuse("does not name a secret: a name is 1 to 63 letters, digits, '.', '_' and '-'", "write ${secret:NAME}, with its name on the nodes")
+		case strings.Count(text, "${") > len(secrets):
+			values[i].Refuse("names a variable, which is not filled in here", "store the value as a secret on the nodes, and write ${secret:NAME}")
 		case len(secrets) == 0 && credentialName.MatchString(name):
 			values[i].Warn("is written out, and the company document is stored in the event log", "write ${secret:NAME}, with its name on the nodes")
 		}

@@ -85,6 +85,7 @@ func TestProviderProblems(t *testing.T) {
 		{p("concurrency: 0"), "", "", "is outside 1 to"},
 		{p("headers: {'X Title': a}"), "", "", "is not a header's name"},
 		{p(`headers: {X: "a\nb"}`), "", "", "line break"},
+		{p("headers: {Authorization: 'Bearer ${OPENAI_API_KEY}'}"), "", "", "names a variable"},
 		{p("headers: {X-A: a, x-a: b}"), "", "", "is set twice"},
 		{p("headers: {X: '${secret:../a}'}"), "", "", "does not name a secret"},
 		{"", "provider: Anthropic, name: m", "", "write anthropic"},

@@ -56,9 +56,8 @@ func outputItems(m ChatMessage) []object {
 		return items
 	}
 	var items []object
-	if m.Content != "" {
-		text := object{"type": "output_text", "text": m.Content, "annotations": []any{}}
-		items = append(items, object{"type": "message", "role": Assistant, "content": []object{text}})
+	if m.Content != "" { // as a string, since a list of output_text needs an id and a status
+		items = append(items, object{"type": "message", "role": Assistant, "content": m.Content})
 	}
 	for _, call := range m.Calls {
 		items = append(items, withCall(object{"type": "function_call"}, call))

@@ -34,6 +34,7 @@ const doneEvent = "[DONE]"
 // readStream returns the response that a stream of events adds up to.
 func (e *Endpoint) readStream(from *bufio.Reader, x exchange, silence *stallTimer) ([]byte, error) {
 	events := eventReader{from: from, left: maxStream}
+	silence.byEvent = true
 	for last := false; !last; {
 		name, data, err := events.next()
 		if errors.Is(err, io.EOF) || err == nil && string(data) == doneEvent {
@@ -42,6 +43,9 @@ func (e *Endpoint) readStream(from *bufio.Reader, x exchange, silence *stallTime
 		if err == nil {
 			if f, failed := failureEvent(name, data); failed {
 				return nil, e.failedMidway(f)
+			}
+			if !isPing(name, data) {
+				silence.timer.Reset(silence.limit)
 			}
 			last, err = x.stream.add(data)
 		}
@@ -60,6 +64,15 @@ func (e *Endpoint) readStream(from *bufio.Reader, x exchange, silence *stallTime
 		return nil, later("%s answers with more than %d bytes", e.where(), x.most)
 	}
 	return body, nil
+}
+
+// isPing reports whether an event only keeps the connection open. A proxy sends those also when its model hangs.
+func isPing(name string, data []byte) bool {
+	const short = 64
+	if name == "" && len(data) < short {
+		name = stringOf(objectIn(data)["type"])
+	}
+	return name == "ping" || name == "keepalive"
 }
 
 // failureEvent returns the error that an event reports, if it does.
@@ -151,10 +164,11 @@ func (r *eventReader) readLine() ([]byte, error) {
 
 // A stallTimer ends a request whose endpoint is silent for too long.
 type stallTimer struct {
-	timer *time.Timer
-	limit time.Duration
-	fired atomic.Bool
-	body  io.Reader
+	timer   *time.Timer
+	limit   time.Duration
+	fired   atomic.Bool
+	byEvent bool // the reader of the stream restarts it, since comments and pings do not count
+	body    io.Reader
 }
 
 func startStallTimer(limit time.Duration, cancel func()) *stallTimer {
@@ -170,7 +184,7 @@ func (s *stallTimer) stop() { s.timer.Stop() }
 
 func (s *stallTimer) expired() bool { return s != nil && s.fired.Load() }
 
-// watch returns a reader of body that restarts the timer whenever something comes.
+// watch returns a reader of body that restarts the timer whenever more than white space comes.
 func (s *stallTimer) watch(body io.Reader) io.Reader {
 	s.body = body
 	s.timer.Reset(s.limit)
@@ -179,7 +193,7 @@ func (s *stallTimer) watch(body io.Reader) io.Reader {
 
 func (s *stallTimer) Read(p []byte) (int, error) {
 	n, err := s.body.Read(p)
-	if n > 0 && s.limit > 0 {
+	if !s.byEvent && s.limit > 0 && len(bytes.TrimSpace(p[:n])) > 0 {
 		s.timer.Reset(s.limit)
 	}
 	return n, err

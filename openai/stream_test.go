@@ -252,7 +252,7 @@ func (d *dripping) Read(p []byte) (int, error) {
 // TestSlowStream: only silence ends a stream, and an answer does not wait for its connection to end.
 func TestSlowStream(t *testing.T) {
 	eachAPI(t, func(t *testing.T, api openai.API) {
-		lines := strings.SplitAfter(recorded(t, api), "\n\n")
+		lines := slices.DeleteFunc(strings.SplitAfter(recorded(t, api), "\n\n"), func(e string) bool { return strings.Contains(e, `"ping"`) })
 		for pause, want := range map[time.Duration]string{4 * time.Minute: "", 6 * time.Minute: "later"} {
 			synctest.Test(t, func(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 24*time.Hour)
@@ -265,6 +265,26 @@ func TestSlowStream(t *testing.T) {
 					t.Errorf("with pauses of %v: after %v: %v", pause, took, err)
 				}
 			})
+		}
+	})
+}
+
+// TestKeepAlivesAreSilence: a proxy that keeps the connection open must not keep a fallback from being asked.
+func TestKeepAlivesAreSilence(t *testing.T) {
+	eachAPI(t, func(t *testing.T, api openai.API) {
+		first, _, _ := strings.Cut(recorded(t, api), "\n\n")
+		for _, beat := range []string{": keep-alive\n\n", "\n", "event: ping\ndata: {}\n\n", `data: {"type":"keepalive"}` + "\n\n"} {
+			for _, start := range []string{"\n", first + "\n\n"} {
+				synctest.Test(t, func(t *testing.T) {
+					began := time.Now()
+					_, err := transport(func(r *http.Request) (int, io.Reader) {
+						return http.StatusOK, &dripping{r.Context(), append([]string{start}, slices.Repeat([]string{beat}, 100)...), 7 * time.Second}
+					}).chat(api).Answer(t.Context(), nil, nil)
+					if took := time.Since(began); class(err) != "later" || took > 6*time.Minute {
+						t.Errorf("%q after %.20q: after %v: %v", beat, start, took, err)
+					}
+				})
+			}
 		}
 	})
 }

@@ -82,6 +82,8 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 					limit.until = time.Now().Add(wait)
 				}
 				return answer, limit
+			} else if later.Refused && r.begun && wait > time.Until(deadline)/2 { // a timeout would fail the mail for good
+				return answer, &WaitError{Why: err.Error()}
 			}
 		}
 		if !retry || !pause(ctx, wait) {

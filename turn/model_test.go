@@ -243,3 +243,18 @@ func TestModelWaitsForItsEndpoint(t *testing.T) {
 		})
 	}
 }
+
+// TestAKeyThatIsRevokedInMidTurn makes the mail run again, knowing its calls, instead of failing at the timeout.
+func TestAKeyThatIsRevokedInMidTurn(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		recall := tool.New("recall", "Searches.", false, func(context.Context, tool.Call, struct{}) (any, error) { return nil, nil })
+		endpoint := away{time.Now().Add(time.Hour), 401, &llm{answers: []string{`{"tool_calls":[{"id":"1","function":{"name":"recall","arguments":"{}"}}]}`}}}
+		m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}
+		does := func(string, json.RawMessage) (json.RawMessage, error) { return json.RawMessage(`{}`), nil }
+		_, err := m.Run(t.Context(), turn.Request{Seat: "writer", Attempt: 1, Tools: []tool.Tool{recall}}, asks{does, func() bool { return false }})
+		if !errors.As(err, new(*turn.WaitError)) || !strings.Contains(err.Error(), "401") {
+			t.Errorf("got %v", err)
+		}
+	})
+}

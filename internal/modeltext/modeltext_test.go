@@ -43,6 +43,7 @@ var thoughts = []string{
 	"analysisFloor 310.assistantfinalOffer 420.",
 	"Here is my thought process:\nFloor 310.\nHere is my response:\nOffer 420.",
 	"Offer 420.<|im_end|>\n",
+	"<think>a secret</think>Offer <think>b secret</think>420.",
 }
 
 // answers have no reasoning.
@@ -97,7 +98,7 @@ func TestThoughtsOfAnyWords(t *testing.T) {
 			thought.WriteString(pieces[random.IntN(len(pieces))])
 		}
 		answer := strings.TrimSpace(answers[random.IntN(len(answers))])
-		if answer == "<answer>420</answer>" { // after reasoning, that is a frame
+		if answer == "<answer>420</answer>" || strings.Contains(answer, "your thoughts") { // after reasoning, a frame and a second thought
 			continue
 		}
 		text := "<think>" + thought.String() + "\n</think>\n" + answer

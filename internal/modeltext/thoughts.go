@@ -97,7 +97,7 @@ func (m marks) cut(text string) string {
 			continue
 		}
 		end, closed := closing(text, ends)
-		if named = code.has(open.from) || spokenOf(text, open, end, closed); named {
+		if named = code.has(open.from) || spokenOf(text, open, end, closed, from > 0); named {
 			continue
 		}
 		kept.WriteString(text[from:open.from])
@@ -113,7 +113,8 @@ func (m marks) cut(text string) string {
 }
 
 // spokenOf reports whether a text speaks of an opening mark. end is the mark that would close it, if there is one.
-func spokenOf(text string, open, end span, closed bool) bool {
+// thinks says that the text has had reasoning between such marks, so that a short thought is no placeholder.
+func spokenOf(text string, open, end span, closed, thinks bool) bool {
 	inner := ""
 	if closed {
 		inner = text[open.to:max(open.to, end.from)]
@@ -132,7 +133,7 @@ func spokenOf(text string, open, end span, closed bool) bool {
 	case quoted(text, span{open.from, end.to}), !Blank(inner) && !strings.ContainsFunc(inner, alphanumeric): // as in a list of marks
 		return true
 	}
-	placeholder := len(inner) <= maxPlaceholder && !strings.ContainsAny(inner, "\n0123456789") // <think>your thoughts</think>
+	placeholder := !thinks && len(inner) <= maxPlaceholder && !strings.ContainsAny(inner, "\n0123456789") // <think>your thoughts</think>
 	return before == ' ' && midSentence(text, open) && (placeholder || mentioned(text, end))
 }
 
