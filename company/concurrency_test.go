@@ -19,6 +19,8 @@ func TestConcurrency(t *testing.T) {
 		kept + "}, concurrency: many":                  "concurrency",
 		"kind: human, concurrency: 2":                  "a human has no turns",
 		"runner: {exec: [run], multiplex: true}":       "add keep_alive",
+		kept + ", concurrency: 2}":                     "move it out of runner",
+		kept + "}, multiplex: true":                    "move it into runner",
 		"runner: {echo: {}, multiplex: true}":          "is only for exec runners",
 	} {
 		c, err := company.Parse("company.yaml", []byte("company: {name: Acme}\nroles: [{handle: dev, "+role+"}]\n"))

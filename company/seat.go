@@ -95,7 +95,7 @@ const runnerForms = "{exec: [program, argument]}, {agent: claude-code, prompt: w
 func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 	var r RunnerSpec
 	runnerKinds := runners.Keys()
-	fields, ok := n.Fields(slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex"})...)
+	fields, ok := n.FieldsOr(misplaced("concurrency", "out of runner, beside the role's handle"), slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex"})...)
 	if !ok {
 		return r
 	}

@@ -111,7 +111,7 @@ func (b *mailbox) waiting(ctx context.Context, seq uint64) (events.Message, erro
 		return msg, refusal.New(refusal.UnknownMail, "no mail of %s waits at %d; `tenure inbox ls %s` lists what does", b.seat(), seq, b.seat())
 	}
 	if b.reader != nil && b.reader.working(seq) {
-		return msg, refusal.New(refusal.TurnRunning, "seat %q is running a turn on the mail at %d; try again, or end the turn with `tenure seat stop %s --conversation`", b.seat(), seq, b.seat())
+		return msg, refusal.New(refusal.TurnRunning, "seat %q is running a turn on the mail at %d; leave that out, or end the turn with `tenure seat stop %[1]s --conversation NAME`", b.seat(), seq)
 	}
 	return msg, err
 }

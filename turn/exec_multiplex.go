@@ -145,7 +145,10 @@ func (t *sharedTurn) lost() error {
 		err = &ProtocolError{What: closedStdout, Trace: trace}
 	}
 	t.died = true
-	if leaving := m.served > 0 && !t.heard && exit.Good(); m.lost > 1 || leaving {
+	if m.lost > 1 { // the cursor shows the error at one of their mails
+		return &WaitError{Why: fmt.Sprintf("any of %d turns in one process may have caused this: %v", m.lost, err)}
+	}
+	if leaving := m.served > 0 && !t.heard && exit.Good(); leaving {
 		return &WaitError{Why: err.Error()}
 	}
 	return err

@@ -119,3 +119,6 @@ func (cl *Client) operate(ctx context.Context, act string, arguments map[string]
 
 // MailGone reports whether a command was refused because some of the mail that it names is not there.
 func MailGone(err error) bool { return refusal.Is(err, refusal.UnknownMail) }
+
+// TurnRunning reports whether a drop was refused because a turn works on some of its mail, or keeps the seat busy.
+func TurnRunning(err error) bool { return refusal.Is(err, refusal.TurnRunning) }

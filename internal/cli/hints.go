@@ -51,5 +51,5 @@ func whyNoTurn(ctx context.Context, cl *client.Client, handle string, f sendFlag
 	if got.Completion == nil && !slices.ContainsFunc(got.WaitingMail.Edges, func(e edge) bool { return e.Node.ID == f.id }) {
 		return ""
 	}
-	return fmt.Sprintf("this mail is skipped: %s already got mail with the id %s, and the result is that of the earlier mail; give new work a new --id", handle, plain.Text(f.id))
+	return fmt.Sprintf("this mail is skipped: %s already got mail with the id %s, and the result is that of the earlier mail; that is right if you repeat a command, but give new work a new --id", handle, plain.Text(f.id))
 }

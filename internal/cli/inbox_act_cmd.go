@@ -146,14 +146,19 @@ func (d decision) do(cmd *cobra.Command, cl *client.Client, reason string) (firs
 			first = op
 		}
 		done += n
-		if !d.listed || try == mostTries || !client.MailGone(err) {
+		running := client.TurnRunning(err)
+		if !d.listed || try == mostTries || !client.MailGone(err) && !running {
 			return first, done, err
 		}
 		waits, failed := waitingPositions(cmd, cl, d.handle, false)
 		if failed != nil {
 			return first, done, failed
 		}
+		before := len(d.positions)
 		d.positions = slices.DeleteFunc(d.positions, func(p string) bool { return !slices.Contains(waits, p) })
+		if running && (len(d.positions) == before || len(d.positions) == 0 && done == 0) {
+			return first, done, err
+		}
 		if len(d.positions) == 0 {
 			return first, done, nil
 		}

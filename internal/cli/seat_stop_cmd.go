@@ -61,7 +61,7 @@ func (o output) stoppedConversation(v seatVerb, op client.Accepted) error {
 	t := pausedTurn(*op.Turn)
 	became := t.became(v.handle)
 	if t.State == "NONE" {
-		became = "none runs in this conversation, so nothing was ended; `tenure inbox ls " + v.handle + "` shows what runs and waits"
+		became = "none runs in this conversation, so nothing was ended; `tenure inbox ls " + v.handle + "` shows what runs and waits, and `tenure job cancel` ends a sandbox"
 	}
 	var err error
 	if o.format != formatText {

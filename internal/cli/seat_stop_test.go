@@ -135,3 +135,24 @@ func TestSeatStop(t *testing.T) {
 	}
 	far.must(nil, "audit")
 }
+
+// TestDropAllBesideRunningTurns: on a seat with several turns, what waits is dropped and what runs is left.
+func TestDropAllBesideRunningTurns(t *testing.T) {
+	t.Parallel()
+	company := companyFile(t, "company.yaml", `handle: writer, concurrency: 2, runner: {exec: [sleep, "1000"]}`)
+	node := startFleetNode(t, "a", externalBroker(t), company)
+	fleettest.Eventually(t, startLimit, "the node holds the seat", func() bool { return node.logs.Count(`msg=seat_attached .*seat=writer`) > 0 })
+	for _, id := range []string{"a1", "b1", "c1", "d1"} {
+		node.must(nil, "send", "writer", "--id", id, "--conversation", id[:1])
+	}
+	fleettest.Eventually(t, time.Minute, "two turns run", func() bool { return node.logs.Count(`msg=turn_started`) == 2 })
+	node.must(nil, "inbox", "drop", "writer", "--waiting", "--all", "--yes", "--reason", "a test")
+	if left := node.must(nil, "inbox", "ls", "writer", "-o", "jsonl"); strings.Count(left, "\n") != 2 || strings.Count(left, `"RUNNING"`) != 2 {
+		t.Errorf("after the drop there is\n%s", left)
+	}
+	if got := node.must(nil, "seat", "stop", "writer", "--conversation", "a"); !strings.Contains(got, "a1") || strings.Contains(got, "b1") {
+		t.Errorf("the stop of one conversation says\n%s", got)
+	}
+	node.must(nil, "seat", "stop", "writer")
+	node.must(nil, "audit")
+}
