@@ -131,9 +131,9 @@ func (b *inbox) do(ctx context.Context, a action, l *lanes) {
 	case doRead:
 		b.subscribe(ctx, box)
 		v = l.read(ctx, box)
-		l.start()
+		l.start() //nolint:contextcheck // runs outlive the action that starts them
 	case doStart:
-		l.start()
+		l.start() //nolint:contextcheck // runs outlive the action that starts them
 	case doPreempt:
 		b.reflection.preempt(errMadeWay)
 		b.reflected(ctx, <-b.reflection.done)
