@@ -141,9 +141,7 @@ func (s *seat) keepGroup(group []episodeWrite) {
 	if err == nil {
 		group = group[:len(rows)]
 	}
-	for _, row := range rows { // in the order of the log, or a reflection could pass over some
-		s.recorded(row)
-	}
+	s.recorded(rows...) // in the order of the log, or a reflection could pass over some
 	for _, w := range group {
 		w.stored <- err == nil
 	}

@@ -121,13 +121,15 @@ type recentRow struct {
 	at time.Time
 }
 
-// recorded takes in a turn or a note of this node: the log takes those also after the seat is lost.
-func (s *seat) recorded(row events.Recorded) {
-	recent := recentRow{events.IDOf(row.Event.(events.MemoryEvent)), row.Meta.Time}
+// recorded takes in turns or notes of this node: the log takes those also after the seat is lost.
+func (s *seat) recorded(rows ...events.Recorded) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.knows.Apply(row)
-	s.recent = append(s.recent[max(0, len(s.recent)+1-s.runs.perTurn(maxNamed, recentPerTurn)):], recent)
+	for _, row := range rows {
+		s.knows.Apply(row)
+		recent := recentRow{events.IDOf(row.Event.(events.MemoryEvent)), row.Meta.Time}
+		s.recent = append(s.recent[max(0, len(s.recent)+1-s.runs.perTurn(maxNamed, recentPerTurn)):], recent)
+	}
 }
 
 // announceRecent tells the seat's next holder of the rows that were recorded here last. That holder may

@@ -28,6 +28,8 @@ type seat struct {
 
 	overgrown atomic.Bool // a pass is due before the daily one
 	indexed   sync.Once
+	// Searches queue here, and not for mu. So whatever else needs mu waits for one search, not for those of all turns.
+	searching sync.Mutex
 
 	mu      sync.Mutex // guards what follows
 	knows   knowledge.Seat
@@ -116,6 +118,8 @@ func (s *seat) ask(read func(*knowledge.Seat)) {
 // search is ask for questions that need the index.
 func (s *seat) search(read func(*knowledge.Seat)) {
 	s.indexed.Do(s.index)
+	s.searching.Lock()
+	defer s.searching.Unlock()
 	s.ask(read)
 }
 

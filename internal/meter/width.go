@@ -44,13 +44,13 @@ func (m *Meter) Concurrency(seat string) int {
 }
 
 // loadOf returns the load of a role's seat. The caller holds mu.
-func (m *Meter) loadOf(role company.Role) *load {
+func (m *Meter) loadOf(role company.Role, capped bool) *load {
 	l := m.loads[role.Handle]
 	if l == nil {
 		l = &load{ended: make(chan struct{})}
 		m.loads[role.Handle] = l
 	}
-	if !reflect.DeepEqual(l.runner, role.Runner) || !reflect.DeepEqual(l.price, role.Price) {
+	if capped && (!reflect.DeepEqual(l.runner, role.Runner) || !reflect.DeepEqual(l.price, role.Price)) { // else no estimate is read
 		l.runner, l.price, l.Step, l.Turn = role.Runner, role.Price, budget.Estimate{}, budget.Estimate{}
 	}
 	l.Launches = role.Sandbox != nil
@@ -62,9 +62,10 @@ func (m *Meter) join(role company.Role) share {
 	if role.MaxTurns() == 1 {
 		return share{}
 	}
+	capped := m.capped(role.Handle, anyCap)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	l := m.loadOf(role)
+	l := m.loadOf(role, capped)
 	return share{load: l, spendings: l.spendings}
 }
 
@@ -97,7 +98,7 @@ func (m *Meter) Reserve(seat string) (release func(), ok bool) {
 	capped := m.capped(seat, anyCap)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	l := m.loadOf(role)
+	l := m.loadOf(role, capped)
 	if capped && l.Runs > 0 && (!m.view.current || !m.room(m.view.Ledger, c, seat, m.clock.now()).MayStart()) {
 		return nil, false
 	}
