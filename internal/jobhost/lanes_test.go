@@ -177,7 +177,9 @@ func TestAResumeKnowsOfMailThatJoinedAtTheLastMoment(t *testing.T) {
 
 func TestTurnsAtOnceKeepTheLimitOfOpenJobs(t *testing.T) {
 	onOneNode(t, func(r *rig) {
-		r.setConcurrency(job.MaxOpen+1, "")
+		shared := strings.Replace(rigCompany, "[scripted]", "[scripted], keep_alive: 1m, multiplex: true", 1) // needs no places for programs
+		r.apply(shared + fmt.Sprintf("    concurrency: %d\n", job.MaxOpen+1))
+		r.Advance(r.TTL)
 		var refused atomic.Int64
 		r.onTurn(func(ctx context.Context, _ turn.Request, calls turn.Calls) error {
 			if err := makeCall(ctx, calls, callAsk); err != nil && strings.Contains(err.Error(), "open jobs") {
