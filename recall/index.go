@@ -26,6 +26,7 @@ type Index struct {
 	rows      []row             // by slot
 	lengths   []float64         // by slot, in words; apart from rows, because a search reads them all
 	free      []uint32          // slots without a document
+	newest    []uint32          // see noteNew
 	terms     map[string]*term
 	numbered  []*term  // by number; nil if that is free
 	unused    []uint32 // free numbers
@@ -91,6 +92,7 @@ func (x *Index) Put(d Document) {
 		x.lengths = append(x.lengths, 0)
 	}
 	x.lengths[slot] = length
+	x.noteNew(slot)
 }
 
 // term returns the term of that name, which it adds if necessary.
@@ -123,6 +125,7 @@ func (x *Index) Remove(id string) {
 	}
 	x.rows[slot] = row{}
 	x.free = append(x.free, slot)
+	x.newest = slices.DeleteFunc(x.newest, func(other uint32) bool { return other == slot })
 	delete(x.slots, id)
 }
 

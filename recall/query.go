@@ -26,12 +26,13 @@ type sentence struct {
 
 // word is a word of a query.
 type word struct {
-	text    string // as it was written
-	stem    string
-	repeats int
-	prior   float64
-	weight  float64 // prior times rarity
-	gains   []gain  // of the documents that match it
+	text      string // as it was written
+	stem      string
+	repeats   int
+	prior     float64
+	weight    float64 // prior times rarity
+	frequency int     // documents that have it
+	gains     []gain  // of the documents that match it
 }
 
 // parse leaves out function words, unless the query is one such word, like the name Will.

@@ -41,6 +41,8 @@ type search struct {
 	scratch
 	documents  int
 	meanLength float64
+	nearlyAll  bool // it is of all documents but those of except
+	except     []uint32
 }
 
 // scratch is the part of a search that is as large as the index. Each turn searches, so it is reused.
@@ -51,6 +53,9 @@ type scratch struct {
 	found   []match  // by slot
 	rank    []int32  // by slot, from 1
 	gains   []gain   // of all words
+
+	candidates []uint32 // see chooseCandidates
+	chosen     []posting
 }
 
 var searches = sync.Pool{New: func() any { return new(search) }}
@@ -68,12 +73,14 @@ func (x *Index) Search(query string, limit int, keep func(id string) bool) []Hit
 	return x.SearchWith(query, Vector{}, limit, keep)
 }
 
-// SearchExcept is SearchWith over all documents but some. It is faster where those are few.
+// SearchExcept is SearchWith over all documents but some. It is faster where those are few. A word that over
+// 1,000 documents and most of them have finds by itself only the newest.
 func (x *Index) SearchExcept(query string, vector Vector, limit int, except []string) []Hit {
 	s := x.newSearch()
+	s.nearlyAll = true
 	for _, id := range except {
-		if slot, known := x.slots[id]; known {
-			s.kept[slot] = false
+		if slot, known := x.slots[id]; known && s.kept[slot] {
+			s.kept[slot], s.except = false, append(s.except, slot)
 		}
 	}
 	return s.run(query, vector, limit)
@@ -133,7 +140,18 @@ func (s *search) run(text string, vector Vector, limit int) (hits []Hit) {
 func (s *search) byWords() []match {
 	s.found = zeroed(s.found, len(s.rows))
 	found := s.found
+	var common []*word
 	for _, w := range s.words {
+		if s.weigh(w); s.isCommon(w.frequency) {
+			common = append(common, w)
+		} else {
+			s.lookUp(w)
+		}
+	}
+	if len(common) > 0 {
+		s.chooseCandidates()
+	}
+	for _, w := range common {
 		s.lookUp(w)
 	}
 	heaviest := 0.0
@@ -172,21 +190,29 @@ func (s sentence) weight() (sum float64) {
 	return sum
 }
 
+// exact returns the terms that are the word itself.
+func (w *word) exact() []string { return append(dateTerms(plain(w.text)), w.stem) }
+
+func (s *search) weigh(w *word) {
+	for _, name := range w.exact() {
+		w.frequency = max(w.frequency, s.frequency(s.terms[name]))
+	}
+	w.weight = w.prior * s.idf(max(w.frequency, 1))
+}
+
 // lookUp scores one word by BM25. Of the terms that can stand for it, the best in each document
 // counts, and none counts as rarer than the word itself.
 func (s *search) lookUp(w *word) {
-	exact, frequency := append(dateTerms(plain(w.text)), w.stem), 0
-	for _, name := range exact {
-		frequency = max(frequency, s.frequency(s.terms[name]))
-	}
-	w.weight = w.prior * s.idf(max(frequency, 1))
 	add := func(t *term, factor float64) {
 		n := s.frequency(t)
 		if n == 0 {
 			return
 		}
-		weight := factor * w.prior * s.idf(max(frequency, n))
-		for _, p := range s.postingsOf(t) {
+		weight, postings := factor*w.prior*s.idf(max(w.frequency, n)), s.postingsOf(t)
+		if s.isCommon(w.frequency) {
+			postings = s.ofCandidates(postings)
+		}
+		for _, p := range postings {
 			if s.kept[p.slot()] {
 				count, sum := float64(p.count), s.sum(p.slot())
 				long := 1 - byLength + byLength*s.lengths[p.slot()]/s.meanLength
@@ -194,7 +220,7 @@ func (s *search) lookUp(w *word) {
 			}
 		}
 	}
-	for _, name := range exact {
+	for _, name := range w.exact() {
 		add(s.terms[name], 1)
 	}
 	for _, name := range relations()[w.stem] {
@@ -210,6 +236,9 @@ func (s *search) lookUp(w *word) {
 func (s *search) frequency(t *term) (n int) {
 	if t == nil {
 		return 0
+	}
+	if s.nearlyAll && len(s.except)*fewOf < len(t.postings) {
+		return s.frequencyExcept(t)
 	}
 	for _, p := range s.postingsOf(t) {
 		if s.kept[p.slot()] {
