@@ -17,6 +17,13 @@ const (
 	slackNotice  = "I am waiting for a person before I can continue."
 )
 
+// atBothDesks runs a test on a seat with one turn at a time, and on one with lanes.
+func atBothDesks(t *testing.T, test func(*testing.T, *frontDesk)) {
+	t.Parallel()
+	t.Run("serial", func(t *testing.T) { atFrontDesk(t, "", test) })
+	t.Run("lanes", func(t *testing.T) { atFrontDesk(t, "    concurrency: 4\n", test) })
+}
+
 // mention has a person write to the seat. Slack sends both events, and retries one.
 func (d *frontDesk) mention(user, channel, thread, text string) (ts string) {
 	m := d.slack.Say(d.t.Context(), user, channel, thread, text)
@@ -72,7 +79,7 @@ func TestSlackReplySurvivesItsNode(t *testing.T) {
 		},
 	} {
 		t.Run(step, func(t *testing.T) {
-			atFrontDesk(t, "", func(t *testing.T, d *frontDesk) {
+			atBothDesks(t, func(t *testing.T, d *frontDesk) {
 				stall(d)
 				ts := d.mention("U1", "C1", "", "hi <!channel>")
 				d.failOver()
@@ -88,7 +95,7 @@ func TestSlackReplySurvivesItsNode(t *testing.T) {
 }
 
 func TestSlackPostDelaysOnlyItsConversation(t *testing.T) {
-	atFrontDesk(t, "", func(t *testing.T, d *frontDesk) {
+	atBothDesks(t, func(t *testing.T, d *frontDesk) {
 		d.slack.Inject("chat.postMessage", "C1", slacktest.Hang)
 		d.slack.Inject("conversations.replies", "C1", slacktest.Refuse("missing_scope"))
 		first := d.mention("U1", "C1", "", "one")
@@ -116,7 +123,7 @@ func TestAnsweredInThread(t *testing.T) {
 		posts   []string
 	}{"shown": {0, []string{"re: B"}}, "dropped": {50, []string{"re: B", "re: fail"}}} {
 		t.Run(name, func(t *testing.T) {
-			atFrontDesk(t, "", func(t *testing.T, d *frontDesk) {
+			atBothDesks(t, func(t *testing.T, d *frontDesk) {
 				a := d.slack.Say(t.Context(), "U1", "C1", "", "fail")
 				d.notify("C1", a, "app_mention")
 				d.Advance(15 * time.Second) // its next attempt is far enough away
@@ -140,7 +147,7 @@ func TestAnsweredInThread(t *testing.T) {
 
 // TestSlackThroughQuestionsAndJobs: only the turn that ends the work posts a reply.
 func TestSlackThroughQuestionsAndJobs(t *testing.T) {
-	atFrontDesk(t, "", func(t *testing.T, d *frontDesk) {
+	atBothDesks(t, func(t *testing.T, d *frontDesk) {
 		d.unapproved(func() { d.expectPosts("C1", d.mention("U1", "C1", "", "ask store"), "re: in stock") })
 		d.expectPosts("C2", d.mention("U1", "C2", "", "panic"), slackApology)
 
@@ -167,7 +174,7 @@ func TestSlackThroughQuestionsAndJobs(t *testing.T) {
 }
 
 func TestDroppedSlackMailGetsAnApology(t *testing.T) {
-	atFrontDesk(t, "", func(t *testing.T, d *frontDesk) {
+	atBothDesks(t, func(t *testing.T, d *frontDesk) {
 		m := d.slack.Say(t.Context(), "U1", "C1", "", "fail")
 		d.notify("C1", m, "app_mention")
 		position := d.graphql(`{waitingMail(handle: "support") {edges {node {position}}}}`, `"position":("\d+")`)[1]
@@ -178,7 +185,7 @@ func TestDroppedSlackMailGetsAnApology(t *testing.T) {
 }
 
 func TestNodeWithoutTheSlackToken(t *testing.T) {
-	atFrontDesk(t, "", func(t *testing.T, d *frontDesk) {
+	atBothDesks(t, func(t *testing.T, d *frontDesk) {
 		d.node.stop()
 		d.boot(nil, "signing")
 		d.mention("U1", "C1", "", "hi") // it accepts events all the same
@@ -189,7 +196,7 @@ func TestNodeWithoutTheSlackToken(t *testing.T) {
 }
 
 func TestSeatAtACapFailsOnlyOnceItsMailIsParked(t *testing.T) {
-	atFrontDesk(t, "", func(_ *testing.T, d *frontDesk) {
+	atBothDesks(t, func(_ *testing.T, d *frontDesk) {
 		const failing = `{seats(filter: {failing: true}) {edges {node {handle}}}}`
 		thread := d.mention("U1", "C1", "", "overspend")
 		d.graphql(failing, `"edges":\[\]`)
@@ -201,7 +208,7 @@ func TestSeatAtACapFailsOnlyOnceItsMailIsParked(t *testing.T) {
 }
 
 func TestPostsWithoutAnAttemptSetTheLastError(t *testing.T) {
-	atFrontDesk(t, "", func(_ *testing.T, d *frontDesk) {
+	atBothDesks(t, func(_ *testing.T, d *frontDesk) {
 		const lastError = `{seat(handle: "support") {lastError {state why mailSequence}}}`
 		d.slack.Inject("chat.postMessage", "C1", slacktest.Refuse("not_in_channel"))
 		d.expectPosts("C1", d.mention("U1", "C1", "", "ask ada"))

@@ -50,6 +50,7 @@ type frontDesk struct {
 	slack *slacktest.Proxy
 	node  *hosted // the newest
 	boots int
+	doc   string
 
 	tracer tracing.Tracer // of nodes that boot
 
@@ -60,8 +61,8 @@ type frontDesk struct {
 func atFrontDesk(t *testing.T, moreKeys string, test func(*testing.T, *frontDesk)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		d := &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t, slack: slacktest.NewProxy(&slacktest.Workspace{})}
-		d.boot([]byte(frontDeskDoc+moreKeys), "BOT", "signing")
+		d := &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t, slack: slacktest.NewProxy(&slacktest.Workspace{}), doc: frontDeskDoc + moreKeys}
+		d.boot([]byte(d.doc), "BOT", "signing")
 		d.Until(func() bool { return d.node.held() == 2 })
 		test(t, d)
 	})
@@ -87,10 +88,10 @@ func (d *frontDesk) boot(doc []byte, secrets ...string) {
 
 // unapproved runs fn while support may wake its colleagues without approval.
 func (d *frontDesk) unapproved(fn func()) {
-	d.node.apply(d.t, []byte(strings.Replace(frontDeskDoc, "    approve: [send]\n", "", 1)))
+	d.node.apply(d.t, []byte(strings.Replace(d.doc, "    approve: [send]\n", "", 1)))
 	d.Advance(time.Second)
 	fn()
-	d.node.apply(d.t, []byte(frontDeskDoc))
+	d.node.apply(d.t, []byte(d.doc))
 	d.Advance(time.Second)
 }
 
