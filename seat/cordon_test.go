@@ -39,7 +39,8 @@ func TestCordonIsToldAgain(t *testing.T) {
 		a := f.Start(seattest.Config{ID: "a"})
 		f.Until(func() bool { return a.Host.Ready() == nil })
 		for _, on := range []bool{true, false} {
-			a.Conn.Faults.Refuse(events.StreamFleet, f.Subjects.Tenure(events.NodeLease("a")), 1, errors.New("not now"))
+			// The sweep that the cordon wakes may report it first.
+			a.Conn.Faults.Refuse(events.StreamFleet, f.Subjects.Tenure(events.NodeLease("a")), 3, errors.New("not now"))
 			if err := a.Host.Cordon(t.Context(), on); err == nil {
 				t.Error("the first report of the cordon succeeded")
 			}

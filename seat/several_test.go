@@ -165,7 +165,7 @@ func TestStandingViewCostsLittle(t *testing.T) {
 		for _, handle := range all {
 			claims += len(f.Tenures(handle))
 		}
-		if claims > 12+16+24 { // what was in flight, and one in each of two dozen passes
+		if claims > 12+16+32+24 { // what was in flight, a wave that may begin before the view stands, and one in each of two dozen passes
 			t.Errorf("%d claims in two minutes", claims)
 		}
 		a.Conn.Faults.Deafen(false)
