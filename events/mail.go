@@ -29,6 +29,8 @@ type Mail struct {
 	Questions  Questions
 	Data       json.RawMessage
 	Baggage    Baggage
+	// Attachments lists the files that came with the mail, also those that were left out.
+	Attachments []Attachment
 }
 
 // From returns who wrote the mail: the sender, else the seat that sent it, "" if that is not
@@ -131,10 +133,13 @@ func EncodeMail(s Subjects, m Mail, sendAttempt string) (Write, error) {
 	if err == nil {
 		err = m.bounded()
 	}
+	h := Header{}
+	if err == nil {
+		err = encodeAttachments(h, m.Attachments)
+	}
 	if err != nil {
 		return Write{}, fmt.Errorf("mail to %s: %w", m.Handle, err)
 	}
-	h := Header{}
 	h.Set(HeaderSpec, "1.0")
 	h.Set(HeaderID, m.ID)
 	h.Set(HeaderType, m.Type)
@@ -182,6 +187,7 @@ func DecodeMail(s Subjects, msg Message) (Mail, error) {
 		Handle: handle, Mailbox: Mailbox(box), ID: msg.Header.Get(HeaderID), Type: msg.Header.Get(HeaderType),
 		Conversation: msg.Header.Get(HeaderConversation), Source: msg.Header.Get(HeaderSource), Data: msg.Data,
 		Sender: msg.Header.Get(HeaderSender), SenderName: msg.Header.Get(HeaderSenderName), Baggage: decodeBaggage(msg.Header),
+		Attachments: decodeAttachments(msg.Header),
 	}
 	// Episodes keep these for long, and a header's value pins the text of all headers.
 	m.ID, m.Conversation, m.Sender = strings.Clone(m.ID), strings.Clone(m.Conversation), strings.Clone(m.Sender)

@@ -1,0 +1,47 @@
+package events
+
+import (
+	"encoding/json"
+	"fmt"
+)
+
+// StreamBlobs holds bytes, not events: the files of mail and the sessions of agents.
+const StreamBlobs Stream = "BLOBS"
+
+// HeaderAttachments lists a mail's files as JSON. Builds below feature level 3 ignore it.
+const HeaderAttachments = "attachments"
+
+// maxAttachments bounds that header, in bytes.
+const maxAttachments = 64 << 10
+
+// Attachment describes a file that came with a mail.
+type Attachment struct {
+	Name    string `json:"name"`
+	Type    string `json:"type"`               // a media type, as the sender gave it
+	Bytes   int64  `json:"bytes"`              // -1 if that is not known
+	LeftOut string `json:"left_out,omitempty"` // why the file was not stored
+	Scope   string `json:"scope,omitempty"`    // the memory scope that it is stored under
+	Digest  string `json:"sha256,omitempty"`   // of the stored bytes
+}
+
+func encodeAttachments(h Header, files []Attachment) error {
+	if len(files) == 0 {
+		return nil
+	}
+	list, err := json.Marshal(files)
+	if len(list) > maxAttachments {
+		return fmt.Errorf("the list of attachments has %d bytes, and %d are the most", len(list), maxAttachments)
+	}
+	h.Set(HeaderAttachments, string(list))
+	return err
+}
+
+// decodeAttachments reports a list that it cannot read as one missing file, because the mail is still worth
+// working on. Senders on plain NATS may use the header for something else.
+func decodeAttachments(h Header) (files []Attachment) {
+	list := h.Get(HeaderAttachments)
+	if list != "" && (len(list) > maxAttachments || json.Unmarshal([]byte(list), &files) != nil) {
+		return []Attachment{{Name: "attachments", Type: "application/octet-stream", Bytes: -1, LeftOut: "the mail's list of files cannot be read"}}
+	}
+	return files
+}

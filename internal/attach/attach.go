@@ -1,0 +1,128 @@
+// Package attach stores the files that come with mail, and reads them for the mail's turn. See ADR 0089.
+package attach
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/blob"
+	"github.com/seat-tenure/tenure/internal/level"
+)
+
+// Limits of one mail.
+const (
+	MaxFiles = 10
+	MaxBytes = 20 << 20 // of each file
+
+	// maxListed bounds the list, which also has the files that were left out.
+	maxListed = 30
+)
+
+// Why a file is left out. Senders and agents read these.
+const (
+	TooLarge = "a file may have 20 MiB at most"
+	TooMany  = "a message may have 10 files at most"
+	NoRoom   = "the store for files is full"
+	NotYet   = "this fleet takes no files until `tenure fleet upgrade` has been run"
+
+	unlisted = "there are too many to list"
+)
+
+// Store keeps the files of a fleet's mail. A nil Store leaves every file out.
+type Store struct {
+	Blobs *blob.Store
+	// Level returns the fleet's feature level.
+	Level func(context.Context) (int, error)
+	// Mode returns how a seat's memory is divided into scopes.
+	Mode func(handle string) events.ScopeMode
+}
+
+// Add stores a file and lists it on a mail that is yet to be sent, and has its handle, id, sender, conversation
+// and baggage. A file beyond a limit is listed as left out, which is no error. An error means that reading
+// or storing failed, and leaves the mail unchanged. Adding a file again for a repeat of the mail stores nothing.
+func (s *Store) Add(ctx context.Context, mail *events.Mail, name, mediaType string, r io.Reader) error {
+	if why, err := s.closed(ctx, *mail); err != nil {
+		return err
+	} else if why != "" {
+		LeaveOut(mail, name, mediaType, -1, why)
+		return nil
+	}
+	data, err := io.ReadAll(io.LimitReader(r, MaxBytes+1))
+	if err != nil {
+		return fmt.Errorf("read the file %q: %w", cleanName(name), err)
+	}
+	if len(data) > MaxBytes {
+		LeaveOut(mail, name, mediaType, -1, TooLarge)
+		return nil
+	}
+	a := events.Attachment{
+		Name: cleanName(name), Type: typeOf(mediaType, name, data), Bytes: int64(len(data)), Digest: blob.Digest(data),
+		Scope: cmp.Or(mail.Baggage.Scope, s.Mode(mail.Handle).Scope(mail.Sender, mail.Conversation, mail.ID)),
+	}
+	switch err := s.Blobs.Put(ctx, groupOf(mail.Handle, mail.ID, a), a.Digest, data); {
+	case errors.Is(err, blob.ErrFull):
+		LeaveOut(mail, name, a.Type, a.Bytes, NoRoom)
+	case err != nil:
+		return fmt.Errorf("store the file %q: %w", a.Name, err)
+	default:
+		mail.Attachments = append(mail.Attachments, a)
+	}
+	return nil
+}
+
+// closed returns why the mail takes no further file, or "".
+func (s *Store) closed(ctx context.Context, mail events.Mail) (string, error) {
+	stored := 0
+	for _, a := range mail.Attachments {
+		if a.LeftOut == "" {
+			stored++
+		}
+	}
+	switch {
+	case s == nil:
+		return NotYet, nil
+	case stored >= MaxFiles:
+		return TooMany, nil
+	}
+	if fleet, err := s.Level(ctx); err != nil || fleet < level.Three {
+		return NotYet, err
+	}
+	return "", nil
+}
+
+func groupOf(seat, mailID string, a events.Attachment) blob.Group {
+	return blob.Group{Kind: blob.Attachments, Seat: seat, Scope: a.Scope, ID: mailID}
+}
+
+// LeaveOut lists a file that is not stored, so that the agent learns of it. size is -1 if it is not known.
+func LeaveOut(mail *events.Mail, name, mediaType string, size int64, why string) {
+	a := events.Attachment{Name: cleanName(name), Type: typeOf(mediaType, name, nil), Bytes: size, LeftOut: clip(cmp.Or(why, "it was not stored"), maxName)}
+	if len(mail.Attachments) >= maxListed {
+		a = events.Attachment{Name: "more files", Type: unknownType, Bytes: -1, LeftOut: unlisted}
+		for _, listed := range mail.Attachments[maxListed:] {
+			if listed == a {
+				return
+			}
+		}
+	}
+	mail.Attachments = append(mail.Attachments, a)
+}
+
+// Refused returns an error for the sender that names the files that were left out, or nil if there are none.
+func Refused(mail events.Mail) error {
+	var each []string
+	for _, a := range mail.Attachments {
+		if a.LeftOut != "" {
+			each = append(each, fmt.Sprintf("%q was not accepted: %s", a.Name, a.LeftOut))
+		}
+	}
+	if len(each) == 0 {
+		return nil
+	}
+	return errors.New(strings.Join(each, "; "))
+}
