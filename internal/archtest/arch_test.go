@@ -19,7 +19,7 @@ var pure = []string{"internal/lane", "internal/records", "internal/budget", "int
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
-	"internal/estate",
+	"internal/estate", "internal/blob",
 	"internal/posture", "internal/integration", "internal/asktimeout", "internal/preflight", "internal/replicas",
 	"internal/upgrade", "internal/backup",
 	"internal/sandbox", "internal/isolation", "internal/jobhost", "internal/platform",
@@ -68,7 +68,9 @@ var folders = map[string]folderRule{
 	"internal/streams": {[]string{"events"}, "the streams are listed once"},
 	"internal/upgrade": {[]string{"events", "refusal", "aggregates", "projections", "commands", "broker"},
 		"raising the level needs the log and the views, and nothing that runs a seat"},
-	"internal/spool": {[]string{"events"}, "exports and backups collect messages in one way, within one limit"},
+	"internal/blob":   {[]string{"events", "broker"}, "attachments and sessions are kept in one way, within one total"},
+	"internal/attach": {[]string{"events", "internal/blob"}, "every way in stores a mail's files alike, and knows no runner"},
+	"internal/spool":  {[]string{"events"}, "exports and backups collect messages in one way, within one limit"},
 	"internal/backup": {[]string{"events", "refusal", "aggregates", "audit", "broker", "internal/job", "internal/peer", "internal/slack", "internal/spool"},
 		"a backup is taken and restored from the log alone, with or without a node"},
 	"part": {[]string{"events", "aggregates", "commands"},
@@ -174,7 +176,7 @@ var folders = map[string]folderRule{
 		"every node registers its company's mailboxes, whatever runs there"},
 	"operate": {[]string{"internal/approval", "internal/backup", "internal/job", "internal/upgrade", "internal/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
 		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
-	"process": {[]string{"internal/provider", "internal/backup", "internal/estate", "internal/records", "internal/tracing", "internal/job", "internal/jobhost", "internal/meter", "internal/posture", "internal/integration", "internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
+	"process": {[]string{"internal/blob", "internal/attach", "internal/provider", "internal/backup", "internal/estate", "internal/records", "internal/tracing", "internal/job", "internal/jobhost", "internal/meter", "internal/posture", "internal/integration", "internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
 		"internal/isolation", "internal/restart", "internal/asktimeout", "internal/borrow", "internal/preflight", "internal/replicas", "internal/coalesce", "internal/peer", "lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir"},
 		"a node runs without a command line, and asks no other through its API"},
 	"bench":           {[]string{everything}, "measures whatever there is"},

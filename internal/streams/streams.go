@@ -30,6 +30,7 @@ var table = []Traits{
 	{Name: events.StreamUsage, Level: level.Two, Exported: true},
 	{Name: events.StreamEstate, Level: level.Two, Exported: true},
 	{Name: events.StreamVectors, Level: level.Two, Compacted: true},
+	{Name: events.StreamBlobs, Level: level.Three, Compacted: true},
 }
 
 // Files is no stream of the broker. It names the last lines of a backup, which hold the bytes of the estate's files.
