@@ -6,7 +6,7 @@ import (
 	"github.com/seat-tenure/tenure/company/strictyaml"
 )
 
-// warnOfExposure warns of seats that strangers can reach, through a hook or Slack, and that set no memory scope
+// warnOfExposure warns of seats that strangers can reach, through a hook or a channel, and that set no memory scope
 // or have no budget. The company's budget counts.
 func warnOfExposure(root strictyaml.Place, c Company) {
 	hooked := map[string]bool{}
@@ -22,8 +22,7 @@ func warnOfExposure(root strictyaml.Place, c Company) {
 	root.EachText(func(n strictyaml.Place, handle string) {
 		path, key, _ := strings.Cut(n.Path(), ".")
 		role, _ := c.Role(handle)
-		reachable := hooked[handle] || role.Slack != nil && len(role.Slack.Allow) > 0
-		if key != "handle" || !reachable {
+		if key != "handle" || !hooked[handle] && !reachable(role) {
 			return
 		}
 		if !scoped[path] {

@@ -50,21 +50,6 @@ func approves(entry, tool string) bool {
 	return entry == tool || wildcard && strings.HasPrefix(tool, prefix)
 }
 
-// HumanOf returns the human role that a mail's sender stands for: its handle, or slack: and its SlackUser.
-func (c Company) HumanOf(sender string) (handle string, ok bool) {
-	if r, ok := c.Role(sender); ok && r.Kind == Human {
-		return sender, true
-	}
-	if id, ok := strings.CutPrefix(sender, "slack:"); ok && id != "" {
-		for _, r := range c.Roles {
-			if r.SlackUser == id {
-				return r.Handle, true
-			}
-		}
-	}
-	return "", false
-}
-
 // humans collects the references between roles, which can be checked only after all roles are read.
 type humans struct {
 	supervisors []strictyaml.Place

@@ -9,6 +9,14 @@ import (
 
 const maxAllowed = 1024
 
+func init() {
+	addChannel(channelKind{
+		scheme: "slack",
+		open:   func(r Role) bool { return r.Slack != nil && len(r.Slack.Allow) > 0 },
+		person: func(r Role) string { return r.SlackUser },
+	})
+}
+
 // SlackApp is the Slack app through which people talk to a seat.
 type SlackApp struct {
 	Token         string   // the name of the bot token's secret on the nodes
@@ -73,22 +81,11 @@ func requireSecretName(fields strictyaml.Map, key string) string {
 	return name
 }
 
-func readPostTo(n strictyaml.Place, role Role) string {
-	channel, ok := n.Text()
+func checkSlackChannel(n strictyaml.Place, role Role, channel string) {
 	switch {
-	case !ok:
 	case role.Slack == nil:
 		n.Refuse("the seat has no slack to post with", "write slack: {token: …, signing_secret: …, allow: […]} into its role, or remove post_to")
 	case !slackIDPattern.MatchString(channel):
 		n.Refuse(strictyaml.Quote(channel)+" is not a channel's id", "write the id from the channel's details in Slack, such as C0123")
 	}
-	return channel
-}
-
-// ReplyAddress returns the reply address of mail for the value of post_to; "" if that is not set.
-func ReplyAddress(postTo string) string {
-	if postTo == "" {
-		return ""
-	}
-	return "slack:" + postTo
 }

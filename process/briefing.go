@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -13,7 +12,7 @@ import (
 func (a agents) brief(ctx context.Context, t *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
 	c, _ := a.n.roster.Current()
 	role, _ := c.Role(t.Seat)
-	t.Brief(time.Now().In(c.Location()), slack.PostedIn(role, t.Baggage.ReplyTo), func(handle string) bool {
+	t.Brief(time.Now().In(c.Location()), a.n.channels.Audience(role, t.Baggage.ReplyTo), func(handle string) bool {
 		sender, known := c.Role(handle)
 		return known && sender.Kind == company.Agent
 	})

@@ -40,7 +40,7 @@ func (n *Node) checkIntegration(ctx context.Context, c company.Company, spec com
 	case n.Integrate != nil:
 		return n.Integrate(ctx, in.Kind, in.Revision, in.Epoch)
 	case spec.Kind == company.SlackIntegration:
-		return n.slack.API.Check(ctx, c)
+		return n.checkSlack(ctx, c)
 	}
 	owner := workerOwner + events.ProvisionLease(spec.Kind).ID
 	if err := n.Started.EndChildren(ctx, owner); err != nil { // of an earlier pass

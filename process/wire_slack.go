@@ -15,13 +15,11 @@ func (n *Node) wireSlack(w *turn.Worker) module {
 	if api.Transport == nil {
 		api.Transport = http.DefaultTransport
 	}
-	n.slack = &slack.Connector{
-		API: api, Outbox: slack.NewOutbox(api, n.shell, n.Log), Self: n.self, Revisions: scheduledFleet{n}, Log: n.Log,
-		Fence: func(handle string, epoch uint64) error { return n.host.Fence(handle, epoch) },
-	}
-	w.Around = append(w.Around, n.slack.ShowThread)
-	w.Deliver, w.SecondKey = n.slack.Deliver, slack.ChatKey
-	return module{loops: []task{n.slack.Outbox.Run}, preflight: n.checkSlackToken, routes: map[string]hookRoute{"slack": slack.Route}}
+	connector := &slack.Connector{API: api, Company: n.roster.Current, Log: n.Log}
+	w.Around = append(w.Around, connector.ShowThread)
+	n.channels.Add(api)
+	n.checkSlack = api.Check
+	return module{preflight: n.checkSlackToken, routes: map[string]hookRoute{"slack": slack.Route}}
 }
 
 // checkSlackToken fails if the seat has a Slack app whose token this node lacks.

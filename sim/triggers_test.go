@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/internal/slack/slacktest"
 	node "github.com/seat-tenure/tenure/process"
@@ -132,7 +133,7 @@ func (w *world) checkTriggers() (unposted string, posts int) {
 		posted[metadata.Post] = true
 	}
 	for id := range x.mailed {
-		if (x.ended[id] || x.dropped[id]) && !posted[post{id, slack.KindReply}] && !posted[post{id, slack.KindApology}] {
+		if (x.ended[id] || x.dropped[id]) && !posted[post{id, channel.KindReply}] && !posted[post{id, channel.KindApology}] {
 			unposted = id
 		}
 	}

@@ -25,8 +25,9 @@ func (e *WaitError) Error() string { return e.Why }
 
 // Delivery is a message for the reply address of some work. It may be offered more than once, and by several nodes.
 type Delivery struct {
-	Tenure  commands.Tenure
-	ReplyTo string
+	Tenure       commands.Tenure
+	ReplyTo      string
+	Conversation string // of the work
 	// Completion has the reply, unless the work failed. The last of its EventIDs identifies the message.
 	Completion events.TurnCompleted
 	Notice     bool // the work waits for a person, and has no reply yet

@@ -146,7 +146,7 @@ func (l *lanes) boxOf(m *lane.Mail) *mailbox {
 func (l *lanes) adoptPosts() {
 	main := l.inbox.main
 	for _, p := range main.posts {
-		l.keep(lane.KeyOf(p.conversation, p.seqs[0]), laneState{posts: []*post{p}})
+		l.keep(lane.KeyOf(p.Conversation, p.seqs[0]), laneState{posts: []*post{p}})
 	}
 	main.posts, main.blocked = nil, nil
 }

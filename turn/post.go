@@ -15,9 +15,8 @@ import (
 // this node does not.
 type post struct {
 	Delivery
-	seqs         []uint64
-	conversation string
-	due          time.Time
+	seqs []uint64
+	due  time.Time
 }
 
 // outbox holds the posts of a mailbox.
@@ -45,8 +44,8 @@ func (w *Worker) posts(mail events.Mail, c events.TurnCompleted) bool {
 func (b *mailbox) enqueue(t trigger, d Delivery) {
 	i := slices.IndexFunc(b.posts, func(p *post) bool { return slices.Equal(p.Completion.EventIDs, d.Completion.EventIDs) })
 	if i < 0 {
-		d.Tenure, d.ReplyTo = b.m.Tenure, t.mail.Baggage.ReplyTo
-		i, b.posts = len(b.posts), append(b.posts, &post{Delivery: d, conversation: t.mail.Conversation, due: time.Now()})
+		d.Tenure, d.ReplyTo, d.Conversation = b.m.Tenure, t.mail.Baggage.ReplyTo, t.mail.Conversation
+		i, b.posts = len(b.posts), append(b.posts, &post{Delivery: d, due: time.Now()})
 	}
 	b.posts[i].seqs = append(b.posts[i].seqs, t.seq)
 	b.block(b.posts[i], t.seq)
@@ -63,7 +62,7 @@ func (o *outbox) block(p *post, seqs ...uint64) {
 
 // behindPost makes the triggers wait if their conversation has a reply to deliver, and reports whether it has.
 func (o *outbox) behindPost(todo []trigger) bool {
-	i := slices.IndexFunc(o.posts, func(p *post) bool { return p.conversation != "" && p.conversation == todo[0].mail.Conversation })
+	i := slices.IndexFunc(o.posts, func(p *post) bool { return p.Conversation != "" && p.Conversation == todo[0].mail.Conversation })
 	if i >= 0 {
 		o.block(o.posts[i], seqsOf(todo)...)
 	}

@@ -17,7 +17,7 @@ func (w *Worker) Trace(tracer tracing.Tracer, agent func(handle string) (provide
 		if tracer.Provider == nil && t.Baggage.TraceParent == "" && tracing.TraceParent(ctx) == "" {
 			return next(ctx)
 		}
-		attempt := describe(t)
+		attempt := w.describe(t)
 		attempt.Provider, attempt.Model = agent(t.Seat)
 		ctx, span := tracer.StartAttempt(ctx, attempt)
 		failure := "panic"
@@ -33,11 +33,11 @@ func (w *Worker) Trace(tracer tracing.Tracer, agent func(handle string) (provide
 }
 
 // describe returns what a span records of a turn. The first mail is its parent and the others are links. So is a
-// webhook's, whose sender must not decide what this company samples.
-func describe(t *Turn) tracing.Attempt {
+// webhook's or a channel's, whose sender must not decide what this company samples.
+func (w *Worker) describe(t *Turn) tracing.Attempt {
 	a := tracing.Attempt{Seat: t.Seat, AgentID: t.AgentID, WorkKey: t.WorkKey, Epoch: t.Epoch, Number: t.Attempt, Parent: t.Baggage.TraceParent}
 	for i, e := range t.Events {
-		webhook := e.Type == events.ExternalNotification && (strings.HasPrefix(e.ID, "hook:") || strings.HasPrefix(e.ID, "slack:"))
+		webhook := e.Type == events.ExternalNotification && (strings.HasPrefix(e.ID, "hook:") || w.FromChannel != nil && w.FromChannel(e.ID))
 		if i == 0 && webhook {
 			a.Parent = ""
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/spool"
 	"github.com/seat-tenure/tenure/internal/streams"
 	"github.com/seat-tenure/tenure/refusal"
@@ -160,7 +161,7 @@ func (p *Plan) fillLedger(in *reader, s audit.StreamHeader, dir string, add, app
 		var present bool
 		switch r, _ := events.Decode(p.file.subjects, m); e := r.Event.(type) {
 		case events.TurnCompleted:
-			present = p.file.mail.mayHave(e.Handle, e.EventID)
+			present = p.file.mail.mayHave(e.Handle, e.EventID) || p.file.mail.mayHave(e.Handle, channel.MailOf(e.EventID))
 		case events.ReplyAttempted:
 			present = p.file.mail.mayHave(e.Handle, e.EventID)
 		case events.ReplyPosted:

@@ -10,7 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/internal/streams"
 )
 
@@ -80,7 +79,6 @@ func (f *File) note(m events.Message) error {
 	if m.Stream == events.StreamMail {
 		mail, _ := events.DecodeMail(f.subjects, m) // unreadable mail never runs
 		f.mail.add(mail.Handle, mail.ID)
-		f.mail.add(mail.Handle, slack.ChatKey(mail.ID))
 		return nil
 	}
 	r, err := events.Decode(f.subjects, m)

@@ -1,6 +1,6 @@
 // Package slack connects seats to Slack: events become mail, turns see their thread, and replies are posted.
 //
-// Slack has no idempotency key for posts. An Outbox records each attempt before it makes it, and after an unknown
+// Slack has no idempotency key for posts. The outbox records each attempt before it makes it, and after an unknown
 // outcome posts again only if a complete read of the thread lacks the message. A post that lands after that read
 // still appears twice.
 package slack
@@ -9,6 +9,8 @@ import (
 	"cmp"
 	"regexp"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/channel"
 )
 
 // An Address names a channel, or with TS a message and the thread that it starts. Its text is the form of mail ids,
@@ -40,7 +42,7 @@ func ChatKey(mailID string) string {
 	if a, _ := ParseAddress(mailID); a.TS == "" {
 		return ""
 	}
-	return "chat:" + mailID
+	return channel.SecondKey(mailID)
 }
 
 // Waking returns the id of the mail that woke a turn: its newest Slack message, else its last mail. Slack's retries

@@ -7,7 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/slack"
 )
 
-func TestPostedIn(t *testing.T) {
+func TestAudience(t *testing.T) {
 	t.Parallel()
 	for replyTo, want := range map[string]string{
 		"":                               "",
@@ -15,10 +15,10 @@ func TestPostedIn(t *testing.T) {
 		"slack:C0HELP":                   "a Slack channel",
 		"slack:C0HELP:1798246920.000100": "the Slack thread that this work came from",
 	} {
-		if got := slack.PostedIn(company.Role{Slack: &company.SlackApp{}}, replyTo); got != want {
+		if got := new(slack.WebAPI).Audience(company.Role{Slack: &company.SlackApp{}}, replyTo); got != want {
 			t.Errorf("%q: got %q, want %q", replyTo, got, want)
 		}
-		if got := slack.PostedIn(company.Role{}, replyTo); got != "" {
+		if got := new(slack.WebAPI).Audience(company.Role{}, replyTo); got != "" {
 			t.Errorf("%q, without an app: got %q", replyTo, got)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 
 	slackgo "github.com/slack-go/slack"
 
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/retry"
 )
 
@@ -154,29 +155,31 @@ func (b bot) page(ctx context.Context, at Address, oldest time.Time, cursor stri
 }
 
 // post sends p once, and returns the message's timestamp.
-func (b bot) post(ctx context.Context, p Post) (string, error) {
+func (b bot) post(ctx context.Context, p channel.Post) (string, error) {
+	to, _ := ParseAddress(p.To)
 	payload := map[string]any{"id": p.ID}
-	if p.Kind != KindReply {
-		payload["kind"] = p.Kind
+	if p.Label() != "" {
+		payload["kind"] = p.Label()
 	}
-	markdown, fallback := render(p.text())
+	markdown, fallback := render(p.Text)
 	options := []slackgo.MsgOption{
 		slackgo.MsgOptionBlocks(slackgo.NewMarkdownBlock("", markdown)), slackgo.MsgOptionText(fallback, false),
 		slackgo.MsgOptionDisableLinkUnfurl(), slackgo.MsgOptionDisableMediaUnfurl(),
 		slackgo.MsgOptionMetadata(slackgo.SlackMetadata{EventType: replyEventType, EventPayload: payload}),
 	}
-	if p.To.TS != "" {
-		options = append(options, slackgo.MsgOptionTS(p.To.TS))
+	if to.TS != "" {
+		options = append(options, slackgo.MsgOptionTS(to.TS))
 	}
-	_, ts, err := b.PostMessageContext(ctx, p.To.Channel, options...)
+	_, ts, err := b.PostMessageContext(ctx, to.Channel, options...)
 	return ts, err
 }
 
 // search returns the timestamp of the message that p became, or "" if a complete read lacks it. The author counts
 // too, because one message can wake two seats.
-func (b bot) search(ctx context.Context, p Post, oldest time.Time) (ts string, _ error) {
-	err := b.read(ctx, p.To, oldest, func(m slackgo.Message, own bool) {
-		if id, kind := postOf(m); own && id == p.ID && kind == p.Kind {
+func (b bot) search(ctx context.Context, p channel.Post, oldest time.Time) (ts string, _ error) {
+	to, _ := ParseAddress(p.To)
+	err := b.read(ctx, to, oldest, func(m slackgo.Message, own bool) {
+		if id, kind := postOf(m); own && id == p.ID && kind == p.Label() {
 			ts = m.Timestamp
 		}
 	})

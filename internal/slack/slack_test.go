@@ -2,7 +2,6 @@ package slack_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/hook"
 	"github.com/seat-tenure/tenure/internal/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/slack"
@@ -95,11 +95,6 @@ func FuzzEvent(f *testing.F) {
 }
 
 func TestTextStaysText(t *testing.T) {
-	for reply, want := range map[string]string{`"a"`: "a", `{"text":"a"}`: "a", `{"text":1}`: "", `{"Text":"a"}`: "", `" "`: "", `null`: "", ``: ""} {
-		if got := slack.ReplyText(json.RawMessage(reply)); got != want {
-			t.Errorf("%s posts %q, want %q", reply, got, want)
-		}
-	}
 	for _, want := range []string{ // ~ is where a mention is broken up
 		"<~!channel> <~!HERE|@~here> <~!everyone> <~!subteam^S1> <<~!group>", `&lt;~!here&gt; <~\!here>`, "@~channel _@~here_ @~everyone",
 		"<@U1> `a < b && c` <!-- d --> ada@here.example", strings.Repeat("ä", 12_000),
@@ -136,7 +131,7 @@ type desk struct {
 	t      *testing.T
 	api    *slack.WebAPI
 	fleet  *seattest.Fleet
-	outbox *slack.Outbox
+	outbox *channel.Outbox
 	thread slack.Address
 }
 
@@ -156,8 +151,8 @@ func atDesk(t *testing.T, test func(*testing.T, *desk)) {
 	})
 }
 
-func (d *desk) newOutbox() *slack.Outbox {
-	o := slack.NewOutbox(d.api, d.fleet.Op, new(seattest.Records).Logger())
+func (d *desk) newOutbox() *channel.Outbox {
+	o := channel.NewOutbox(d.fleet.Op, new(seattest.Records).Logger())
 	go o.Run(d.t.Context())
 	return o
 }
@@ -165,13 +160,13 @@ func (d *desk) newOutbox() *slack.Outbox {
 func (d *desk) say(text string) string { return d.Say(d.t.Context(), "U1", "C1", d.thread.TS, text).TS }
 func (d *desk) posts() int             { return len(d.Posts(d.t.Context(), "U1", "C1", d.thread.TS)) }
 
-func (d *desk) post(seat, kind, id string) slack.Post {
-	return slack.Post{Seat: seat, Kind: kind, ID: id, To: d.thread, Text: "done", Token: seat, Fence: func() error { return nil }}
+func (d *desk) post(seat, kind, id string) channel.Post {
+	return channel.Post{Seat: seat, Kind: kind, ID: id, To: d.thread.String(), Text: "done", Role: company.Role{Slack: &company.SlackApp{Token: seat}}, Fence: func() error { return nil }}
 }
 
-func (d *desk) deliver(p slack.Post) error {
+func (d *desk) deliver(p channel.Post) error {
 	for {
-		retry, err := d.outbox.Deliver(d.t.Context(), p)
+		retry, err := d.outbox.Deliver(d.t.Context(), d.api, p)
 		if retry.IsZero() {
 			return err
 		}
@@ -206,13 +201,13 @@ func TestPostingThroughFaults(t *testing.T) {
 					d.say("more")
 				}
 				// Neither of these is the reply, although they have its id.
-				d.deliver(d.post("b", slack.KindReply, "m"))
-				d.deliver(d.post("a", slack.KindApology, "m"))
+				d.deliver(d.post("b", channel.KindReply, "m"))
+				d.deliver(d.post("a", channel.KindApology, "m"))
 				d.Inject("chat.postMessage", "C1", c.post...)
 				d.Inject("conversations.replies", "C1", c.read...)
 				began := time.Now()
 				for range 2 {
-					if err := d.deliver(d.post("a", slack.KindReply, "m")); (err == nil) != (c.fails == "") || !strings.Contains(fmt.Sprint(err), c.fails) {
+					if err := d.deliver(d.post("a", channel.KindReply, "m")); (err == nil) != (c.fails == "") || !strings.Contains(fmt.Sprint(err), c.fails) {
 						t.Errorf("got %v, want %q", err, c.fails)
 					}
 				}
@@ -229,11 +224,11 @@ func TestOnlyOneNodePosts(t *testing.T) {
 		d.thread.TS = "" // as for post_to
 		d.fleet.Conn.Faults.Delay(10 * time.Millisecond)
 		d.Inject("chat.postMessage", "C1", slacktest.LoseResponse)
-		fenced := d.post("a", slack.KindReply, "other")
+		fenced := d.post("a", channel.KindReply, "other")
 		fenced.Fence = func() error { return errors.New("the seat moved") }
-		d.outbox.Deliver(t.Context(), fenced)
+		d.outbox.Deliver(t.Context(), d.api, fenced)
 		for range 5 {
-			go d.newOutbox().Deliver(t.Context(), d.post("a", slack.KindReply, "m"))
+			go d.newOutbox().Deliver(t.Context(), d.api, d.post("a", channel.KindReply, "m"))
 		}
 		if d.fleet.Advance(time.Minute); d.posts() != 1 {
 			t.Errorf("%d posts, want 1", d.posts())
@@ -255,10 +250,10 @@ func TestThread(t *testing.T) {
 				t.Errorf("%d shown, %d dropped, answered %s; want %d, %d, %s", len(thread.Messages), thread.Dropped, got, shown, dropped, answered)
 			}
 		}
-		d.deliver(d.post("a", slack.KindReply, "1"))
+		d.deliver(d.post("a", channel.KindReply, "1"))
 		open := d.say("open")
-		d.deliver(d.post("a", slack.KindApology, "2"))
-		d.deliver(d.post("a", slack.KindNotice, "3"))
+		d.deliver(d.post("a", channel.KindApology, "2"))
+		d.deliver(d.post("a", channel.KindNotice, "3"))
 		waking := d.say("waking")
 		var later []string
 		for range 60 {

@@ -1,9 +1,7 @@
 package slack
 
 import (
-	"encoding/json"
 	"regexp"
-	"strings"
 	"unicode/utf16"
 )
 
@@ -12,19 +10,6 @@ const (
 	maxFallback = 3_000  // characters of the text that notifications show
 	cutMark     = "\n\n… (truncated)"
 )
-
-// ReplyText returns what is posted of a reply: the reply if it is a string, else its text. "" is nothing.
-func ReplyText(reply json.RawMessage) string {
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(reply, &fields) == nil {
-		reply = fields["text"]
-	}
-	var text string
-	if json.Unmarshal(reply, &text) != nil || strings.TrimSpace(text) == "" {
-		return ""
-	}
-	return text
-}
 
 // Mentions that notify many people: Slack's own form, also behind Markdown's escapes, and the one that people type.
 var (

@@ -8,6 +8,7 @@ import (
 
 	slackgo "github.com/slack-go/slack"
 
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/hook"
 )
 
@@ -63,7 +64,7 @@ func (t *Thread) add(m slackgo.Message, own bool) {
 	if !own && compareTS(m.Timestamp, t.waking.TS) > 0 {
 		return // it gets a turn of its own, if it is for the seat
 	}
-	if _, kind := postOf(m); own && kind == KindReply && compareTS(m.Timestamp, t.lastReply) > 0 {
+	if _, kind := postOf(m); own && kind == channel.KindReply && compareTS(m.Timestamp, t.lastReply) > 0 {
 		t.lastReply = m.Timestamp
 	}
 	i, _ := slices.BinarySearchFunc(t.Messages, m.Timestamp, func(m ThreadMessage, ts string) int { return compareTS(m.TS, ts) })

@@ -1,0 +1,181 @@
+package channel
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/retry"
+)
+
+// Journal keeps the steps of posts; *commands.Shell does.
+type Journal interface {
+	LastReplyStep(ctx context.Context, of events.ReplyBody) (events.Event, error)
+	RecordReplyStep(ctx context.Context, step events.Event) error
+}
+
+const (
+	maxPosting = 4096                   // posts under way on a node; more wait
+	quickPost  = 250 * time.Millisecond // how long Deliver waits for a post that it starts
+	maxRecheck = 5 * time.Second
+)
+
+// Outbox posts in the background, so that a slow service holds up no seat. The journal has all that must survive it.
+type Outbox struct {
+	journal Journal
+	log     *slog.Logger
+	running sync.WaitGroup
+
+	mu       sync.Mutex // guards what follows
+	closed   bool
+	posting  map[string]*task // by Post.Key
+	nextPost map[paceKey]time.Time
+}
+
+// A task sends the parts of one post, on a goroutine of its own.
+type task struct {
+	began  time.Time
+	cancel context.CancelFunc
+	done   chan struct{}
+}
+
+type paceKey struct{ seat, scheme, key string }
+
+// NewOutbox returns an outbox. The caller must call Run.
+func NewOutbox(journal Journal, log *slog.Logger) *Outbox {
+	return &Outbox{journal: journal, log: log, posting: map[string]*task{}, nextPost: map[paceKey]time.Time{}}
+}
+
+// Run waits until ctx ends, then stops the posts under way. The seats' next holders finish them.
+func (o *Outbox) Run(ctx context.Context) error {
+	<-ctx.Done()
+	o.mu.Lock()
+	o.closed = true
+	for _, p := range o.posting {
+		p.cancel()
+	}
+	o.mu.Unlock()
+	o.running.Wait()
+	return nil
+}
+
+// Deliver sees to it that p is being posted, and returns when to ask again. Once the post has ended it returns the
+// zero time, and an error if it was given up.
+func (o *Outbox) Deliver(ctx context.Context, c Channel, p Post) (again time.Time, failed error) {
+	if ended, failed := o.ended(ctx, c, p); ended {
+		return time.Time{}, failed
+	}
+	task, started := o.start(ctx, c, p)
+	if task == nil {
+		return time.Now().Add(maxRecheck), nil
+	}
+	if started {
+		select {
+		case <-task.done:
+			if ended, failed := o.ended(ctx, c, p); ended {
+				return time.Time{}, failed
+			}
+		case <-time.After(quickPost):
+		}
+	}
+	return time.Now().Add(min(max(time.Since(task.began)/8, quickPost), maxRecheck)), nil
+}
+
+// parts returns the posts that carry p.
+func parts(c Channel, p Post) (all []Post) {
+	splitter, ok := c.(Splitter)
+	if !ok {
+		return []Post{p}
+	}
+	for i, text := range splitter.Split(p.Text) {
+		p.Part, p.Text = i, text
+		all = append(all, p)
+	}
+	return all
+}
+
+func (o *Outbox) ended(ctx context.Context, c Channel, p Post) (ended bool, failed error) {
+	ctx, cancel := context.WithTimeout(ctx, journalTimeout)
+	defer cancel()
+	for _, part := range parts(c, p) {
+		last, _ := o.journal.LastReplyStep(ctx, part.step(0)) // the posting reports a journal that does not answer
+		switch end, ended := last.(events.ReplyPosted); {
+		case !ended:
+			return false, nil
+		case end.Why != "":
+			return true, fmt.Errorf("the reply could not be posted to %s: %s", c.Traits().Name, end.Why)
+		}
+	}
+	return true, nil
+}
+
+// start returns the task of p, or nil if there is no room for one.
+func (o *Outbox) start(ctx context.Context, c Channel, p Post) (t *task, started bool) {
+	key, room := p.Key(), maxPosting
+	if p.Fence == nil { // strangers cause these, and must not crowd out replies
+		room /= 4
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if t = o.posting[key]; t != nil || o.closed || len(o.posting) >= room {
+		return t, false
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	t = &task{began: time.Now(), cancel: cancel, done: make(chan struct{})}
+	o.posting[key] = t
+	o.running.Go(func() {
+		defer close(t.done)
+		defer cancel()
+		for _, part := range parts(c, p) {
+			if one := (posting{Post: part, outbox: o, channel: c, traits: c.Traits()}); !one.run(ctx) {
+				break
+			}
+		}
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		delete(o.posting, key)
+		maps.DeleteFunc(o.nextPost, func(_ paceKey, next time.Time) bool { return time.Now().After(next) })
+	})
+	return t, true
+}
+
+// pace returns the key of the posts that must be an interval apart from p. The interval is 0 if there are none.
+func pace(c Channel, p Post) (_ paceKey, interval time.Duration) {
+	key := paceKey{seat: p.Seat, scheme: c.Traits().Scheme}
+	if pacer, ok := c.(Pacer); ok {
+		key.key, interval = pacer.Pace(p.To)
+	}
+	return key, interval
+}
+
+// awaitTurn waits until the seat may send p, and takes that turn.
+func (o *Outbox) awaitTurn(ctx context.Context, c Channel, p Post) bool {
+	key, interval := pace(c, p)
+	for interval > 0 {
+		o.mu.Lock()
+		wait := time.Until(o.nextPost[key])
+		if wait <= 0 {
+			o.nextPost[key] = time.Now().Add(interval)
+		}
+		o.mu.Unlock()
+		if wait <= 0 || !retry.Sleep(ctx, wait) {
+			return wait <= 0
+		}
+	}
+	return true
+}
+
+// hold delays the posts that are paced with p by their interval, or by d if that is longer.
+func (o *Outbox) hold(c Channel, p Post, d time.Duration) {
+	key, interval := pace(c, p)
+	until := time.Now().Add(max(interval, d))
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if interval > 0 && until.After(o.nextPost[key]) {
+		o.nextPost[key] = until
+	}
+}

@@ -1,0 +1,93 @@
+package channel
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+)
+
+// Kinds of post. Only a reply has the agent's words. They are stored in the event log.
+const (
+	KindReply    = ""
+	KindApology  = "apology"   // the work failed
+	KindNotice   = "notice"    // the work waits for a person
+	KindDelayed  = "delayed"   // the seat is at a cap, or must wait long for its provider
+	KindTooLarge = "too_large" // the message was refused
+	KindTooMany  = "too_many"  // the message was refused
+)
+
+// Notice returns the fixed text of a kind of post, "" if it has none. Strangers read these, so they give no details.
+func Notice(kind string) string {
+	switch kind {
+	case KindApology:
+		return "Sorry, I could not finish this."
+	case KindNotice:
+		return "I am waiting for a person before I can continue."
+	case KindDelayed:
+		return "I cannot work on this right now. I have your message, and will answer it later."
+	case KindTooLarge:
+		return "Sorry, this is too large for me to read. Please send something smaller."
+	case KindTooMany:
+		return "Sorry, I cannot take more messages right now. Please try again later."
+	}
+	return ""
+}
+
+// A Post is one message. Seat, Kind, ID and Part identify it.
+type Post struct {
+	Seat string
+	Kind string
+	ID   string // of the waking mail, or of the notice
+	Part int    // from 0; set by the outbox for a Splitter
+	To   string // the reply address, with its scheme
+	Text string // the agent's words in Markdown, or the Notice of Kind
+
+	Role         company.Role         // the seat's when this node began; a removed seat has its last
+	Conversation string               // of the work
+	Completion   events.TurnCompleted // of the work, for a reply or an apology
+	Since        time.Time            // when posting began on any node; set by the outbox
+
+	// Fence fails once this node may not act for the seat. If it is nil, any node may post.
+	Fence func() error
+}
+
+// Key returns an id in hex that is the same for every attempt on every node, and differs between the posts of a fleet.
+func (p Post) Key() string { return events.DigestAll(p.Seat, p.Label(), p.ID) }
+
+// Label returns the kind, and the number of a part after the first. It tells apart a seat's posts with one ID.
+func (p Post) Label() string {
+	if p.Part == 0 {
+		return p.Kind
+	}
+	return fmt.Sprintf("%s+%d", p.Kind, p.Part)
+}
+
+// step returns the record of p's nth step.
+func (p Post) step(n int) events.ReplyBody {
+	return events.ReplyBody{Handle: p.Seat, Key: strconv.Itoa(n), EventID: p.ID, Kind: p.Label(), To: p.To}
+}
+
+func (p Post) fence() error {
+	if p.Fence == nil {
+		return nil
+	}
+	return p.Fence()
+}
+
+// ReplyText returns what people get of a reply: the reply if it is a string, else its text. "" is nothing.
+func ReplyText(reply json.RawMessage) string {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(reply, &fields) == nil {
+		reply = fields["text"]
+	}
+	var text string
+	if json.Unmarshal(reply, &text) != nil || strings.TrimSpace(text) == "" {
+		return ""
+	}
+	return text
+}

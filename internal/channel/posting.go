@@ -1,0 +1,209 @@
+package channel
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/retry"
+)
+
+const (
+	journalTimeout = 4 * time.Second
+	sendTimeout    = 10 * time.Second
+	searchTimeout  = 5 * time.Minute
+	giveUpAfter    = 24 * time.Hour
+	firstBackoff   = time.Second
+	maxBackoff     = 5 * time.Minute
+	maxWhy         = 500
+	maxUnknown     = 3 // attempts of one node that may each have left a message
+)
+
+func (t Traits) timeout() time.Duration { return cmp.Or(t.Timeout, sendTimeout) }
+
+// settleTime is how long after its record an attempt is certainly over.
+func (t Traits) settleTime() time.Duration { return journalTimeout + t.timeout() + time.Second }
+
+// progress is what a node knows about a post.
+type progress struct {
+	attempts     int       // in the journal, by any node
+	since        time.Time // when posting began
+	settled      int       // attempts up to this one are no longer in flight
+	absent       int       // attempts up to this one left no message
+	unknown      int       // attempts of this node whose outcome it does not know
+	ended        bool      // the outcome is known, and is message or why
+	message, why string
+}
+
+type action int
+
+const (
+	actRecord action = iota
+	actExpire
+	actGiveUp
+	actSettle
+	actSearch
+	actPost
+)
+
+func (p progress) next(resend Resend, now time.Time) action {
+	switch {
+	case p.ended:
+		return actRecord
+	case now.Sub(p.since) >= giveUpAfter:
+		return actExpire
+	case resend == MayDuplicate && p.unknown >= maxUnknown:
+		return actGiveUp
+	case p.absent >= p.attempts || resend == SameID:
+		return actPost
+	case p.settled < p.attempts:
+		return actSettle
+	case resend == MayDuplicate:
+		return actPost
+	}
+	return actSearch
+}
+
+// A posting carries one Post to its end.
+type posting struct {
+	Post
+	outbox  *Outbox
+	channel Channel
+	traits  Traits
+
+	progress
+	lastErr error
+}
+
+// run reports whether the post has arrived.
+func (p *posting) run(ctx context.Context) bool {
+	p.since = time.Now().UTC()
+	// A known outcome is recorded even if the seat has moved, which spares its next holder the search.
+	for pauses := retry.Backoff(firstBackoff, maxBackoff); ctx.Err() == nil && (p.ended || p.fence() == nil); {
+		switch done, err := p.advance(ctx); {
+		case done:
+			return p.why == ""
+		case err == nil:
+		case failureOf(err).permanent:
+			p.ended, p.why = true, err.Error()
+		case ctx.Err() != nil || p.fence() != nil:
+			return false
+		default:
+			wait := min(max(pauses.NextBackOff(), failureOf(err).retryAfter), giveUpAfter)
+			p.lastErr = err
+			p.outbox.log.Warn("chat_reply_delayed", "seat", p.Seat, "event", p.ID, "err", err)
+			if p.next(p.traits.Resend, time.Now()) == actSettle {
+				wait -= p.traits.settleTime() // which follows
+			}
+			retry.Sleep(ctx, wait)
+		}
+	}
+	return false
+}
+
+// advance reads the journal, where another node may have added steps, and takes one action.
+func (p *posting) advance(ctx context.Context) (done bool, _ error) {
+	brief, cancel := context.WithTimeout(ctx, journalTimeout)
+	defer cancel()
+	last, err := p.outbox.journal.LastReplyStep(brief, p.step(0))
+	if end, done := last.(events.ReplyPosted); done || err != nil {
+		if done {
+			p.why = end.Why
+		}
+		return done, err
+	}
+	if attempt, ok := last.(events.ReplyAttempted); ok {
+		p.attempts, p.since = attempt.Step(), attempt.Since
+	}
+	p.Since = p.since
+	switch p.next(p.traits.Resend, time.Now()) {
+	case actRecord:
+		err = p.record(brief)
+		return err == nil, err
+	case actExpire:
+		if p.ended, p.why = true, "given up after 24 hours"; p.lastErr != nil {
+			p.why += ": " + p.lastErr.Error()
+		}
+	case actGiveUp:
+		p.ended, p.why = true, fmt.Sprintf("given up after %d attempts that may have arrived: %v", p.unknown, p.lastErr)
+	case actSettle:
+		if retry.Sleep(ctx, p.traits.settleTime()) {
+			p.settled = p.attempts
+		}
+	case actSearch:
+		err = p.search(ctx)
+	case actPost:
+		err = p.post(ctx)
+	}
+	return false, err
+}
+
+func (p *posting) record(ctx context.Context) error {
+	end := events.ReplyPosted{ReplyBody: p.step(p.attempts + 1), Message: p.message, Why: events.Shorten(p.why, maxWhy)}
+	if err := p.outbox.journal.RecordReplyStep(ctx, end); err != nil {
+		return err
+	}
+	if end.Why != "" {
+		p.outbox.log.Error("chat_reply_failed", "seat", p.Seat, "event", p.ID, "to", end.To, "err", end.Why,
+			"do", p.traits.Advice+"; the completion still has the reply")
+	}
+	return nil
+}
+
+func (p *posting) search(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+	if p.message, err = p.channel.(Finder).Find(ctx, p.Post); err != nil {
+		return fmt.Errorf("cannot tell whether an earlier attempt arrived: %w", err)
+	}
+	if p.ended = p.message != ""; !p.ended {
+		p.absent = p.attempts
+	}
+	return nil
+}
+
+func (p *posting) post(ctx context.Context) (err error) {
+	if preparer, ok := p.channel.(Preparer); ok {
+		err = preparer.Prepare(ctx, p.Post)
+	}
+	if err != nil || !p.outbox.awaitTurn(ctx, p.channel, p.Post) {
+		return err
+	}
+	if err := p.claim(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, p.traits.timeout())
+	defer cancel()
+	p.message, err = p.channel.Send(ctx, p.Post)
+	p.outbox.hold(p.channel, p.Post, failureOf(err).retryAfter)
+	switch {
+	case err == nil:
+		p.ended = true
+	case failureOf(err).notSent:
+		p.absent = p.attempts
+	default:
+		p.unknown++
+	}
+	return err
+}
+
+// claim takes the right to make the next attempt. The step is write-once, so only one node gets it.
+func (p *posting) claim(ctx context.Context) error {
+	if err := p.fence(); err != nil {
+		return err
+	}
+	deadline := time.Now().Add(journalTimeout)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	if err := p.outbox.journal.RecordReplyStep(ctx, events.ReplyAttempted{ReplyBody: p.step(p.attempts + 1), Since: p.since}); err != nil {
+		return err
+	}
+	if p.attempts++; !time.Now().Before(deadline) { // a successor may have stopped waiting for this attempt
+		p.absent = p.attempts
+		return errors.New("the event log confirmed the attempt too late")
+	}
+	return nil
+}

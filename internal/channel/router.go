@@ -1,0 +1,160 @@
+package channel
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// maxRevisions bounds how far back the role of a removed seat is looked for.
+const maxRevisions = 64
+
+// Revisions reads the company.
+type Revisions interface {
+	InForce() (company.Company, uint64)
+	Revision(ctx context.Context, revision uint64) (company.Company, time.Time, error)
+}
+
+// Router hands each post to the channel of its address.
+type Router struct {
+	Outbox *Outbox
+	Self   events.Incarnation
+	Role   func(ctx context.Context, handle string) (_ company.Role, known bool) // see LastRole
+	Fence  func(handle string, epoch uint64) error
+
+	channels map[string]Channel // by scheme
+}
+
+// Add registers a channel. It must be called before the node runs.
+func (r *Router) Add(c Channel) {
+	t := c.Traits()
+	if _, finds := c.(Finder); r.channels[t.Scheme] != nil || t.Resend == LookUp && !finds {
+		panic(fmt.Sprintf("channel: the scheme %q is taken, or its channel lacks Find", t.Scheme))
+	}
+	if r.channels == nil {
+		r.channels = map[string]Channel{}
+	}
+	r.channels[t.Scheme] = c
+}
+
+// of returns the channel of an address or a mail id, or nil.
+func (r *Router) of(address string) Channel {
+	if scheme, _, ok := strings.Cut(address, ":"); ok {
+		return r.channels[scheme]
+	}
+	return nil
+}
+
+// Received reports whether a mail's id says that it came through a channel.
+func (r *Router) Received(mailID string) bool { return r.of(mailID) != nil }
+
+// Audience describes where a seat's reply to this address goes; "" for nowhere.
+func (r *Router) Audience(role company.Role, to string) string {
+	if c := r.of(to); c != nil {
+		return c.Audience(role, to)
+	}
+	return ""
+}
+
+// SecondKey implements turn.Worker.SecondKey.
+func (r *Router) SecondKey(mailID string) string {
+	if c, ok := r.of(mailID).(Threader); ok && c.InThread(mailID) {
+		return SecondKey(mailID)
+	}
+	return ""
+}
+
+// Deliver implements turn.Worker.Deliver.
+func (r *Router) Deliver(ctx context.Context, d turn.Delivery) (again time.Time, failed error) {
+	c, ids := r.of(d.ReplyTo), d.Completion.EventIDs
+	if c == nil || len(ids) == 0 {
+		return time.Time{}, nil
+	}
+	p := Post{Seat: d.Tenure.Lease.ID, Kind: kindOf(d), ID: ids[len(ids)-1], To: d.ReplyTo, Completion: d.Completion}
+	if threader, ok := c.(Threader); ok {
+		p.ID = threader.Waking(ids)
+	}
+	if p.Kind == KindReply {
+		p.Text = ReplyText(d.Completion.Reply)
+	}
+	if _, madeUp := events.JobKey(d.Conversation); !madeUp {
+		p.Conversation = d.Conversation
+	}
+	seat, owner, epoch := p.Seat, d.Tenure.Owner, d.Tenure.Epoch
+	p.Fence = func() error {
+		// A retirement holds its seat outside the host, and a turn that a person stopped still owes its apology.
+		if err := r.Fence(seat, epoch); owner == r.Self && !errors.As(err, new(interface{ StoppedByPerson() })) {
+			return err
+		}
+		return nil
+	}
+	return r.Post(ctx, p)
+}
+
+func kindOf(d turn.Delivery) string {
+	switch {
+	case d.Notice:
+		return KindNotice
+	case d.Completion.Outcome != events.OutcomeDone || d.Completion.Why != "": // or its reply could not be stored
+		return KindApology
+	}
+	return KindReply
+}
+
+// Post is Outbox.Deliver for the channel of p.To. It fills in the role, and the text of a notice. A post that has no
+// channel or nothing to say ends at once.
+func (r *Router) Post(ctx context.Context, p Post) (again time.Time, failed error) {
+	switch c, known := r.route(ctx, &p); {
+	case !known:
+		return time.Now().Add(maxRecheck), nil
+	case c != nil:
+		return r.Outbox.Deliver(ctx, c, p)
+	}
+	return time.Time{}, nil
+}
+
+// Notify starts a post that no mail stays open for, such as the refusal of a message. It is sent once however often
+// and wherever Notify is called, but is lost if this node stops or has no room for it.
+func (r *Router) Notify(ctx context.Context, p Post) {
+	if c, _ := r.route(ctx, &p); c != nil {
+		r.Outbox.start(ctx, c, p)
+	}
+}
+
+// route completes p, and returns its channel, or nil if it is not to be sent.
+func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
+	c := r.of(p.To)
+	if c == nil || p.ID == "" {
+		return nil, true
+	}
+	p.Text = cmp.Or(p.Text, Notice(p.Kind))
+	outcome := p.Kind == KindReply || p.Kind == KindApology
+	if machine := c.Traits().Machine; machine && !outcome || !machine && p.Text == "" {
+		return nil, true
+	}
+	if p.Role, known = r.Role(ctx, p.Seat); !known || c.Audience(p.Role, p.To) == "" {
+		return nil, known
+	}
+	return c, true
+}
+
+// LastRole returns a seat's role. A removed seat still owes apologies, so it has that of its last revision.
+func LastRole(ctx context.Context, revisions Revisions, handle string) (_ company.Role, known bool) {
+	then, newest := revisions.InForce()
+	for revision := newest; ; revision-- {
+		if role, _ := then.Role(handle); role.Kind == company.Agent || revision <= 1 || newest-revision == maxRevisions {
+			return role, true
+		}
+		var err error
+		if then, _, err = revisions.Revision(ctx, revision-1); err != nil {
+			return company.Role{}, false
+		}
+	}
+}

@@ -1,0 +1,90 @@
+package slack
+
+import (
+	"context"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/channel"
+)
+
+const (
+	postInterval = time.Second // in one channel
+	clockMargin  = time.Hour   // by which Slack's clock may be behind a node's
+)
+
+var _ interface {
+	channel.Channel
+	channel.Finder
+	channel.Preparer
+	channel.Pacer
+	channel.Threader
+} = (*WebAPI)(nil)
+
+// Traits implements channel.Channel.
+func (*WebAPI) Traits() channel.Traits {
+	return channel.Traits{
+		Scheme: "slack", Name: "Slack", Resend: channel.LookUp, Timeout: requestTimeout,
+		Advice: "check the seat's token and scopes, and that its app is in the channel",
+	}
+}
+
+// Audience implements channel.Channel.
+func (*WebAPI) Audience(role company.Role, to string) string {
+	switch at, ours := ParseAddress(to); {
+	case !ours || role.Slack == nil:
+		return ""
+	case at.TS == "":
+		return "a Slack channel"
+	}
+	return "the Slack thread that this work came from"
+}
+
+// Prepare implements channel.Preparer.
+func (w *WebAPI) Prepare(ctx context.Context, p channel.Post) error {
+	_, err := w.bot(ctx, p.Role.Slack.Token)
+	return err
+}
+
+// Send implements channel.Channel.
+func (w *WebAPI) Send(ctx context.Context, p channel.Post) (string, error) {
+	b, err := w.bot(ctx, p.Role.Slack.Token)
+	if err != nil {
+		return "", channel.NotSent(err)
+	}
+	ts, err := b.post(ctx, p)
+	return ts, classify(err)
+}
+
+// Find implements channel.Finder.
+func (w *WebAPI) Find(ctx context.Context, p channel.Post) (string, error) {
+	b, err := w.bot(ctx, p.Role.Slack.Token)
+	if err != nil {
+		return "", err
+	}
+	ts, err := b.search(ctx, p, p.Since.Add(-clockMargin))
+	return ts, classify(err)
+}
+
+// Pace implements channel.Pacer.
+func (*WebAPI) Pace(to string) (string, time.Duration) {
+	at, _ := ParseAddress(to)
+	return at.Channel, postInterval
+}
+
+// Waking implements channel.Threader.
+func (*WebAPI) Waking(mailIDs []string) string { return Waking(mailIDs) }
+
+// InThread implements channel.Threader.
+func (*WebAPI) InThread(mailID string) bool { return ChatKey(mailID) != "" }
+
+// classify marks an error for the outbox.
+func classify(err error) error {
+	switch {
+	case permanent(err):
+		return channel.Permanent(err)
+	case notSent(err):
+		return channel.RetryAfter(channel.NotSent(err), retryAfter(err))
+	}
+	return err
+}

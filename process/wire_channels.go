@@ -1,0 +1,22 @@
+package process
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// wireChannels posts replies and notices. The modules after it add their channels to n.channels.
+func (n *Node) wireChannels(w *turn.Worker) module {
+	n.channels = &channel.Router{
+		Outbox: channel.NewOutbox(n.shell, n.Log), Self: n.self,
+		Role: func(ctx context.Context, handle string) (company.Role, bool) {
+			return channel.LastRole(ctx, scheduledFleet{n}, handle)
+		},
+		Fence: func(handle string, epoch uint64) error { return n.host.Fence(handle, epoch) },
+	}
+	w.Deliver, w.SecondKey, w.FromChannel = n.channels.Deliver, n.channels.SecondKey, n.channels.Received
+	return module{loops: []task{n.channels.Outbox.Run}}
+}
