@@ -71,6 +71,7 @@ func readCompany(root strictyaml.Place) Company {
 	if n, ok := fields.Get("hooks"); ok {
 		c.Hooks = readHooks(n, c)
 	}
+	checkPostTo(root, c)
 	return c
 }
 

@@ -8,10 +8,12 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/backup"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/hook"
 	"github.com/seat-tenure/tenure/internal/jobhost"
@@ -19,7 +21,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/posture"
 	"github.com/seat-tenure/tenure/internal/provider"
 	"github.com/seat-tenure/tenure/internal/sandbox"
-	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/internal/upgrade"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
@@ -65,7 +66,8 @@ type Node struct {
 	servers       *servers.Servers
 	old           removal // of what those servers left
 	sandboxes     sandbox.Provider
-	slack         *slack.Connector
+	channels      *channel.Router
+	checkSlack    func(context.Context, company.Company) ([]events.PassFinding, error)
 	meter         *meter.Meter
 	memories      *memory.Memories
 	asker         *memory.Asker
@@ -102,6 +104,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wirePreflight(),
 		n.wireMCP(lasting),
 		n.wireSandboxes(),
+		n.wireChannels(worker),
 		n.wireSlack(worker),
 		n.wireBudget(worker),
 		n.wireMemory(lasting, worker),

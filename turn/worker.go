@@ -83,6 +83,8 @@ type Worker struct {
 	Unrecorded func(ctx context.Context, handle, eventID, last string, since time.Time) bool
 	// SecondKey, if not nil, returns another key under which the ledger may have a mail's work, or "" (K2).
 	SecondKey func(eventID string) string
+	// FromChannel, if not nil, reports whether mail came from outside through a channel such as a chat.
+	FromChannel func(eventID string) bool
 	// Parked, if not nil, finds the record of a parked message by its key, so that dropped mail which is not
 	// settled yet runs no turn. Set it whenever Deliver is set.
 	Parked func(ctx context.Context, handle, key string) (p events.MailParked, ok bool, err error)

@@ -15,6 +15,10 @@ var violations = map[string]struct {
 		broken: map[string]string{"extras/a.go": "package extras"},
 		fine:   map[string]string{"broker/deep/a.go": "package deep", "natstest/a.go": "package natstest", "root.go": "package tenure"},
 	},
+	"channels": {
+		broken: map[string]string{"process/briefing.go": `package process; import "github.com/seat-tenure/tenure/internal/slack"`},
+		fine:   map[string]string{"process/wire_slack.go": `package process; import "github.com/seat-tenure/tenure/internal/slack"`},
+	},
 	"core wiring": {
 		broken: map[string]string{
 			"process/parts.go":        `package process; func (n *Node) f() { n.estate.Revised() }`,

@@ -36,6 +36,17 @@ func checkCoreWiring(whole tree) []string {
 	})
 }
 
+// checkChannels: the rest of the program reaches Slack through internal/channel.
+func checkChannels(whole tree) []string {
+	may := []string{"process/wire_slack.go", "internal/cli/slack_cmd.go"}
+	return eachFile(whole, func(file goFile) []string {
+		if spec, imports := file.imports()[module+"/internal/slack"]; imports && !file.test && !slices.Contains(may, file.path) {
+			return []string{fmt.Sprintf("%s: only its wiring and its command import internal/slack: use internal/channel", file.at(spec))}
+		}
+		return nil
+	})
+}
+
 // checkModules: each process/wire_*.go makes one module, no other file makes any, and Assemble lists them all.
 func checkModules(whole tree) []string {
 	listed := eachFile(whole, listedModules)
