@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// StreamBlobs holds bytes, not events: the files of mail and the sessions of agents.
+// StreamBlobs holds bytes, not events: the files of mail.
 const StreamBlobs Stream = "BLOBS"
 
 // HeaderAttachments lists a mail's files as JSON. Builds below feature level 3 ignore it.
@@ -20,8 +20,12 @@ type Attachment struct {
 	Type    string `json:"type"`               // a media type, as the sender gave it
 	Bytes   int64  `json:"bytes"`              // -1 if that is not known
 	LeftOut string `json:"left_out,omitempty"` // why the file was not stored
-	Scope   string `json:"scope,omitempty"`    // the memory scope that it is stored under
-	Digest  string `json:"sha256,omitempty"`   // of the stored bytes
+	Path    string `json:"path,omitempty"`     // where a program finds it; set for the length of a turn
+
+	// Where it is stored. Agents are not shown these.
+	Scope  string `json:"scope,omitempty"`
+	Mail   string `json:"mail,omitempty"` // the id of its mail
+	Digest string `json:"sha256,omitempty"`
 }
 
 func encodeAttachments(h Header, files []Attachment) error {
@@ -42,6 +46,11 @@ func decodeAttachments(h Header) (files []Attachment) {
 	list := h.Get(HeaderAttachments)
 	if list != "" && (len(list) > maxAttachments || json.Unmarshal([]byte(list), &files) != nil) {
 		return []Attachment{{Name: "attachments", Type: "application/octet-stream", Bytes: -1, LeftOut: "the mail's list of files cannot be read"}}
+	}
+	for i := range files {
+		if files[i].Path, files[i].Mail = "", ""; files[i].LeftOut == "" {
+			files[i].Mail = h.Get(HeaderID) // whatever the list says, it names no file of other mail
+		}
 	}
 	return files
 }

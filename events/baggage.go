@@ -16,12 +16,18 @@ type Baggage struct {
 	Chain       string `json:"chain,omitempty"`       // shared by all mail that one message caused
 	Hops        int    `json:"hops,omitempty"`        // turns since the start of the chain
 	TraceParent string `json:"traceparent,omitempty"` // W3C trace context
+	// ReplyFor is the id of the mail that named ReplyTo, if that is a callback. The last turn may be about other mail.
+	ReplyFor string `json:"reply_for,omitempty"`
 }
+
+// CallbackPrefix and the name of one of the company's callbacks make a reply address.
+const CallbackPrefix = "callback:"
 
 // Headers that hold a mail's Baggage.
 const (
 	HeaderScope       = "scope"
 	HeaderReplyTo     = "reply-to"
+	HeaderReplyFor    = "reply-for"
 	HeaderChain       = "chain"
 	HeaderHops        = "hops"
 	HeaderTraceParent = "traceparent"
@@ -33,7 +39,7 @@ const maxBaggage = 2 * MaxMailText
 // Forward returns the baggage of mail that the work sends. The reply address stays behind,
 // or the receiver would post to it too.
 func (b Baggage) Forward() Baggage {
-	b.ReplyTo = ""
+	b.ReplyTo, b.ReplyFor = "", ""
 	if b.Chain != "" {
 		b.Hops++
 	}
@@ -42,7 +48,9 @@ func (b Baggage) Forward() Baggage {
 
 // Audience returns the values that say whom the work is for. Mail shares a turn only if they are
 // equal, and an answer restores those of the turn that asked.
-func (b Baggage) Audience() Baggage { return Baggage{Scope: b.Scope, ReplyTo: b.ReplyTo} }
+func (b Baggage) Audience() Baggage {
+	return Baggage{Scope: b.Scope, ReplyTo: b.ReplyTo, ReplyFor: b.ReplyFor}
+}
 
 // Join returns the baggage of a batch that gains a later message: the deeper chain wins.
 func (b Baggage) Join(later Baggage) Baggage {
@@ -55,13 +63,13 @@ func (b Baggage) Join(later Baggage) Baggage {
 // Answer returns the baggage of the work's answer to q.
 func (b Baggage) Answer(q OpenQuestion) Baggage {
 	b = b.Forward()
-	b.Scope, b.ReplyTo = q.Audience.Scope, q.Audience.ReplyTo
+	b.Scope, b.ReplyTo, b.ReplyFor = q.Audience.Scope, q.Audience.ReplyTo, q.Audience.ReplyFor
 	return b
 }
 
 // validate checks the values that must not be dropped silently.
 func (b Baggage) validate() error {
-	return errors.Join(validBaggage(HeaderScope, b.Scope), validBaggage(HeaderReplyTo, b.ReplyTo))
+	return errors.Join(validBaggage(HeaderScope, b.Scope), validBaggage(HeaderReplyTo, b.ReplyTo), validBaggage(HeaderReplyFor, b.ReplyFor))
 }
 
 func validBaggage(name, value string) error {
@@ -72,7 +80,7 @@ func validBaggage(name, value string) error {
 }
 
 func (b Baggage) encode(h Header) {
-	for _, kv := range [...][2]string{{HeaderScope, b.Scope}, {HeaderReplyTo, b.ReplyTo}, {HeaderChain, b.Chain}, {HeaderTraceParent, b.TraceParent}} {
+	for _, kv := range [...][2]string{{HeaderScope, b.Scope}, {HeaderReplyTo, b.ReplyTo}, {HeaderReplyFor, b.ReplyFor}, {HeaderChain, b.Chain}, {HeaderTraceParent, b.TraceParent}} {
 		if kv[1] != "" && validBaggage(kv[0], kv[1]) == nil {
 			h.Set(kv[0], kv[1])
 		}
@@ -85,7 +93,7 @@ func (b Baggage) encode(h Header) {
 // decodeBaggage ignores an invalid chain or trace, because the mail is still worth working on.
 // Replayed mail starts a new chain.
 func decodeBaggage(h Header) Baggage {
-	b := Baggage{Scope: h.Get(HeaderScope), ReplyTo: h.Get(HeaderReplyTo)}
+	b := Baggage{Scope: h.Get(HeaderScope), ReplyTo: h.Get(HeaderReplyTo), ReplyFor: h.Get(HeaderReplyFor)}
 	// NATS headers are case-sensitive. The other spellings are those of Go's HTTP carrier and of CloudEvents.
 	if parent := cmp.Or(h.Get(HeaderTraceParent), h.Get("Traceparent"), h.Get("ce-traceparent")); validBaggage(HeaderTraceParent, parent) == nil {
 		b.TraceParent = parent

@@ -136,6 +136,8 @@ type JobMail struct {
 	// Joined: its turn repeated the job's request. Context is what the agent is told of that turn; it is erased at the end.
 	Joined  bool    `json:"joined,omitempty"`
 	Context JobData `json:"context,omitzero"`
+	// Attachments came with mail that answered the job's question.
+	Attachments []Attachment `json:"attachments,omitempty"`
 }
 
 // JobExchange is a question to a person, and the answer once there is one.

@@ -191,6 +191,9 @@ func DecodeMail(s Subjects, msg Message) (Mail, error) {
 	}
 	// Episodes keep these for long, and a header's value pins the text of all headers.
 	m.ID, m.Conversation, m.Sender = strings.Clone(m.ID), strings.Clone(m.Conversation), strings.Clone(m.Sender)
+	if m.Baggage.ReplyFor == "" && strings.HasPrefix(m.Baggage.ReplyTo, CallbackPrefix) {
+		m.Baggage.ReplyFor = m.ID
+	}
 	err := errors.Join(present("header "+HeaderID, m.ID), present("header "+HeaderType, m.Type))
 	if questions := msg.Header.Get(HeaderQuestions); err == nil && questions != "" {
 		err = json.Unmarshal([]byte(questions), &m.Questions)

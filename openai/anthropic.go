@@ -115,7 +115,7 @@ func contentBlocks(m ChatMessage) []object {
 	for _, image := range m.Images {
 		blocks = append(blocks, object{"type": "image", "source": object{"type": "base64", "media_type": image.MediaType, "data": image.Data}})
 	}
-	return blocks
+	return withParts(blocks, m.Files, File.anthropicBlock)
 }
 
 // answerBlocks returns an earlier answer. Its thinking stays as it was written, and in its place.

@@ -34,8 +34,8 @@ func completionMessages(r request) (messages []any) {
 		switch {
 		case m.Role == Assistant && (fill || r.fillSignatures):
 			messages = append(messages, filled(m.fields(), fill, r.fillSignatures))
-		case m.Role == User && len(m.Images) > 0:
-			messages = append(messages, object{"role": User, "content": completionParts(m.Content, m.Images)})
+		case m.Role == User && len(m.Images)+len(m.Files) > 0:
+			messages = append(messages, object{"role": User, "content": withParts(completionParts(m.Content, m.Images), m.Files, File.completionPart)})
 		case m.written != nil:
 			messages = append(messages, m.fields())
 		default:

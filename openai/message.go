@@ -18,6 +18,8 @@ type ChatMessage struct {
 	Usage *TokenUsage `json:"-"`
 	// Images belong to a tool's result, or to a user's message. A model that refuses them gets a note instead.
 	Images []Image `json:"-"`
+	// Files belong to a user's message. They are sent with it, and never stored with it.
+	Files []File `json:"-"`
 	// Omitted is set by Chat.Answer. It names the tools that the endpoint has just refused, and that are left out for
 	// the rest of the conversation.
 	Omitted []string `json:"-"`

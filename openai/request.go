@@ -86,6 +86,7 @@ func (c *Chat) portable(said []ChatMessage, w workarounds) []ChatMessage {
 			m.written, m.items = nil, nil
 		}
 		m.keepImages(i >= w.imagesFrom)
+		m.keepFiles(c.API, i >= w.imagesFrom, !w.noPDFs)
 		if ids := unanswered[m.CallID]; m.Role == Tool && len(ids) > 0 {
 			unanswered[m.CallID], m.CallID = ids[1:], ids[0]
 		}

@@ -40,14 +40,14 @@ func encodeResponse(r request) object {
 }
 
 func inputContent(m ChatMessage) any {
-	if len(m.Images) == 0 {
+	if len(m.Images)+len(m.Files) == 0 {
 		return m.Content
 	}
 	parts := []object{{"type": "input_text", "text": m.Content}}
 	for _, image := range m.Images {
 		parts = append(parts, object{"type": "input_image", "image_url": image.url(), "detail": "auto"})
 	}
-	return parts
+	return withParts(parts, m.Files, File.responsePart)
 }
 
 // outputItems returns an earlier answer as input.

@@ -25,7 +25,8 @@ type workarounds struct {
 	noExtras       bool // without the optional fields that we add
 	noStream       bool
 	shortAnswer    bool // a low default for max_tokens
-	imagesFrom     int  // earlier messages go without their images
+	noPDFs         bool
+	imagesFrom     int // earlier messages go without their images
 
 	flat, typed bool     // for all schemas; see flatten and addTypes
 	simplified  []string // tools whose schemas have only the basic keywords
@@ -44,6 +45,7 @@ func workaroundsIn(said []ChatMessage, identity string) workarounds {
 
 var (
 	aboutImages = regexp.MustCompile(`(?i)image|vision|multi-?modal`)
+	aboutPDFs   = regexp.MustCompile(`(?i)pdf|\bfile\b|content.*\btype`)
 	aboutSchema = regexp.MustCompile(`(?i)schema|grammar|function[._]parameters`)
 	toolIndex   = regexp.MustCompile(`(?:tools\[0\]\.function_declarations|\btools)[\[.](\d+)`)
 )
@@ -86,6 +88,10 @@ func (w workarounds) remedies(err error, messages int, functions []Function) (al
 	if i := blamedTool(text, w.offered(functions)); i >= 0 || aboutSchema.MatchString(text) {
 		all = w.schemaRemedies(w.offered(functions), i)
 	}
+	noPDFs := func(w *workarounds) { w.noPDFs = true }
+	if aboutPDFs.MatchString(text) {
+		add(noPDFs)
+	}
 	if aboutImages.MatchString(text) {
 		add(noImages)
 	}
@@ -98,6 +104,7 @@ func (w workarounds) remedies(err error, messages int, functions []Function) (al
 		add(func(w *workarounds) { w.plain, w.fillReasoning = true, false })
 	}
 	if badRequest {
+		add(noPDFs)
 		add(noImages)
 	}
 	return all

@@ -54,17 +54,17 @@ func (s *Store) Add(ctx context.Context, mail *events.Mail, name, mediaType stri
 	}
 	data, err := io.ReadAll(io.LimitReader(r, MaxBytes+1))
 	if err != nil {
-		return fmt.Errorf("read the file %q: %w", cleanName(name), err)
+		return fmt.Errorf("read the file %q: %w", CleanName(name), err)
 	}
 	if len(data) > MaxBytes {
 		LeaveOut(mail, name, mediaType, -1, TooLarge)
 		return nil
 	}
 	a := events.Attachment{
-		Name: cleanName(name), Type: typeOf(mediaType, name, data), Bytes: int64(len(data)), Digest: blob.Digest(data),
+		Name: CleanName(name), Type: typeOf(mediaType, name, data), Bytes: int64(len(data)), Mail: mail.ID,
 		Scope: cmp.Or(mail.Baggage.Scope, s.Mode(mail.Handle).Scope(mail.Sender, mail.Conversation, mail.ID)),
 	}
-	switch err := s.Blobs.Put(ctx, groupOf(mail.Handle, mail.ID, a), a.Digest, data); {
+	switch a.Digest, err = s.Blobs.Put(ctx, groupOf(mail.Handle, a), data); {
 	case errors.Is(err, blob.ErrFull):
 		LeaveOut(mail, name, a.Type, a.Bytes, NoRoom)
 	case err != nil:
@@ -95,13 +95,35 @@ func (s *Store) closed(ctx context.Context, mail events.Mail) (string, error) {
 	return "", nil
 }
 
-func groupOf(seat, mailID string, a events.Attachment) blob.Group {
-	return blob.Group{Kind: blob.Attachments, Seat: seat, Scope: a.Scope, ID: mailID}
+func groupOf(seat string, a events.Attachment) blob.Group {
+	return blob.Group{Seat: seat, Scope: a.Scope, ID: a.Mail}
+}
+
+// Read returns a file of a seat's mail, and delays its expiry. It fails with events.ErrNotFound if that is gone.
+func (s *Store) Read(ctx context.Context, seat string, a events.Attachment) ([]byte, error) {
+	if fleet, err := s.Level(ctx); err != nil || fleet < level.Three { // a sender on NATS made the list up
+		return nil, cmp.Or(err, events.ErrNotFound)
+	}
+	data, err := s.Blobs.Get(ctx, groupOf(seat, a), a.Digest)
+	if err == nil {
+		_ = s.Blobs.Touch(ctx, groupOf(seat, a)) // a full broker must not stop the turn
+	}
+	return data, err
+}
+
+// Discard removes the files of a mail that was never sent, and never will be.
+func (s *Store) Discard(ctx context.Context, mail events.Mail) error {
+	for _, a := range mail.Attachments {
+		if a.LeftOut == "" {
+			return s.Blobs.Remove(ctx, groupOf(mail.Handle, a))
+		}
+	}
+	return nil
 }
 
 // LeaveOut lists a file that is not stored, so that the agent learns of it. size is -1 if it is not known.
 func LeaveOut(mail *events.Mail, name, mediaType string, size int64, why string) {
-	a := events.Attachment{Name: cleanName(name), Type: typeOf(mediaType, name, nil), Bytes: size, LeftOut: clip(cmp.Or(why, "it was not stored"), maxName)}
+	a := events.Attachment{Name: CleanName(name), Type: typeOf(mediaType, name, nil), Bytes: size, LeftOut: clip(cmp.Or(why, "it was not stored"), maxName)}
 	if len(mail.Attachments) >= maxListed {
 		a = events.Attachment{Name: "more files", Type: unknownType, Bytes: -1, LeftOut: unlisted}
 		for _, listed := range mail.Attachments[maxListed:] {

@@ -16,8 +16,8 @@ const (
 	unknownType = "application/octet-stream"
 )
 
-// cleanName returns a file's name as one line of text, without the folders that some clients send.
-func cleanName(name string) string {
+// CleanName returns a file's name as one line of text, without the folders that some clients send.
+func CleanName(name string) string {
 	name = name[strings.LastIndexAny(name, `/\`)+1:]
 	name = strings.TrimSpace(strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || unicode.In(r, unicode.Bidi_Control, unicode.Zl, unicode.Zp) {

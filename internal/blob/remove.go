@@ -19,12 +19,12 @@ func (s *Store) Remove(ctx context.Context, g Group) error {
 	return s.removeAll(ctx, group+".>")
 }
 
-// RemoveScope deletes the groups of all kinds in one scope of a seat.
+// RemoveScope deletes the groups in one scope of a seat.
 func (s *Store) RemoveScope(ctx context.Context, seat, scope string) error {
 	if err := events.ValidHandle(seat); err != nil {
 		return err
 	}
-	return s.removeAll(ctx, s.root()+"*."+seat+"."+token(scope)+".>")
+	return s.removeAll(ctx, s.root()+seat+"."+token(scope)+".>")
 }
 
 func (s *Store) removeAll(ctx context.Context, filter string) error {
@@ -33,42 +33,6 @@ func (s *Store) removeAll(ctx context.Context, filter string) error {
 		return err
 	}
 	return s.purge(ctx, filter, info.Last+1)
-}
-
-// Retain deletes the blobs of a group that are not named. It does nothing unless the newest blob is among the named,
-// so a writer that was replaced meanwhile does not delete the new blobs of its successor.
-func (s *Store) Retain(ctx context.Context, g Group, names ...string) error {
-	group, err := s.subject(g)
-	if err != nil {
-		return err
-	}
-	subjects, err := s.stream().Subjects(ctx, group+".*.>")
-	if err != nil {
-		return err
-	}
-	others := map[string]bool{}
-	for subject := range subjects {
-		name, _, _ := strings.Cut(strings.TrimPrefix(subject, group+"."), ".")
-		others[name] = true
-	}
-	named := map[string]bool{}
-	for _, name := range names {
-		named[group+"."+token(name)+".head"] = true
-		delete(others, token(name))
-	}
-	if len(others) == 0 {
-		return nil
-	}
-	newest, err := s.last(ctx, group+".*.head")
-	if err != nil || !named[newest.Subject] {
-		return ignoreNotFound(err) // somebody has written since; their Retain will do it
-	}
-	for name := range others {
-		if err := s.purge(ctx, group+"."+name+".>", newest.Seq); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func ignoreNotFound(err error) error {
@@ -87,24 +51,24 @@ func (s *Store) Touch(ctx context.Context, g Group) error {
 	if err != nil {
 		return ignoreNotFound(err)
 	}
-	return s.use(ctx, g)
+	return s.use(ctx, group, g)
 }
 
-// Expire deletes the groups of a kind that nothing was written to for age, by the broker's clock, and returns their
-// number. If needed is set, it is asked about each. A group stays if it is needed, or if that is not known.
-func (s *Store) Expire(ctx context.Context, kind Kind, age time.Duration, needed func(context.Context, Group) (bool, error)) (removed int, _ error) {
+// Expire deletes the groups that were not used for age, by the broker's clock, and returns their
+// number. A group stays if needed says so, or fails.
+func (s *Store) Expire(ctx context.Context, age time.Duration, needed func(context.Context, Group) (bool, error)) (removed int, _ error) {
 	info, err := s.info(ctx)
 	if err != nil {
 		return 0, err
 	}
 	var unknown error
 	for m := (events.Message{}); ; {
-		m, err = s.stream().Next(ctx, s.root()+string(kind)+".*.*.*.used", m.Seq+1)
+		m, err = s.stream().Next(ctx, s.root()+"*.*.*.used", m.Seq+1)
 		if err != nil || m.Seq > info.Last || info.Now.Sub(m.At) < age {
 			return removed, errors.Join(ignoreNotFound(err), unknown)
 		}
 		var g Group
-		if needed != nil && json.Unmarshal(m.Data, &g) == nil {
+		if json.Unmarshal(m.Data, &g) == nil {
 			if keep, err := needed(ctx, g); err != nil {
 				unknown = err
 				continue
@@ -112,7 +76,7 @@ func (s *Store) Expire(ctx context.Context, kind Kind, age time.Duration, needed
 				continue
 			}
 		}
-		if now, err := s.last(ctx, m.Subject); err != nil || now.Seq != m.Seq { // it was written to meanwhile
+		if now, err := s.last(ctx, m.Subject); err != nil || now.Seq != m.Seq { // it was used meanwhile
 			continue
 		}
 		if err := s.purge(ctx, strings.TrimSuffix(m.Subject, "used")+">", info.Last+1); err != nil {

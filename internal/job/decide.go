@@ -147,7 +147,7 @@ func AnswerByMail(j Record, m events.Mail, human string, now time.Time) (Record,
 	if json.Unmarshal(m.Data, &data) != nil || strings.TrimSpace(data.Text) == "" {
 		data.Text = string(m.Data)
 	}
-	j.Mail = append(slices.Clip(j.Mail), events.JobMail{EventIDs: []string{m.ID}})
+	j.Mail = append(slices.Clip(j.Mail), events.JobMail{EventIDs: []string{m.ID}, Attachments: m.Attachments})
 	j, _, err := answer(j, Decision{Text: data.Text, By: human}, now)
 	return j, err
 }

@@ -138,6 +138,7 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 			return err
 		}
 	}
+	a.turn.Events[0].Attachments = a.laterFiles(a.get(key))
 	a.turn.Events[0].Data, err = a.outcome(ctx, a.get(key))
 	return err
 }

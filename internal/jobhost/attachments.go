@@ -1,0 +1,58 @@
+package jobhost
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+// laterFiles returns the files of the mail that answered or joined j, which come with the event that resumes it. It
+// takes them out of a.later, which the agent gets as that event's data.
+func (a *attempt) laterFiles(j job.Record) (files []events.Attachment) {
+	for _, m := range j.Mail {
+		files = append(files, m.Attachments...)
+	}
+	for i := range a.later.Events {
+		files, a.later.Events[i].Attachments = append(files, a.later.Events[i].Attachments...), nil
+	}
+	return files
+}
+
+// Attachments returns the files that the open jobs of a seat will resume with.
+func (r Reader) Attachments(ctx context.Context, handle string) (files []events.Attachment, _ error) {
+	jobs := map[string]job.Record{}
+	if _, err := r.Scan(ctx, handle, func(j job.Record) {
+		if jobs[j.Key] = j; j.State == events.JobEnded {
+			delete(jobs, j.Key)
+		}
+	}); err != nil {
+		return nil, err
+	}
+	for _, j := range jobs {
+		for _, m := range j.Mail {
+			files = append(files, m.Attachments...)
+		}
+		for _, v := range job.Contexts(&j) {
+			if v.IsZero() {
+				continue
+			}
+			var kept struct {
+				Events, Results []struct{ Attachments []events.Attachment }
+			}
+			data, err := r.Load(ctx, j, *v)
+			if err == nil {
+				err = json.Unmarshal(data, &kept)
+			}
+			if err != nil {
+				return nil, err
+			}
+			for _, e := range slices.Concat(kept.Events, kept.Results) {
+				files = append(files, e.Attachments...)
+			}
+		}
+	}
+	return files, nil
+}
