@@ -27,8 +27,9 @@ type Company struct {
 	Name  string
 	Roles []Role // in the document's order
 
-	Timezone string          // an IANA name; "" for UTC
-	Hooks    map[string]Hook // by name
+	Timezone  string              // an IANA name; "" for UTC
+	Hooks     map[string]Hook     // by name
+	Callbacks map[string]Callback // by name
 
 	Providers map[string]Provider // those that are declared, by name
 

@@ -43,7 +43,7 @@ func parse(name string, doc []byte, newer func(root strictyaml.Place)) (Company,
 
 func readCompany(root strictyaml.Place) Company {
 	var c Company
-	fields, ok := root.Fields("company", "providers", "servers", "hooks", "integrations", "estate", "retention", "roles")
+	fields, ok := root.Fields("company", "providers", "servers", "hooks", "callbacks", "integrations", "estate", "retention", "roles")
 	if !ok {
 		return c
 	}
@@ -68,6 +68,9 @@ func readCompany(root strictyaml.Place) Company {
 	c.Integrations = readIntegrations(fields, c.Roles)
 	c.Estate = readEstate(fields)
 	c.inheritTimezone()
+	if n, ok := fields.Get("callbacks"); ok {
+		c.Callbacks = readCallbacks(n)
+	}
 	if n, ok := fields.Get("hooks"); ok {
 		c.Hooks = readHooks(n, c)
 	}

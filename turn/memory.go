@@ -55,14 +55,14 @@ type Turn struct {
 // begin makes a turn of its triggers.
 func (w *Worker) begin(t commands.Tenure, agent Agent, todo []trigger, attempt int) *Turn {
 	turn := &Turn{
-		Request: Request{Seat: t.Lease.ID, AgentID: agent.ID, Epoch: t.Epoch, WorkKey: WorkKey(idsOf(todo)), Attempt: attempt, Baggage: todo[0].mail.Baggage},
+		Request: Request{Seat: t.Lease.ID, AgentID: agent.ID, Epoch: t.Epoch, WorkKey: WorkKey(idsOf(todo)), Attempt: attempt, Baggage: todo[0].mail.Baggage, files: w.Files},
 		Run:     uuid.NewString(), Began: time.Now(), Rewords: rewords(agent.Runner),
 	}
 	for _, t := range todo {
 		turn.Events = append(turn.Events, TriggerEvent{
 			ID: t.mail.ID, Type: t.mail.Type, Time: t.mail.Time, Data: t.mail.Data, Conversation: t.mail.Conversation,
 			Sender: t.mail.From(), SenderName: t.mail.SenderName, Baggage: t.mail.Baggage,
-			Actor: t.mail.Actor, Source: outsideSource(t.mail), Subject: t.mail.Subject,
+			Actor: t.mail.Actor, Source: outsideSource(t.mail), Subject: t.mail.Subject, Attachments: t.mail.Attachments,
 		})
 		turn.Baggage = turn.Baggage.Join(t.mail.Baggage)
 		turn.Questions = turn.Questions.And(t.mail.Answers())

@@ -69,6 +69,9 @@ func (m Model) Run(ctx context.Context, req Request, calls Calls) (Reply, error)
 	limit := cmp.Or(m.Timeout, DefaultTimeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, errTimeout)
 	defer cancel()
+	if err := addFiles(ctx, req, &begin[len(begin)-1]); err != nil {
+		return Reply{}, err
+	}
 	run := &modelRun{Model: m, req: req, calls: guardRepeats(calls, req.Tools), route: chain.Route()}
 	reply, err := run.converse(ctx, begin)
 	if err != nil && errors.Is(context.Cause(ctx), errTimeout) {

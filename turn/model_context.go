@@ -22,7 +22,7 @@ func shrink(said []openai.ChatMessage) bool {
 		for i := range said {
 			texts(&said[i], func(text string) string { longest = max(longest, len(text)); return text })
 		}
-		if longest <= imageWeight && halveImages(said) {
+		if shrinkFile(said, longest) || longest <= imageWeight && halveImages(said) {
 			return true
 		}
 		if longest > minAbridged {

@@ -101,6 +101,7 @@ func decodeCall(l Line) (Line, error) {
 
 // encodeTurn is the first line a program reads.
 func encodeTurn(req Request) ([]byte, error) {
+	req = req.shown()
 	memory := req.Memory()
 	line, err := encodeLine(req, memory)
 	if err == nil || req.Resume == nil {

@@ -50,17 +50,18 @@ var ErrFenced = errors.New("this node no longer holds the seat, so the turn may 
 // TriggerEvent is one constituent of a turn's trigger. The JSON form is the one
 // programs see.
 type TriggerEvent struct {
-	ID           string          `json:"id"`
-	Type         string          `json:"type"`
-	Time         time.Time       `json:"time"`
-	Data         json.RawMessage `json:"data"`
-	Conversation string          `json:"conversation"`
-	Sender       string          `json:"sender,omitempty"` // who is speaking: a handle, or platform:id
-	SenderName   string          `json:"sender_name,omitempty"`
-	Actor        string          `json:"actor,omitempty"`  // name of the API token that sent it
-	Source       string          `json:"source,omitempty"` // Source and Subject are those of a CloudEvent
-	Subject      string          `json:"subject,omitempty"`
-	Baggage      events.Baggage  `json:"-"`
+	ID           string              `json:"id"`
+	Type         string              `json:"type"`
+	Time         time.Time           `json:"time"`
+	Data         json.RawMessage     `json:"data"`
+	Conversation string              `json:"conversation"`
+	Sender       string              `json:"sender,omitempty"` // who is speaking: a handle, or platform:id
+	SenderName   string              `json:"sender_name,omitempty"`
+	Actor        string              `json:"actor,omitempty"`  // name of the API token that sent it
+	Source       string              `json:"source,omitempty"` // Source and Subject are those of a CloudEvent
+	Subject      string              `json:"subject,omitempty"`
+	Baggage      events.Baggage      `json:"-"`
+	Attachments  []events.Attachment `json:"attachments,omitempty"`
 }
 
 // Request is one attempt at one turn.
@@ -84,7 +85,8 @@ type Request struct {
 	// only if its agent reads the result. Nil means that the seat knows nothing.
 	Remembers func() json.RawMessage
 
-	run, traceParent string // set for a kept program only
+	run, traceParent string     // set for a kept program only
+	files            FileReader // nil: none is kept
 }
 
 // Memory returns what the agent is told of the seat's memory; nil for nothing.

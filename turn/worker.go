@@ -102,6 +102,8 @@ type Worker struct {
 	// Scope returns the memory scope in which a seat works on the mail. If it is nil, that is the
 	// scope that the mail carries.
 	Scope func(events.Mail) string
+	// Files reads the attachments of mail. If it is nil, agents are told that they are gone.
+	Files FileReader
 	// Jobs, if not nil, lets turns suspend, and has the seats' control mail served.
 	Jobs Jobs
 	// Ready, if not nil, is asked before each attempt and launch. After an error the seat starts nothing: until the
