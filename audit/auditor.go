@@ -166,6 +166,7 @@ func (a *Auditor) judge(rec events.Recorded) {
 	case events.SeatPaused, events.SeatResumed, events.ParkedEvent: // an operator's, at any time and on no tenure (H3)
 	case events.MailboxRetiring, events.MailboxRetired, events.BackupTaken, events.StreamMarked: // no rule is about them
 	case events.UsageCharged, events.ChainExtended: // they count whoever held the seat
+	case events.TurnRecorded, events.ExchangeKept: // a former holder may add to its own attempt
 	case events.EstateRecord, events.RecordEmbedded, events.EstateAnchored, events.ObjectsCollected: // they rest on no tenure
 	default:
 		a.violation(nobody, RuleDecode, "this build cannot judge a %s", events.Name(e))

@@ -62,6 +62,7 @@ func allSettings(prefix string) []settings {
 		{stream: events.StreamUsage, token: "usage", marker: "_log.%s", perSubj: -1, maxAge: events.UsageRetention, batches: true, noDel: true},
 		{stream: events.StreamEstate, token: "estate", marker: "_log", perSubj: -1, batches: true},
 		{stream: events.StreamVectors, token: "vectors", marker: "_log", perSubj: 1, batches: true},
+		{stream: events.StreamTurns, token: "turns", marker: "_log.%s", perSubj: -1, batches: true},
 		{stream: events.StreamBlobs, token: "blobs", marker: "_log", perSubj: 1},
 	}
 	for i := range all {

@@ -39,7 +39,8 @@ type Company struct {
 	Integrations []IntegrationSpec // by kind
 	Estate       *EstateSpec       // nil if it has none
 
-	places map[string]int // by handle: the index of its role
+	retention RetentionSpec  // zero: the defaults
+	places    map[string]int // by handle: the index of its role
 }
 
 // Role is one place in the company.
@@ -137,6 +138,8 @@ type ModelSpec struct {
 	Name    string // of the model; "" for the one in the node file
 	Review  string // says what a good answer is, to a reviewer; "" for none
 	Timeout time.Duration
+
+	history int // see HistoryTokens: 0 is the default, -1 is none
 }
 
 // AgentSpec is an agent with its own command line, such as Claude Code. It is installed on the nodes.

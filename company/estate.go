@@ -13,13 +13,8 @@ type EstateSpec struct {
 }
 
 // readEstate returns nil if the document has no estate.
-func readEstate(root strictyaml.Map) *EstateSpec {
-	spec := &EstateSpec{MaxSize: 2 << 30, KeepVersions: 30 * 24 * time.Hour}
-	if n, ok := onlySetting(root, "retention", "versions"); ok {
-		if spec.KeepVersions, ok = n.Duration(); ok && spec.KeepVersions < time.Second {
-			n.Refuse("is less than 1s", "write one such as 720h")
-		}
-	}
+func readEstate(root strictyaml.Map, keepVersions time.Duration) *EstateSpec {
+	spec := &EstateSpec{MaxSize: 2 << 30, KeepVersions: keepVersions}
 	if n, ok := onlySetting(root, "estate", "max_size"); ok {
 		spec.MaxSize = readSize(n, 1<<20, 1<<50, "a size of at least 1MiB", "2GiB")
 	}

@@ -50,7 +50,7 @@ const declareProvider = "write it into providers: at the top of the document, an
 
 // readModel reads a model runner into r.
 func (r *RunnerSpec) readModel(n strictyaml.Place, providers map[string]Provider) {
-	fields, ok := n.FieldsOr(modelFix, "prompt", "name", "review", "provider", "options", "price", "fallback")
+	fields, ok := n.FieldsOr(modelFix, "prompt", "name", "review", "provider", "options", "price", "fallback", "history")
 	if !ok {
 		return
 	}
@@ -64,6 +64,9 @@ func (r *RunnerSpec) readModel(n strictyaml.Place, providers map[string]Provider
 	}
 	if review, has := fields.Get("review"); has {
 		r.Model.Review = readPrompt(review)
+	}
+	if history, has := fields.Get("history"); has {
+		r.Model.readHistory(history)
 	}
 	if prompt, ok := fields.Require("prompt", "write what the agent is to do"); ok {
 		r.Model.Prompt = readPrompt(prompt)

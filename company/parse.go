@@ -66,7 +66,8 @@ func readCompany(root strictyaml.Place) Company {
 		c.places[r.Handle] = i
 	}
 	c.Integrations = readIntegrations(fields, c.Roles)
-	c.Estate = readEstate(fields)
+	retention, keepVersions := readRetention(fields)
+	c.retention, c.Estate = retention, readEstate(fields, keepVersions)
 	c.inheritTimezone()
 	if n, ok := fields.Get("callbacks"); ok {
 		c.Callbacks = readCallbacks(n)

@@ -155,7 +155,7 @@ func makeExamples() map[string]example {
 	for _, e := range append(memoryExamples(), jobExamples()...) {
 		add(all, e)
 	}
-	for _, e := range append(usageExamples(), estateExamples()...) {
+	for _, e := range append(append(usageExamples(), estateExamples()...), turnExamples()...) {
 		add(all, e)
 	}
 	return all

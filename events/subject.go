@@ -289,7 +289,7 @@ func (s Subjects) Marker(st Stream, id string) string {
 		return s.FleetLog()
 	case StreamMail:
 		return s.prefix + ".agent._log"
-	case StreamWork, StreamDead, StreamUsage:
+	case StreamWork, StreamDead, StreamUsage, StreamTurns:
 		return s.prefix + "." + strings.ToLower(string(st)) + "._log." + id
 	default:
 		return s.prefix + "." + strings.ToLower(string(st)) + "._log"

@@ -110,6 +110,9 @@ var table = []row{
 	{"job-recorded", 1, StreamMemories, atJob, JobRecorded{}},
 	{"job-part-stored", 1, StreamMemories, atJobPart, JobPartStored{}},
 
+	{"turn-recorded", 1, StreamTurns, atTurn, TurnRecorded{}},
+	{"exchange-kept", 1, StreamTurns, atExchange, ExchangeKept{}},
+
 	{"task-recorded", 1, StreamEstate, atRecord, EstateRecord{Kind: EstateTask}},
 	{"page-recorded", 1, StreamEstate, atRecord, EstateRecord{Kind: EstatePage}},
 	{"file-recorded", 1, StreamEstate, atRecord, EstateRecord{Kind: EstateFile}},

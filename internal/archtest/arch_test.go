@@ -24,6 +24,8 @@ var shell = []string{
 	"internal/upgrade", "internal/backup",
 	"internal/sandbox", "internal/isolation", "internal/jobhost", "internal/platform",
 	"internal/hook", "internal/schedule", "internal/slack", "internal/channel",
+	"internal/hook", "internal/schedule", "internal/slack",
+	"internal/steps",
 	"openai", "internal/meter", "internal/retry",
 	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
 	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/robust",
@@ -40,7 +42,7 @@ type folderRule struct {
 const everything = "*"
 
 // anywhere are the folders that every other may import: tables and parsers with no behaviour of their own.
-var anywhere = []string{"internal/preview", "internal/runners", "internal/modeltext", "internal/platform", "internal/retry", "internal/units", "internal/level", "internal/streams"}
+var anywhere = []string{"internal/steps", "internal/preview", "internal/runners", "internal/modeltext", "internal/platform", "internal/retry", "internal/units", "internal/level", "internal/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.
@@ -65,6 +67,7 @@ var folders = map[string]folderRule{
 	"internal/runners": {nil, "every layer asks for a runner's traits, so that none asks for its kind"},
 	"internal/provider": {[]string{"internal/budget", "company", "openai", "secret"},
 		"turns, learning and the command line reach a role's models in one way"},
+	"internal/steps":   {[]string{"events"}, "runners add steps and the API reads them, so the record takes its stream as an interface"},
 	"internal/streams": {[]string{"events"}, "the streams are listed once"},
 	"internal/upgrade": {[]string{"events", "refusal", "aggregates", "projections", "commands", "broker"},
 		"raising the level needs the log and the views, and nothing that runs a seat"},

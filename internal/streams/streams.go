@@ -30,6 +30,7 @@ var table = []Traits{
 	{Name: events.StreamUsage, Level: level.Two, Exported: true},
 	{Name: events.StreamEstate, Level: level.Two, Exported: true},
 	{Name: events.StreamVectors, Level: level.Two, Compacted: true},
+	{Name: events.StreamTurns, Level: level.Three, Exported: true},
 	{Name: events.StreamBlobs, Level: level.Three, Compacted: true},
 }
 

@@ -1,0 +1,82 @@
+package company
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/seat-tenure/tenure/company/strictyaml"
+)
+
+// RetentionSpec says how long the fleet keeps what turns leave behind, and how much of it.
+type RetentionSpec struct {
+	Turns     time.Duration // of records, sessions and attachments; 0 keeps no records
+	TurnsSize int64         // bytes of records
+	FilesSize int64         // bytes of attachments
+}
+
+// Retention returns the company's retention, with the defaults for what its document leaves out.
+func (c Company) Retention() RetentionSpec { return cmp.Or(c.retention, defaultRetention) }
+
+var defaultRetention = RetentionSpec{Turns: 720 * time.Hour, TurnsSize: 5 << 30, FilesSize: 5 << 30}
+
+// readRetention returns the zero spec if the document leaves all to the defaults. versions is the estate's.
+func readRetention(root strictyaml.Map) (_ RetentionSpec, versions time.Duration) {
+	spec, versions := defaultRetention, 30*24*time.Hour
+	section, ok := root.Get("retention")
+	if !ok {
+		return RetentionSpec{}, versions
+	}
+	fields, ok := section.Fields("versions", "turns", "turns_size", "files_size")
+	if !ok {
+		return RetentionSpec{}, versions
+	}
+	if n, ok := fields.Get("versions"); ok {
+		if versions, ok = n.Duration(); ok && versions < time.Second {
+			n.Refuse("is less than 1s", "write one such as 720h")
+		}
+	}
+	if n, ok := fields.Get("turns"); ok {
+		spec.Turns = readKeep(n)
+	}
+	if n, ok := fields.Get("turns_size"); ok {
+		spec.TurnsSize = readSize(n, 1<<20, 1<<50, "a size of at least 1MiB", "5GiB")
+	}
+	if n, ok := fields.Get("files_size"); ok {
+		spec.FilesSize = readSize(n, 1<<20, 1<<50, "a size of at least 1MiB", "5GiB")
+	}
+	return spec, versions
+}
+
+func readKeep(n strictyaml.Place) time.Duration {
+	if text, ok := n.Scalar(); !ok || text == "0" {
+		return 0
+	}
+	keep, ok := n.Duration()
+	if ok && keep != 0 && keep < time.Second {
+		n.Refuse("is less than 1s", "write one such as 720h, or 0 to keep no records")
+	}
+	return keep
+}
+
+// DefaultHistory is how many tokens of its conversation's earlier turns a model reads.
+const DefaultHistory = 32_000
+
+const (
+	minHistory = 500
+	maxHistory = 2_000_000
+)
+
+// HistoryTokens returns how many tokens of earlier turns the model reads as messages; 0 for none.
+func (m ModelSpec) HistoryTokens() int { return max(0, cmp.Or(m.history, DefaultHistory)) }
+
+func (m *ModelSpec) readHistory(n strictyaml.Place) {
+	switch tokens, ok := n.Int(); {
+	case !ok:
+	case tokens == 0:
+		m.history = -1
+	case tokens < minHistory || tokens > maxHistory:
+		n.Refuse("is not between 500 and 2000000; it counts tokens, not turns", "write one such as 32000, or 0 for no history")
+	default:
+		m.history = tokens
+	}
+}

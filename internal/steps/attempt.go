@@ -1,0 +1,103 @@
+// Package steps keeps the record of turns: what each attempt read, asked, called and answered. It writes the stream
+// TURNS, reads it on demand, and trims it. Nothing's safety rests on the record, so it never fails a turn, and it
+// delays one only for a bounded time. See ADR 0078.
+package steps
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// maxSteps is how many steps of one attempt are recorded before its end. A program may make any number of reads.
+const maxSteps = 5000
+
+// Recorder takes the steps of one attempt. Its methods may be called from any goroutine, and do nothing on a nil
+// Recorder. The values of a step must not change afterwards.
+type Recorder struct {
+	w    *Writer
+	head events.TurnRecorded // without steps
+
+	// Guarded by w.mu.
+	number  int
+	pending []events.TurnStep
+	extra   []events.Event // written behind them
+	part    string
+	listed  bool // it is in w.dirty
+}
+
+type contextKey struct{}
+
+// With returns a context in which From returns r.
+func With(ctx context.Context, r *Recorder) context.Context {
+	return context.WithValue(ctx, contextKey{}, r)
+}
+
+// From returns the Recorder of the attempt that ctx belongs to, or nil.
+func From(ctx context.Context) *Recorder {
+	r, _ := ctx.Value(contextKey{}).(*Recorder)
+	return r
+}
+
+// Add records a step, and numbers it.
+func (r *Recorder) Add(s events.TurnStep) {
+	if r != nil {
+		r.w.add(r, s, events.PartSteps)
+	}
+}
+
+// End records the last step.
+func (r *Recorder) End(s events.TurnStep, failed bool) {
+	if r == nil {
+		return
+	}
+	part := events.PartEnded
+	if s.Kind = events.StepEnded; failed {
+		part = events.PartFailed
+	}
+	r.w.add(r, s, part)
+}
+
+// Use is one use of a tool that a coding agent has of its own.
+type Use struct {
+	Tool         string
+	Args, Result json.RawMessage // what is no JSON is kept as text
+	Error        string
+	Began, Ended time.Time // zero: now
+}
+
+// Used records a use of the agent's own tool. Calls of the seat's tools are recorded by the turn.
+func (r *Recorder) Used(u Use) {
+	s := events.TurnStep{Kind: events.StepOwnTool, At: u.Began, Tool: u.Tool, Input: u.Args, Output: u.Result, Error: u.Error, Outcome: string(events.CallMade)}
+	if u.Error != "" {
+		s.Outcome = string(events.CallFailed)
+	}
+	if !u.Began.IsZero() && u.Ended.After(u.Began) {
+		s.Took = events.MillisOf(u.Ended.Sub(u.Began))
+	}
+	r.Add(s)
+}
+
+// Keep stores the turn as later turns of its conversation are to read it.
+func (r *Recorder) Keep(scope, conversation string, e events.ExchangeKept) {
+	if r == nil {
+		return
+	}
+	e.Handle, e.Thread, e.Work = r.head.Handle, historyToken(scope, conversation), r.head.Work
+	e.WorkKey, e.EventIDs, e.Began = r.head.WorkKey, r.head.EventIDs, r.head.Began
+	r.w.addExtra(r, e, len(e.Messages))
+}
+
+// historyToken has the scope, so that no turn can find the history of another.
+func historyToken(scope, conversation string) string {
+	return events.TurnToken(events.DigestAll(scope, conversation))
+}
+
+// Sync waits until the steps so far are stored, but only briefly, and not at all while the stream does not answer.
+func (r *Recorder) Sync(ctx context.Context) {
+	if r != nil {
+		r.w.sync(ctx)
+	}
+}
