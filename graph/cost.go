@@ -83,7 +83,7 @@ func costs() generated.ComplexityRoot {
 	c.Query.CompanyRevisions = func(child int, first *int, _ *string) int { return listCost(child, first, 20) }
 	c.CompanyRevision.Document = func(int) int { return costDocument }
 	c.Mutation.ApplyCompany = func(child int, _ string, _ *int, _ *bool, _ string) int { return child + costMail }
-	c.Mutation.SendMessage = func(child int, _, _ string, _ model.JSON, _, _ *string, _ *model.MessageSender, _ *time.Duration) int {
+	c.Mutation.SendMessage = func(child int, _, _ string, _ model.JSON, _, _ *string, _ *model.MessageSender, _ *time.Duration, _ *string) int {
 		return child + costMail
 	}
 	c.Query.Events = func(child int, _ *model.EventFilter, first *int, _ *string, last *int, _ *string) int {
@@ -92,6 +92,7 @@ func costs() generated.ComplexityRoot {
 		}
 		return listCost(child+costLogRead, first, 50)
 	}
+	c.Subscription.Previews = func(child int, _, _ string, _ *bool) int { return child + costReply }
 	c.Subscription.Events = func(child int, _ *model.EventFilter, _ *string) int { return child + costLogRead }
 	for _, add := range []func(*generated.ComplexityRoot){usageCosts, operationCosts, jobCosts, turnCosts, overviewCosts, estateCosts, memoryCosts, loadCosts} {
 		add(&c)

@@ -39,7 +39,7 @@ func (c coder) code(ctx context.Context, err error, where string) *model.Error {
 	var before *projections.BeforeHistoryError
 	var forgotten *knowledge.BeforeHistoryError
 	switch {
-	case errors.As(err, &shown):
+	case errors.As(intakeError(err), &shown):
 		return shown
 	case errors.As(err, &before):
 		return beforeHistory(before.First)

@@ -56,7 +56,7 @@ func newAPI(deps Deps) *api {
 		spoolRoom: spool.Room, anonymous: newQuota("sockets without a token", maxAnonymous),
 	}
 	a.resolver = &resolver{
-		deps: a.deps, code: code, documents: &documents{busy: newGate(1)}, shown: newShownEvents(),
+		deps: a.deps, intake: Intake(deps), code: code, documents: &documents{busy: newGate(1)}, shown: newShownEvents(),
 		waiters: newQuota("callers that wait for a completion", maxWaiters), operators: newQuota("operations under way", maxOperations),
 		subscribers: a.subscribers, costly: a.costly, unread: a.unread, readers: newGate(maxReaders),
 	}
@@ -165,11 +165,15 @@ func (a *api) fail(w http.ResponseWriter, r *http.Request, err error) {
 // refuse answers in the form that GraphQL errors have, so that callers need one
 // reader for all of them.
 func (a *api) refuse(w http.ResponseWriter, status int, e *model.Error) {
+	a.answer(w, status, "application/json", errorBody(e))
+}
+
+func errorBody(e *model.Error) any {
 	type shown struct {
 		Message    string         `json:"message"`
 		Extensions map[string]any `json:"extensions"`
 	}
-	a.answer(w, status, "application/json", map[string]any{"errors": []shown{{e.Message, e.Extensions()}}})
+	return map[string]any{"errors": []shown{{e.Message, e.Extensions()}}}
 }
 
 func (a *api) answer(w http.ResponseWriter, status int, mediaType string, body any) {

@@ -2,7 +2,6 @@ package graph
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/intake"
 	"github.com/seat-tenure/tenure/internal/units"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -55,6 +55,28 @@ type mailQuery struct {
 	url.Values
 	wait   *time.Duration
 	follow bool
+	stream bool
+}
+
+func (q mailQuery) ref(handle, id string) intake.Ref {
+	return intake.Ref{Handle: handle, ID: id, Follow: q.follow}
+}
+
+// sender returns who wrote the mail, or nil. A name alone is a sender that speakFor refuses.
+func (q mailQuery) sender() *model.MessageSender {
+	if !q.Has("from") && !q.Has("from_name") {
+		return nil
+	}
+	s, from := &model.MessageSender{}, q.Get("from")
+	if platform, id, outside := strings.Cut(from, ":"); outside {
+		s.Platform, s.ID = &platform, &id
+	} else {
+		s.Handle = &from
+	}
+	if q.Has("from_name") {
+		s.Name = new(q.Get("from_name"))
+	}
+	return s
 }
 
 func parseMailQuery(r *http.Request, known ...string) (q mailQuery, err error) {
@@ -78,10 +100,13 @@ func parseMailQuery(r *http.Request, known ...string) (q mailQuery, err error) {
 			return q, model.Badf("wait", "%s is not above zero and at most %s; leave it out not to wait", wait, maxWait)
 		}
 	}
-	if q.Has("follow") {
-		if q.follow, err = strconv.ParseBool(q.Get("follow")); err != nil {
-			return q, model.Badf("follow", "write true or false")
+	for name, value := range map[string]*bool{"follow": &q.follow, "stream": &q.stream} {
+		if *value, err = strconv.ParseBool(q.Get(name)); err != nil && q.Has(name) {
+			return q, model.Badf(name, "write true or false")
 		}
+	}
+	if q.stream && q.wait == nil {
+		q.wait = new(maxWait)
 	}
 	return q, nil
 }
@@ -106,15 +131,21 @@ func (a *api) postMail(w http.ResponseWriter, r *http.Request) {
 	}
 	out, status := mailResponse{ID: mail.ID}, http.StatusAccepted
 	if err == nil {
-		out.MailSequence, err = mutationResolver{a.resolver}.submit(ctx, mail, q.wait != nil, func() {
+		out.MailSequence, err = mutationResolver{a.resolver}.submit(ctx, mail, q.wait != nil, func(seq uint64) {
+			if q.stream {
+				a.streamWork(w, r, q.ref(mail.Handle, mail.ID), *q.wait, seq)
+				return
+			}
 			// The mail is stored, so a wait that fails is a 202: an error would make the caller send it again.
-			if c, found, _ := a.awaitCompletion(ctx, mail.Handle, mail.ID, q); found {
+			if c, found, _ := a.resolver.waitFor(ctx, q.ref(mail.Handle, mail.ID), *q.wait, nil); found {
 				out.Completion, status = plainCompletionOf(c), http.StatusOK
 			}
 		})
 	}
 	if err != nil {
 		a.fail(w, r, err)
+	}
+	if err != nil || q.stream {
 		return
 	}
 	answer := encoded(out)
@@ -124,7 +155,7 @@ func (a *api) postMail(w http.ResponseWriter, r *http.Request) {
 }
 
 func (a *api) readMail(r *http.Request, body io.Reader) (mail events.Mail, q mailQuery, err error) {
-	if q, err = parseMailQuery(r, "wait", "follow", "conversation", "type"); err != nil {
+	if q, err = parseMailQuery(r, "wait", "follow", "stream", "conversation", "type", "from", "from_name", "reply_to"); err != nil {
 		return mail, q, err
 	}
 	data, err := io.ReadAll(body)
@@ -132,7 +163,7 @@ func (a *api) readMail(r *http.Request, body io.Reader) (mail events.Mail, q mai
 		return mail, q, errors.Join(err, badBody("the body did not arrive whole")) // a full quota's own error comes first
 	}
 	mail = events.Mail{
-		Handle: r.PathValue("handle"), Mailbox: events.Inbox, Type: events.TaskAssigned, Time: time.Now(), Source: string(a.deps.Self),
+		Handle: r.PathValue("handle"), Type: events.TaskAssigned,
 		Conversation: q.Get("conversation"), Data: bytes.TrimPrefix(data, []byte("\ufeff")),
 		Baggage: events.Baggage{TraceParent: r.Header.Get(events.HeaderTraceParent)},
 	}
@@ -144,58 +175,43 @@ func (a *api) readMail(r *http.Request, body io.Reader) (mail events.Mail, q mai
 	} else {
 		mail.ID = uuid.NewString()
 	}
+	if err := speakFor(&mail, q.sender()); err != nil {
+		return mail, q, err
+	}
+	if q.Has("reply_to") {
+		if err := a.resolver.replyTo(&mail, "reply_to", q.Get("reply_to")); err != nil {
+			return mail, q, err
+		}
+	}
 	return mail, q, judgeMail(mail, q.Has("conversation"), q.wait)
 }
 
 func (a *api) getCompletion(w http.ResponseWriter, r *http.Request) {
-	switch c, found, err := a.findCompletion(r); {
+	ctx := r.Context()
+	q, err := parseMailQuery(r, "wait", "follow", "stream")
+	ref := q.ref(r.PathValue("handle"), r.PathValue("id"))
+	if err = errors.Join(err, token("handle", ref.Handle), line("id", ref.ID, events.MaxMailID)); err != nil {
+		a.fail(w, r, err)
+		return
+	}
+	c, found, leave, err := a.resolver.readOrEnter(ctx, ref, q.wait != nil)
+	if leave != nil {
+		defer leave()
+		if q.stream {
+			a.streamWork(w, r, ref, *q.wait, 0)
+			return
+		}
+		c, found, err = a.resolver.waitFor(ctx, ref, *q.wait, nil)
+	}
+	answer := mailResponse{ID: ref.ID, Completion: plainCompletionOf(c)}
+	switch {
 	case err != nil:
 		a.fail(w, r, err)
 	case !found:
 		a.refuse(w, http.StatusNotFound, &model.Error{Code: model.NotFound, Message: "the seat has not completed this mail in the last 7 days; ask again with ?wait=30s"})
+	case q.stream:
+		a.sendLarge(w, r, http.StatusOK, mediaStream, []byte(serverEvent(eventCompletion, answer)))
 	default:
-		a.sendLarge(w, r, http.StatusOK, mediaJSON, encoded(mailResponse{ID: r.PathValue("id"), Completion: plainCompletionOf(c)}))
+		a.sendLarge(w, r, http.StatusOK, mediaJSON, encoded(answer))
 	}
-}
-
-func (a *api) findCompletion(r *http.Request) (c projections.Completion, found bool, _ error) {
-	ctx, handle, id := r.Context(), r.PathValue("handle"), r.PathValue("id")
-	q, err := parseMailQuery(r, "wait", "follow")
-	if err = errors.Join(err, token("handle", handle), line("id", id, events.MaxMailID)); err != nil {
-		return c, false, err
-	}
-	c, found, err = a.deps.readWork(ctx, a.deps.Views.View, handle, id, q.follow)
-	if found { // also of a seat that has since been removed
-		return c, true, nil
-	}
-	if err := a.resolver.addressed(ctx, handle); err != nil {
-		return c, false, err
-	}
-	if q.wait == nil {
-		return c, false, err
-	}
-	leave, err := a.resolver.waiters.enter(ctx)
-	if err != nil {
-		return c, false, err
-	}
-	defer leave()
-	return a.awaitCompletion(ctx, handle, id, q)
-}
-
-// awaitCompletion finds nothing, without an error, when the wait runs out.
-func (a *api) awaitCompletion(ctx context.Context, handle, id string, q mailQuery) (projections.Completion, bool, error) {
-	ctx, done := context.WithTimeoutCause(ctx, *q.wait, errWaitedOut)
-	defer done()
-	ctx, cancel := untilStopping(ctx)
-	defer cancel()
-	c, found, err := a.deps.awaitWork(ctx, handle, id, q.follow)
-	switch cause := context.Cause(ctx); {
-	case !stillAdmitted(ctx):
-		return projections.Completion{}, false, errWithdrawn
-	case found, errors.Is(cause, errWaitedOut):
-		err = nil
-	case errors.Is(cause, errStopping):
-		err = model.Unavailablef("this node is stopping; ask another node")
-	}
-	return c, found, err
 }

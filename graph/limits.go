@@ -24,7 +24,6 @@ const (
 	maxDrain        = 24 * time.Hour
 	maxOperations   = 64 // operators' mutations under way at once; one token has at most half
 	operateTimeout  = 45 * time.Second
-	nearestHandles  = 3         // handles offered to somebody who wrote an unknown one
 	maxRunning      = 64        // operations that run at once, half of them one token's; more queue until their time is up
 	maxCostly       = 4         // of them that cost much (costly): heartbeats need the processor too
 	small           = 64 << 10  // bytes of a request that is always read, of a subscriber's message, and of an answer that is always sent

@@ -1,10 +1,14 @@
 package graph
 
-import "github.com/seat-tenure/tenure/graph/generated"
+import (
+	"github.com/seat-tenure/tenure/graph/generated"
+	"github.com/seat-tenure/tenure/internal/intake"
+)
 
 // resolver answers every field that is more than its parent's value.
 type resolver struct {
 	deps      *Deps
+	intake    *intake.Intake
 	code      coder
 	costly    *gate // the same as the queries'
 	readers   *gate // subscribers that read the log

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/google/uuid"
 	"golang.org/x/sync/errgroup"
@@ -91,13 +90,9 @@ func (m mutationResolver) RunSchedule(ctx context.Context, handle, name string, 
 		return nil, refused("unknown_schedule", fmt.Sprintf("%s has no schedule %q; `tenure schedule ls` lists them", handle, clip(name)), nil)
 	}
 	mail := schedule.Mail(handle, s, events.ScheduleMailID(name, uuid.NewString()))
-	mail.Time, mail.Source = time.Now(), string(m.deps.Self)
 	if id != nil {
 		mail.ID = *id
 	}
-	if err := line("id", mail.ID, events.MaxMailID); err != nil {
-		return nil, err
-	}
-	seq, err := m.send(ctx, mail)
+	seq, err := m.intake.Submit(ctx, principalOf(ctx), mail)
 	return &model.SendResult{ID: mail.ID, MailSequence: model.Position(seq)}, err
 }

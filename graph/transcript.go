@@ -104,7 +104,7 @@ func (a *api) transcriptOf(r *http.Request) (handle string, follow bool, err err
 		}
 	}
 	handle = q.Get("seat")
-	return handle, follow, (&resolver{deps: a.deps}).addressed(r.Context(), handle)
+	return handle, follow, a.resolver.addressed(r.Context(), handle)
 }
 
 // writesNothing says why the seat's runner writes nothing; "" if it is a program, which may.

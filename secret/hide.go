@@ -23,7 +23,14 @@ const (
 // such as the password of a URL. Languages escape different characters when they write JSON, so a secret is also found
 // in what the text says when it is read as JSON. JSON with a secret that is a number stays JSON.
 func Hide(values ...string) func(text string) string {
-	var simple, escapable []string
+	n := needlesOf(values)
+	return func(text string) string { return without(text, n.find(text)) }
+}
+
+// needles are the texts to hide.
+type needles struct{ simple, escapable []string }
+
+func needlesOf(values []string) (n needles) {
 	for _, value := range values {
 		for line := range strings.Lines(value) {
 			line = strings.TrimSpace(line)
@@ -31,16 +38,18 @@ func Hide(values ...string) func(text string) string {
 				switch {
 				case len(text) < minHidden:
 				case strings.Trim(text, neverEscaped) == "":
-					simple = append(simple, text)
+					n.simple = append(n.simple, text)
 				default:
-					escapable = append(escapable, text)
+					n.escapable = append(n.escapable, text)
 				}
 			}
 		}
 	}
-	return func(text string) string {
-		return without(text, append(find(simple, text, 0), find(escapable, text, maxNested)...))
-	}
+	return n
+}
+
+func (n needles) find(text string) []span {
+	return append(find(n.simple, text, 0), find(n.escapable, text, maxNested)...)
 }
 
 // span is a part of a text.
@@ -149,6 +158,14 @@ func without(text string, secrets []span) string {
 	slices.SortFunc(secrets, func(a, b span) int { return a.from - b.from })
 	if json.Valid([]byte(text)) {
 		widen(text, secrets)
+	}
+	return replace(text, secrets)
+}
+
+// replace writes a notice in place of each of the spans, which are in order.
+func replace(text string, secrets []span) string {
+	if len(secrets) == 0 {
+		return text
 	}
 	var out strings.Builder
 	out.Grow(len(text))

@@ -509,7 +509,7 @@ type ComplexityRoot struct {
 		RetryJob         func(childComplexity int, id string, reason *string, dryRun *bool) int
 		RunIntegration   func(childComplexity int, kind string) int
 		RunSchedule      func(childComplexity int, handle string, name string, id *string) int
-		SendMessage      func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) int
+		SendMessage      func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration, replyTo *string) int
 		StopConversation func(childComplexity int, handle string, conversation string, dryRun *bool, reason string) int
 		TeachSkill       func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
 		UncordonNode     func(childComplexity int, id string, dryRun *bool, reason string) int
@@ -649,6 +649,14 @@ type ComplexityRoot struct {
 		Rules    func(childComplexity int) int
 		Verdict  func(childComplexity int) int
 		Why      func(childComplexity int) int
+	}
+
+	Preview struct {
+		Completion func(childComplexity int) int
+		Kind       func(childComplexity int) int
+		Text       func(childComplexity int) int
+		Tool       func(childComplexity int) int
+		WaitingFor func(childComplexity int) int
 	}
 
 	Problem struct {
@@ -889,7 +897,8 @@ type ComplexityRoot struct {
 	}
 
 	Subscription struct {
-		Events func(childComplexity int, filter *model.EventFilter, after *string) int
+		Events   func(childComplexity int, filter *model.EventFilter, after *string) int
+		Previews func(childComplexity int, handle string, eventID string, follow *bool) int
 	}
 
 	Task struct {
@@ -1062,7 +1071,7 @@ type FleetResolver interface {
 }
 type MutationResolver interface {
 	RunIntegration(ctx context.Context, kind string) (*model.Integration, error)
-	SendMessage(ctx context.Context, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration) (*model.SendResult, error)
+	SendMessage(ctx context.Context, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration, replyTo *string) (*model.SendResult, error)
 	RunSchedule(ctx context.Context, handle string, name string, id *string) (*model.SendResult, error)
 	DrainNode(ctx context.Context, id string, deadline *time.Duration, dryRun *bool, reason string) (model.OperationResult, error)
 	CordonNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
@@ -1174,6 +1183,7 @@ type SeatResolver interface {
 }
 type SubscriptionResolver interface {
 	Events(ctx context.Context, filter *model.EventFilter, after *string) (<-chan *model.EventEdge, error)
+	Previews(ctx context.Context, handle string, eventID string, follow *bool) (<-chan *model.Preview, error)
 }
 
 // endregion ************************** generated!.gotpl **************************
@@ -3288,7 +3298,7 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 			return 0, false
 		}
 
-		return e.ComplexityRoot.Mutation.SendMessage(childComplexity, args["handle"].(string), args["type"].(string), args["data"].(model.JSON), args["id"].(*string), args["conversation"].(*string), args["sender"].(*model.MessageSender), args["wait"].(*time.Duration)), true
+		return e.ComplexityRoot.Mutation.SendMessage(childComplexity, args["handle"].(string), args["type"].(string), args["data"].(model.JSON), args["id"].(*string), args["conversation"].(*string), args["sender"].(*model.MessageSender), args["wait"].(*time.Duration), args["replyTo"].(*string)), true
 	case "Mutation.stopConversation":
 		if e.ComplexityRoot.Mutation.StopConversation == nil {
 			break
@@ -3903,6 +3913,37 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.PlacementExplanation.Why(childComplexity), true
+
+	case "Preview.completion":
+		if e.ComplexityRoot.Preview.Completion == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Preview.Completion(childComplexity), true
+	case "Preview.kind":
+		if e.ComplexityRoot.Preview.Kind == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Preview.Kind(childComplexity), true
+	case "Preview.text":
+		if e.ComplexityRoot.Preview.Text == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Preview.Text(childComplexity), true
+	case "Preview.tool":
+		if e.ComplexityRoot.Preview.Tool == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Preview.Tool(childComplexity), true
+	case "Preview.waitingFor":
+		if e.ComplexityRoot.Preview.WaitingFor == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Preview.WaitingFor(childComplexity), true
 
 	case "Problem.column":
 		if e.ComplexityRoot.Problem.Column == nil {
@@ -5128,6 +5169,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Subscription.Events(childComplexity, args["filter"].(*model.EventFilter), args["after"].(*string)), true
+	case "Subscription.previews":
+		if e.ComplexityRoot.Subscription.Previews == nil {
+			break
+		}
+
+		args, err := ec.field_Subscription_previews_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Subscription.Previews(childComplexity, args["handle"].(string), args["eventId"].(string), args["follow"].(*bool)), true
 
 	case "Task.at":
 		if e.ComplexityRoot.Task.At == nil {
@@ -6272,6 +6324,43 @@ type Subscription {
     "The cursor of an event, or that of asOf: the subscription begins behind it. When left out, it begins with the next event."
     after: String
   ): EventEdge!
+  "Previews of the turn that works on some mail, from the beginning of the running attempt, and last its completion. Previews are not stored, and a slow reader loses some: only the completion is true. It ends with an error after 10 minutes; subscribe again then."
+  previews(
+    "The seat."
+    handle: ID!
+    "The id of the mail."
+    eventId: ID!
+    "Whether to go on through questions and jobs, to the completion that ends the work."
+    follow: Boolean
+  ): Preview!
+}
+
+"What a Preview tells."
+enum PreviewKind {
+  "A piece of the reply."
+  TEXT
+  "The agent calls a tool."
+  STEP
+  "Discard the text so far."
+  RESET
+  "The work waits, until any other preview."
+  WAITING
+  "The work is over. This is the last."
+  COMPLETION
+}
+
+"Something that a running turn has said or done, or its end."
+type Preview {
+  "Which of the other fields is set; none for RESET."
+  kind: PreviewKind!
+  "For TEXT, the piece. It has no reasoning, and no secret of the role."
+  text: String
+  "For STEP, the tool's name."
+  tool: String
+  "For WAITING: person, cap or queue."
+  waitingFor: String
+  "For COMPLETION, the result."
+  completion: Completion
 }
 
 "Narrows events. What is left out narrows nothing."
@@ -6401,6 +6490,8 @@ type Mutation {
     sender: MessageSender
     "How long to wait for the completion: above zero, at most PT10M. Only for types that run a turn."
     wait: Duration
+    "Where the last reply or the failure is posted: callback:NAME, with a name from the company file."
+    replyTo: String
   ): SendResult!
   "Sends a schedule's mail once more, now. REFUSED when the seat or the schedule is unknown."
   runSchedule(
@@ -9664,6 +9755,22 @@ func (ec *executionContext) childFields_PlacementExplanation(ctx context.Context
 	return nil, fmt.Errorf("no field named %q was found under type PlacementExplanation", field.Name)
 }
 
+func (ec *executionContext) childFields_Preview(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "kind":
+		return ec.fieldContext_Preview_kind(ctx, field)
+	case "text":
+		return ec.fieldContext_Preview_text(ctx, field)
+	case "tool":
+		return ec.fieldContext_Preview_tool(ctx, field)
+	case "waitingFor":
+		return ec.fieldContext_Preview_waitingFor(ctx, field)
+	case "completion":
+		return ec.fieldContext_Preview_completion(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Preview", field.Name)
+}
+
 func (ec *executionContext) childFields_Problem(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "path":
@@ -11535,6 +11642,14 @@ func (ec *executionContext) field_Mutation_sendMessage_args(ctx context.Context,
 		return nil, err
 	}
 	args["wait"] = arg6
+	arg7, err := graphql.ProcessArgField(ctx, rawArgs, "replyTo",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["replyTo"] = arg7
 	return args, nil
 }
 
@@ -13039,6 +13154,36 @@ func (ec *executionContext) field_Subscription_events_args(ctx context.Context, 
 		return nil, err
 	}
 	args["after"] = arg1
+	return args, nil
+}
+
+func (ec *executionContext) field_Subscription_previews_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "eventId",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["eventId"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "follow",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["follow"] = arg2
 	return args, nil
 }
 
@@ -20107,7 +20252,7 @@ func (ec *executionContext) _Mutation_sendMessage(ctx context.Context, field gra
 		},
 		func(ctx context.Context) (any, error) {
 			fc := graphql.GetFieldContext(ctx)
-			return ec.Resolvers.Mutation().SendMessage(ctx, fc.Args["handle"].(string), fc.Args["type"].(string), fc.Args["data"].(model.JSON), fc.Args["id"].(*string), fc.Args["conversation"].(*string), fc.Args["sender"].(*model.MessageSender), fc.Args["wait"].(*time.Duration))
+			return ec.Resolvers.Mutation().SendMessage(ctx, fc.Args["handle"].(string), fc.Args["type"].(string), fc.Args["data"].(model.JSON), fc.Args["id"].(*string), fc.Args["conversation"].(*string), fc.Args["sender"].(*model.MessageSender), fc.Args["wait"].(*time.Duration), fc.Args["replyTo"].(*string))
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *model.SendResult) graphql.Marshaler {
@@ -23832,6 +23977,130 @@ func (ec *executionContext) _PlacementExplanation_why(ctx context.Context, field
 }
 func (ec *executionContext) fieldContext_PlacementExplanation_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("PlacementExplanation", field, false, false, "String")
+}
+
+func (ec *executionContext) _Preview_kind(ctx context.Context, field graphql.CollectedField, obj *model.Preview) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Preview_kind(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Kind, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.PreviewKind) graphql.Marshaler {
+			return ec.marshalNPreviewKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPreviewKind(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Preview_kind(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Preview", field, false, false, "PreviewKind")
+}
+
+func (ec *executionContext) _Preview_text(ctx context.Context, field graphql.CollectedField, obj *model.Preview) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Preview_text(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Text, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Preview_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Preview", field, false, false, "String")
+}
+
+func (ec *executionContext) _Preview_tool(ctx context.Context, field graphql.CollectedField, obj *model.Preview) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Preview_tool(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tool, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Preview_tool(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Preview", field, false, false, "String")
+}
+
+func (ec *executionContext) _Preview_waitingFor(ctx context.Context, field graphql.CollectedField, obj *model.Preview) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Preview_waitingFor(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.WaitingFor, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Preview_waitingFor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Preview", field, false, false, "String")
+}
+
+func (ec *executionContext) _Preview_completion(ctx context.Context, field graphql.CollectedField, obj *model.Preview) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Preview_completion(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Completion, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Completion) graphql.Marshaler {
+			return ec.marshalOCompletion2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCompletion(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Preview_completion(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Preview",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Completion(ctx, field)
+		},
+	}
+	return fc, nil
 }
 
 func (ec *executionContext) _Problem_path(ctx context.Context, field graphql.CollectedField, obj *model.Problem) (ret graphql.Marshaler) {
@@ -28892,6 +29161,50 @@ func (ec *executionContext) fieldContext_Subscription_events(ctx context.Context
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Subscription_events_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Subscription_previews(ctx context.Context, field graphql.CollectedField) (ret func(ctx context.Context) graphql.Marshaler) {
+	return graphql.ResolveFieldStream(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Subscription_previews(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Subscription().Previews(ctx, fc.Args["handle"].(string), fc.Args["eventId"].(string), fc.Args["follow"].(*bool))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Preview) graphql.Marshaler {
+			return ec.marshalNPreview2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPreview(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Subscription_previews(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Subscription",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Preview(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Subscription_previews_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -36828,6 +37141,59 @@ func (ec *executionContext) _PlacementExplanation(ctx context.Context, sel ast.S
 	return out
 }
 
+var previewImplementors = []string{"Preview"}
+
+func (ec *executionContext) _Preview(ctx context.Context, sel ast.SelectionSet, obj *model.Preview) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, previewImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Preview")
+		case "kind":
+			out.Values[i] = ec._Preview_kind(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "text":
+			out.Values[i] = ec._Preview_text(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "tool":
+			out.Values[i] = ec._Preview_tool(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "waitingFor":
+			out.Values[i] = ec._Preview_waitingFor(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "completion":
+			out.Values[i] = ec._Preview_completion(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var problemImplementors = []string{"Problem"}
 
 func (ec *executionContext) _Problem(ctx context.Context, sel ast.SelectionSet, obj *model.Problem) graphql.Marshaler {
@@ -38432,6 +38798,8 @@ func (ec *executionContext) _Subscription(ctx context.Context, sel ast.Selection
 	switch fields[0].Name {
 	case "events":
 		return ec._Subscription_events(ctx, fields[0])
+	case "previews":
+		return ec._Subscription_previews(ctx, fields[0])
 	default:
 		panic("unknown field " + strconv.Quote(fields[0].Name))
 	}
@@ -40735,6 +41103,24 @@ func (ec *executionContext) marshalNPosition2ᚕgithubᚗcomᚋseatᚑtenureᚋt
 	}
 
 	return ret
+}
+
+func (ec *executionContext) marshalNPreview2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPreview(ctx context.Context, sel ast.SelectionSet, v *model.Preview) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Preview!")
+		return graphql.Null
+	}
+	return ec._Preview(ctx, sel, v)
+}
+
+func (ec *executionContext) unmarshalNPreviewKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPreviewKind(ctx context.Context, v any) (model.PreviewKind, error) {
+	var res model.PreviewKind
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNPreviewKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPreviewKind(ctx context.Context, sel ast.SelectionSet, v model.PreviewKind) graphql.Marshaler {
+	return v
 }
 
 func (ec *executionContext) marshalNProblem2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐProblemᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Problem) graphql.Marshaler {

@@ -864,6 +864,20 @@ type PointInTime struct {
 	Position *Position `json:"position,omitempty"`
 }
 
+// Something that a running turn has said or done, or its end.
+type Preview struct {
+	// Which of the other fields is set; none for RESET.
+	Kind PreviewKind `json:"kind"`
+	// For TEXT, the piece. It has no reasoning, and no secret of the role.
+	Text *string `json:"text,omitempty"`
+	// For STEP, the tool's name.
+	Tool *string `json:"tool,omitempty"`
+	// For WAITING: person, cap or queue.
+	WaitingFor *string `json:"waitingFor,omitempty"`
+	// For COMPLETION, the result.
+	Completion *Completion `json:"completion,omitempty"`
+}
+
 // One thing that is wrong with a document.
 type Problem struct {
 	// Where in the document, such as roles[2].handle; empty for the whole of it.
@@ -2281,6 +2295,73 @@ func (e *PausedTurnState) UnmarshalJSON(b []byte) error {
 }
 
 func (e PausedTurnState) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// What a Preview tells.
+type PreviewKind string
+
+const (
+	// A piece of the reply.
+	PreviewKindText PreviewKind = "TEXT"
+	// The agent calls a tool.
+	PreviewKindStep PreviewKind = "STEP"
+	// Discard the text so far.
+	PreviewKindReset PreviewKind = "RESET"
+	// The work waits, until any other preview.
+	PreviewKindWaiting PreviewKind = "WAITING"
+	// The work is over. This is the last.
+	PreviewKindCompletion PreviewKind = "COMPLETION"
+)
+
+var AllPreviewKind = []PreviewKind{
+	PreviewKindText,
+	PreviewKindStep,
+	PreviewKindReset,
+	PreviewKindWaiting,
+	PreviewKindCompletion,
+}
+
+func (e PreviewKind) IsValid() bool {
+	switch e {
+	case PreviewKindText, PreviewKindStep, PreviewKindReset, PreviewKindWaiting, PreviewKindCompletion:
+		return true
+	}
+	return false
+}
+
+func (e PreviewKind) String() string {
+	return string(e)
+}
+
+func (e *PreviewKind) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = PreviewKind(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid PreviewKind", str)
+	}
+	return nil
+}
+
+func (e PreviewKind) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *PreviewKind) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e PreviewKind) MarshalJSON() ([]byte, error) {
 	var buf bytes.Buffer
 	e.MarshalGQL(&buf)
 	return buf.Bytes(), nil

@@ -1,0 +1,141 @@
+package graph
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/identity"
+	"github.com/seat-tenure/tenure/internal/intake"
+	"github.com/seat-tenure/tenure/internal/live"
+	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+// maxCopySearch is among how many waiting mails a copy of parked mail is looked for.
+const maxCopySearch = 64
+
+// previewSource has the previews of running turns.
+type previewSource interface {
+	Open(key live.Key, shown bool) *live.Reader
+}
+
+// Intake returns the way in that the API uses, for a node's other adapters.
+func Intake(d Deps) *intake.Intake {
+	return &intake.Intake{
+		Self: d.Self, Subjects: d.Subjects, Company: d.Company, Mail: d.Mail, Completions: d.Completions, Events: d.Events,
+		Jobs: d.Jobs, Previews: d.Previews, Resent: d.maybeResent,
+		View: func(ctx context.Context, fn func(projections.Reader) error) error { return d.Views.View(ctx, fn) },
+	}
+}
+
+var accessOf = map[TokenRole]identity.Access{RoleRead: identity.Read, RoleOperate: identity.Operate, RoleAdmin: identity.Admin}
+
+// principalOf returns who asks.
+func principalOf(ctx context.Context) identity.Principal {
+	who := callerOf(ctx)
+	return identity.OfToken(who.name, accessOf[who.role])
+}
+
+// intakeError returns what callers are shown of an error of package intake. It returns other errors as they are.
+func intakeError(err error) error {
+	if e, ok := errors.AsType[*intake.InvalidError](err); ok {
+		return model.Badf(e.Field, "%s", e.Problem)
+	}
+	if e, ok := errors.AsType[*intake.NoSeatError](err); ok && e.Human {
+		return refused(refusedHumanSeat, e.Message, nil)
+	} else if ok {
+		return refused(refusedUnknownSeat, e.Message, e.Nearest)
+	}
+	if e, ok := errors.AsType[*intake.MaybeStoredError](err); ok {
+		return &model.Error{Code: model.Unavailable, Message: e.Error(), More: map[string]any{"id": e.ID, "outcome": "unknown"}}
+	}
+	if e, ok := errors.AsType[*intake.TooLongError](err); ok {
+		return &model.Error{Code: model.TooComplex, Message: e.Error()}
+	}
+	if errors.Is(err, intake.ErrForbidden) {
+		return &model.Error{Code: model.Forbidden, Message: err.Error()}
+	}
+	return err
+}
+
+// leaderLedger asks the log's leader for a completion. The Sender of a running node does.
+type leaderLedger interface {
+	Completed(ctx context.Context, handle, eventID string) (events.TurnCompleted, bool, error)
+}
+
+// maybeResent reports whether the sender may have sent parked mail again under its id. Then that copy decides.
+func (d *Deps) maybeResent(ctx context.Context, p projections.Parked) bool {
+	ledger, running := d.Mail.(leaderLedger)
+	if !running {
+		return false
+	}
+	later, _, more, _, err := d.Inboxes.Waiting(ctx, p.Handle, p.MailSeq, maxCopySearch)
+	if err != nil || more || slices.ContainsFunc(later, func(w Waiting) bool { return w.Mail.ID == p.EventID }) {
+		return true
+	}
+	_, ran, err := ledger.Completed(ctx, p.Handle, p.EventID) // a copy leaves the inbox before the view has its completion
+	return ran || err != nil
+}
+
+// readOrEnter returns the result if there is one. Else it takes a place among the waiters if the caller waits, and
+// returns what releases that.
+func (r *resolver) readOrEnter(ctx context.Context, ref intake.Ref, waits bool) (c projections.Completion, found bool, leave func(), err error) {
+	c, found, err = r.intake.Read(ctx, principalOf(ctx), ref)
+	if found { // also of a seat that has since been removed
+		return c, true, nil, nil
+	}
+	if err := r.addressed(ctx, ref.Handle); err != nil {
+		return c, false, nil, err
+	}
+	if waits {
+		leave, err = r.waiters.enter(ctx)
+	}
+	return c, false, leave, err
+}
+
+// waitFor finds nothing, without an error, when the wait runs out. show, if not nil, gets the previews.
+func (r *resolver) waitFor(ctx context.Context, ref intake.Ref, wait time.Duration, show func(preview.Event) error) (c projections.Completion, found bool, err error) {
+	ctx, done := context.WithTimeoutCause(ctx, wait, errWaitedOut)
+	defer done()
+	ctx, cancel := untilStopping(ctx)
+	defer cancel()
+	if show == nil {
+		c, err = r.intake.Await(ctx, principalOf(ctx), ref)
+	} else {
+		c, err = r.intake.Watch(ctx, principalOf(ctx), ref, func(e preview.Event) error {
+			if !stillAdmitted(ctx) {
+				return errWithdrawn
+			}
+			return show(e)
+		})
+	}
+	switch cause := context.Cause(ctx); {
+	case !stillAdmitted(ctx):
+		return projections.Completion{}, false, errWithdrawn
+	case err == nil:
+		return c, true, nil
+	case errors.Is(cause, errWaitedOut):
+		err = nil
+	case errors.Is(cause, errStopping):
+		err = model.Unavailablef("this node is stopping; ask another node")
+	}
+	return projections.Completion{}, false, err
+}
+
+// LastCompletion answers from the view, as Completion does.
+func (q queryResolver) LastCompletion(ctx context.Context, handle, eventID string) (last *model.Completion, err error) {
+	if err := errors.Join(token("handle", handle), line("eventId", eventID, events.MaxMailID)); err != nil {
+		return nil, err
+	}
+	snapshot := *q.intake
+	snapshot.View = readingOf(ctx).read
+	c, found, err := snapshot.Read(ctx, principalOf(ctx), intake.Ref{Handle: handle, ID: eventID, Follow: true})
+	if found {
+		last = completionOf(c)
+	}
+	return last, err
+}

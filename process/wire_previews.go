@@ -1,0 +1,50 @@
+package process
+
+import (
+	"context"
+	"time"
+
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/live"
+	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// wirePreviews shows the worker's turns to callers who wait for them, on any node.
+func (n *Node) wirePreviews(worker *turn.Worker) module {
+	hub := live.New(live.Config{
+		Self: n.self, Bus: n.bus, Holder: n.holderOf,
+		Capped: func(handle string) bool { return n.inboxes.Waiting(handle) != nil },
+	})
+	worker.Preview(hub, n.roleSecrets)
+	return module{loops: []task{hub.Run}, api: func(d *graph.Deps) { d.Previews = hub }, peers: []func(){hub.Serve}}
+}
+
+// holderOf returns the node that holds a seat as far as the view knows, or "".
+func (n *Node) holderOf(handle string) (node string) {
+	_ = n.view(func(r projections.Reader) error { // without a view there are no previews
+		seat, found, err := r.Seat(handle)
+		if found && seat.Holder != nil {
+			node = seat.Holder.NodeID()
+		}
+		return err
+	})
+	return node
+}
+
+// roleSecrets returns the values of a role's secrets. One that this node cannot read in time is left out: programs add
+// those that they are given.
+func (n *Node) roleSecrets(ctx context.Context, handle string) (values []string) {
+	role, _ := n.company().Role(handle)
+	if len(role.Secrets) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	for _, name := range role.Secrets {
+		if value, err := n.cachedSecrets.Get(ctx, name); err == nil {
+			values = append(values, value)
+		}
+	}
+	return values
+}
