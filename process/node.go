@@ -101,6 +101,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wireProviders(),
 		n.wireTranscripts(),
 		n.wireTracing(worker),
+		n.wirePreviews(worker),
 		n.wirePreflight(),
 		n.wireMCP(lasting),
 		n.wireSandboxes(),

@@ -108,6 +108,7 @@ func object(args json.RawMessage) (_ json.RawMessage, is bool) {
 // do has the tool do a call.
 func (c *fencedCalls) do(ctx context.Context, t tool.Tool, name string, args json.RawMessage, of *events.CallRepeat) (value json.RawMessage, outcome events.CallOutcome, err error) {
 	began := time.Now()
+	ctx = c.announce(ctx, t)
 	ctx, span := tracing.StartTool(ctx, t.Name)
 	defer func() { span.End(callErrorType(outcome)) }()
 	value, err = c.tools.Repeat(ctx, name, args, of)

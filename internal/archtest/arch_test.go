@@ -15,7 +15,7 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/lane", "internal/records", "internal/budget", "internal/job", "internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/identity", "internal/lane", "internal/records", "internal/budget", "internal/job", "internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
@@ -29,6 +29,7 @@ var shell = []string{
 	"openai", "internal/meter", "internal/retry",
 	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
 	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/robust",
+	"internal/live", "internal/intake",
 	"internal/mcpclient", "internal/tracing", "internal/provider",
 }
 
@@ -92,6 +93,9 @@ var folders = map[string]folderRule{
 	"internal/lane": {[]string{"events"}, "which conversation runs next follows from the mail that waits"},
 	"turn": {[]string{"internal/attach", "internal/provider", "internal/lane", "internal/tracing", "internal/job", "internal/budget", "internal/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
 		"a turn asks for admission through an interface; it may not reach into the host"},
+	"internal/identity": {nil, "who may do what is decided in one place, whichever way they came in"},
+	"internal/live":     {[]string{"events", "secret", "internal/peer"}, "previews pass between nodes, and nothing that is true depends on them"},
+	"internal/intake":   {[]string{"events", "company", "projections", "internal/identity", "internal/job", "internal/live"}, "every API and chat is an adapter over it, so it may know none of them"},
 	"internal/coalesce": {nil, "sharing a read needs nothing of Tenure"},
 	"internal/peer": {[]string{"events", "refusal", "broker"},
 		"a request reaches its handler in one way, on this node or another"},
@@ -99,7 +103,7 @@ var folders = map[string]folderRule{
 		"a sandbox outlives turns and tenures, so it may depend on neither"},
 	"internal/isolation": {[]string{"child", "company", "process/config", "process/statedir"},
 		"what a confined program may see follows from the node file and the company alone"},
-	"internal/job": {[]string{"events", "refusal"}, "how a job changes, and what it owes, follows from its record alone"},
+	"internal/job": {[]string{"internal/identity", "events", "refusal"}, "how a job changes, and what it owes, follows from its record alone"},
 	"internal/approval": {[]string{"events", "company", "tool", "internal/job"},
 		"the holder and the API must agree on what a revision says about a job"},
 	"internal/jobhost": {[]string{"internal/approval", "events", "refusal", "company", "commands", "broker", "part", "tool", "turn", "internal/job", "internal/sandbox"},
@@ -130,7 +134,7 @@ var folders = map[string]folderRule{
 		"a seat's memory is told about tenures; it may not reach into the host"},
 	"transcript": {[]string{"internal/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
 		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
-	"graph": {[]string{"internal/approval", "internal/spool", "internal/records", "internal/tracing", "internal/job", "internal/budget", "internal/posture", "internal/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
+	"graph": {[]string{"internal/identity", "internal/intake", "internal/live", "internal/steps", "internal/approval", "internal/spool", "internal/records", "internal/tracing", "internal/job", "internal/budget", "internal/posture", "internal/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
 		"the API reads views and sends commands; broker, store and host come as interfaces"},
 	"internal/records": {[]string{"events", "refusal"},
 		"the rules of tasks, pages and files are pure, and the same for tools, API and command line"},
@@ -181,7 +185,7 @@ var folders = map[string]folderRule{
 	"operate": {[]string{"internal/approval", "internal/backup", "internal/job", "internal/upgrade", "internal/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
 		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
 	"process": {[]string{"internal/blob", "internal/attach", "internal/provider", "internal/backup", "internal/estate", "internal/records", "internal/tracing", "internal/job", "internal/jobhost", "internal/meter", "internal/posture", "internal/integration", "internal/upgrade", "internal/sandbox", "internal/hook", "internal/schedule", "internal/slack", "internal/channel", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore",
-		"internal/isolation", "internal/restart", "internal/asktimeout", "internal/borrow", "internal/preflight", "internal/replicas", "internal/coalesce", "internal/peer", "lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir"},
+		"internal/isolation", "internal/restart", "internal/asktimeout", "internal/borrow", "internal/preflight", "internal/replicas", "internal/coalesce", "internal/peer", "lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir", "internal/intake", "internal/live"},
 		"a node runs without a command line, and asks no other through its API"},
 	"bench":           {[]string{everything}, "measures whatever there is"},
 	"sim":             {[]string{everything}, "drives whatever there is"},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/identity"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -22,6 +23,17 @@ const (
 	Cancel  Verb = "cancel"
 	Retry   Verb = "retry"
 )
+
+func (v Verb) act() identity.Act {
+	switch v {
+	case Answer:
+		return identity.Answer
+	case Cancel, Retry:
+		return identity.Manage
+	default:
+		return identity.Judge
+	}
+}
 
 // Decision is a person's decision about a job. Nodes send it to each other.
 type Decision struct {
@@ -38,7 +50,11 @@ type Decision struct {
 // Decide applies d to j. The first decision wins, and repeating it changes nothing. inFlight says whether an
 // attempt at resuming j is under way. Every error is a refusal.
 func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, changed bool, err error) {
-	if d.Verb != Cancel && d.Verb != Retry && j.To != "" && d.By != j.To && !d.Admin {
+	who := identity.OfToken(d.By, identity.Operate) // the API has refused lesser roles
+	if d.Admin {
+		who.Role = identity.Admin
+	}
+	if !who.MayDecide(d.Verb.act(), j.To) {
 		return j, false, refusal.New(refusal.NotYours, "%s is for %s to decide: use a token named %s, or an admin token", j.ID(), j.To, j.To)
 	}
 	switch d.Verb {
@@ -134,11 +150,10 @@ func cancel(j Record, d Decision, inFlight bool, now time.Time) (Record, bool, e
 	return End(j, events.JobCancelled, why, now), true, nil
 }
 
-// AnsweredBy reports whether the mail at seq, written by a human role, can answer j. Mail never approves,
-// because its sender is not authenticated.
+// AnsweredBy reports whether the mail at seq, written by a human role, can answer j.
 func AnsweredBy(j Record, m events.Mail, seq uint64, human string) bool {
 	return j.State == events.JobWaiting && len(j.Exchanges) > 0 && seq > j.AnswerAfter &&
-		m.Conversation == j.Conversation && (j.To == "" || j.To == human)
+		m.Conversation == j.Conversation && identity.OfHuman(human).MayDecide(identity.Answer, j.To)
 }
 
 // AnswerByMail answers j with the mail's text, or else its JSON, and consumes the mail.
