@@ -20,6 +20,13 @@ type Callback struct {
 	Secret string // the name on the nodes of the key that signs them
 }
 
+func init() {
+	addChannel(channelKind{
+		scheme: strings.TrimSuffix(events.CallbackPrefix, ":"),
+		postTo: func(c Company, _ Role, name string) (problem, fix string) { return c.unknownCallback(name) },
+	})
+}
+
 // CheckReplyTo returns an error unless the address names one of the company's callbacks. Callers can choose no other
 // address, or they could have a node post wherever it can reach.
 func (c Company) CheckReplyTo(address string) error {

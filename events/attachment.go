@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// StreamBlobs holds bytes, not events: the files of mail.
+// StreamBlobs holds bytes, not events: the files of mail and the sessions of agents.
 const StreamBlobs Stream = "BLOBS"
 
 // HeaderAttachments lists a mail's files as JSON. Builds below feature level 3 ignore it.

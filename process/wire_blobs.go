@@ -1,20 +1,100 @@
 package process
 
 import (
+	"context"
+	"errors"
+
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/attach"
 	"github.com/seat-tenure/tenure/internal/blob"
+	"github.com/seat-tenure/tenure/internal/jobhost"
+	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 // blobs returns the fleet's store for attachments and sessions.
 func (n *Node) blobs() *blob.Store {
-	return &blob.Store{Broker: n.Store, Gate: n.gate.Pass, Limit: func() int64 { return 5 << 30 }}
+	return &blob.Store{Broker: n.Store, Gate: n.gate.Pass, Limit: func() int64 { return n.company().Retention().FilesSize }}
 }
 
 // attachments returns the store for the files of mail.
 func (n *Node) attachments() *attach.Store {
-	return &attach.Store{Blobs: n.blobs(), Level: n.fleetLevel, Mode: func(handle string) events.ScopeMode {
-		mode, _ := agents{n}.scopeMode(handle)
-		return mode
-	}}
+	return &attach.Store{
+		Blobs: n.blobs(), Level: n.fleetLevel,
+		Mode: func(handle string) events.ScopeMode {
+			mode, _ := agents{n}.scopeMode(handle)
+			return mode
+		},
+	}
+}
+
+// wireAttachments takes files with mail, gives them to turns, and removes them once they have expired.
+func (n *Node) wireAttachments(worker *turn.Worker) module {
+	files := n.attachments()
+	worker.Files = files.Read
+	if n.SeatsDir != "" {
+		turn.RemovePlacedFiles(n.SeatsDir)
+	}
+	return module{
+		retain: func(ctx context.Context) error {
+			removed, err := files.Expire(ctx, n.company().Retention().Turns, n.openMail)
+			if removed > 0 {
+				n.Log.Info("attachments_expired", "mails", removed)
+			}
+			return err
+		},
+	}
+}
+
+// openMail returns the ids of a seat's mail that may yet get a turn. Mail moves between the inbox and the parked in
+// both directions, and from the inbox to jobs, so each place is read after those that mail may have come from.
+func (n *Node) openMail(ctx context.Context, handle string) (map[string]bool, error) {
+	ids := map[string]bool{}
+	if err := errors.Join(n.parkedMail(handle, ids), n.waitingMail(ctx, handle, ids), n.parkedMail(handle, ids)); err != nil {
+		return nil, err
+	}
+	files, err := jobhost.Reader{Store: n.Store}.Attachments(ctx, handle)
+	for _, f := range files {
+		ids[f.Mail] = true
+	}
+	return ids, err
+}
+
+func (n *Node) parkedMail(handle string, ids map[string]bool) error {
+	const pageSize = 256
+	return n.view(func(r projections.Reader) error {
+		for before := uint64(0); ; {
+			page, err := r.Parked(handle, true, before, pageSize)
+			for _, p := range page.Items {
+				if before = p.Position; p.Decided == nil || p.Decided.How == projections.DecidedReplaying {
+					ids[p.EventID] = true
+				}
+			}
+			if err != nil || !page.More {
+				return err
+			}
+		}
+	})
+}
+
+func (n *Node) waitingMail(ctx context.Context, handle string, ids map[string]bool) error {
+	cursor, _, err := answers{n}.inboxCursor(ctx, handle)
+	note := func(from uint64) (seq uint64) {
+		var m events.Message
+		if err == nil {
+			m, err = n.mail.Next(ctx, handle, events.Inbox, from)
+		}
+		ids[m.Header.Get(events.HeaderID)] = true
+		return m.Seq
+	}
+	for _, open := range cursor.Open {
+		note(open.Seq)
+	}
+	for seq := cursor.Read; err == nil; {
+		seq = note(seq + 1)
+	}
+	if errors.Is(err, events.ErrNotFound) { // nothing follows
+		return nil
+	}
+	return err
 }

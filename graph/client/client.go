@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -162,6 +163,9 @@ func (cl *Client) send(ctx context.Context, method, path string, query url.Value
 	req.Header.Set("User-Agent", "tenure/"+cl.Version)
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
+	}
+	if own, ok := body.(headed); ok {
+		maps.Copy(req.Header, own.header)
 	}
 	if deadline, bounded := ctx.Deadline(); bounded {
 		// The node does not begin a command later than that.

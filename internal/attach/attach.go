@@ -61,10 +61,10 @@ func (s *Store) Add(ctx context.Context, mail *events.Mail, name, mediaType stri
 		return nil
 	}
 	a := events.Attachment{
-		Name: CleanName(name), Type: typeOf(mediaType, name, data), Bytes: int64(len(data)), Mail: mail.ID,
+		Name: CleanName(name), Type: typeOf(mediaType, name, data), Bytes: int64(len(data)), Mail: mail.ID, Digest: blob.Digest(data),
 		Scope: cmp.Or(mail.Baggage.Scope, s.Mode(mail.Handle).Scope(mail.Sender, mail.Conversation, mail.ID)),
 	}
-	switch a.Digest, err = s.Blobs.Put(ctx, groupOf(mail.Handle, a), data); {
+	switch err := s.Blobs.Put(ctx, groupOf(mail.Handle, a), a.Digest, data); {
 	case errors.Is(err, blob.ErrFull):
 		LeaveOut(mail, name, a.Type, a.Bytes, NoRoom)
 	case err != nil:
@@ -96,7 +96,7 @@ func (s *Store) closed(ctx context.Context, mail events.Mail) (string, error) {
 }
 
 func groupOf(seat string, a events.Attachment) blob.Group {
-	return blob.Group{Seat: seat, Scope: a.Scope, ID: a.Mail}
+	return blob.Group{Kind: blob.Attachments, Seat: seat, Scope: a.Scope, ID: a.Mail}
 }
 
 // Read returns a file of a seat's mail, and delays its expiry. It fails with events.ErrNotFound if that is gone.
@@ -111,14 +111,18 @@ func (s *Store) Read(ctx context.Context, seat string, a events.Attachment) ([]b
 	return data, err
 }
 
-// Discard removes the files of a mail that was never sent, and never will be.
-func (s *Store) Discard(ctx context.Context, mail events.Mail) error {
-	for _, a := range mail.Attachments {
-		if a.LeftOut == "" {
-			return s.Blobs.Remove(ctx, groupOf(mail.Handle, a))
+// Remove removes the files of a seat's mail with these ids.
+func (s *Store) Remove(ctx context.Context, seat string, ids ...string) error {
+	if s == nil {
+		return nil
+	}
+	fleet, err := s.Level(ctx)
+	for _, id := range ids {
+		if err == nil && fleet >= level.Three {
+			err = s.Blobs.RemoveID(ctx, blob.Attachments, seat, id)
 		}
 	}
-	return nil
+	return err
 }
 
 // LeaveOut lists a file that is not stored, so that the agent learns of it. size is -1 if it is not known.

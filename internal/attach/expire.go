@@ -22,7 +22,7 @@ func (s *Store) Expire(ctx context.Context, retention time.Duration, open func(c
 		err error
 	}
 	seats := map[string]answer{}
-	return s.Blobs.Expire(ctx, max(retention, minAge), func(ctx context.Context, g blob.Group) (bool, error) {
+	return s.Blobs.Expire(ctx, blob.Attachments, max(retention, minAge), func(ctx context.Context, g blob.Group) (bool, error) {
 		a, asked := seats[g.Seat]
 		if !asked {
 			a.ids, a.err = open(ctx, g.Seat)

@@ -1,10 +1,10 @@
-// Package blob keeps bytes in the broker, by seat and scope and within a total. See ADR 0089.
+// Package blob keeps bytes in the broker: the files of mail, and the sessions of agents. See ADR 0089.
 //
-// A blob never changes, and is named by its digest within a group. Its subjects below the stream's prefix are:
+// A blob has a name within a group, and a group belongs to one scope of one seat. Below the stream's prefix:
 //
-//	SEAT.SCOPE.GROUP.used         names the group, and is rewritten whenever that is used
-//	SEAT.SCOPE.GROUP.DIGEST.N     its chunks
-//	SEAT.SCOPE.GROUP.DIGEST.size  is written last
+//	KIND.SEAT.SCOPE.GROUP.used           names the group, and is rewritten whenever it is written to
+//	KIND.SEAT.SCOPE.GROUP.NAME.DIGEST.N  the chunks of a large blob
+//	KIND.SEAT.SCOPE.GROUP.NAME.head      is written last, and holds a small blob itself
 package blob
 
 import (
@@ -13,6 +13,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strconv"
 	"time"
 
@@ -21,8 +22,18 @@ import (
 	"github.com/seat-tenure/tenure/internal/retry"
 )
 
+// Kind says what the blobs of a group are.
+type Kind string
+
+// The kinds of group.
+const (
+	Attachments Kind = "attachments" // the files of one mail
+	Sessions    Kind = "sessions"    // an agent's session in one conversation
+)
+
 // Group names blobs that expire together. Scope and ID may be any text.
 type Group struct {
+	Kind  Kind   `json:"kind"`
 	Seat  string `json:"seat"`
 	Scope string `json:"scope"`
 	ID    string `json:"id"`
@@ -32,7 +43,9 @@ type Group struct {
 var ErrFull = errors.New("the fleet's store for files is full")
 
 const (
-	chunkSize = 256 << 10
+	chunkSize    = 256 << 10
+	headerSize   = "blob-size"
+	headerDigest = "blob-sha256"
 
 	// A request is retried for longer than an election takes.
 	retryFor   = 12 * time.Second
@@ -48,7 +61,7 @@ type Store struct {
 	Gate func(ctx context.Context, write func() error) error
 }
 
-// Digest returns the name of a blob: its SHA-256 in hex.
+// Digest returns the SHA-256 of data in hex, which serves as the name of a blob that never changes.
 func Digest(data []byte) string {
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])
@@ -61,76 +74,150 @@ func (s *Store) stream() broker.Stream { return s.Broker.Stream(events.StreamBlo
 func (s *Store) root() string { return s.Broker.Subjects().Prefix() + ".blobs." }
 
 func (s *Store) subject(g Group) (string, error) {
-	return s.root() + g.Seat + "." + token(g.Scope) + "." + token(g.ID), events.ValidHandle(g.Seat)
+	if err := errors.Join(events.ValidHandle(string(g.Kind)), events.ValidHandle(g.Seat)); err != nil {
+		return "", fmt.Errorf("group of blobs: %w", err)
+	}
+	return s.root() + string(g.Kind) + "." + g.Seat + "." + token(g.Scope) + "." + token(g.ID), nil
 }
 
-// Get returns a blob. It fails with events.ErrNotFound if the blob or a part of it is gone or damaged.
-func (s *Store) Get(ctx context.Context, g Group, digest string) ([]byte, error) {
+// head describes a blob. Its version is 0 if there is none.
+type head struct {
+	at      string // the blob's subjects begin with it
+	version uint64
+	size    int
+	digest  string
+	data    []byte // of a small blob
+}
+
+func (h head) chunk(n string) string { return h.at + "." + token(h.digest) + "." + n }
+
+func (s *Store) head(ctx context.Context, g Group, name string) (head, error) {
 	group, err := s.subject(g)
 	if err != nil {
-		return nil, err
+		return head{}, err
 	}
-	at := group + "." + token(digest) + "."
-	m, err := s.last(ctx, at+"size")
-	size, _ := strconv.Atoi(string(m.Data)) // the digest is checked
-	var data []byte
-	for n := 0; err == nil && len(data) < size; n++ {
-		m, err = s.last(ctx, at+strconv.Itoa(n))
+	h := head{at: group + "." + token(name)}
+	m, err := s.last(ctx, h.at+".head")
+	if errors.Is(err, events.ErrNotFound) {
+		return h, nil
+	}
+	h.version, h.digest, h.data = m.Seq, m.Header.Get(headerDigest), m.Data
+	h.size, _ = strconv.Atoi(m.Header.Get(headerSize)) // Read checks the digest
+	return h, err
+}
+
+// Get returns a blob. It fails with events.ErrNotFound if the blob or a part of it is gone.
+func (s *Store) Get(ctx context.Context, g Group, name string) ([]byte, error) {
+	data, _, err := s.Read(ctx, g, name)
+	return data, err
+}
+
+// Read is Get that also returns the version for Swap. A damaged blob has a version, and fails with events.ErrNotFound.
+func (s *Store) Read(ctx context.Context, g Group, name string) (data []byte, version uint64, err error) {
+	h, err := s.head(ctx, g, name)
+	if err != nil {
+		return nil, 0, err
+	}
+	data = h.data
+	for n := 0; len(data) < h.size; n++ {
+		m, err := s.last(ctx, h.chunk(strconv.Itoa(n)))
+		if err != nil {
+			return nil, h.version, err
+		}
 		data = append(data, m.Data...)
 	}
-	if err != nil {
-		return nil, err
+	if Digest(data) != h.digest {
+		return nil, h.version, events.ErrNotFound
 	}
-	if Digest(data) != digest {
-		return nil, events.ErrNotFound
-	}
-	return data, nil
+	return data, h.version, nil
 }
 
-// Put stores a blob and returns its digest. Putting it again only delays the group's expiry, and succeeds also when
-// the store is full.
-func (s *Store) Put(ctx context.Context, g Group, data []byte) (digest string, _ error) {
-	group, err := s.subject(g)
+// Put stores a blob, or replaces it. Readers see all of it or nothing. Putting the same bytes again only delays
+// the group's expiry, and succeeds also when the store is full.
+func (s *Store) Put(ctx context.Context, g Group, name string, data []byte) error {
+	return s.put(ctx, g, name, data, nil)
+}
+
+// Swap is Put on the condition that the blob has that version, where 0 means absent. Otherwise it fails with
+// events.ErrConflict, unless the blob holds these bytes already.
+func (s *Store) Swap(ctx context.Context, g Group, name string, data []byte, version uint64) error {
+	return s.put(ctx, g, name, data, &version)
+}
+
+func (s *Store) put(ctx context.Context, g Group, name string, data []byte, version *uint64) error {
+	old, err := s.head(ctx, g, name)
 	if err != nil {
-		return "", err
+		return err
 	}
-	digest = Digest(data)
-	at, size := group+"."+token(digest)+".", len(data)
-	switch _, err := s.last(ctx, at+"size"); {
-	case err == nil:
-		return digest, s.use(ctx, group, g)
-	case !errors.Is(err, events.ErrNotFound):
-		return "", err
+	h := head{at: old.at, size: len(data), digest: Digest(data)}
+	switch {
+	case old.digest == h.digest:
+		return s.use(ctx, g)
+	case version != nil && *version != old.version:
+		return &events.ConflictError{Subject: h.at + ".head", Actual: old.version}
 	}
-	if err := s.admit(ctx, size); err != nil {
-		return "", err
+	if err := s.admit(ctx, h.size-old.size); err != nil {
+		return err
 	}
-	if err := s.use(ctx, group, g); err != nil { // first, so that the chunks of an unfinished write expire too
-		return "", err
+	// First, so that the chunks of an unfinished write expire too.
+	if err := s.use(ctx, g); err != nil {
+		return err
 	}
-	for n := 0; n*chunkSize < size; n++ {
-		if err := s.append(ctx, events.Write{Subject: at + strconv.Itoa(n), Data: data[n*chunkSize : min((n+1)*chunkSize, size)]}); err != nil {
-			return "", err
+	err = s.write(ctx, h, data, version)
+	if errors.Is(err, events.ErrConflict) {
+		if now, _ := s.head(ctx, g, name); now.digest == h.digest { // with our own write, whose answer was lost
+			err = nil
 		}
 	}
-	return digest, s.append(ctx, events.Write{Subject: at + "size", Data: []byte(strconv.Itoa(size))})
+	if err == nil && old.size > chunkSize {
+		_ = s.purge(ctx, old.chunk("*"), old.version) // else they expire with the group
+	}
+	return err
 }
 
-func (s *Store) admit(ctx context.Context, size int) error {
+func (s *Store) admit(ctx context.Context, more int) error {
+	if more > chunkSize && !broker.HasRoom(s.Broker, more) {
+		return ErrFull
+	}
+	if s.Limit == nil || more <= 0 {
+		return nil
+	}
 	info, err := s.info(ctx)
-	if err == nil && (s.Limit != nil && int64(info.Bytes)+int64(size) > s.Limit() || !broker.HasRoom(s.Broker, size)) {
+	if err == nil && int64(info.Bytes)+int64(more) > s.Limit() {
 		return ErrFull
 	}
 	return err
 }
 
-// use records that the group is used now.
-func (s *Store) use(ctx context.Context, subject string, g Group) error {
+// use records that the group was written to now.
+func (s *Store) use(ctx context.Context, g Group) error {
+	group, err := s.subject(g)
+	if err != nil {
+		return err
+	}
 	data, err := json.Marshal(g)
 	if err != nil {
 		return err
 	}
-	return s.append(ctx, events.Write{Subject: subject + ".used", Data: data})
+	return s.append(ctx, events.Write{Subject: group + ".used", Data: data})
+}
+
+func (s *Store) write(ctx context.Context, h head, data []byte, version *uint64) error {
+	last := events.Write{Subject: h.at + ".head", Header: events.Header{headerSize: {strconv.Itoa(h.size)}, headerDigest: {h.digest}}}
+	if version != nil {
+		last.Check = &events.Check{Subject: last.Subject, Last: *version}
+	}
+	if h.size <= chunkSize {
+		last.Data, data = data, nil
+	}
+	for n := 0; len(data) > 0; n++ {
+		size := min(len(data), chunkSize)
+		if err := s.append(ctx, events.Write{Subject: h.chunk(strconv.Itoa(n)), Data: data[:size]}); err != nil {
+			return err
+		}
+		data = data[size:]
+	}
+	return s.append(ctx, last)
 }
 
 // append may repeat w, because a subject keeps only its newest message.

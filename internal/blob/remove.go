@@ -19,12 +19,20 @@ func (s *Store) Remove(ctx context.Context, g Group) error {
 	return s.removeAll(ctx, group+".>")
 }
 
-// RemoveScope deletes the groups in one scope of a seat.
+// RemoveID deletes a seat's groups of a kind with that id, whatever their scope.
+func (s *Store) RemoveID(ctx context.Context, kind Kind, seat, id string) error {
+	if err := events.ValidHandle(seat); err != nil {
+		return err
+	}
+	return s.removeAll(ctx, s.root()+string(kind)+"."+seat+".*."+token(id)+".>")
+}
+
+// RemoveScope deletes the groups of all kinds in one scope of a seat.
 func (s *Store) RemoveScope(ctx context.Context, seat, scope string) error {
 	if err := events.ValidHandle(seat); err != nil {
 		return err
 	}
-	return s.removeAll(ctx, s.root()+seat+"."+token(scope)+".>")
+	return s.removeAll(ctx, s.root()+"*."+seat+"."+token(scope)+".>")
 }
 
 func (s *Store) removeAll(ctx context.Context, filter string) error {
@@ -51,24 +59,24 @@ func (s *Store) Touch(ctx context.Context, g Group) error {
 	if err != nil {
 		return ignoreNotFound(err)
 	}
-	return s.use(ctx, group, g)
+	return s.use(ctx, g)
 }
 
-// Expire deletes the groups that were not used for age, by the broker's clock, and returns their
-// number. A group stays if needed says so, or fails.
-func (s *Store) Expire(ctx context.Context, age time.Duration, needed func(context.Context, Group) (bool, error)) (removed int, _ error) {
+// Expire deletes the groups of a kind that nothing was written to for age, by the broker's clock, and returns their
+// number. If needed is set, it is asked about each. A group stays if it is needed, or if that is not known.
+func (s *Store) Expire(ctx context.Context, kind Kind, age time.Duration, needed func(context.Context, Group) (bool, error)) (removed int, _ error) {
 	info, err := s.info(ctx)
 	if err != nil {
 		return 0, err
 	}
 	var unknown error
 	for m := (events.Message{}); ; {
-		m, err = s.stream().Next(ctx, s.root()+"*.*.*.used", m.Seq+1)
+		m, err = s.stream().Next(ctx, s.root()+string(kind)+".*.*.*.used", m.Seq+1)
 		if err != nil || m.Seq > info.Last || info.Now.Sub(m.At) < age {
 			return removed, errors.Join(ignoreNotFound(err), unknown)
 		}
 		var g Group
-		if json.Unmarshal(m.Data, &g) == nil {
+		if needed != nil && json.Unmarshal(m.Data, &g) == nil {
 			if keep, err := needed(ctx, g); err != nil {
 				unknown = err
 				continue
@@ -76,7 +84,7 @@ func (s *Store) Expire(ctx context.Context, age time.Duration, needed func(conte
 				continue
 			}
 		}
-		if now, err := s.last(ctx, m.Subject); err != nil || now.Seq != m.Seq { // it was used meanwhile
+		if now, err := s.last(ctx, m.Subject); err != nil || now.Seq != m.Seq { // it was written to meanwhile
 			continue
 		}
 		if err := s.purge(ctx, strings.TrimSuffix(m.Subject, "used")+">", info.Last+1); err != nil {

@@ -138,6 +138,7 @@ func (a *attempt) join(ctx context.Context, e turn.TurnEnd) error {
 		case j.Kind == "" || !job.Open(j) || a.resuming(key):
 			return j, false, errJoinedTooLate
 		}
+		j.Baggage.ReplyFor = cmp.Or(j.Baggage.ReplyFor, a.turn.Baggage.ReplyFor)
 		return job.Join(j, mail, a.turn.Questions, a.turn.Baggage.ReplyTo), true, nil
 	})
 	if err != nil {
