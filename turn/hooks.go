@@ -27,6 +27,7 @@ func (e *WaitError) Error() string { return e.Why }
 type Delivery struct {
 	Tenure       commands.Tenure
 	ReplyTo      string
+	For          string // the id of the mail that named a callback as ReplyTo
 	Conversation string // of the work
 	// Completion has the reply, unless the work failed. The last of its EventIDs identifies the message.
 	Completion events.TurnCompleted

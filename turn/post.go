@@ -44,7 +44,7 @@ func (w *Worker) posts(mail events.Mail, c events.TurnCompleted) bool {
 func (b *mailbox) enqueue(t trigger, d Delivery) {
 	i := slices.IndexFunc(b.posts, func(p *post) bool { return slices.Equal(p.Completion.EventIDs, d.Completion.EventIDs) })
 	if i < 0 {
-		d.Tenure, d.ReplyTo, d.Conversation = b.m.Tenure, t.mail.Baggage.ReplyTo, t.mail.Conversation
+		d.Tenure, d.ReplyTo, d.For, d.Conversation = b.m.Tenure, t.mail.Baggage.ReplyTo, t.mail.Baggage.ReplyFor, t.mail.Conversation
 		i, b.posts = len(b.posts), append(b.posts, &post{Delivery: d, due: time.Now()})
 	}
 	b.posts[i].seqs = append(b.posts[i].seqs, t.seq)

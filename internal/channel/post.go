@@ -48,6 +48,7 @@ type Post struct {
 	Text string // the agent's words in Markdown, or the Notice of Kind
 
 	Role         company.Role         // the seat's when this node began; a removed seat has its last
+	For          string               // the id of the mail that named a callback as To
 	Conversation string               // of the work
 	Completion   events.TurnCompleted // of the work, for a reply or an apology
 	Since        time.Time            // when posting began on any node; set by the outbox

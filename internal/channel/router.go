@@ -77,7 +77,7 @@ func (r *Router) Deliver(ctx context.Context, d turn.Delivery) (again time.Time,
 	if c == nil || len(ids) == 0 {
 		return time.Time{}, nil
 	}
-	p := Post{Seat: d.Tenure.Lease.ID, Kind: kindOf(d), ID: ids[len(ids)-1], To: d.ReplyTo, Completion: d.Completion}
+	p := Post{Seat: d.Tenure.Lease.ID, Kind: kindOf(d), ID: ids[len(ids)-1], To: d.ReplyTo, For: d.For, Completion: d.Completion}
 	if threader, ok := c.(Threader); ok {
 		p.ID = threader.Waking(ids)
 	}
