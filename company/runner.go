@@ -47,7 +47,7 @@ func (r *RunnerSpec) readSettings(n strictyaml.Place, key string) {
 // program returns what runs the role's turns and its arguments, nil for a model or an echo.
 func (r Role) program() []string {
 	switch agent := r.Runner.Agent; {
-	case agent.Name == OtherAgent:
+	case len(agent.Command) > 0, agent.Name == OtherAgent:
 		return agent.Command
 	case agent.Name != "":
 		return []string{agent.Name}

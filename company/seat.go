@@ -95,7 +95,7 @@ const runnerForms = "{exec: [program, argument]}, {agent: claude-code, prompt: w
 func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 	var r RunnerSpec
 	runnerKinds := runners.Keys()
-	fields, ok := n.FieldsOr(misplaced("concurrency", "out of runner, beside the role's handle"), slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex"})...)
+	fields, ok := n.FieldsOr(misplaced("concurrency", "out of runner, beside the role's handle"), slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex", "permit"})...)
 	if !ok {
 		return r
 	}
@@ -109,7 +109,7 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 	args, hasArgs := fields.Get("args")
 	prompt, hasPrompt := fields.Get("prompt")
 	timeout, hasTimeout := fields.Get("timeout")
-	prompted := kind == "agent" || kind == "cli"
+	prompted := kind == "agent" || kind == "cli" || kind == "acp"
 	switch {
 	case named > 1:
 		n.Refuse("names several runners", "keep one of "+strings.Join(runnerKinds[:len(runnerKinds)-1], ", ")+" and "+runnerKinds[len(runnerKinds)-1])
@@ -119,8 +119,8 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 		return r
 	case kind == "echo" && hasTimeout:
 		timeout.Refuse("an echo has no timeout", "remove it")
-	case hasArgs && kind == "cli":
-		args.Refuse("are only for agents", "write a program's arguments into cli, or remove them")
+	case hasArgs && (kind == "cli" || kind == "acp"):
+		args.Refuse("are only for agents", "write a program's arguments into "+kind+", or remove them")
 	case hasArgs && kind != "agent":
 		args.Refuse("are only for agents", "write a program's arguments into exec, or remove them")
 	case hasPrompt && !prompted:
@@ -145,6 +145,8 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 		}
 	case "cli":
 		r.Agent = readOtherAgent(of)
+	case "acp":
+		r.Agent = AgentSpec{Name: runners.ACP, Command: readProgram(of)}
 	default:
 		r.readSettings(of, kind)
 	}
@@ -154,10 +156,16 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 			r.Agent.Prompt = readPrompt(prompt)
 		}
 	}
+	r.readOptions(fields, kind)
+	return r
+}
+
+// readOptions reads the keys that only some kinds of runner have.
+func (r *RunnerSpec) readOptions(fields strictyaml.Map, kind string) {
 	r.Exec.KeepAlive = readKeepAlive(fields, kind)
 	r.Exec.Multiplex = readMultiplex(fields, kind, r.Exec.KeepAlive > 0)
 	r.Acts = readActs(fields, kind)
-	return r
+	r.permit = readPermit(fields, kind)
 }
 
 // readActs says whether a program acts outside by itself.
@@ -198,7 +206,7 @@ func readOtherAgent(n strictyaml.Place) AgentSpec {
 func readAgent(n strictyaml.Place) string {
 	name, ok := n.Text()
 	if ok && !slices.Contains(Agents, name) {
-		n.Refuse(strictyaml.Quote(name)+" is not an agent that this build can run", "write one of "+strings.Join(Agents, ", ")+", any other as {cli: {command: [program, argument]}}, or a program that speaks with the node as {exec: [program, argument]}")
+		n.Refuse(strictyaml.Quote(name)+" is not an agent that this build can run", "write one of "+strings.Join(Agents, ", ")+", one that speaks the Agent Client Protocol as {acp: [gemini, --acp]}, any other as {cli: {command: [program, argument]}}, or a program that speaks with the node as {exec: [program, argument]}")
 	}
 	return name
 }

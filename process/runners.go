@@ -12,6 +12,7 @@ var constructors = map[string]func(*Node, company.Role) turn.Runner{
 	"exec":  (*Node).execRunner,
 	"agent": (*Node).cliRunner,
 	"cli":   (*Node).cliRunner,
+	"acp":   (*Node).acpRunner,
 	"model": (*Node).modelRunner,
 	"echo":  func(*Node, company.Role) turn.Runner { return turn.Echo{} },
 }
@@ -53,6 +54,20 @@ func (n *Node) cliRunner(role company.Role) turn.Runner {
 	forgets := role.MemoryScope != events.ScopeSeat || role.MaxTurns() > 1 && role.Dir != ""
 	return turn.CLI{Exec: program, Kind: kind.ForSeat(agent.Args, forgets), Task: task, Gateway: n.Gateway}
 }
+
+func (n *Node) acpRunner(role company.Role) turn.Runner {
+	agent, program := role.Runner.Agent, n.inSlots(role, n.program(role))
+	program.Program, program.Timeout = agent.Command, agent.Timeout
+	return turn.ACP{
+		Exec: program, Task: agent.Prompt + howTurnsWork + whoseToolsOverACP, Permit: role.Runner.Permit(), Gateway: n.Gateway,
+		Forgets: role.MemoryScope != events.ScopeSeat,
+	}
+}
+
+// whoseToolsOverACP names no prefix, because each agent has its own.
+const whoseToolsOverACP = ` The tools meant here are those of the MCP server "seat". Nobody sees what you ask or say with a tool
+of your own, and nothing that you schedule with one outlasts this turn. Give your answer as your last message, or to that
+server's tool submit.`
 
 func (n *Node) modelRunner(role company.Role) turn.Runner {
 	m := role.Runner.Model

@@ -66,6 +66,7 @@ type Exec struct {
 	home     child.Home
 	confined *child.Confinement
 	owned    bool // the program has folders of its own
+	maxLine  int  // of its stdout, in bytes; 0 is MaxLine
 	skims    bool // lines that are too long are passed over, and end nothing
 }
 
@@ -205,7 +206,7 @@ func (e Exec) startWith(req Request, stderr func(line string, cut bool)) (*child
 		log = log.With(keySeat, req.Seat, keyEpoch, req.Epoch)
 	}
 	c, err := child.Program{
-		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Confined: e.confined, Hide: child.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims, Expected: true,
+		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Confined: e.confined, Hide: child.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims, MaxLine: e.maxLine, Expected: true,
 	}.Start()
 	if err != nil {
 		return nil, &StartError{e.String(), err}

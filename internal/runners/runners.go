@@ -28,6 +28,7 @@ const (
 	ClaudeCode = "claude-code"
 	Codex      = "codex"
 	CLI        = "cli"
+	ACP        = "acp"
 	Model      = "model"
 	Echo       = "echo"
 )
@@ -37,6 +38,7 @@ var table = []Traits{
 	{Name: ClaudeCode, Key: "agent", Program: true, Model: true, Tools: true, Tokens: true, Cost: true, Provider: "anthropic"},
 	{Name: Codex, Key: "agent", Program: true, Model: true, Tools: true, Tokens: true, Provider: "openai"},
 	{Name: CLI, Key: "cli", Program: true, Model: true, Tools: true},
+	{Name: ACP, Key: "acp", Program: true, Model: true, Tools: true, Tokens: true},
 	{Name: Model, Key: "model", Model: true, Tools: true, Tokens: true, Provider: "openai"},
 	{Name: Echo, Key: "echo"},
 }
