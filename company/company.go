@@ -118,6 +118,7 @@ type RunnerSpec struct {
 	Acts bool
 
 	models   []ModelChoice // nil if Model says it all
+	permit   []string      // see Permit
 	kind     string        // of a runner that none of the fields above describes
 	settings any           // of such a runner
 }

@@ -31,6 +31,7 @@ var shell = []string{
 	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/robust",
 	"internal/live", "internal/intake",
 	"internal/mcpclient", "internal/tracing", "internal/provider",
+	"internal/acp",
 }
 
 // folderRule is a row of the import table: what a folder, with all below it that
@@ -91,11 +92,12 @@ var folders = map[string]folderRule{
 	"secret":        {[]string{"company"}, "whatever needs a secret, it is read in one way, and no error tells it"},
 	"child":         {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
 	"internal/lane": {[]string{"events"}, "which conversation runs next follows from the mail that waits"},
-	"turn": {[]string{"internal/attach", "internal/provider", "internal/lane", "internal/tracing", "internal/job", "internal/budget", "internal/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
+	"turn": {[]string{"internal/acp", "internal/attach", "internal/provider", "internal/lane", "internal/tracing", "internal/job", "internal/budget", "internal/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
 		"a turn asks for admission through an interface; it may not reach into the host"},
 	"internal/identity": {nil, "who may do what is decided in one place, whichever way they came in"},
 	"internal/live":     {[]string{"events", "secret", "internal/peer"}, "previews pass between nodes, and nothing that is true depends on them"},
 	"internal/intake":   {[]string{"events", "company", "projections", "internal/identity", "internal/job", "internal/live"}, "every API and chat is an adapter over it, so it may know none of them"},
+	"internal/acp":      {[]string{"internal/budget"}, "it speaks with an agent, and knows neither its process nor its turn"},
 	"internal/coalesce": {nil, "sharing a read needs nothing of Tenure"},
 	"internal/peer": {[]string{"events", "refusal", "broker"},
 		"a request reaches its handler in one way, on this node or another"},
@@ -231,6 +233,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/agnivade/levenshtein", []string{"company", "cmd", "internal/cli"}, nil, "did-you-mean is for people who write files and commands"},
 	{"github.com/netresearch/go-cron", []string{"internal/cron"}, nil, "its defaults differ from crontab, and are corrected in one place"},
 	{"github.com/cenkalti/backoff", []string{"internal/retry"}, nil, "retries are paced in one place"},
+	{"github.com/coder/acp-go-sdk", []string{"internal/acp"}, nil, "only internal/acp speaks the Agent Client Protocol"},
 	{"github.com/slack-go/slack", []string{"internal/slack"}, nil, "only internal/slack speaks Slack's Web API"},
 	{"github.com/standard-webhooks/", []string{"internal/hook"}, nil, "deliveries are verified where they arrive"},
 	{"golang.org/x/text", []string{"internal/attach", "recall"}, nil, "a search treats equivalent Unicode spellings as equal"},
