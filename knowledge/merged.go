@@ -40,6 +40,13 @@ func (s *Seat) newest(id events.RowID) Row {
 	return s.rows[id]
 }
 
+// Fate reports whether the seat still has an episode, alone or in a summary, and whether it was forgotten.
+func (s *Seat) Fate(id events.RowID) (kept, forgotten bool) {
+	r := s.newest(s.summary(id))
+	forgotten = r.Forgotten() || s.newest(id).Forgotten()
+	return r.Event != nil && !forgotten, forgotten
+}
+
 // members lists the episodes that the row stands for. What is left of a summary that was forgotten
 // still does, or they would be remembered again.
 func (r Row) members() []events.RowID {

@@ -37,6 +37,9 @@ type Asking struct {
 	Now          time.Time
 	Place        *Job  // that the seat is to be told of; nil for none
 	back         []Row // turns to look back at
+	// Read, if not nil, lists turns that the agent reads in another way. Then the opening has none of them,
+	// and of the conversation only its summaries.
+	Read []events.RowID
 }
 
 // MaxBack is how many turns a seat looks back at together.
@@ -167,9 +170,16 @@ func (s *Seat) Open(a Asking) (o Opening, shown []events.RowID) {
 		said[r.ID] = true
 		add(f, &f.Turns, r.ID, r.Turn())
 	}
+	for _, id := range a.Read {
+		said[id] = true
+	}
 	for _, r := range s.Conversation(a.Conversation, openingTurns) {
-		said[r.ID] = true
-		add(f, &f.Conversation, r.ID, r.Turn())
+		if said[r.ID] && a.Read != nil {
+			f.shown = append(f.shown, r.ID)
+		} else if a.Read == nil || !r.isTurn() {
+			said[r.ID] = true
+			add(f, &f.Conversation, r.ID, r.Turn())
+		}
 	}
 	for _, person := range a.People {
 		if p, id, known := s.Person(person); known {

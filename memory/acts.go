@@ -24,6 +24,7 @@ type Wish struct {
 // Forget erases a row for good: the agent cannot learn it again. It returns the position of the
 // tombstone, and where copies of the row may still be.
 func (m *Memories) Forget(ctx context.Context, w Wish, id events.RowID) (position uint64, copies []string, err error) {
+	var row knowledge.Row
 	if s := m.of(w.Handle); s != nil {
 		if s.unreadable(id) || !knowledge.Tells(id) {
 			if position, err = m.forgetUnreadable(ctx, s, id); position > 0 || err != nil {
@@ -33,11 +34,19 @@ func (m *Memories) Forget(ctx context.Context, w Wish, id events.RowID) (positio
 		if copies, err = m.forgetJobs(ctx, s, w, id); err != nil {
 			return 0, nil, err
 		}
-		s.ask(func(k *knowledge.Seat) { copies = append(copies, k.Copies(id)...) })
+		s.ask(func(k *knowledge.Seat) {
+			copies = append(copies, k.Copies(id)...)
+			row, _ = k.Row(id)
+		})
 	}
 	position, err = m.onRow(ctx, w, id, string(id), func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 		return k.Forget(w.Handle, id, w.By, w.Why, events.Origin{By: events.ByPerson, Who: w.By, Trust: events.TrustOwn})
 	})
+	if e, is := row.Event.(events.EpisodeRecorded); is && err == nil && e.Summary == nil {
+		for _, forgot := range m.ForgotTurn {
+			forgot(ctx, e)
+		}
+	}
 	return position, copies, err
 }
 

@@ -73,8 +73,11 @@ type Deps struct {
 // RAM only and go when the tenure ends, so a node never answers from what it once knew.
 type Memories struct {
 	Deps
-	openings openings
-	meanings meanings
+	// ForgotTurn are called after a person has had one turn forgotten, to erase copies early. They may miss a turn,
+	// so turn.Recollection decides what is shown. Set them before the node runs.
+	ForgotTurn []func(context.Context, events.EpisodeRecorded)
+	openings   openings
+	meanings   meanings
 
 	preloaded sync.Map // *takeover by commands.Tenure
 

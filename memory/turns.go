@@ -38,16 +38,17 @@ func (m *Memories) Open(t *turn.Turn) {
 	s.ask(func(k *knowledge.Seat) {
 		t.Knew, t.Before, r = k.UpTo(), s.before(k, mail), s.runs.begin(t.Run, mail)
 	})
-	t.Remembers = sync.OnceValue(func() json.RawMessage { return m.opening(s, t, r) })
+	past := &recollection{m: m, s: s, t: t}
+	t.Recollection, t.Remembers = past, sync.OnceValue(func() json.RawMessage { return m.opening(s, t, r, past.omitted) })
 }
 
 // opening chooses what the turn's agent is told, and records in t and r that it was told.
-func (m *Memories) opening(s *seat, t *turn.Turn, r *run) json.RawMessage {
+func (m *Memories) opening(s *seat, t *turn.Turn, r *run, read []events.RowID) json.RawMessage {
 	mail := t.Events
 	if t.Resume != nil { // an answer such as "yes" does not say what the work is about
 		mail = slices.Concat(t.Resume.Events, mail)
 	}
-	a := knowledge.Asking{Text: asked(mail, maxQuery), People: t.People(), Conversation: t.Conversation(), Now: t.Began}
+	a := knowledge.Asking{Text: asked(mail, maxQuery), People: t.People(), Conversation: t.Conversation(), Now: t.Began, Read: read}
 	a.Vector = m.meanings.of(s.life, a.Text)
 	a.Place = m.newPlace(s)
 	scope := m.turnScope(t.Caller())

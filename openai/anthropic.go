@@ -35,8 +35,10 @@ func encodeAnthropic(r request) object {
 	if system := textBlocks(r.instructions()); system != nil {
 		body["system"], marked = system, system
 	}
-	if tools != nil { // without tools no round follows, and a write would only cost more
+	if tools != nil {
 		body["tools"] = tools
+	}
+	if tools != nil || len(messages) > 1 { // else nothing may follow, and a write would only cost more
 		marked = slices.Concat(marked, lastUserBlocks(messages))
 	}
 	mark, set := r.options["cache_control"]

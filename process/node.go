@@ -26,6 +26,7 @@ import (
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/seat"
+	"github.com/seat-tenure/tenure/secret"
 	"github.com/seat-tenure/tenure/servers"
 	"github.com/seat-tenure/tenure/transcript"
 	"github.com/seat-tenure/tenure/turn"
@@ -60,6 +61,7 @@ type Node struct {
 	posture       *posture.Monitor
 	logServers    *operate.LogServers
 	backups       *backup.Service
+	seenSecrets   secret.Seen
 	cachedSecrets *hook.SecretCache
 	providers     *provider.Pool
 	transcripts   *transcript.Transcripts // what agents wrote here
@@ -110,6 +112,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wireCallbacks(),
 		n.wireBudget(worker),
 		n.wireMemory(lasting, worker),
+		n.wireRecords(worker),
 		n.wireJobs(worker),
 		n.wireAttachments(worker),
 		n.wireLearning(),

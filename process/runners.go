@@ -71,5 +71,5 @@ server's tool submit.`
 
 func (n *Node) modelRunner(role company.Role) turn.Runner {
 	m := role.Runner.Model
-	return turn.Model{Models: n.providers.Chain(role.Runner.Models()), Task: m.Prompt + howTurnsWork, Review: m.Review, Timeout: m.Timeout, Log: n.Log}
+	return turn.Model{Models: n.providers.Chain(role.Runner.Models()), Task: m.Prompt + howTurnsWork, Review: m.Review, History: m.HistoryTokens(), Timeout: m.Timeout, Log: n.Log}
 }

@@ -18,7 +18,7 @@ import (
 func (n *Node) withSecrets(ctx context.Context, role company.Role, texts map[string]string) (full map[string]string, hide func(text string) string, err error) {
 	var values []string
 	get := func(name string) (string, error) {
-		value, err := n.Secrets.Get(ctx, name)
+		value, err := n.secret(ctx, name)
 		values = append(values, value)
 		return value, err
 	}

@@ -14,7 +14,7 @@ import (
 
 // wireHooks receives webhooks, and what comes by the routes of other modules.
 func (n *Node) wireHooks() module {
-	n.cachedSecrets = &hook.SecretCache{Read: n.Secrets.Get}
+	n.cachedSecrets = &hook.SecretCache{Read: n.secret}
 	if n.Hooks == nil {
 		return module{}
 	}

@@ -49,7 +49,7 @@ func (n *Node) jobAccess() jobAccess {
 // Tail implements graph.Jobs.
 func (a jobAccess) Tail(ctx context.Context, j job.Record) (string, error) {
 	ref := jobhost.Ref(j, j.Sandbox)
-	if ref.Node == "" && sandbox.Check(ctx, ref.Spec, a.n.Secrets.Get) != nil {
+	if ref.Node == "" && sandbox.Check(ctx, ref.Spec, a.n.secret) != nil {
 		ref.Node = j.Owner.NodeID() // a node that only serves the API need not have the provider
 	}
 	status, err := a.n.sandboxes.Poll(ctx, ref, sandbox.LostAfter(ref.Spec, a.n.Store.LeaseTTL()))

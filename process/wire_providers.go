@@ -2,6 +2,7 @@ package process
 
 import (
 	"os"
+	"strings"
 
 	"github.com/seat-tenure/tenure/internal/provider"
 	"github.com/seat-tenure/tenure/process/config"
@@ -10,7 +11,14 @@ import (
 
 // wireProviders lets roles reach the language models of providers. A model's runner checks their keys in the preflight.
 func (n *Node) wireProviders() module {
-	n.providers = &provider.Pool{Chat: n.Chat, Secret: n.cachedSecrets.Get, Getenv: n.getenv, Transport: n.modelTransport, Log: n.Log}
+	getenv := func(name string) string {
+		value := n.getenv(name)
+		if strings.HasSuffix(name, "_KEY") {
+			n.seenSecrets.Add(value)
+		}
+		return value
+	}
+	n.providers = &provider.Pool{Chat: n.Chat, Secret: n.cachedSecrets.Get, Getenv: getenv, Transport: n.modelTransport, Log: n.Log}
 	return module{}
 }
 

@@ -24,12 +24,12 @@ const (
 // wireSandboxes runs the sandboxes of jobs, and the duty that polls them.
 func (n *Node) wireSandboxes() module {
 	reader := jobhost.Reader{Store: n.Store}
-	cfg := sandbox.LocalConfig{Secrets: n.Secrets.Get, Hidden: n.hidden, Frozen: n.frozen, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
+	cfg := sandbox.LocalConfig{Secrets: n.secret, Hidden: n.hidden, Frozen: n.frozen, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
 	if n.SeatsDir != "" {
 		cfg.Dir, cfg.DataDir = filepath.Join(n.SeatsDir, sandboxesDir), filepath.Dir(n.SeatsDir)
 	}
 	local := sandbox.NewLocal(cfg)
-	router := &sandbox.Router{Local: local, Program: sandbox.Program{Secrets: n.Secrets.Get}, LeaseTTL: n.Store.LeaseTTL(), Gone: n.goneFor}
+	router := &sandbox.Router{Local: local, Program: sandbox.Program{Secrets: n.secret}, LeaseTTL: n.Store.LeaseTTL(), Gone: n.goneFor}
 	if n.sandboxes = n.Sandboxes; n.sandboxes == nil {
 		n.sandboxes = router
 	}
@@ -57,7 +57,7 @@ func (n *Node) checkSandbox(ctx context.Context, role company.Role) error {
 	if role.Sandbox == nil || n.Sandboxes != nil {
 		return nil
 	}
-	return sandbox.Check(ctx, *role.Sandbox, n.Secrets.Get)
+	return sandbox.Check(ctx, *role.Sandbox, n.secret)
 }
 
 // canRunSandbox returns an error if no node would poll a new sandbox.

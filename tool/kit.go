@@ -60,6 +60,9 @@ func (k *Kit) Repeat(ctx context.Context, name string, args json.RawMessage, of 
 	return json.Marshal(value)
 }
 
+// Count counts a call of an earlier attempt that this run goes on from, so that an equal call gets new ids.
+func (k *Kit) Count(name string, args json.RawMessage) { k.note(name, args, nil) }
+
 // note counts a call, and returns what it derives its ids from.
 func (k *Kit) note(name string, args json.RawMessage, of *events.CallRepeat) Call {
 	same := events.DigestAll(canonical(args))

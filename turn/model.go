@@ -8,8 +8,10 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/modeltext"
 	"github.com/seat-tenure/tenure/internal/provider"
+	"github.com/seat-tenure/tenure/internal/steps"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -23,6 +25,7 @@ type Model struct {
 	Models  *provider.Chain // a model and its fallbacks; if set, it replaces Chat
 	Task    string          // what the model is to do, for every turn
 	Review  string          // says what a good answer is, to a reviewer; "" for none
+	History int             // tokens of its conversation's earlier turns that it reads as messages; 0: memory has the last ten
 	Timeout time.Duration   // of a whole run; 0 is DefaultTimeout
 	Log     *slog.Logger    // nil: nothing is logged
 }
@@ -62,18 +65,19 @@ func (m Model) Run(ctx context.Context, req Request, calls Calls) (Reply, error)
 	if chain == nil {
 		return Reply{}, errNoModel
 	}
-	begin, err := m.opening(req)
-	if err != nil {
-		return Reply{}, err
-	}
 	limit := cmp.Or(m.Timeout, DefaultTimeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, errTimeout)
 	defer cancel()
-	if err := addFiles(ctx, req, &begin[len(begin)-1]); err != nil {
+	run := &modelRun{Model: m, req: req, calls: guardRepeats(calls, req.Tools), route: chain.Route()}
+	if err := run.open(ctx); err != nil {
 		return Reply{}, err
 	}
-	run := &modelRun{Model: m, req: req, calls: guardRepeats(calls, req.Tools), route: chain.Route()}
-	reply, err := run.converse(ctx, begin)
+	reply, err := run.converse(ctx)
+	if req.recording != nil {
+		if req.recording.restart = run.hopeless(ctx, err); run.past != nil {
+			req.recording.exchange = run.exchange(reply, err)
+		}
+	}
 	if err != nil && errors.Is(context.Cause(ctx), errTimeout) {
 		err = fmt.Errorf("%s was not done within %v: %w", m, limit, err)
 	}
@@ -81,50 +85,77 @@ func (m Model) Run(ctx context.Context, req Request, calls Calls) (Reply, error)
 }
 
 // converse has the model call tools until it answers without a call.
-func (r *modelRun) converse(ctx context.Context, said []openai.ChatMessage) (Reply, error) {
-	functions := functionsOf(r.req.Tools)
-	r.checkTools()
-	begins, reviews := len(said), 0
-	for range maxRounds {
-		answer, err := r.answer(ctx, said, functions)
-		if err != nil {
+func (r *modelRun) converse(ctx context.Context) (_ Reply, err error) {
+	var answered *openai.ChatMessage
+	if rec := r.req.recording; rec != nil && len(rec.progress) > 0 {
+		r.resumed = true
+		if answered, err = r.replay(rec.progress); err != nil {
 			return Reply{}, err
 		}
-		r.checkPrompt(said, answer.Usage)
-		if len(answer.Calls) > 0 {
-			results, err := r.callAll(ctx, answer.Calls)
+	}
+	functions := functionsOf(r.req.Tools)
+	r.checkTools()
+	for ; r.rounds < maxRounds; r.rounds, answered = r.rounds+1, nil {
+		if answered == nil {
+			answer, err := r.answer(ctx, r.said, functions)
 			if err != nil {
 				return Reply{}, err
 			}
-			said, r.called = append(append(said, answer), results...), true
-			limitImages(said)
-			if err := r.calls.Fence(); errors.Is(err, errAsked) {
-				return Reply{Messages: storedMessages(said)}, err
+			r.checkPrompt(r.prompted(r.said), answer.Usage)
+			answered = &answer
+		}
+		if len(answered.Calls) == 0 {
+			if text, final, err := r.consider(ctx, *answered); err != nil {
+				return Reply{}, err
+			} else if final {
+				return inWords(text), nil
 			}
 			continue
 		}
-		asked := said[1].Content
-		if begins > 2 { // resumed
-			asked += said[begins-1].Content
-		}
-		text := modeltext.WithoutThoughts(answer.Content)
-		again, err := r.correction(text, said)
-		if again == "" && err == nil {
-			if again, err = r.objection(ctx, asked, text, reviews); again != "" {
-				again = "A reviewer objects: " + again
-				reviews++
-			}
-		}
+		results, err := r.callAll(ctx, answered.Calls)
 		if err != nil {
 			return Reply{}, err
 		}
-		if again == "" {
-			return inWords(text), nil
+		r.took(*answered, results)
+		if err := r.calls.Fence(); errors.Is(err, errAsked) {
+			return Reply{Messages: storedMessages(r.said)}, err
 		}
-		if modeltext.Blank(text) { // endpoints refuse an empty message, and reasoning that does not end
-			answer.Content = "(no answer)"
-		}
-		said = append(said, answer, openai.ChatMessage{Role: openai.User, Content: again})
 	}
 	return Reply{}, fmt.Errorf("%s called tools in %d rounds and was not done", r.Model, maxRounds)
+}
+
+// consider reports whether an answer in words is the reply. If not, it tells the model why.
+func (r *modelRun) consider(ctx context.Context, answer openai.ChatMessage) (text string, final bool, err error) {
+	text = modeltext.WithoutThoughts(answer.Content)
+	step := events.TurnStep{Kind: events.StepCorrection}
+	if step.Text, err = r.correction(text, r.prompted(r.said)); step.Text == "" && err == nil {
+		asked := r.past.recap() + r.said[1].Content
+		if r.at > 1 { // it continues earlier work
+			asked += r.said[r.at].Content
+		}
+		if step.Text, err = r.objection(ctx, asked, text, r.reviews); step.Text != "" {
+			step.Kind, step.Text = events.StepObjection, "A reviewer objects: "+step.Text
+			r.reviews++
+		}
+	}
+	if err != nil || step.Text == "" {
+		return text, true, err
+	}
+	steps.From(ctx).Add(step)
+	r.told(answer, step.Text)
+	return "", false, nil
+}
+
+// took adds an answer and the results of its calls to the conversation.
+func (r *modelRun) took(answer openai.ChatMessage, results []openai.ChatMessage) {
+	r.said, r.called = append(append(r.said, answer), results...), true
+	limitImages(r.said)
+}
+
+// told adds an answer that will not do, and what the model is told of it.
+func (r *modelRun) told(answer openai.ChatMessage, why string) {
+	if modeltext.Blank(modeltext.WithoutThoughts(answer.Content)) { // endpoints refuse an empty message, and reasoning that does not end
+		answer.Content = noAnswer
+	}
+	r.said = append(r.said, answer, openai.ChatMessage{Role: openai.User, Content: why})
 }

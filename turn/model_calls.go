@@ -9,10 +9,13 @@ import (
 	"runtime/debug"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/seat-tenure/tenure/internal/steps"
 	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -93,26 +96,21 @@ func inParallel(ctx context.Context, step []int, call func(context.Context, int)
 
 // call returns what the model reads of a call. An error ends the turn.
 func (r *modelRun) call(ctx context.Context, c openai.FunctionCall) (openai.ChatMessage, error) {
-	result := openai.ChatMessage{Role: openai.Tool, CallID: c.ID}
+	args := json.RawMessage(cmp.Or(c.Function.Arguments, "{}"))
 	if !slices.ContainsFunc(r.req.Tools, func(t tool.Tool) bool { return t.Name == c.Function.Name }) {
-		result.Content = "error: there is no tool " + clip(c.Function.Name, maxTool)
-		return result, nil
+		err := refusal.New(refusal.BadArguments, "there is no tool %s", clip(c.Function.Name, maxTool))
+		steps.From(ctx).Add(callStep(time.Now(), c.ID, c.Function.Name, args, nil, err))
+		return resultOf(c.ID, nil, err.Error()), nil
 	}
-	value, err := r.calls.Call(ctx, c.ID, c.Function.Name, json.RawMessage(cmp.Or(c.Function.Arguments, "{}")))
+	value, err := r.calls.Call(ctx, c.ID, c.Function.Name, args)
 	switch {
 	case errors.Is(err, ErrFenced):
-		return result, err
+		return openai.ChatMessage{}, err
 	case errors.Is(err, errStuck):
-		return result, fmt.Errorf("%s was stopped: %w", r.Model, err)
+		return openai.ChatMessage{}, fmt.Errorf("%s was stopped: %w", r.Model, err)
 	case ctx.Err() != nil:
-		return result, context.Cause(ctx)
-	case err != nil:
-		result.Content = "error: " + clip(err.Error(), maxWhy)
-		if failed, ok := errors.AsType[*tool.ResultError](err); ok { // a browser shows the page on which it failed
-			_, result.Images = splitBinary(failed.Result)
-		}
-	default:
-		result.Content, result.Images = splitBinary(value)
+		return openai.ChatMessage{}, context.Cause(ctx)
 	}
-	return result, nil
+	s := callStep(time.Now(), c.ID, c.Function.Name, args, value, err) // as a resume would read it
+	return resultOf(c.ID, s.Output, s.Error), nil
 }

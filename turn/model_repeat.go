@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
+	"github.com/seat-tenure/tenure/internal/steps"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -42,6 +44,9 @@ func (g *repeatGuard) Call(ctx context.Context, id, name string, args json.RawMe
 	}
 	same := tool.SameCall(name, args)
 	if err := g.admit(name, same); err != nil {
+		s := callStep(time.Now(), id, name, args, nil, err)
+		s.Final = errors.Is(err, errStuck)
+		steps.From(ctx).Add(s)
 		return nil, err
 	}
 	value, err := g.Calls.Call(ctx, id, name, args)

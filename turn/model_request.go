@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/meter"
 	"github.com/seat-tenure/tenure/internal/provider"
+	"github.com/seat-tenure/tenure/internal/steps"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -47,8 +48,15 @@ type modelRun struct {
 	calls Calls
 	route *provider.Route
 
-	called      bool // the model has called a tool
-	corrections int
+	said []openai.ChatMessage // the task, the work that the turn continues, and from at on the turn
+	at   int
+	past *pastMessages
+
+	called                       bool // the model has called a tool
+	rounds, corrections, reviews int
+	resumed                      bool // from the steps of an earlier attempt
+	reviewing                    bool // the request at hand is for the reviewer
+	unanswered                   bool // the last request got no answer
 
 	model  string // that was asked last
 	begun  bool   // the endpoint has answered, so URL, key and model are right, and there is work to lose
@@ -58,16 +66,20 @@ type modelRun struct {
 
 // answer returns what the model says next, and may shorten said to get it. It waits for an endpoint that is not
 // available in later attempts, and once the run has begun, for then the turn may not be run again (B1).
-func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
+func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (_ openai.ChatMessage, err error) {
+	if r.rounds > 0 || r.reviewing { // so that a crash loses at most this round
+		steps.From(ctx).Sync(ctx)
+	}
+	defer func() { r.unanswered = err != nil }()
 	for broken, shrinks, backoff := 0, 0, modelSoon; ; {
 		answer, err := r.route.Ask(ctx, func(ctx context.Context, m provider.Model) (openai.ChatMessage, error) {
-			return r.request(ctx, m, said, functions)
+			return r.request(ctx, m, r.prompted(said), functions)
 		})
 		var later *openai.LaterError
 		retry, wait := false, backoff
 		switch {
 		case errors.Is(err, openai.ErrContextLength):
-			if shrinks++; shrinks <= maxShrinks && shrink(said) {
+			if shrinks++; shrinks <= maxShrinks && r.shrink(said) {
 				continue
 			}
 			err = fmt.Errorf("%w; nothing is left to shorten: give the model a longer context, a shorter prompt or fewer tools", err)
@@ -113,7 +125,9 @@ func (r *modelRun) request(ctx context.Context, m provider.Model, said []openai.
 		m.Chat = new(*m.Chat)
 		m.Chat.Stall = r.Timeout / 2
 	}
+	began := time.Now()
 	answer, err := tracedAnswer(ctx, m.Chat, said, functions)
+	r.recordAnswer(ctx, began, answer, err)
 	attempt.AnsweredAt(answer.Usage, m.Price)
 	r.begun = r.begun || err == nil
 	if len(answer.Omitted) > 0 && r.Log != nil {

@@ -1,30 +1,48 @@
 package turn
 
 import (
+	"context"
 	"encoding/json"
 	"slices"
 
 	"github.com/seat-tenure/tenure/openai"
-	"github.com/seat-tenure/tenure/tool"
 )
 
 // maxConversation is how much of a conversation is stored for a resume, in bytes.
 const maxConversation = 8 << 20
 
-// opening returns what the model reads first: its task, its earlier messages if it resumes, and the turn.
-func (m Model) opening(req Request) ([]openai.ChatMessage, error) {
-	said := []openai.ChatMessage{{Role: openai.System, Content: m.Task}}
-	if instructions := tool.Instructions(req.Tools); instructions != "" {
-		said[0].Content += "\n\n" + instructions
-	}
+// open sets what the model reads first: its task, its history, its earlier messages if it continues work, and the turn.
+func (r *modelRun) open(ctx context.Context) error {
+	req := r.req
+	_, task := r.Instructions(req)
+	r.said = []openai.ChatMessage{{Role: openai.System, Content: task}}
 	var earlier []openai.ChatMessage
-	if req.Resume != nil && json.Unmarshal(req.Resume.Messages, &earlier) == nil && len(earlier) > 0 {
+	continues := req.Resume != nil && json.Unmarshal(req.Resume.Messages, &earlier) == nil && len(earlier) > 0
+	r.past = r.history(ctx, req, continues) // first, since the memory leaves out what this has
+	if continues {
 		// Some chat templates refuse a user's message directly after a tool's.
-		waiting := openai.ChatMessage{Role: openai.Assistant, Content: "Waiting for the result."}
-		said, req.Resume = append(slices.Concat(said, earlier), waiting), nil
+		waiting := openai.ChatMessage{Role: openai.Assistant, Content: waitingForResult}
+		r.said, req.Resume = append(slices.Concat(r.said, earlier), waiting), nil
 	}
 	line, err := encodeTurn(req)
-	return append(said, openai.ChatMessage{Role: openai.User, Content: string(line)}), err
+	if err != nil {
+		return err
+	}
+	r.at, r.said = len(r.said), append(r.said, openai.ChatMessage{Role: openai.User, Content: string(line)})
+	return addFiles(ctx, r.req, &r.said[r.at])
+}
+
+// prompted returns what the endpoint gets for said.
+func (r *modelRun) prompted(said []openai.ChatMessage) []openai.ChatMessage {
+	if r.reviewing {
+		return said
+	}
+	return r.past.around(said, r.at)
+}
+
+// shrink shortens a request that overflowed the model's context: the history while that is the longer part.
+func (r *modelRun) shrink(said []openai.ChatMessage) bool {
+	return !r.reviewing && r.past.halve(textSize(said[1:])) || shrink(said) || !r.reviewing && r.past.halve(0)
 }
 
 // storedMessages encodes a conversation for a resume, without the task. It returns nil if that cannot be made to fit.

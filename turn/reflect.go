@@ -18,7 +18,7 @@ var errMadeWay = errors.New("the seat has something else to do")
 func (w Worker) Reflecting(agents Agents, tools func(ctx context.Context, handle string) []tool.Tool) *Worker {
 	w.Agents, w.Tools, w.Ledger = agents, tools, unledgered{w.Ledger}
 	w.Takes = func(mailType string) bool { return mailType == events.ReflectionDue }
-	w.Memory, w.Runs, w.Unrecorded, w.Jobs, w.Scope = nil, nil, nil, nil, nil
+	w.Memory, w.Runs, w.Unrecorded, w.Jobs, w.Scope, w.Records = nil, nil, nil, nil, nil, nil
 	return &w
 }
 

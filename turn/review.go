@@ -35,6 +35,8 @@ func (r *modelRun) objection(ctx context.Context, asked, answer string, before i
 	if r.Review == "" {
 		return "", nil
 	}
+	r.reviewing = true
+	defer func() { r.reviewing = false }()
 	said, err := r.answer(ctx, []openai.ChatMessage{
 		{Role: openai.System, Content: r.Review + reviewTask}, {Role: openai.User, Content: asked + "\n\nThe answer:\n" + answer},
 	}, []openai.Function{{Name: review.Name, Description: review.Does, Parameters: review.Args}})

@@ -84,7 +84,10 @@ type Request struct {
 	// Remembers chooses what the seat knows that matters for the turn. That takes time, so a runner calls it
 	// only if its agent reads the result. Nil means that the seat knows nothing.
 	Remembers func() json.RawMessage
+	// Recollection is nil if the seat has no memory.
+	Recollection Recollection
 
+	recording        *recording
 	run, traceParent string     // set for a kept program only
 	files            FileReader // nil: none is kept
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/meter"
 	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/tool"
 )
 
 // The methods here are optional interfaces of a Runner. Callers ask for them, and never for a runner's type.
@@ -20,6 +21,28 @@ func (Model) UsesModel() bool { return true }
 
 // UsesModel reports that each run asks a language model, and so costs money.
 func (CLI) UsesModel() bool { return true }
+
+// Resumes reports that a run goes on from the recorded steps of an earlier attempt.
+func (Model) Resumes() bool { return true }
+
+// Instructions names the model, and returns what it is told before the turn.
+func (m Model) Instructions(req Request) (model, text string) {
+	if chain := m.chain(); chain != nil {
+		model = chain.String()
+	}
+	if more := tool.Instructions(req.Tools); more != "" {
+		return model, m.Task + "\n\n" + more
+	}
+	return model, m.Task
+}
+
+// Instructions names the agent's program, and returns what it is told before the turn.
+func (c CLI) Instructions(Request) (model, text string) {
+	if len(c.Kind.Program) > 0 {
+		model = c.Kind.Program[0]
+	}
+	return model, c.Task
+}
 
 // WithTask returns the same model with another task, and without the reviewer, who judges only the first.
 func (m Model) WithTask(task string) Runner {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/steps"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/watchdog"
 )
@@ -101,11 +102,13 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 		a.jobs = w.Jobs.Begin(a.turn, a.due)
 		defer func() { a.jobs.Close(a.recorded, a.err) }()
 	}
-	w.work(running, a)
+	w.work(w.startRecord(running, a), a)
 	if flight.over(a.err); a.box.run != nil {
 		a.box.run.leftover = flight.left != nil
 	}
-	return w.finish(ctx, a, outcomeOf(a.result(context.Cause(ctx))))
+	o := outcomeOf(a.result(context.Cause(ctx)))
+	w.endRecord(ctx, a, o)
+	return w.finish(ctx, a, o)
 }
 
 // result sums up the attempt. cause is why the loop ended it, if it did.
@@ -161,7 +164,8 @@ func (w *Worker) work(ctx context.Context, a *attempt) {
 
 // prepareAndInvoke runs the agent inside the worker's wrappers, which see the prepared turn.
 func (w *Worker) prepareAndInvoke(ctx context.Context, a *attempt) (Reply, error) {
-	if err := w.prepare(ctx, a); err != nil {
+	err := w.prepare(ctx, a)
+	if a.recordInput(); err != nil {
 		return Reply{}, err
 	}
 	expect(ctx, stepFor+longest(a.agent.Runner))
@@ -198,12 +202,16 @@ const ApprovedRun = "-approved"
 // callApproved makes a call that a person approved. It is a run of its own, so that it does not count as an
 // effect of the agent's (B4).
 func (w *Worker) callApproved(ctx context.Context, t Turn, name string, args json.RawMessage) (tool.Past, error) {
-	t.Run, t.Before = t.Run+ApprovedRun, nil
-	calls, err := w.callsOf(&t, nil)
+	t.Run += ApprovedRun
+	calls, err := w.callsOf(&t, nil, nil)
 	if err != nil {
 		return tool.Past{}, err
 	}
+	began := time.Now()
 	value, err := calls.Call(ctx, "", name, args)
+	step := callStep(began, "", name, args, value, err)
+	step.Approved = true
+	steps.From(ctx).Add(step)
 	past := tool.Past{Tool: name, Args: args, At: t.Began, Outcome: callOutcome(err), Value: value, Approved: true}
 	if err != nil {
 		past.Why = err.Error()
@@ -214,27 +222,30 @@ func (w *Worker) callApproved(ctx context.Context, t Turn, name string, args jso
 	return past, nil
 }
 
-func (w *Worker) callsOf(t *Turn, r Runner) (*fencedCalls, error) {
+func (w *Worker) callsOf(t *Turn, r Runner, before []tool.Past) (*fencedCalls, error) {
 	caller := t.Caller()
 	tools, err := tool.NewKit(caller, t.Tools)
 	return &fencedCalls{
 		fence: func() error { return w.fence(t) }, tools: tools, turn: t,
-		earlier: tool.NewEarlier(caller, t.Before, rewords(r)), memory: w.Memory, called: w.called,
+		earlier: tool.NewEarlier(caller, before, rewords(r)), memory: w.Memory, called: w.called,
 	}, err
 }
 
 // invoke runs the agent. If it asks a seat or for a job, the reply says so, whatever the agent does afterwards.
 func (w *Worker) invoke(ctx context.Context, a *attempt) (reply Reply, err error) {
-	t := a.turn
-	fenced, err := w.callsOf(t, a.agent.Runner)
+	t, req := a.turn, a.turn.Request
+	taken := w.resume(ctx, a)
+	req.Before = unstepped(t.Before, taken)
+	fenced, err := w.callsOf(t, a.agent.Runner, req.Before)
 	if err != nil {
 		return Reply{}, err
 	}
+	countCalls(fenced.tools, taken)
 	defer func() { a.reached, a.calls, t.Called = fenced.tools.Reached(), fenced.made(), fenced.tools.Called() }()
 	calls := &asking{Calls: fenced, tools: fenced.tools, jobs: a.jobs}
 	if !calls.askedBefore(t.Before) {
 		a.ran = true // also if it panics
-		a.reply, err = a.agent.Runner.Run(ctx, t.Request, calls)
+		a.reply, err = a.agent.Runner.Run(ctx, req, recordedCalls{calls, steps.From(ctx)})
 		a.ran = !errors.Is(err, errNotStarted)
 	}
 	reply = a.reply

@@ -104,6 +104,8 @@ type Worker struct {
 	Scope func(events.Mail) string
 	// Files reads the attachments of mail. If it is nil, agents are told that they are gone.
 	Files FileReader
+	// Records, if not nil, keeps the steps of turns.
+	Records *Records
 	// Jobs, if not nil, lets turns suspend, and has the seats' control mail served.
 	Jobs Jobs
 	// Ready, if not nil, is asked before each attempt and launch. After an error the seat starts nothing: until the

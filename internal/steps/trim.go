@@ -12,8 +12,8 @@ import (
 
 // Extent says what TURNS holds.
 type Extent struct {
-	First, Last, Messages, Bytes uint64
-	Now                          time.Time // by the broker's clock
+	First, Last, Bytes uint64
+	Now                time.Time // by the broker's clock
 }
 
 // Trimmer purges the records that are too old, and the oldest while there are too many. The stream has no limits of its

@@ -1,0 +1,159 @@
+package turn
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/modeltext"
+	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/openai"
+)
+
+// Limits of an earlier turn in the history, in bytes.
+const (
+	maxExchange   = 512 << 10
+	maxPastText   = 32 << 10 // of its mail, and of its answer
+	maxPastArgs   = 2 << 10
+	maxPastResult = 1 << 10
+	minPastText   = 256
+	episodeFrame  = 200
+)
+
+// What stands in the history where the model gave no answer.
+const (
+	waitingForResult = "Waiting for the result."
+	endedUnanswered  = "(This turn ended without an answer.)"
+	noAnswer         = "(no answer)"
+)
+
+// readsMemory are the tools whose results stay out of the history, where they would outlast being forgotten.
+var readsMemory = []string{"recall", "conversation", "person", "skill"}
+
+// exchange returns the run as later turns read it: without memory and reasoning, with short results, and with ids of calls
+// that every endpoint accepts and no other turn has.
+func (r *modelRun) exchange(reply Reply, err error) *events.ExchangeKept {
+	limit := max(minPastText, min(maxPastText, r.past.limit/5))
+	answer := endedUnanswered
+	var words struct{ Text string }
+	if errors.Is(err, errAsked) {
+		answer = waitingForResult
+	} else if err == nil && json.Unmarshal(reply.JSON, &words) == nil {
+		answer = steps.Shorten(words.Text, limit)
+	}
+	mail, rounds := pastMail(r.req, limit), pastRounds(r.said[r.at+1:], r.req.WorkKey, limit)
+	for {
+		said := slices.Concat([]openai.ChatMessage{mail}, slices.Concat(rounds...), []openai.ChatMessage{pastAnswer(answer)})
+		encoded, _ := json.Marshal(said) // strings always encode
+		if len(rounds) == 0 || len(encoded) <= min(maxExchange, r.past.limit/2) {
+			return &events.ExchangeKept{Since: r.past.since, Messages: encoded}
+		}
+		rounds = rounds[(len(rounds)+1)/2:]
+	}
+}
+
+func pastAnswer(text string) openai.ChatMessage {
+	if modeltext.Blank(text) {
+		text = noAnswer
+	}
+	return openai.ChatMessage{Role: openai.Assistant, Content: text}
+}
+
+// pastMail is a turn line with the mail alone.
+func pastMail(req Request, limit int) openai.ChatMessage {
+	mail := slices.Clone(req.shown().Events)
+	for i, e := range mail {
+		mail[i].Data = shortJSON(e.Data, max(minPastText, limit/len(mail)))
+	}
+	return userLine(struct {
+		Type   string         `json:"type"`
+		Now    string         `json:"now,omitempty"`
+		Events []TriggerEvent `json:"events"`
+	}{"turn", req.Briefing.Now, mail})
+}
+
+func userLine(v any) openai.ChatMessage {
+	var line bytes.Buffer
+	enc := json.NewEncoder(&line)
+	enc.SetEscapeHTML(false)
+	_ = enc.Encode(v) // the turn line had the same values
+	return openai.ChatMessage{Role: openai.User, Content: line.String()}
+}
+
+func shortJSON(value json.RawMessage, limit int) json.RawMessage {
+	if len(value) <= limit {
+		return value
+	}
+	return json.RawMessage(editJSON(string(value), func(text string) string { return steps.Shorten(text, limit) }))
+}
+
+// pastRounds returns each answer that had calls, with their results.
+func pastRounds(said []openai.ChatMessage, workKey string, limit int) (rounds [][]openai.ChatMessage) {
+	for at, m := range said {
+		if len(m.Calls) == 0 {
+			continue
+		}
+		round := []openai.ChatMessage{{Role: openai.Assistant, Content: steps.Shorten(modeltext.WithoutThoughts(m.Content), min(limit, maxPastArgs))}}
+		for i, c := range m.Calls {
+			result := steps.Shorten(said[at+1+i].Content, min(limit, maxPastResult))
+			if slices.Contains(readsMemory, c.Function.Name) {
+				result = "(left out here: call it again if you need it)"
+			}
+			c.ID, c.Type = events.DigestAll(workKey, strconv.Itoa(at+i))[:9], "function" // Mistral takes nine letters and digits
+			c.Function.Name = plainName(c.Function.Name)
+			c.Function.Arguments = string(shortJSON(json.RawMessage(c.Function.Arguments), min(limit, maxPastArgs)))
+			round[0].Calls = append(round[0].Calls, c)
+			round = append(round, openai.ChatMessage{Role: openai.Tool, CallID: c.ID, Content: result})
+		}
+		rounds = append(rounds, round)
+	}
+	return rounds
+}
+
+// plainName keeps a name that a model made up from having every later request of the conversation refused.
+func plainName(name string) string {
+	plain := strings.Map(func(r rune) rune {
+		if r == '-' || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' {
+			return r
+		}
+		return '_'
+	}, name)
+	if plain == "" {
+		return "_"
+	}
+	return plain[:min(len(plain), 64)]
+}
+
+// fromEpisode renders a turn that has no record: it is older than the record, or that has expired.
+func fromEpisode(e events.EpisodeRecorded, limit int) []openai.ChatMessage {
+	type text struct {
+		Text string `json:"text"`
+	}
+	type mail struct {
+		Time   time.Time `json:"time"`
+		Sender string    `json:"sender,omitempty"`
+		Data   text      `json:"data"`
+	}
+	limit = max(minPastText, limit)
+	answer := steps.Shorten(e.Answered, limit)
+	if e.Outcome != events.OutcomeDone {
+		answer = endedUnanswered
+	}
+	return []openai.ChatMessage{userLine(struct {
+		Type   string `json:"type"`
+		Events []mail `json:"events"`
+	}{"turn", []mail{{e.Began.UTC(), strings.Join(e.People, ", "), text{steps.Shorten(e.Asked, limit)}}}}), pastAnswer(answer)}
+}
+
+// leftOut stands for the turns that the history has dropped. It does not count them, so that it stays the same.
+func leftOut() []openai.ChatMessage {
+	return []openai.ChatMessage{
+		{Role: openai.User, Content: `{"type":"notice","text":"Some earlier turns of this conversation are left out here. The tool recall finds them."}` + "\n"},
+		{Role: openai.Assistant, Content: "Noted."},
+	}
+}
