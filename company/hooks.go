@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/level"
 )
 
 // Limits of hooks.
@@ -23,6 +24,10 @@ const (
 	VerifyGitHub   = "github"
 	VerifyStandard = "standard"
 	VerifyBearer   = "bearer"
+	VerifyStripe   = "stripe"
+	VerifyShopify  = "shopify"
+	VerifyLinear   = "linear"
+	VerifyGitLab   = "gitlab"
 )
 
 // Hook turns the deliveries of a webhook into mail for a seat. Its paths are dotted keys or indexes into the
@@ -71,9 +76,12 @@ func readHook(n strictyaml.Place, c Company) (h Hook) {
 	if at, ok := fields.Require("to", "write the handle of the seat that gets the deliveries"); ok {
 		h.To = readRecipient(at, c)
 	}
-	const schemes = "write github, standard or bearer"
+	const schemes = "write github, gitlab, linear, shopify, stripe, standard or bearer"
 	if at, ok := fields.Require("verify", schemes); ok {
-		if h.Verify, ok = at.Text(); ok && !slices.Contains([]string{VerifyGitHub, VerifyStandard, VerifyBearer}, h.Verify) {
+		switch h.Verify, ok = at.Text(); {
+		case slices.Contains([]string{VerifyStripe, VerifyShopify, VerifyLinear, VerifyGitLab}, h.Verify):
+			at.NeedsLevel(level.Three)
+		case ok && !slices.Contains([]string{VerifyGitHub, VerifyStandard, VerifyBearer}, h.Verify):
 			at.Refuse(strictyaml.Quote(h.Verify)+" is not a way to verify deliveries", schemes)
 		}
 	}

@@ -26,6 +26,10 @@ const document = `company: {name: Acme}
 hooks:
   github: {to: a, verify: github, secret: s, conversation: "issue {body.n}"}
   standard: {to: a, verify: standard, secret: s}
+  stripe: {to: a, verify: stripe, secret: s}
+  shopify: {to: a, verify: shopify, secret: s}
+  linear: {to: a, verify: linear, secret: s}
+  gitlab: {to: a, verify: gitlab, secret: s}
   bearer: {to: a, verify: bearer, secret: s, conversation: "{body.n}"}
   filter: {to: a, verify: bearer, secret: s, when: {body.l.1.id: [9007199254740993, 1.0, true, x, null]}, unless: {body.by: Bot}}
 roles: [{handle: a, runner: {echo: {}}}]

@@ -2,27 +2,22 @@ package hook
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/url"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
-
-	"github.com/google/uuid"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 )
 
 const (
-	// MaxBody bounds the body of every delivery but GitHub's.
-	MaxBody       = 1 << 20
-	maxGitHubBody = 25 << 20
-	storeTimeout  = 8 * time.Second // GitHub waits for 10
+	// MaxBody bounds the body of a delivery, unless its sender is known to send more.
+	MaxBody      = 1 << 20
+	storeTimeout = 8 * time.Second // GitHub waits for 10
 
 	maxDeliveryID   = 128
 	maxConversation = 128 // as for sendMessage
@@ -32,21 +27,14 @@ const (
 // Webhook returns the route of the company's hook with that name.
 func Webhook(c company.Company, name string) (Route, bool) {
 	h, found := c.Hooks[name]
-	route := Route{Label: name, Secret: h.Secret, MaxBody: MaxBody, Timeout: storeTimeout, Parse: webhook{h, name}.parse}
-	switch h.Verify {
-	case company.VerifyGitHub:
-		route.Verify, route.MaxBody = verifyGitHub, maxGitHubBody
-	case company.VerifyStandard:
-		route.Verify = verifyStandard
-	default:
-		route.Verify = verifyBearer
-	}
-	return route, found
+	from, known := senders[h.Verify]
+	return Route{Label: name, Secret: h.Secret, MaxBody: from.maxBody, Timeout: storeTimeout, Verify: from.verify, Parse: webhook{h, name, from}.parse}, found && known
 }
 
 type webhook struct {
 	company.Hook
 	name string
+	from sender
 }
 
 // mailData is what the agent reads.
@@ -58,7 +46,8 @@ type mailData struct {
 }
 
 func (w webhook) parse(h http.Header, body []byte) (Accepted, error) {
-	id, event, body := w.unwrap(h, body)
+	body = payload(w.Verify, body)
+	id, event := w.from.identify(h, &document{raw: body})
 	if !isLine(id, maxDeliveryID) || strings.ContainsFunc(id, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return Accepted{}, fmt.Errorf("the delivery id is missing, unprintable or over %d bytes", maxDeliveryID)
 	}
@@ -87,26 +76,7 @@ func (w webhook) parse(h http.Header, body []byte) (Accepted, error) {
 	if err := events.ValidData(m.Data); err != nil { // it is one level deeper than the body
 		return Accepted{}, fmt.Errorf("the body is %w", err)
 	}
-	return Accepted{m, http.StatusAccepted, map[string]string{"id": m.ID}}, nil
-}
-
-// unwrap returns a delivery's id, the name of its event and its JSON.
-func (w webhook) unwrap(h http.Header, body []byte) (id, event string, payload []byte) {
-	body = bytes.TrimPrefix(body, []byte("\ufeff"))
-	switch w.Verify {
-	case company.VerifyGitHub:
-		// The signed bytes tell the encoding. Content-Type is not signed, and curl calls everything a form.
-		if bytes.HasPrefix(body, []byte("payload=")) {
-			form, _ := url.ParseQuery(string(body)) // a malformed payload is left out, and so is not JSON
-			body = []byte(form.Get("payload"))
-		}
-		return h.Get("X-GitHub-Delivery"), h.Get("X-GitHub-Event"), body
-	case company.VerifyStandard:
-		event, _ = (&document{raw: body}).text("type")
-		return h.Get("Webhook-Id"), event, body
-	default:
-		return cmp.Or(h.Get("Idempotency-Key"), uuid.NewString()), "", body
-	}
+	return Accepted{m, w.from.stored, map[string]string{"id": m.ID}}, nil
 }
 
 // isLine reports whether s can travel in a header unchanged.
