@@ -110,7 +110,7 @@ func (k KeptExec) launch(ctx context.Context, e Exec, req Request, key programKe
 		log: cmp.Or(e.Log, slog.New(slog.DiscardHandler)).With(keySeat, req.Seat, keyEpoch, req.Epoch),
 	}
 	p.request.Store(&req)
-	if p.child, err = e.startWith(req, func(line string, cut bool) { e.wrote(*p.request.Load())(line, cut) }); err != nil {
+	if p.child, err = e.speaking().startWith(req, func(line string, cut bool) { e.wrote(*p.request.Load())(line, cut) }); err != nil {
 		return nil, err
 	}
 	p.stopped, p.stop = context.WithCancelCause(context.WithoutCancel(ctx))
@@ -154,7 +154,7 @@ func (k KeptExec) converse(ctx context.Context, p *keptProgram, req Request, fir
 		}
 	}()
 	p.request.Store(&req)
-	t := talk{child: p.child, calls: &charging{Calls: calls}, limit: k.limit(), runID: req.run, running: p.turns > 0}
+	t := talk{child: p.child, calls: callsOfProgram(req, calls), limit: k.limit(), runID: req.run, running: p.turns > 0}
 	v := t.run(ctx, first)
 	if kept = v.reply != nil && ctx.Err() == nil && !suspended(calls); kept {
 		p.keep(k.KeepAlive)

@@ -16,7 +16,7 @@ type sharedTurn struct {
 	p     *keptProgram
 	req   Request
 	route *route
-	calls charging
+	calls *programCalls
 	trace Trace
 
 	open    bool   // the program has the turn, and has not written its last line
@@ -32,7 +32,7 @@ func (k KeptExec) multiplex(ctx context.Context, req Request, first []byte, call
 	if err != nil {
 		return Reply{}, err
 	}
-	t := &sharedTurn{p: p, req: req, route: route, calls: charging{Calls: calls}, trace: Trace{Program: k.String(), shared: true}}
+	t := &sharedTurn{p: p, req: req, route: route, calls: callsOfProgram(req, calls), trace: Trace{Program: k.String(), shared: true}}
 	defer func() { // also when calls panics
 		if t.open {
 			t.cancel(ctx, cmp.Or(k.CancelGrace, defaultCancelGrace))
@@ -74,9 +74,8 @@ func (t *sharedTurn) run(ctx context.Context, first []byte) (Reply, error) {
 		case l.Type == LineFailed:
 			return Reply{Did: l.Did}, &FailedError{Why: l.Why, Trace: t.trace}
 		default:
-			value, err := t.calls.Call(ctx, l.ID, l.Tool, l.Args)
-			t.pending = encodeResult(t.req.run, l.ID, value, err)
-			if errors.Is(err, ErrFenced) {
+			var err error
+			if t.pending, err = t.calls.answer(ctx, t.req.run, l.Line); errors.Is(err, ErrFenced) {
 				return Reply{}, err
 			}
 			if ctx.Err() == nil && t.p.child.Write(ctx, t.pending) {
@@ -114,7 +113,7 @@ func (t *sharedTurn) cancel(ctx context.Context, grace time.Duration) {
 	}
 	for t.open && ctx.Err() == nil {
 		if l, ok := t.next(ctx); ok && l.Type == LineCall {
-			c.Write(ctx, encodeResult(t.req.run, l.ID, nil, errTurnOver))
+			c.Write(ctx, encodeResult(t.req.run, l.ID, nil, errTurnOver, false))
 		} else if !ok && !t.open {
 			t.died = true
 		}
@@ -148,7 +147,7 @@ func (t *sharedTurn) lost() error {
 	if m.lost > 1 { // the cursor shows the error at one of their mails
 		return &WaitError{Why: fmt.Sprintf("any of %d turns in one process may have caused this: %v", m.lost, err)}
 	}
-	if leaving := m.served > 0 && !t.heard && exit.Good(); leaving {
+	if leaving := m.served > 0 && !t.heard && !t.route.streamed && exit.Good(); leaving {
 		return &WaitError{Why: err.Error()}
 	}
 	return err

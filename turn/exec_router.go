@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"sync"
+
+	"github.com/seat-tenure/tenure/internal/preview"
 )
 
 // How much a multiplexed program may write for one turn ahead of the node. Its pipe cannot hold it back as it does
@@ -28,6 +30,9 @@ type route struct {
 	queue   []routed
 	bytes   int
 	faulted bool
+
+	preview  *preview.Writer
+	streamed bool // the program has written a preview
 }
 
 // routed is a line for a turn.
@@ -39,7 +44,7 @@ type routed struct {
 }
 
 // open returns the route of a new turn, or nil once the router is sealed.
-func (r *router) open(run string) *route {
+func (r *router) open(run string, previews *preview.Writer) *route {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.sealed {
@@ -48,7 +53,7 @@ func (r *router) open(run string) *route {
 	if r.routes == nil {
 		r.routes = map[string]*route{}
 	}
-	to := &route{ready: make(chan struct{}, 1)}
+	to := &route{ready: make(chan struct{}, 1), preview: previews}
 	r.routes[run] = to
 	return to
 }
@@ -108,6 +113,10 @@ func (r *router) route(text []byte) *stray {
 		return &stray{run: clip(named.Run, maxCallID), call: l.ID}
 	case err != nil:
 		l = routed{last: l.last, fault: fault(err.Error())}
+	case l.isPreview(): // not queued, so it neither waits for a call nor counts as one
+		to.streamed = true
+		l.show(to.preview)
+		return nil
 	case !l.last && (len(to.queue) >= maxQueued || to.bytes+l.size > maxQueuedBytes):
 		l = routed{fault: fault(fmt.Sprintf("the turn has over %d calls, or %d MiB of them, that wait for their results", maxQueued, maxQueuedBytes>>20))}
 	}

@@ -19,6 +19,7 @@ func FuzzRouter(f *testing.F) {
 		`{"type":"done","run":"a"}|{"type":"call","run":"a","id":"1","tool":"t"}|{"type":"done","run":"a"}`,
 		`{"type":"call","run":"a","id":1}|{"type":"x","run":"a"}|{"type":"done","run":"a","did":1}`,
 		`{"type":"done","run":"\u0061","reply":{"run":"b"}}|{"type":"done","run":"c"}`,
+		`{"type":"text","run":"a","text":"x"}|{"type":"reset","run":"b"}|{"type":"text","run":"a","text":1}|{"type":"text","run":"c"}`,
 		`{"type":"done"}|{"type":"done","run":7}|{"run":"a"|[]||null`,
 	} {
 		f.Add([]byte(seed))
@@ -39,7 +40,8 @@ func FuzzRouter(f *testing.F) {
 				if json.Unmarshal(line, new(struct{ Run string })) != nil { // a second "run" may be no text
 					l, err = turn.Line{}, turn.ErrFenced
 				}
-				if mine && (err == nil || last || !faulted[run]) {
+				previews := l.Type == turn.LineText || l.Type == turn.LineReset
+				if mine && !previews && (err == nil || last || !faulted[run]) {
 					want, faulted[run], running[run] = append(want, l), faulted[run] || err != nil, !last
 				}
 				if got, over := r.Take(run); !reflect.DeepEqual(got, want) || over != last {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/preview"
 )
 
 const (
@@ -51,7 +52,7 @@ func (k KeptExec) sharedFor(ctx context.Context, req Request) (*keptProgram, *ro
 		switch {
 		case p != nil:
 			if !p.retireIfOutdated() {
-				if to := p.shared.open(req.run); to != nil {
+				if to := p.shared.open(req.run, preview.From(ctx)); to != nil {
 					return p, to, nil
 				}
 			}
@@ -124,7 +125,7 @@ func (k KeptExec) launchShared(ctx context.Context, e Exec, req Request, key pro
 		return nil, nil, err
 	}
 	p.shared = &sharedProgram{unused: make(chan struct{}, 1), abort: make(chan struct{}, 1), over: make(chan struct{})}
-	to = p.shared.open(run)
+	to = p.shared.open(run, preview.From(ctx))
 	if ps.add(p); at.private {
 		p.retire()
 	}
@@ -186,7 +187,7 @@ func (p *keptProgram) dispatch(keepAlive time.Duration, refusals chan<- []byte) 
 				return farewellTerminate
 			}
 			if lost.call != "" && len(refusals) < cap(refusals) {
-				refusals <- encodeResult(lost.run, lost.call, nil, errTurnOver)
+				refusals <- encodeResult(lost.run, lost.call, nil, errTurnOver, false)
 			}
 			continue
 		case <-gone:

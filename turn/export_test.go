@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/events"
 )
 
 // Protected is an environment variable. While it is set, and in keepers that were
@@ -30,6 +31,12 @@ func ReadLine(agent, line string) string {
 
 // IsLimit reports whether a run ended at a provider's limit.
 func IsLimit(err error) bool { return errors.As(err, new(*rateLimitError)) }
+
+// WithAnyFile returns r with a reader that finds each of its files.
+func (r Request) WithAnyFile() Request {
+	r.files = func(context.Context, string, events.Attachment) ([]byte, error) { return []byte("hello"), nil }
+	return r
+}
 
 // The scheduler, for its property test.
 type (
@@ -59,7 +66,7 @@ const (
 func NewRouter(runs ...string) *Router {
 	r := &Router{routes: map[string]*route{}}
 	for _, run := range runs {
-		r.routes[run] = r.open(run)
+		r.routes[run] = r.open(run, nil)
 	}
 	return r
 }

@@ -51,6 +51,7 @@ func FuzzDecodeLine(f *testing.F) {
 	for _, seed := range []string{
 		`{"type":"call","id":"1","tool":"send","args":{"to":"cto","data":[1,"é",null]}}`,
 		`{"type":"done","reply":{"a":1}}`, `{"type":"failed","why":"\ud800 broken"}`,
+		`{"type":"text","text":"\ud800"}`, `{"type":"text","text":null}`, `{"type":"reset"}`,
 		`{"TYPE":"done","type":"failed"}`, `{"type":"call","id":"\u0000","tool":"x","args":null}`, "null", "{", "\xff",
 	} {
 		f.Add([]byte(seed))
@@ -69,6 +70,11 @@ func FuzzDecodeLine(f *testing.F) {
 			if !json.Valid(l.Reply) {
 				t.Fatalf("a reply that is no JSON passed: %+v", l)
 			}
+		case turn.LineText:
+			if err := json.Unmarshal(l.Text, new(string)); err != nil {
+				t.Fatalf("a text that is no string passed: %+v", l)
+			}
+		case turn.LineReset:
 		case turn.LineFailed:
 			if len(l.Why) > 5<<10 {
 				t.Fatalf("%d bytes of why passed", len(l.Why))

@@ -28,7 +28,12 @@ const maxConversations = 1000
 // Multiplexed is Tenure with one role, whose one JavaScript program gets all turns. Every node hosts a replica of the
 // event log. With profiles, a folder, the program must be one of BuildProfiled.
 func Multiplexed(program, profiles string) System {
-	return System{Name: "tenure", Start: func(ctx context.Context, dir string, servers int) (*Serving, error) {
+	return MultiplexedHandler("tenure", program, profiles, []string{"node", "-e", multiplexedHandler})
+}
+
+// MultiplexedHandler is Multiplexed with another handler's command, under another name.
+func MultiplexedHandler(name, program, profiles string, handler []string) System {
+	return System{Name: name, Start: func(ctx context.Context, dir string, servers int) (*Serving, error) {
 		var fleet []*node
 		client := manyCallers()
 		s := &Serving{Stop: func() (logs string) {
@@ -39,7 +44,7 @@ func Multiplexed(program, profiles string) System {
 			}
 			return logs[max(0, len(logs)-4000):]
 		}}
-		fleet, err := startFleet(ctx, program, dir, servers)
+		fleet, err := startFleet(ctx, program, dir, servers, handler)
 		for _, n := range fleet {
 			if s.Processes = append(s.Processes, n.cmd.Process.Pid); err == nil {
 				_, err = n.established(ctx, time.Now(), 1)
@@ -67,8 +72,8 @@ func manyCallers() *http.Client {
 }
 
 // startFleet returns the nodes that it has started, also with an error.
-func startFleet(ctx context.Context, program, dir string, servers int) (fleet []*node, err error) {
-	command, err := json.Marshal([]string{"node", "-e", multiplexedHandler})
+func startFleet(ctx context.Context, program, dir string, servers int, handler []string) (fleet []*node, err error) {
+	command, err := json.Marshal(handler)
 	if err != nil {
 		return nil, err
 	}

@@ -283,6 +283,7 @@ func TestDocsAreTrue(t *testing.T) {
 			t.Run(filepath.Base(page), func(t *testing.T) {
 				t.Parallel()
 				r := newDocsRun(t)
+				r.addSDKs(blocks)
 				for _, b := range blocks {
 					switch b.language {
 					case "python", "typescript":

@@ -1,0 +1,95 @@
+"""The agent of the transcripts and of conformance.py. It follows the steps in its mail."""
+
+import asyncio
+import os
+import subprocess
+import sys
+from typing import Any
+
+import tenure
+
+if os.environ.get("BANNER"):
+    print("noise while loading", flush=True)
+
+kept: list[tenure.Turn] = []
+
+
+def fields(turn: tenure.Turn) -> dict[str, Any]:
+    assert turn.resume
+    return {
+        "seat": turn.seat,
+        "epoch": turn.epoch,
+        "work_key": turn.work_key,
+        "attempt": turn.attempt,
+        "timezone": turn.timezone,
+        "sender_name": turn.events[0].sender_name,
+        "memory": turn.memory,
+        "attachments": [[f.name, f.type, f.bytes, f.path, f.left_out] for f in turn.events[0].attachments],
+        "before": [[call.tool, call.outcome] for call in turn.before],
+        "state": turn.resume.state,
+        "asked": turn.resume.events[0].text,
+        "made": [call.value for call in turn.resume.calls],
+    }
+
+
+async def attempt(turn: tenure.Turn, tool: str, args: dict[str, Any]) -> Any:
+    try:
+        return await turn.call(tool, **args)
+    except tenure.CallError as error:
+        return str(error)
+
+
+async def agent(turn: tenure.Turn) -> list[Any]:
+    reply: list[Any] = []
+    for step in turn.events[0].data["steps"]:
+        match step:
+            case ["call", tool, args]:
+                reply.append(await turn.call(tool, **args))
+            case ["try", tool, args]:
+                reply.append(await attempt(turn, tool, args))
+            case ["together", count]:
+                reply += await asyncio.gather(*(turn.call("echo", n=n) for n in range(count)))
+            case ["run", name, args]:
+                reply.append(await next(tool for tool in await turn.tools() if tool.name == name).run(**args))
+            case ["tools"]:
+                tools = [
+                    {"name": t.name, "description": t.description, "input_schema": t.input_schema}
+                    for t in await turn.tools()
+                ]
+                reply.append({"tools": tools, "instructions": await turn.instructions()})
+            case ["charge", spent]:
+                await turn.charge(**spent)
+            case ["text", text]:
+                turn.stream(text)
+            case ["reset"]:
+                turn.reset()
+            case ["did", did]:
+                turn.did = did
+            case ["fields"]:
+                reply.append(fields(turn))
+            case ["suspended"]:
+                reply.append(turn.suspended)
+            case ["reply", value]:
+                reply.append(value)
+            case ["circular"]:
+                reply.append(reply)
+            case ["keep"]:
+                kept.append(turn)
+            case ["late"]:
+                kept[0].stream("late")
+                reply.append(await attempt(kept[0], "late", {}))
+            case ["noise"]:
+                print("noise from print")
+                os.write(1, b"noise from descriptor 1\n")
+                child = "cat; echo noise from a child $SEAT_STDIO."
+                await asyncio.to_thread(subprocess.run, ["sh", "-c", child], check=True)
+            case ["wait"]:
+                try:
+                    await asyncio.Event().wait()
+                finally:
+                    await asyncio.sleep(0.01)
+                    print("cleaned up", file=sys.stderr)
+    return reply
+
+
+tenure.serve(agent)

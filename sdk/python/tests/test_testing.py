@@ -1,0 +1,51 @@
+import unittest
+from typing import Any
+
+import tenure
+from tenure.testing import run
+
+
+async def clerk(turn: tenure.Turn) -> Any:
+    if turn.resume:
+        return f"{turn.resume.state}: {turn.events[0].data['outcome']}"
+    turn.stream("Hm.")
+    turn.reset()
+    turn.stream("Ordering ")
+    await turn.charge(input_tokens=5)
+    turn.stream("now.")
+    return await turn.call("order", what=turn.events[0].text)
+
+
+class RunTest(unittest.IsolatedAsyncioTestCase):
+    async def test_records_what_the_agent_did(self) -> None:
+        async def order(what: str) -> tuple[str]:
+            return (what,)
+
+        for tool in (order, lambda what: [what], ["ink"]):
+            got = await run(clerk, "ink", tools={"order": tool})
+            self.assertEqual((got.reply, got.calls), (["ink"], [("order", {"what": "ink"})]))
+            self.assertEqual((got.text, got.charges, got.suspended), ("Ordering now.", [{"input_tokens": 5}], False))
+
+    async def test_suspends_and_resumes(self) -> None:
+        got = await run(clerk, "ink", approve=["order"])
+        self.assertEqual((got.reply, got.suspended), (None, True))
+        got = await run(clerk, {"outcome": "made"}, resume={"state": "ink"})
+        self.assertEqual(got.reply, "ink: made")
+
+    async def test_a_question_ends_a_models_loop(self) -> None:
+        async def model(turn: tenure.Turn) -> str:
+            return await (await turn.tools())[0].run(to="boss")
+
+        got = await run(model, tools={"ask": {"id": "q1"}})
+        self.assertEqual((got.reply, got.calls, got.suspended), (None, [("ask", {"to": "boss"})], True))
+
+    async def test_raises_what_would_fail_the_turn(self) -> None:
+        async def not_json(_: tenure.Turn) -> float:
+            return float("nan")
+
+        with self.assertRaisesRegex(tenure.CallError, "no such tool"):
+            await run(clerk, "ink")
+        with self.assertRaises(tenure.OverBudget):
+            await run(clerk, "ink", tools={"order": 1}, room=False)
+        with self.assertRaisesRegex(ValueError, "JSON"):
+            await run(not_json)

@@ -1,0 +1,3 @@
+export type { Attachment, Did, Event, JsonObject, PastCall, Resume, Spent } from "./data.js";
+export { serve } from "./serve.js";
+export { type Agent, CallError, OverBudget, Suspended, type Tool, type Turn } from "./turn.js";

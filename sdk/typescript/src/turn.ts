@@ -1,0 +1,214 @@
+// A turn, as its agent sees it.
+
+import type { Did, Event, JsonObject, PastCall, Resume, Spent, TurnLine } from "./data.js";
+import { eventsOf, isObject, resumeOf } from "./data.js";
+
+const maxLine = 1 << 20; // bytes; a longer line would end the program with all its turns
+const maxName = 128; // bytes of a tool's name
+const pieces = /.{1,65536}/gsu; // characters that fit a line however they are escaped
+
+/** A call was refused or has failed. */
+export class CallError extends Error {
+  override name = "CallError";
+}
+
+/**
+ * The turn waits for an approval, an answer or a job, and may make no more calls. Let it pass, or catch it and return
+ * the state to resume with.
+ */
+export class Suspended extends CallError {
+  override name = "Suspended";
+}
+
+/** A call was refused because a budget is used up. Let it pass: the mail waits, and keeps its attempt. */
+export class OverBudget extends CallError {
+  override name = "OverBudget";
+}
+
+/** Works on a turn, and returns its reply: anything that is JSON. An exception fails the turn. */
+export type Agent = (turn: Turn) => unknown;
+
+/** A tool of the seat. */
+export interface Tool {
+  name: string;
+  description: string;
+  /** The JSON Schema of its arguments. */
+  inputSchema: JsonObject;
+  /**
+   * Calls the tool for a model, and returns its result or its error as text. Throws Suspended or OverBudget when the
+   * model's loop has to end.
+   */
+  run: (args?: unknown) => Promise<string>;
+}
+
+export interface ResultLine {
+  ok: boolean;
+  value?: unknown;
+  error?: string;
+  suspended?: boolean;
+}
+
+/** A turn's connection to the node, or to a test. */
+export interface Link {
+  signal: AbortSignal;
+  /** Sends a line that gets no answer. */
+  write(line: { type: "text"; text: string } | { type: "reset" }): void;
+  /** Sends a call, and returns its result line. */
+  request(tool: string, args: unknown): Promise<ResultLine>;
+}
+
+/** Returns a line without its newline, or throws if the node could not read it. */
+export function encode(line: JsonObject): string {
+  const text = JSON.stringify(line);
+  const size = Buffer.byteLength(text);
+  if (size > maxLine) throw new RangeError(`the ${String(line.type)} line has ${size} bytes, and the limit is ${maxLine}`);
+  return text;
+}
+
+interface Listed {
+  tools: { name: string; description: string; input_schema: JsonObject }[];
+  instructions?: string;
+}
+
+/** One attempt at some mail. */
+export class Turn {
+  /** The whole turn as JSON text, which is what Tenure gives its own models. */
+  readonly prompt: string;
+  readonly raw: TurnLine;
+  readonly seat: string;
+  readonly agent_id: string;
+  readonly epoch: number;
+  /** An idempotency key, which is the same for every attempt at the same mail. */
+  readonly work_key: string;
+  readonly attempt: number;
+  readonly now: string | undefined;
+  readonly weekday: string | undefined;
+  readonly timezone: string | undefined;
+  readonly readers: string | undefined;
+  /** The mail to work on, oldest first. */
+  readonly events: Event[];
+  readonly memory: JsonObject | undefined;
+  readonly thread: JsonObject | undefined;
+  readonly open_jobs: JsonObject[];
+  /** What earlier attempts at this work did outside, or may have done. */
+  readonly before: PastCall[];
+  readonly resume: Resume | undefined;
+  /** Aborts when the turn has to stop. Pass it to whatever may take long. */
+  readonly signal: AbortSignal;
+  did: Did | undefined;
+  /** The turn has asked or waits for a job. Its reply becomes `resume.state`. */
+  suspended = false;
+  overBudget = false;
+
+  readonly #link: Link;
+  #calling: Promise<unknown> = Promise.resolve(); // the node makes one call at a time, and bounds those that wait
+  #listed: Listed | undefined;
+
+  constructor(line: string, link: Link) {
+    const raw = JSON.parse(line) as TurnLine;
+    this.prompt = line;
+    this.raw = raw;
+    this.seat = raw.seat;
+    this.agent_id = raw.agent_id;
+    this.epoch = raw.epoch;
+    this.work_key = raw.work_key;
+    this.attempt = raw.attempt;
+    this.now = raw.now;
+    this.weekday = raw.weekday;
+    this.timezone = raw.timezone;
+    this.readers = raw.readers;
+    this.events = eventsOf(raw.events);
+    this.memory = raw.memory;
+    this.thread = raw.thread;
+    this.open_jobs = raw.open_jobs ?? [];
+    this.before = raw.before ?? [];
+    this.resume = resumeOf(raw.resume);
+    this.signal = link.signal;
+    this.#link = link;
+  }
+
+  /** Runs the agent, and returns its reply once the calls that it began have ended. */
+  static async finish(agent: Agent, turn: Turn): Promise<unknown> {
+    try {
+      const reply = await agent(turn);
+      await turn.#calling;
+      return reply ?? null;
+    } catch (error) {
+      if (error instanceof Suspended) return null;
+      throw error;
+    }
+  }
+
+  /** Calls a tool of the seat, and returns its value, which is not checked against T. Throws CallError. */
+  call<T = unknown>(tool: string, args: unknown = {}): Promise<T> {
+    const value = this.#calling.then(() => this.#call(tool, args));
+    this.#calling = value.catch(() => {});
+    return value as Promise<T>;
+  }
+
+  async #call(tool: string, args: unknown): Promise<unknown> {
+    if (!tool || Buffer.byteLength(tool) > maxName) throw new CallError(`a tool's name has 1 to ${maxName} bytes`);
+    const result = await this.#link.request(tool, args);
+    this.suspended ||= result.suspended === true;
+    if (result.ok && tool === "charge") this.overBudget = isObject(result.value) && result.value.room === false;
+    if (result.ok) return result.value;
+    throw new (this.suspended ? Suspended : this.overBudget ? OverBudget : CallError)(result.error);
+  }
+
+  /** Reports what was spent since the last charge, and returns whether the budgets have room for more. */
+  async charge(spent: Spent): Promise<boolean> {
+    await this.call("charge", spent);
+    return !this.overBudget;
+  }
+
+  /** Shows a piece of the reply to whoever waits. It is only a preview: return the whole reply too. */
+  stream(text: string): void {
+    if (typeof text !== "string") throw new TypeError(`stream takes a string, not ${typeof text}`);
+    for (const [piece] of text.matchAll(pieces)) this.#link.write({ type: "text", text: piece });
+  }
+
+  /** Takes back the text that was streamed. */
+  reset(): void {
+    this.#link.write({ type: "reset" });
+  }
+
+  /** Returns the seat's tools, to offer to a model. */
+  async tools(): Promise<Tool[]> {
+    return (await this.#list()).tools.map(({ name, description, input_schema }) => ({
+      name, description, inputSchema: input_schema, run: (args) => this.#run(name, args),
+    }));
+  }
+
+  /** Returns what the seat's MCP servers say about their tools, to add to a model's instructions. */
+  async instructions(): Promise<string> {
+    return (await this.#list()).instructions ?? "";
+  }
+
+  async #list(): Promise<Listed> {
+    return (this.#listed ??= await this.call<Listed>("list_tools"));
+  }
+
+  async #run(tool: string, args: unknown): Promise<string> {
+    let value: unknown;
+    try {
+      value = await this.call(tool, args);
+    } catch (error) {
+      if (!(error instanceof CallError) || error instanceof Suspended || error instanceof OverBudget) throw error;
+      return `error: ${error.message}`;
+    }
+    if (this.suspended) throw new Suspended(`${tool} has ended this turn, and a new one brings the result`);
+    return textOf(value);
+  }
+}
+
+/** Returns the text of an MCP result, and any other value as JSON. */
+function textOf(value: unknown): string {
+  const content = isObject(value) ? value.content : undefined;
+  if (!Array.isArray(content) || content.length === 0 || !content.every(isObject)) return JSON.stringify(value ?? null);
+  return content.map(textOfPart).join("\n");
+}
+
+function textOfPart(part: JsonObject): string {
+  if (part.type === "image" || part.type === "audio") return `[${part.type} left out]`;
+  return typeof part.text === "string" ? part.text : JSON.stringify(part);
+}

@@ -1,0 +1,2 @@
+// Prints while it is imported, as some libraries do.
+if (process.env.BANNER) console.log("noise while loading");

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { OverBudget, type Turn } from "tenure-sdk";
+import { run } from "tenure-sdk/testing";
+
+async function clerk(turn: Turn): Promise<unknown> {
+  if (turn.resume) return `${String(turn.resume.state)}: ${turn.events[0]?.text}`;
+  turn.stream("Hm.");
+  turn.reset();
+  turn.stream("Ordering ");
+  await turn.charge({ input_tokens: 5, usd: undefined });
+  turn.stream("now.");
+  return turn.call("order", { what: turn.events[0]?.text });
+}
+
+test("records what the agent did", async () => {
+  const want = { reply: ["ink"], calls: [["order", { what: "ink" }]], charges: [{ input_tokens: 5 }], text: "Ordering now.", suspended: false };
+  assert.deepEqual(await run(clerk, "ink", { tools: { order: async ({ what }) => [what] } }), want);
+  assert.deepEqual(await run(clerk, "ink", { tools: { order: ["ink"] } }), want);
+});
+
+test("suspends and resumes", async () => {
+  const got = await run(clerk, "ink", { approve: ["order"] });
+  assert.deepEqual([got.reply, got.suspended], [null, true]);
+  assert.equal((await run(clerk, "made", { resume: { state: "ink" } })).reply, "ink: made");
+});
+
+test("a question ends a model's loop", async () => {
+  const got = await run(async (turn) => (await turn.tools())[0]?.run({ to: "boss" }), null, { tools: { ask: { id: "q1" } } });
+  assert.deepEqual([got.reply, got.calls, got.suspended], [null, [["ask", { to: "boss" }]], true]);
+});
+
+test("a call that is not awaited is made before the turn ends", async () => {
+  const slow = () => new Promise((resolve) => setImmediate(resolve));
+  const got = await run((turn) => void [turn.call("slow"), turn.call("missing")], null, { tools: { slow } });
+  assert.deepEqual([got.calls.length], [2]);
+});
+
+test("throws what would fail the turn", async () => {
+  await assert.rejects(run(clerk, "ink"), /no such tool/);
+  await assert.rejects(run(clerk, "ink", { tools: { order: 1 }, room: false }), OverBudget);
+  await assert.rejects(run(() => 1n), /BigInt/);
+  await assert.rejects(run(clerk, "ink", { signal: AbortSignal.abort() }), { name: "AbortError" });
+});

@@ -1,0 +1,53 @@
+package turn
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/seat-tenure/tenure/tool"
+)
+
+// nameListTools names the call by which a program asks for the seat's tools.
+const nameListTools = "list_tools"
+
+// programCalls does the calls of one turn of a program.
+type programCalls struct {
+	charging
+	tools []tool.Tool
+}
+
+func callsOfProgram(req Request, calls Calls) *programCalls {
+	return &programCalls{charging{Calls: calls}, req.Tools}
+}
+
+// answer makes a call, and returns its result line and its error. run is "" unless the program is multiplexed.
+func (c *programCalls) answer(ctx context.Context, run string, l Line) (result []byte, err error) {
+	var value json.RawMessage
+	if l.Tool == nameListTools {
+		value, err = listTools(c.tools)
+	} else {
+		value, err = c.Call(ctx, l.ID, l.Tool, l.Args)
+	}
+	turn, tells := c.Calls.(interface{ Suspended() bool })
+	return encodeResult(run, l.ID, value, err, tells && turn.Suspended()), err
+}
+
+// Suspended reports whether the turn has asked a seat or for a job, and so may make no more calls.
+func (a *asking) Suspended() bool { return a.over.Load() }
+
+// listTools describes tools as a model runner does, so that a program can pass them on to any provider.
+func listTools(tools []tool.Tool) (json.RawMessage, error) {
+	type described struct {
+		Name        string `json:"name"`
+		Description string `json:"description"`
+		InputSchema any    `json:"input_schema"`
+	}
+	list := struct {
+		Tools        []described `json:"tools"`
+		Instructions string      `json:"instructions,omitempty"`
+	}{[]described{}, tool.Instructions(tools)}
+	for _, f := range functionsOf(tools) {
+		list.Tools = append(list.Tools, described{f.Name, f.Description, f.Parameters})
+	}
+	return json.Marshal(list)
+}
