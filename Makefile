@@ -170,8 +170,16 @@ robust-budget: ## a short run for `make ci`; where namespaces are not allowed, p
 agents: ## Claude Code, Codex and the agents of the how-to pages at work, with a scripted model (npm, Node.js, Python); NO_AGENTS='reason' leaves them out
 	@$(if $(NO_AGENTS),echo 'agents: left out because: $(NO_AGENTS)',tools/agents/run $(CURDIR)/.cache/agents)
 
+.PHONY: sdk
+sdk: ## lints, type-checks, packages and tests the Python and TypeScript SDKs (Debian: python3-venv, nodejs, npm); NO_AGENTS leaves them out
+	@$(if $(NO_AGENTS),echo 'sdk: left out because: $(NO_AGENTS)',tools/sdk/run .cache/sdk)
+
+.PHONY: interop-frameworks
+interop-frameworks:
+	@tools/sdk/run .cache/sdk frameworks
+
 # Each part is a target interop-NAME. They take too long for CI.
-INTEROP := agents
+INTEROP := agents frameworks
 
 .PHONY: interop
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
@@ -313,7 +321,7 @@ ci: ## all that must pass before a change lands, in less than 70 minutes
 	@$(STAGE) race $(CI_RACE) $(MAKE) --no-print-directory test-race
 	@$(STAGE) sim $(CI_SIM) $(MAKE) --no-print-directory sim-budget
 	@$(STAGE) robust $(CI_ROBUST) $(MAKE) --no-print-directory robust-budget
-	@$(STAGE) agents $(CI_AGENTS) $(MAKE) --no-print-directory agents
+	@$(STAGE) agents $(CI_AGENTS) $(MAKE) --no-print-directory agents sdk
 	@$(STAGE) web $(CI_WEB) $(MAKE) --no-print-directory web-test
 	@$(STAGE) compat $(CI_COMPAT) $(MAKE) --no-print-directory compat portable
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/preview"
 	"github.com/seat-tenure/tenure/internal/tracing"
 )
 
@@ -28,7 +29,7 @@ var errTimeout = errors.New("the runner's timeout passed")
 //
 // The program reads {"type":"turn",…}, may write any number of
 // {"type":"call","id","tool","args"} and reads a {"type":"result","id",…} for
-// each, in order; then it writes one {"type":"done","reply"} or
+// each, in order, and may stream {"type":"text","text"}; then it writes one {"type":"done","reply"} or
 // {"type":"failed","why"} and exits with 0. What it prints after that is passed
 // over. When its seat moves or the node stops it reads {"type":"fenced"}; then,
 // as on a timeout, its stdin closes, its process group gets SIGTERM and, two
@@ -77,6 +78,16 @@ type Env struct {
 	User *child.User              // runs the program, in folders of its own; nil: the node's user
 
 	ReadOnly, Frozen []string // complete Exec.Hidden, see child.Confinement
+}
+
+// stdioVariable tells an SDK, as soon as it is imported, that stdin and stdout carry the protocol. It can then divert
+// what the rest of the program prints while it loads.
+const stdioVariable = "SEAT_STDIO=exec"
+
+// speaking returns e with stdioVariable in its environment.
+func (e Exec) speaking() Exec {
+	e.env.Vars = append(slices.Clip(e.env.Vars), stdioVariable)
+	return e
 }
 
 // Check returns what the program needs and this machine does not have, nil if it has all. It starts nothing.
@@ -231,14 +242,14 @@ func (e Exec) Run(ctx context.Context, req Request, calls Calls) (reply Reply, e
 	if err != nil {
 		return Reply{}, err
 	}
-	c, err := e.start(req)
+	c, err := e.speaking().start(req)
 	if err != nil {
 		return Reply{}, err
 	}
 	// Also when calls panics: the children must not outlive this call (H7).
 	defer func() { _ = endProgram(ctx, c, farewellTerminate) }()
 
-	t := &talk{child: c, calls: &charging{Calls: calls}, limit: limit}
+	t := &talk{child: c, calls: callsOfProgram(req, calls), limit: limit}
 	return e.conclude(ctx, t, t.run(ctx, first))
 }
 
@@ -271,7 +282,7 @@ func (e Exec) String() string { return strings.Join(e.Program, " ") }
 // talk is the conversation of one run.
 type talk struct {
 	child *child.Child
-	calls *charging
+	calls *programCalls
 	limit time.Duration
 	lines int
 
@@ -343,12 +354,15 @@ func (t *talk) line(ctx context.Context, text []byte) (v verdict, over bool) {
 		return verdict{did: l.Did, farewell: farewellPolite, err: func(t Trace) error {
 			return &FailedError{Why: l.Why, Trace: t}
 		}}, true
+	case LineText, LineReset:
+		l.show(preview.From(ctx))
+		return verdict{}, false
 	case LineCall:
-		value, err := t.calls.Call(ctx, l.ID, l.Tool, l.Args)
+		result, err := t.calls.answer(ctx, "", l)
 		if errors.Is(err, ErrFenced) {
 			return verdict{farewell: farewellFenced, err: func(Trace) error { return err }}, true
 		}
-		if ctx.Err() != nil || !t.child.Write(ctx, encodeResult("", l.ID, value, err)) {
+		if ctx.Err() != nil || !t.child.Write(ctx, result) {
 			return t.stopped(ctx), true
 		}
 		return verdict{}, false

@@ -32,13 +32,14 @@ const (
 
 // Line is one decoded line of a program's output.
 type Line struct {
-	Type  string          `json:"type"`           // LineCall, LineDone or LineFailed
+	Type  string          `json:"type"`           // one of the Line constants
 	ID    string          `json:"id,omitempty"`   // call: the program's own name for it
 	Tool  string          `json:"tool,omitempty"` // call
 	Args  json.RawMessage `json:"args,omitempty"` // call: {} when it gave none
 	Reply json.RawMessage `json:"reply,omitempty"`
 	Why   string          `json:"why,omitempty"`
-	Did   Did             `json:"did,omitzero"` // done and failed
+	Did   Did             `json:"did,omitzero"`   // done and failed
+	Text  json.RawMessage `json:"text,omitempty"` // text: a JSON string; other lines may have anything here
 }
 
 // DecodeLine reads one line of a program's output. It ignores unknown fields, so that a program
@@ -67,6 +68,8 @@ func (l Line) checked() (Line, error) {
 		return Line{Type: LineDone, Reply: l.Reply, Did: l.Did.clipped()}, nil
 	case LineFailed:
 		return Line{Type: LineFailed, Why: clip(l.Why, maxWhy), Did: l.Did.clipped()}, nil
+	case LineText, LineReset:
+		return decodePreview(l)
 	case "":
 		return Line{}, errors.New(`no "type"`)
 	default:
@@ -154,7 +157,7 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 
 // encodeResult answers a call. A value that is not JSON, or that would make the
 // line too long, becomes an error the program can read: the call was done. run is "" unless the program is multiplexed.
-func encodeResult(run, id string, value json.RawMessage, callErr error) []byte {
+func encodeResult(run, id string, value json.RawMessage, callErr error, suspended bool) []byte {
 	if callErr == nil {
 		line, err := json.Marshal(struct {
 			Type  string          `json:"type"`
@@ -162,7 +165,8 @@ func encodeResult(run, id string, value json.RawMessage, callErr error) []byte {
 			ID    string          `json:"id"`
 			OK    bool            `json:"ok"`
 			Value json.RawMessage `json:"value"`
-		}{"result", run, id, true, value})
+			Over  bool            `json:"suspended,omitempty"`
+		}{"result", run, id, true, value, suspended})
 		if err == nil && len(line) <= MaxLine {
 			return append(line, '\n')
 		}
@@ -176,7 +180,8 @@ func encodeResult(run, id string, value json.RawMessage, callErr error) []byte {
 		ID    string `json:"id"`
 		OK    bool   `json:"ok"`
 		Error string `json:"error"`
-	}{"result", run, id, false, clip(callErr.Error(), maxWhy)})
+		Over  bool   `json:"suspended,omitempty"`
+	}{"result", run, id, false, clip(callErr.Error(), maxWhy), suspended})
 	if err != nil {
 		panic(fmt.Sprintf("turn: strings and a bool do not encode: %v", err))
 	}

@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 var rootFolders = strings.Fields(`aggregates audit badgerstore bench broker child clock cmd commands
 	company docs duty events examples gateway graph handoff internal knowledge learning lines memory
 	metrics openai operate part placement plain process projections recall refusal reload replay
-	roster sagas seat secret servers sim testdata tool tools transcript turn watchdog web`)
+	roster sagas sdk seat secret servers sim testdata tool tools transcript turn watchdog web`)
 
 // buildOutput are folders that the Makefile writes and git ignores.
 var buildOutput = []string{"bin", "data", "dist"}
