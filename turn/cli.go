@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/gateway"
 	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/internal/session"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -54,6 +55,8 @@ type CLIKind struct {
 	dollarFlag    string                                              // limits what one run spends
 	defaults      []string                                            // variables that a role's env overrides, unlike those of Env
 	forSeat       func(k CLIKind, args []string, scoped bool) CLIKind // see ForSeat; it may change args
+	layout        session.Layout
+	inSession     func(k CLIKind, id, dir string) CLIKind // continues the session id, or begins one for ""
 }
 
 // maxPlain is how much of a plain output is kept, in bytes: its end, where the answer is.
@@ -166,22 +169,34 @@ func (c CLI) Run(ctx context.Context, req Request, calls Calls) (reply Reply, er
 	if c.Gateway == nil {
 		return Reply{}, errors.New("this node has no gateway, so agents with a command line of their own cannot run here")
 	}
-	first, err := encodeTurn(req)
-	if err != nil {
-		return Reply{}, err
-	}
 	ctx, cancel := context.WithTimeoutCause(ctx, c.limit(), errTimeout)
 	defer cancel()
-	ctx, end := context.WithCancelCause(ctx)
-	defer end(nil)
 	c.owned, c.skims = true, true
+	var s *session.Session
 	var release func()
-	c.Exec, release, err = c.settled(ctx, req.Seat)
+	c.Exec, s, release, err = c.settledInSession(ctx, req.Seat, c.Kind.layout)
 	defer release()
 	if err != nil {
 		return Reply{}, err
 	}
-	usage := &agentUsage{kind: c.Kind, attempt: meter.From(ctx), seen: map[string]bool{}}
+	first, err := encodeTurn(req)
+	if err != nil {
+		return Reply{}, err
+	}
+	if s != nil {
+		return c.runInSession(ctx, req, calls, first, s)
+	}
+	return c.runOnce(ctx, req, calls, first, c.newUsage(ctx))
+}
+
+func (c CLI) newUsage(ctx context.Context) *agentUsage {
+	return &agentUsage{kind: c.Kind, attempt: meter.From(ctx), seen: map[string]bool{}}
+}
+
+// runOnce starts the agent with the turn line first, and waits for its end.
+func (c CLI) runOnce(ctx context.Context, req Request, calls Calls, first []byte, usage *agentUsage) (reply Reply, err error) {
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
 	if err := usage.attempt.Step(ctx); err != nil {
 		return Reply{}, err
 	}
@@ -230,11 +245,13 @@ func (c CLI) named(err error) error {
 	return err
 }
 
+// configFile is in the program's temporary folder.
+const configFile = "tools.json"
+
 // prepare makes what the program finds on its start.
 func (c CLI) prepare(token string) (Exec, error) {
-	const config = "tools.json"
 	e := c.Exec
-	values := strings.NewReplacer("{config}", filepath.Join(e.home.Tmp, config), "{url}", c.Gateway.URL(), "{token}", token)
+	values := strings.NewReplacer("{config}", filepath.Join(e.home.Tmp, configFile), "{url}", c.Gateway.URL(), "{token}", token)
 	fill := func(texts []string) []string {
 		out := make([]string, len(texts))
 		for i, text := range texts {
@@ -248,7 +265,7 @@ func (c CLI) prepare(token string) (Exec, error) {
 	if c.Kind.Config == nil {
 		return e, nil
 	}
-	return e, e.home.Write(config, c.Kind.Config(c.Gateway.URL(), token))
+	return e, e.home.Write(configFile, c.Kind.Config(c.Gateway.URL(), token))
 }
 
 // listen gives the program its work and reads until it says no more, or ctx ends. One that has answered

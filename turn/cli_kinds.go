@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/session"
 )
 
 // CLIKinds are the agents that a company document can name.
@@ -22,7 +24,7 @@ var CLIKinds = map[string]CLIKind{
 			"CLAUDE_CODE_DISABLE_FILE_MENTIONS=1", noAutoMemory,
 			"CLAUDE_CODE_MAX_MCP_DESCRIPTION_LENGTH=65536", // the instructions of all servers are one text, which it would cut at 4,096
 		},
-		forSeat: claudeForSeat,
+		forSeat: claudeForSeat, layout: session.Claude, inSession: claudeInSession,
 	},
 	"codex": {
 		Program: []string{
@@ -36,7 +38,7 @@ var CLIKinds = map[string]CLIKind{
 			"-c", "features.unbounded_connection_retries=false", // unlike --disable, this yields to the role's --enable
 		},
 		Env:  []string{"SEAT_MCP_TOKEN={token}", "RUST_BACKTRACE=0"}, // its errors come first, and matter
-		Says: codexSays, event: codexEvent, forSeat: codexForSeat,
+		Says: codexSays, event: codexEvent, forSeat: codexForSeat, layout: session.Codex, inSession: codexInSession,
 	},
 }
 

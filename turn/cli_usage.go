@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/meter"
 )
@@ -27,8 +28,9 @@ type agentUsage struct {
 
 	seen        map[string]bool // messages that were charged
 	session     string
-	lastText    string // since its last use of a tool
-	answer      string // that was finished when the dollars ran out
+	totals      events.Usage // of that session; zero until it reports them
+	lastText    string       // since its last use of a tool
+	answer      string       // that was finished when the dollars ran out
 	denied      []string
 	resets      time.Time
 	worked      bool
@@ -79,6 +81,9 @@ func (u *agentUsage) read(ctx context.Context, line []byte) (interrupt bool) {
 	}
 	if e.totals != nil {
 		u.attempt.Totals(u.session, *e.totals, u.worked)
+		if e.totals.Plausible() {
+			u.totals = cmp.Or(e.totals.Usage(), u.totals)
+		}
 		u.denied = slices.Compact(slices.Sorted(slices.Values(append(u.denied, e.denied...))))
 	}
 	if u.lastText = cmp.Or(e.text, u.lastText); len(e.tools) > 0 {

@@ -1,0 +1,63 @@
+package process
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/jobhost"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/session"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// wireSessions keeps the sessions of coding agents, and removes them once they have expired.
+func (n *Node) wireSessions(worker *turn.Worker) module {
+	sessions := &session.Manager{Blobs: n.blobs(), Node: n.self.NodeID(), Seats: n.SeatsDir, Log: n.Log}
+	worker.KeepSessions(sessions, func(handle string) (size int64, retained bool) {
+		c := n.company()
+		role, _ := c.Role(handle)
+		return role.Runner.SessionSize, c.Retention().Turns > 0
+	})
+	n.memories.ForgotTurn = append(n.memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
+		if n.shell.Level() >= level.Three && len(e.EventIDs) > 0 {
+			_ = sessions.Drop(ctx, e.Handle, e.Origin.Scope, session.Name(e.Conversation, e.EventIDs[0])) // else its next turn drops it
+		}
+	})
+	m := module{retain: func(ctx context.Context) error {
+		if fleet, err := n.fleetLevel(ctx); err != nil || fleet < level.Three {
+			return err
+		}
+		removed, err := sessions.Expire(ctx, n.company().Retention().Turns, n.openWork)
+		if removed > 0 {
+			n.Log.Info("sessions_expired", "sessions", removed)
+		}
+		return err
+	}}
+	if n.SeatsDir != "" {
+		m.loops = []task{sessions.Run}
+	}
+	return m
+}
+
+// openWork adds to openMail the mail and the sessions of the seat's open jobs.
+func (n *Node) openWork(ctx context.Context, handle string) (map[string]bool, error) {
+	work, err := n.openMail(ctx, handle)
+	if err != nil {
+		return nil, err
+	}
+	jobs := map[string]job.Record{}
+	_, err = jobhost.Reader{Store: n.Store}.Scan(ctx, handle, func(j job.Record) {
+		if jobs[j.Key] = j; j.State == events.JobEnded {
+			delete(jobs, j.Key)
+		}
+	})
+	for _, j := range jobs {
+		for _, m := range j.Mail {
+			for _, id := range m.EventIDs {
+				work[id], work[session.Name(j.Conversation, id)] = true, true
+			}
+		}
+	}
+	return work, err
+}

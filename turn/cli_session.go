@@ -1,0 +1,75 @@
+package turn
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/session"
+)
+
+// runInSession continues the conversation's session. If the agent cannot, it runs once more with a new one. That replaces
+// the old one only if it succeeds, so a failure that has nothing to do with the session costs no session.
+func (c CLI) runInSession(ctx context.Context, req Request, calls Calls, first []byte, s *session.Session) (Reply, error) {
+	for {
+		run, continues := c, s.ID() != ""
+		run.Kind, run.Task = c.Kind.inSession(c.Kind, s.ID(), c.Dir), strings.TrimSuffix(c.Task+"\n\n"+s.Notice(), "\n\n")
+		if notice, _, _ := strings.Cut(s.Notice(), "\n"); notice != "" {
+			c.wrote(req)("it is told: "+notice, false)
+		}
+		usage := c.newUsage(ctx)
+		usage.attempt.Resumed(s.Totals())
+		reply, err := run.runOnce(ctx, req, calls, first, usage)
+		if continues && reply.JSON == nil && ctx.Err() == nil && usage.rejectedSession(err) {
+			_ = os.Remove(filepath.Join(c.home.Tmp, configFile)) // else the next start fails, and says why
+			if err := s.Restart(err.Error()); err != nil {
+				return Reply{}, err
+			}
+			continue
+		}
+		if uuid.Validate(usage.session) == nil { // it becomes an argument
+			s.Began(usage.session)
+		}
+		s.SetTotals(cmp.Or(usage.totals, s.Totals()))
+		return reply, err
+	}
+}
+
+// sessionRejected matches the errors of an agent that cannot load a session, and of a model that will never accept it.
+var sessionRejected = regexp.MustCompile(`(?i)no conversation found|failed to resume|thread/resume|prompt is too long|context[ _](window|length)|invalid_request_error|(status|API Error):? 4(00|13)\b`)
+
+// rejectedSession reports whether a run failed with err before it did anything, and perhaps because of its session.
+func (u *agentUsage) rejectedSession(err error) bool {
+	if err == nil || u.worked || u.acted || u.limited || u.unpaid || errors.Is(err, child.ErrAlive) {
+		return false
+	}
+	return sessionRejected.MatchString(err.Error())
+}
+
+// without returns the kind without an argument that ForSeat may have added.
+func (k CLIKind) without(arg string) CLIKind {
+	k.Program = slices.DeleteFunc(slices.Clone(k.Program), func(a string) bool { return a == arg })
+	return k
+}
+
+func claudeInSession(k CLIKind, id, _ string) CLIKind {
+	if k = k.without("--no-session-persistence"); id == "" {
+		return k
+	}
+	return k.With([]string{"--resume", id})
+}
+
+func codexInSession(k CLIKind, id, dir string) CLIKind {
+	if k = k.without("--ephemeral"); id == "" {
+		return k
+	}
+	return k.With([]string{"--cd", dir, "resume", id, "-"}) // without --cd it works where the session began
+}
