@@ -116,6 +116,8 @@ type RunnerSpec struct {
 	Echo  bool      // answers each turn with what it was given
 	// Acts: its program acts outside by itself, and not only by the seat's tools.
 	Acts bool
+	// SessionSize bounds the stored session of each conversation, in bytes. It is 0 if the agent keeps none.
+	SessionSize int64
 
 	models   []ModelChoice // nil if Model says it all
 	permit   []string      // see Permit

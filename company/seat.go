@@ -95,7 +95,7 @@ const runnerForms = "{exec: [program, argument]}, {agent: claude-code, prompt: w
 func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 	var r RunnerSpec
 	runnerKinds := runners.Keys()
-	fields, ok := n.FieldsOr(misplaced("concurrency", "out of runner, beside the role's handle"), slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex", "permit"})...)
+	fields, ok := n.FieldsOr(misplaced("concurrency", "out of runner, beside the role's handle"), slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex", "permit", "session", "session_size"})...)
 	if !ok {
 		return r
 	}
@@ -166,6 +166,7 @@ func (r *RunnerSpec) readOptions(fields strictyaml.Map, kind string) {
 	r.Exec.Multiplex = readMultiplex(fields, kind, r.Exec.KeepAlive > 0)
 	r.Acts = readActs(fields, kind)
 	r.permit = readPermit(fields, kind)
+	r.SessionSize = readSession(fields, kind, r.Agent)
 }
 
 // readActs says whether a program acts outside by itself.

@@ -122,6 +122,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wireIntegrations(),
 		n.wireEstate(worker),
 		n.wirePrograms(worker),
+		n.wireSessions(worker),
 	}
 	n.modules.servePeers()
 	n.assembleSeats(worker)

@@ -20,6 +20,7 @@ var pure = []string{"internal/identity", "internal/lane", "internal/records", "i
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
 	"internal/estate", "internal/blob",
+	"internal/session",
 	"internal/posture", "internal/integration", "internal/asktimeout", "internal/preflight", "internal/replicas",
 	"internal/upgrade", "internal/backup",
 	"internal/sandbox", "internal/isolation", "internal/jobhost", "internal/platform",
@@ -144,6 +145,7 @@ var folders = map[string]folderRule{
 		"it keeps a copy of the shared records and routes calls; it knows no seat's lease or turn"},
 	"internal/posture": {[]string{"events"},
 		"a posture is decided from revision numbers alone"},
+	"internal/session":    {[]string{"events", "child", "secret", "internal/blob"}, "it stores folders, and knows no runner"},
 	"internal/asktimeout": {[]string{"events", "aggregates", "turn"}, "it finds overdue questions; whoever holds the seat's lease parks them"},
 	"internal/borrow": {[]string{"events", "aggregates", "clock", "commands"},
 		"whatever is done for a seat that no node runs, its lease is taken and released in one way"},
