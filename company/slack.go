@@ -20,8 +20,9 @@ func init() {
 // SlackApp is the Slack app through which people talk to a seat.
 type SlackApp struct {
 	Token         string   // the name of the bot token's secret on the nodes
-	SigningSecret string   // the name of the signing secret
+	SigningSecret string   // the name of the signing secret; "" if events come only through Socket Mode
 	Allow         []string // ids of the users and channels that may wake the seat, or "*"
+	AppToken      string   // the name of the app-level token's secret; "" without Socket Mode
 }
 
 // Allows reports whether a message of that user in that channel may wake the seat.
@@ -44,12 +45,18 @@ func readTriggersOf(role *Role, fields strictyaml.Map) {
 
 func readSlack(n strictyaml.Place) *SlackApp {
 	app := &SlackApp{}
-	fields, ok := n.Fields("token", "signing_secret", "allow")
+	fields, ok := n.Fields("token", "signing_secret", "app_token", "allow")
 	if !ok {
 		return app
 	}
 	app.Token = requireSecretName(fields, "token")
-	app.SigningSecret = requireSecretName(fields, "signing_secret")
+	_, socket := fields.Get("app_token")
+	if socket {
+		app.AppToken = requireSecretName(fields, "app_token")
+	}
+	if _, signed := fields.Get("signing_secret"); signed || !socket {
+		app.SigningSecret = requireSecretName(fields, "signing_secret")
+	}
 	allow, ok := fields.Require("allow", `write the ids of the channels and users that may wake the seat, such as [C0123, U0456], or ["*"]`)
 	if !ok {
 		return app
@@ -66,7 +73,7 @@ func readSlack(n strictyaml.Place) *SlackApp {
 }
 
 // secretValuePattern matches well-known forms of secrets, which people paste where the name belongs.
-var secretValuePattern = regexp.MustCompile(`^(xox[a-z]-\d|whsec_.{24})`)
+var secretValuePattern = regexp.MustCompile(`^(xox[a-z]-\d|xapp-\d-|whsec_.{24})`)
 
 // requireSecretName reads the name of a secret. It does not quote a bad one, which may be the secret itself.
 func requireSecretName(fields strictyaml.Map, key string) string {

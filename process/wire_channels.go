@@ -18,5 +18,6 @@ func (n *Node) wireChannels(w *turn.Worker) module {
 		Fence: func(handle string, epoch uint64) error { return n.host.Fence(handle, epoch) },
 	}
 	w.Deliver, w.SecondKey, w.FromChannel = n.channels.Deliver, n.channels.SecondKey, n.channels.Received
-	return module{loops: []task{n.channels.Outbox.Run}}
+	tellOfDelays := func(ctx context.Context) error { return n.channels.TellOfDelays(ctx, n.inboxes) }
+	return module{loops: []task{n.channels.Outbox.Run, tellOfDelays}}
 }

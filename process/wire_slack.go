@@ -15,17 +15,27 @@ func (n *Node) wireSlack(w *turn.Worker) module {
 	if api.Transport == nil {
 		api.Transport = http.DefaultTransport
 	}
-	connector := &slack.Connector{API: api, Company: n.roster.Current, Log: n.Log}
+	connector := slack.NewConnector(api, n.roster.Current, n.Log)
+	incoming := &slack.Events{API: api, Files: n.attachments(), Notify: n.channels.Notify}
+	sockets := &slack.Sockets{
+		Events: incoming, Self: n.self, Company: n.roster.Current, Nodes: n.unlapsedNodes, Send: n.shell.Send, Log: n.Log,
+		Held:  func() []string { return n.host.Held() },
+		Ready: func() bool { return len(n.NotReady()) == 0 && !n.posture.State().Withdrawn() },
+	}
 	w.Around = append(w.Around, connector.ShowThread)
 	n.channels.Add(api)
 	n.checkSlack = api.Check
-	return module{preflight: n.checkSlackToken, routes: map[string]hookRoute{"slack": slack.Route}}
+	return module{loops: []task{connector.Run, sockets.Run}, preflight: n.checkSlackTokens, routes: map[string]hookRoute{"slack": incoming.Route}}
 }
 
-// checkSlackToken fails if the seat has a Slack app whose token this node lacks.
-func (n *Node) checkSlackToken(ctx context.Context, role company.Role) (err error) {
-	if role.Slack != nil {
-		_, err = n.cachedSecrets.Get(ctx, role.Slack.Token)
+// checkSlackTokens fails if the seat has a Slack app whose tokens this node lacks.
+func (n *Node) checkSlackTokens(ctx context.Context, role company.Role) error {
+	if role.Slack == nil {
+		return nil
+	}
+	_, err := n.cachedSecrets.Get(ctx, role.Slack.Token)
+	if err == nil && role.Slack.AppToken != "" {
+		_, err = n.cachedSecrets.Get(ctx, role.Slack.AppToken)
 	}
 	return err
 }

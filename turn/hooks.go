@@ -19,6 +19,8 @@ type WaitError struct {
 	// Limit, if positive, is how often such errors may cut the same mail short. Then it is parked with Reason.
 	Limit  int
 	Reason string
+
+	expected time.Time // when the wait is likely to end, if Until is only when to ask again
 }
 
 func (e *WaitError) Error() string { return e.Why }

@@ -69,7 +69,7 @@ func waitForRoom(err error, ran, crowded bool) error {
 		return err
 	}
 	ran = ran && !noRoom.Idle
-	wait := &WaitError{Until: time.Now().Add(noRoom.Retry), Why: noRoom.Why, Harmless: !ran}
+	wait := &WaitError{Until: time.Now().Add(noRoom.Retry), Why: noRoom.Why, Harmless: !ran, expected: noRoom.Until}
 	if ran && noRoom.Exhausted && !crowded {
 		wait.Limit, wait.Reason = maxCuts, "over_budget: a cap cut its turn short three times; raise the cap, and replay the mail"
 	}

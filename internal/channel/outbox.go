@@ -38,6 +38,7 @@ type Outbox struct {
 
 // A task sends the parts of one post, on a goroutine of its own.
 type task struct {
+	parts  []Post
 	began  time.Time
 	cancel context.CancelFunc
 	done   chan struct{}
@@ -66,17 +67,18 @@ func (o *Outbox) Run(ctx context.Context) error {
 // Deliver sees to it that p is being posted, and returns when to ask again. Once the post has ended it returns the
 // zero time, and an error if it was given up.
 func (o *Outbox) Deliver(ctx context.Context, c Channel, p Post) (again time.Time, failed error) {
-	if ended, failed := o.ended(ctx, c, p); ended {
+	all := o.parts(c, p)
+	if ended, failed := o.ended(ctx, c, all); ended {
 		return time.Time{}, failed
 	}
-	task, started := o.start(ctx, c, p)
+	task, started := o.start(ctx, c, p, all)
 	if task == nil {
 		return time.Now().Add(maxRecheck), nil
 	}
 	if started {
 		select {
 		case <-task.done:
-			if ended, failed := o.ended(ctx, c, p); ended {
+			if ended, failed := o.ended(ctx, c, all); ended {
 				return time.Time{}, failed
 			}
 		case <-time.After(quickPost):
@@ -86,10 +88,16 @@ func (o *Outbox) Deliver(ctx context.Context, c Channel, p Post) (again time.Tim
 }
 
 // parts returns the posts that carry p.
-func parts(c Channel, p Post) (all []Post) {
+func (o *Outbox) parts(c Channel, p Post) (all []Post) {
 	splitter, ok := c.(Splitter)
 	if !ok {
 		return []Post{p}
+	}
+	o.mu.Lock()
+	t := o.posting[p.Key()]
+	o.mu.Unlock()
+	if t != nil { // a seat asks often, and splitting takes time
+		return t.parts
 	}
 	for i, text := range splitter.Split(p.Text) {
 		p.Part, p.Text = i, text
@@ -98,10 +106,10 @@ func parts(c Channel, p Post) (all []Post) {
 	return all
 }
 
-func (o *Outbox) ended(ctx context.Context, c Channel, p Post) (ended bool, failed error) {
+func (o *Outbox) ended(ctx context.Context, c Channel, parts []Post) (ended bool, failed error) {
 	ctx, cancel := context.WithTimeout(ctx, journalTimeout)
 	defer cancel()
-	for _, part := range parts(c, p) {
+	for _, part := range parts {
 		last, _ := o.journal.LastReplyStep(ctx, part.step(0)) // the posting reports a journal that does not answer
 		switch end, ended := last.(events.ReplyPosted); {
 		case !ended:
@@ -114,9 +122,9 @@ func (o *Outbox) ended(ctx context.Context, c Channel, p Post) (ended bool, fail
 }
 
 // start returns the task of p, or nil if there is no room for one.
-func (o *Outbox) start(ctx context.Context, c Channel, p Post) (t *task, started bool) {
+func (o *Outbox) start(ctx context.Context, c Channel, p Post, parts []Post) (t *task, started bool) {
 	key, room := p.Key(), maxPosting
-	if p.Fence == nil { // strangers cause these, and must not crowd out replies
+	if p.Kind != KindReply && p.Kind != KindApology && p.Kind != KindNotice { // strangers cause these cheaply, and must not crowd out replies
 		room /= 4
 	}
 	o.mu.Lock()
@@ -125,12 +133,12 @@ func (o *Outbox) start(ctx context.Context, c Channel, p Post) (t *task, started
 		return t, false
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	t = &task{began: time.Now(), cancel: cancel, done: make(chan struct{})}
+	t = &task{parts: parts, began: time.Now(), cancel: cancel, done: make(chan struct{})}
 	o.posting[key] = t
 	o.running.Go(func() {
 		defer close(t.done)
 		defer cancel()
-		for _, part := range parts(c, p) {
+		for _, part := range parts {
 			if one := (posting{Post: part, outbox: o, channel: c, traits: c.Traits()}); !one.run(ctx) {
 				break
 			}

@@ -122,10 +122,16 @@ func (r *Router) Post(ctx context.Context, p Post) (again time.Time, failed erro
 
 // Notify starts a post that no mail stays open for, such as the refusal of a message. It is sent once however often
 // and wherever Notify is called, but is lost if this node stops or has no room for it.
-func (r *Router) Notify(ctx context.Context, p Post) {
-	if c, _ := r.route(ctx, &p); c != nil {
-		r.Outbox.start(ctx, c, p)
+func (r *Router) Notify(ctx context.Context, p Post) { r.notify(ctx, p) }
+
+// notify reports false if it cannot start the post now.
+func (r *Router) notify(ctx context.Context, p Post) bool {
+	c, known := r.route(ctx, &p)
+	if c == nil {
+		return known
 	}
+	task, _ := r.Outbox.start(ctx, c, p, r.Outbox.parts(c, p))
+	return task != nil
 }
 
 // route completes p, and returns its channel, or nil if it is not to be sent.

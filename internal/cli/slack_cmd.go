@@ -9,8 +9,9 @@ import (
 )
 
 func (c *cli) slackCommand() *cobra.Command {
-	const example = "  tenure slack manifest support --url https://hooks.example.com"
+	const example = "  tenure slack manifest support --url https://hooks.example.com\n  tenure slack manifest support --socket"
 	var base string
+	var socket bool
 	manifest := &cobra.Command{
 		Use:   "manifest HANDLE",
 		Short: "print the manifest of a seat's Slack app",
@@ -22,18 +23,22 @@ that a seat needs. No node is asked.`,
 			if err := events.ValidHandle(args[0]); err != nil {
 				return exit.Usagef("%w", err)
 			}
-			m, err := slack.Manifest(args[0], base)
-			if err != nil {
+			requestURL, err := slack.RequestURL(args[0], base)
+			switch {
+			case socket && base != "":
+				return exit.Usagef("an app in Socket Mode has no address: leave out --url or --socket")
+			case !socket && err != nil:
 				return exit.Usagef("--url: %w", err)
 			}
 			out := c.output(cmd)
 			if out.format == formatText {
 				out.format = formatJSON
 			}
-			return out.json(m)
+			return out.json(slack.Manifest(args[0], requestURL))
 		},
 	}
-	manifest.Flags().StringVar(&base, "url", "", "public address of the nodes' hooks.listen (required)")
+	manifest.Flags().StringVar(&base, "url", "", "public address of the nodes' hooks.listen (required without --socket)")
+	manifest.Flags().BoolVar(&socket, "socket", false, "use Socket Mode, which needs no public address")
 	return group(&cobra.Command{
 		Use:     "slack",
 		Short:   "connect seats to Slack",

@@ -52,6 +52,9 @@ type Accepted struct {
 	Mail     *events.Mail // nil: nothing is stored
 	Status   int
 	Response any
+	// Before, if not nil, runs before the mail is stored, and may add to it. It must have a timeout of its own, and its
+	// error is answered with 503.
+	Before func(context.Context) error
 }
 
 // Ignored accepts a delivery that wakes nobody.
@@ -206,6 +209,13 @@ func (s *Receiver) receive(r *http.Request, route Route) (Accepted, *refusal) {
 	accepted, err := route.Parse(r.Header, body)
 	if err != nil {
 		return Accepted{}, &refusal{http.StatusBadRequest, err}
+	}
+	if accepted.Before != nil {
+		if err := accepted.Before(context.WithoutCancel(ctx)); err != nil {
+			return Accepted{}, unavailable(err)
+		}
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), route.Timeout)
+		defer cancel()
 	}
 	if accepted.Mail != nil {
 		accepted.Mail.Baggage.TraceParent = r.Header.Get(events.HeaderTraceParent)

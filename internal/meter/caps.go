@@ -16,6 +16,7 @@ type NoRoomError struct {
 	Exhausted bool          // false: it is unknown whether there is room
 	Retry     time.Duration // when to ask again
 	Idle      bool          // the attempt has taken no step
+	Until     time.Time     // when the window of an exhausted cap ends
 }
 
 func (e *NoRoomError) Error() string { return e.Why }
@@ -71,7 +72,7 @@ func (m *Meter) check(ctx context.Context, seat string, applies func(budget.Cap)
 func (m *Meter) exhausted(gauges []budget.Gauge, at time.Time) error {
 	if g := budget.Binding(gauges); g != nil {
 		// Half a heartbeat, so that a raised cap is noticed within one.
-		return &NoRoomError{Why: g.Why(), Exhausted: true, Retry: min(g.Until.Sub(at), m.store.LeaseTTL()/6)}
+		return &NoRoomError{Why: g.Why(), Exhausted: true, Until: g.Until, Retry: min(g.Until.Sub(at), m.store.LeaseTTL()/6)}
 	}
 	return nil
 }

@@ -37,6 +37,9 @@ func (a Address) isMessage() bool {
 	return ok && parsed == a && a.TS != ""
 }
 
+// isDirect reports whether the channel is one person's direct messages with the app.
+func (a Address) isDirect() bool { return strings.HasPrefix(a.Channel, "D") }
+
 // ChatKey returns the ledger's second key for a mail id (K2); "" if the id is not that of a Slack message.
 func ChatKey(mailID string) string {
 	if a, _ := ParseAddress(mailID); a.TS == "" {

@@ -12,6 +12,7 @@ func TestAudience(t *testing.T) {
 	for replyTo, want := range map[string]string{
 		"":                               "",
 		"_INBOX.other":                   "",
+		"slack:D0ADA":                    "a direct message in Slack",
 		"slack:C0HELP":                   "a Slack channel",
 		"slack:C0HELP:1798246920.000100": "the Slack thread that this work came from",
 	} {

@@ -17,6 +17,7 @@ var _ interface {
 	channel.Channel
 	channel.Finder
 	channel.Preparer
+	channel.Splitter
 	channel.Pacer
 	channel.Threader
 } = (*WebAPI)(nil)
@@ -34,6 +35,8 @@ func (*WebAPI) Audience(role company.Role, to string) string {
 	switch at, ours := ParseAddress(to); {
 	case !ours || role.Slack == nil:
 		return ""
+	case at.TS == "" && at.isDirect():
+		return "a direct message in Slack"
 	case at.TS == "":
 		return "a Slack channel"
 	}

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -50,8 +51,37 @@ type bot struct {
 func (w *WebAPI) bot(ctx context.Context, tokenName string) (bot, error) {
 	token, err := w.Secret(ctx, tokenName)
 	token = strings.TrimSpace(token)
-	base := strings.TrimSuffix(cmp.Or(w.URL, slackgo.APIURL), "/") + "/"
-	return bot{slackgo.New(token, slackgo.OptionAPIURL(base), slackgo.OptionHTTPClient(strictClient{w.Transport})), w, token}, err
+	return bot{slackgo.New(token, slackgo.OptionAPIURL(w.base()), slackgo.OptionHTTPClient(strictClient{w.Transport})), w, token}, err
+}
+
+func (w *WebAPI) base() string { return strings.TrimSuffix(cmp.Or(w.URL, slackgo.APIURL), "/") + "/" }
+
+// call calls a method, and decodes its response into out unless that is nil. The library would decode every block of
+// every message, and fail at the first that it does not know.
+func (b bot) call(ctx context.Context, method string, form url.Values, out any) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, b.api.base()+method, strings.NewReader(form.Encode()))
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Authorization", "Bearer "+b.token)
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	resp, err := strictClient{b.api.Transport}.Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return slackgo.StatusCodeError{Code: resp.StatusCode, Status: resp.Status}
+	}
+	body, _ := io.ReadAll(resp.Body) // from memory
+	var verdict struct{ Error string }
+	if err := json.Unmarshal(body, &verdict); err != nil || verdict.Error == "" && out == nil {
+		return err
+	}
+	if verdict.Error != "" {
+		return slackgo.SlackErrorResponse{Err: verdict.Error}
+	}
+	return json.Unmarshal(body, out)
 }
 
 // strictClient bounds each request, and follows no redirect, which would carry the token elsewhere. It also refuses
@@ -88,8 +118,8 @@ func (c strictClient) Do(req *http.Request) (*http.Response, error) {
 // identity is who a token posts as.
 type identity struct{ team, user, bot string }
 
-func (i identity) wrote(m slackgo.Message) bool {
-	return m.User != "" && m.User == i.user || m.BotID != "" && m.BotID == i.bot
+func (i identity) wrote(m object) bool {
+	return i.user != "" && m.text("user") == i.user || i.bot != "" && m.text("bot_id") == i.bot
 }
 
 func (b bot) authenticate(ctx context.Context) (identity, error) {
@@ -111,7 +141,7 @@ func (b bot) identity(ctx context.Context) (identity, error) {
 
 // read calls fn with each message of a thread, or of a channel's top level from oldest on. It returns nil only if
 // it read them all.
-func (b bot) read(ctx context.Context, at Address, oldest time.Time, fn func(m slackgo.Message, own bool)) error {
+func (b bot) read(ctx context.Context, at Address, oldest time.Time, fn func(m object, own bool)) error {
 	self, err := b.identity(ctx)
 	if err != nil {
 		return err
@@ -139,38 +169,47 @@ func (b bot) read(ctx context.Context, at Address, oldest time.Time, fn func(m s
 	return fmt.Errorf("%s could not be read to its end", at)
 }
 
-func (b bot) page(ctx context.Context, at Address, oldest time.Time, cursor string) (_ []slackgo.Message, more bool, next string, _ error) {
+func (b bot) page(ctx context.Context, at Address, oldest time.Time, cursor string) (_ []object, more bool, next string, _ error) {
+	method, form := "conversations.replies", url.Values{"channel": {at.Channel}, "limit": {strconv.Itoa(pageSize)}, "include_all_metadata": {"1"}}
 	if at.TS != "" {
-		return b.GetConversationRepliesContext(ctx, &slackgo.GetConversationRepliesParameters{
-			ChannelID: at.Channel, Timestamp: at.TS, Cursor: cursor, Limit: pageSize, IncludeAllMetadata: true,
-		})
+		form.Set("ts", at.TS)
+	} else {
+		method = "conversations.history"
+		form.Set("oldest", fmt.Sprintf("%d.000000", oldest.Unix()))
 	}
-	r, err := b.GetConversationHistoryContext(ctx, &slackgo.GetConversationHistoryParameters{
-		ChannelID: at.Channel, Oldest: fmt.Sprintf("%d.000000", oldest.Unix()), Cursor: cursor, Limit: pageSize, IncludeAllMetadata: true,
-	})
-	if err != nil {
-		return nil, false, "", err
+	if cursor != "" {
+		form.Set("cursor", cursor)
 	}
-	return r.Messages, r.HasMore, r.ResponseMetaData.NextCursor, nil
+	var page struct {
+		Messages []object
+		More     bool   `json:"has_more"`
+		Metadata object `json:"response_metadata"`
+	}
+	err := b.call(ctx, method, form, &page)
+	return page.Messages, page.More, page.Metadata.text("next_cursor"), err
 }
 
-// post sends p once, and returns the message's timestamp.
+// post sends p once, and returns the message's timestamp. Slack expands Markdown into blocks and refuses more than 50,
+// so what it refuses is sent as plain text.
 func (b bot) post(ctx context.Context, p channel.Post) (string, error) {
 	to, _ := ParseAddress(p.To)
 	payload := map[string]any{"id": p.ID}
 	if p.Label() != "" {
 		payload["kind"] = p.Label()
 	}
-	markdown, fallback := render(p.Text)
-	options := []slackgo.MsgOption{
-		slackgo.MsgOptionBlocks(slackgo.NewMarkdownBlock("", markdown)), slackgo.MsgOptionText(fallback, false),
+	common := slackgo.MsgOptionCompose(
 		slackgo.MsgOptionDisableLinkUnfurl(), slackgo.MsgOptionDisableMediaUnfurl(),
 		slackgo.MsgOptionMetadata(slackgo.SlackMetadata{EventType: replyEventType, EventPayload: payload}),
-	}
+	)
 	if to.TS != "" {
-		options = append(options, slackgo.MsgOptionTS(to.TS))
+		common = slackgo.MsgOptionCompose(common, slackgo.MsgOptionTS(to.TS))
 	}
-	_, ts, err := b.PostMessageContext(ctx, to.Channel, options...)
+	markdown, fallback := render(p.Text)
+	_, ts, err := b.PostMessageContext(ctx, to.Channel, common,
+		slackgo.MsgOptionBlocks(slackgo.NewMarkdownBlock("", markdown)), slackgo.MsgOptionText(fallback, false))
+	if slices.Contains(blockCodes, codeOf(err)) {
+		_, ts, err = b.PostMessageContext(ctx, to.Channel, common, slackgo.MsgOptionText(escape(markdown), false))
+	}
 	return ts, err
 }
 
@@ -178,9 +217,9 @@ func (b bot) post(ctx context.Context, p channel.Post) (string, error) {
 // too, because one message can wake two seats.
 func (b bot) search(ctx context.Context, p channel.Post, oldest time.Time) (ts string, _ error) {
 	to, _ := ParseAddress(p.To)
-	err := b.read(ctx, to, oldest, func(m slackgo.Message, own bool) {
+	err := b.read(ctx, to, oldest, func(m object, own bool) {
 		if id, kind := postOf(m); own && id == p.ID && kind == p.Label() {
-			ts = m.Timestamp
+			ts = m.text("ts")
 		}
 	})
 	if ts != "" {
@@ -190,13 +229,16 @@ func (b bot) search(ctx context.Context, p channel.Post, oldest time.Time) (ts s
 }
 
 // postOf reads the metadata that post attaches.
-func postOf(m slackgo.Message) (id, kind string) {
-	if m.Metadata.EventType == replyEventType {
-		id, _ = m.Metadata.EventPayload["id"].(string)
-		kind, _ = m.Metadata.EventPayload["kind"].(string)
+func postOf(m object) (id, kind string) {
+	if metadata := m.child("metadata"); metadata.text("event_type") == replyEventType {
+		payload := metadata.child("event_payload")
+		id, kind = payload.text("id"), payload.text("kind")
 	}
 	return id, kind
 }
+
+// blockCodes are the errors with which Slack refuses a message for its blocks.
+var blockCodes = []string{"invalid_blocks", "invalid_blocks_format", "msg_blocks_too_long", "msg_too_long"}
 
 // Slack's error codes that pass. After the second kind, part of the request may have been carried out.
 var (

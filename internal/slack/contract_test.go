@@ -63,10 +63,10 @@ func subject(t *testing.T, app string, start func(context.Context, *slack.WebAPI
 
 func TestContract(t *testing.T) {
 	channeltest.Run(t, func(t *testing.T) channeltest.Subject {
-		return subject(t, "signing_secret: s", func(ctx context.Context, _ *slack.WebAPI, c company.Company, store storeFunc) func(string) bool {
+		return subject(t, "signing_secret: s", func(ctx context.Context, api *slack.WebAPI, c company.Company, store storeFunc) func(string) bool {
 			receiver := hook.NewReceiver(hook.Deps{
 				Company: func() (company.Company, bool) { return c, true }, Secret: nameAsSecret, Send: store,
-				Routes:    map[string]func(company.Company, string) (hook.Route, bool){"slack": slack.Route},
+				Routes:    map[string]func(company.Company, string) (hook.Route, bool){"slack": (&slack.Events{API: api}).Route},
 				Withdrawn: func() bool { return false }, Count: func(string, int) {}, Log: slog.New(slog.DiscardHandler),
 			})
 			return func(body string) bool {
@@ -74,6 +74,18 @@ func TestContract(t *testing.T) {
 				r.Header = slacktest.Sign("s", body, time.Now())
 				receiver.ServeHTTP(w, r)
 				return w.Code == http.StatusOK
+			}
+		})
+	})
+}
+
+func TestContractInSocketMode(t *testing.T) {
+	channeltest.Run(t, func(t *testing.T) channeltest.Subject {
+		return subject(t, "app_token: app", func(ctx context.Context, api *slack.WebAPI, c company.Company, store storeFunc) func(string) bool {
+			go sockets(api, c, store).Run(ctx)
+			return func(body string) bool {
+				time.Sleep(2 * time.Second)
+				return api.Transport.(*slacktest.Proxy).Links()[0].Push(t.Context(), body)
 			}
 		})
 	})

@@ -2,33 +2,49 @@ package slack
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"regexp"
+	"sync"
 	"time"
 
 	slackgo "github.com/slack-go/slack"
+	"golang.org/x/sync/semaphore"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/hook"
 )
 
 // eventTimeout leaves time to respond: Slack waits for 3 s.
 const eventTimeout = 2200 * time.Millisecond
 
+// Events turns Slack's events into mail, whether they come by HTTP or through a socket.
+type Events struct {
+	API    *WebAPI
+	Files  FileStore
+	Notify func(context.Context, channel.Post)
+
+	fetching  singleflight.Group // by seat and mail id: Slack repeats an event whose files take long
+	once      sync.Once
+	downloads *semaphore.Weighted
+}
+
 // Route returns the route on which a seat gets the events of its app.
-func Route(c company.Company, handle string) (hook.Route, bool) {
+func (e *Events) Route(c company.Company, handle string) (hook.Route, bool) {
 	role, _ := c.Role(handle)
-	if role.Slack == nil {
+	if role.Slack == nil || role.Slack.SigningSecret == "" {
 		return hook.Route{}, false
 	}
 	return hook.Route{
 		Label: "slack:" + handle, Secret: role.Slack.SigningSecret, MaxBody: hook.MaxBody, Timeout: eventTimeout, Verify: verify,
 		// A retry is an event like any other: the first delivery may never have been stored.
-		Parse: func(_ http.Header, body []byte) (hook.Accepted, error) { return parseEvent(handle, role.Slack, body) },
+		Parse: func(_ http.Header, body []byte) (hook.Accepted, error) { return e.parse(handle, role.Slack, body) },
 	}, true
 }
 
@@ -41,18 +57,10 @@ func verify(secret string, h http.Header, body []byte) error {
 	return verifier.Ensure()
 }
 
-// eventKind has the fields that decide whether an event is read at all. Others, such as user, have different types
-// in different events.
-type eventKind struct {
-	Type        string `json:"type"`
-	Subtype     string `json:"subtype"`
-	ChannelType string `json:"channel_type"`
-	BotID       string `json:"bot_id"`
-}
-
-func (e eventKind) wakes() bool {
-	addressed := e.Type == "app_mention" || e.Type == "message" && e.ChannelType == "im"
-	return addressed && e.BotID == "" && (e.Subtype == "" || e.Subtype == "file_share" || e.Subtype == "thread_broadcast")
+func wakes(event object) bool {
+	kind, subtype := event.text("type"), event.text("subtype")
+	addressed := kind == "app_mention" || kind == "message" && event.text("channel_type") == "im"
+	return addressed && event.text("bot_id") == "" && (subtype == "" || subtype == "file_share" || subtype == "thread_broadcast")
 }
 
 // mailData is what the agent reads.
@@ -65,40 +73,41 @@ type mailData struct {
 
 var userPattern = regexp.MustCompile(`^\w{1,64}$`)
 
-func parseEvent(handle string, app *company.SlackApp, body []byte) (hook.Accepted, error) {
-	var envelope struct {
-		Type, Challenge string
-		Event           eventKind
-	}
-	switch err := json.Unmarshal(body, &envelope); {
+func (e *Events) parse(handle string, app *company.SlackApp, body []byte) (hook.Accepted, error) {
+	var envelope object
+	err := json.Unmarshal(body, &envelope)
+	event := envelope.child("event")
+	user, in := event.text("user"), event.text("channel")
+	message, thread := Address{in, event.text("ts")}, Address{in, cmp.Or(event.text("thread_ts"), event.text("ts"))}
+	switch kind := envelope.text("type"); {
 	case err != nil:
 		return hook.Accepted{}, errors.New("the body is not a Slack event in JSON")
-	case envelope.Type == "url_verification":
-		return hook.Accepted{Status: http.StatusOK, Response: map[string]string{"challenge": envelope.Challenge}}, nil
-	case envelope.Type != "event_callback" || !envelope.Event.wakes():
+	case kind == "url_verification":
+		return hook.Accepted{Status: http.StatusOK, Response: map[string]string{"challenge": envelope.text("challenge")}}, nil
+	case kind != "event_callback" || !wakes(event) || user == "" || !app.Allows(user, in):
 		return hook.Ignored(), nil
-	}
-	var callback struct {
-		Event struct {
-			mailData
-			User string
-		}
-	}
-	err := json.Unmarshal(body, &callback)
-	e := callback.Event
-	e.ThreadTS = cmp.Or(e.ThreadTS, e.TS)
-	message, thread, data := Address{e.Channel, e.TS}, Address{e.Channel, e.ThreadTS}, hook.Marshal(e.mailData)
-	switch {
-	case err == nil && (e.User == "" || !app.Allows(e.User, e.Channel)):
-		return hook.Ignored(), nil
-	case err != nil || !message.isMessage() || !thread.isMessage() || !userPattern.MatchString(e.User):
+	case !message.isMessage() || !thread.isMessage() || !userPattern.MatchString(user):
 		return hook.Accepted{}, errors.New("the event's user, channel, ts or thread_ts is malformed")
-	case len(data) > events.MaxMailData:
-		return hook.Accepted{}, errors.New("the event's text is too long for mail")
+	}
+	data := hook.Marshal(mailData{words(event), in, message.TS, thread.TS})
+	if thread == message && message.isDirect() { // people write direct messages one below the other
+		thread.TS = ""
 	}
 	m := &events.Mail{
-		Handle: handle, ID: message.String(), Conversation: thread.String(), Sender: "slack:" + e.User, Data: data,
+		Handle: handle, ID: message.String(), Conversation: thread.String(), Sender: "slack:" + user, Data: data,
 		Baggage: events.Baggage{ReplyTo: thread.String()},
 	}
-	return hook.Accepted{Mail: m, Status: http.StatusOK, Response: map[string]string{"id": m.ID}}, nil
+	accepted := hook.Accepted{Mail: m, Status: http.StatusOK, Response: map[string]string{"id": m.ID}}
+	if len(data) > events.MaxMailData {
+		accepted = hook.Ignored()
+		accepted.Before = func(ctx context.Context) error { e.refuse(ctx, m, ""); return nil }
+	} else if files := event.list("files"); len(files) > 0 {
+		accepted.Before = func(ctx context.Context) error { return e.attach(ctx, app.Token, m, files) }
+	}
+	return accepted, nil
+}
+
+// refuse tells the sender that its message, or some of it, was not read.
+func (e *Events) refuse(ctx context.Context, m *events.Mail, text string) {
+	e.Notify(ctx, channel.Post{Seat: m.Handle, Kind: channel.KindTooLarge, ID: m.ID, To: m.Baggage.ReplyTo, Text: text})
 }

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
@@ -27,7 +26,7 @@ func route(tb testing.TB) hook.Route {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	r, _ := slack.Route(c, "a")
+	r, _ := new(slack.Events).Route(c, "a")
 	return r
 }
 
@@ -41,16 +40,17 @@ func TestEvents(t *testing.T) {
 	for change, want := range map[string]string{
 		``:                        woken,
 		`,"subtype":"file_share"`: woken,
-		`,"subtype":"thread_broadcast","thread_ts":"1.5"`:                  "slack:C1:2.5 in slack:C1:1.5 from slack:U2",
-		`,"type":"message","channel_type":"im","channel":"D1","user":"U1"`: "slack:D1:2.5 in slack:D1:2.5 from slack:U1",
-		`,"type":"message","channel_type":"channel"`:                       "ignored",
-		`,"type":"team_join","user":{}`:                                    "ignored",
-		`,"channel":"C2"`:                                                  "ignored",
-		`,"bot_id":"B1"`:                                                   "ignored",
-		`,"subtype":"message_changed"`:                                     "ignored",
-		`,"ts":""`:                                                         "refused",
-		`,"thread_ts":"1.5\nsender: ada"`:                                  "refused",
-		`,"user":"U2\r\nscope: x"`:                                         "refused",
+		`,"subtype":"thread_broadcast","thread_ts":"1.5"`:                                    "slack:C1:2.5 in slack:C1:1.5 from slack:U2",
+		`,"type":"message","channel_type":"im","channel":"D1","user":"U1"`:                   "slack:D1:2.5 in slack:D1 from slack:U1",
+		`,"type":"message","channel_type":"im","channel":"D1","user":"U1","thread_ts":"1.5"`: "slack:D1:2.5 in slack:D1:1.5 from slack:U1",
+		`,"type":"message","channel_type":"channel"`:                                         "ignored",
+		`,"type":"team_join","user":{}`:                                                      "ignored",
+		`,"channel":"C2"`:                                                                    "ignored",
+		`,"bot_id":"B1"`:                                                                     "ignored",
+		`,"subtype":"message_changed"`:                                                       "ignored",
+		`,"ts":""`:                                                                           "refused",
+		`,"thread_ts":"1.5\nsender: ada"`:                                                    "refused",
+		`,"user":"U2\r\nscope: x"`:                                                           "refused",
 	} {
 		got := "ignored"
 		if a, err := route(t).Parse(nil, mention(change)); err != nil {
@@ -82,6 +82,7 @@ func TestSignatures(t *testing.T) {
 
 func FuzzEvent(f *testing.F) {
 	f.Add(mention(`,"thread_ts":"1.5"`))
+	f.Add(mention(`,"blocks":[{"type":"table","rows":[[{"type":"raw_text","text":"a"}]]}],"attachments":[{"fields":[{"value":"b"}]}]`))
 	r := route(f)
 	subjects, _ := events.NewSubjects("crewlet")
 	f.Fuzz(func(t *testing.T, body []byte) {
@@ -102,10 +103,6 @@ func TestTextStaysText(t *testing.T) {
 		if got, _ := slack.Render(strings.ReplaceAll(want, "~", "")); strings.ReplaceAll(got, "\u200b", "~") != want {
 			t.Errorf("got %.100q, want %.100q", got, want)
 		}
-	}
-	markdown, fallback := slack.Render(strings.Repeat("ä", 12_001))
-	if n := utf8.RuneCountInString(markdown); n != 12_000 || !strings.HasSuffix(markdown, "(truncated)") || fallback != strings.Repeat("ä", 3_000) {
-		t.Errorf("a long reply became %d characters, and %d bytes of text", n, len(fallback))
 	}
 }
 

@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"time"
-
-	slackgo "github.com/slack-go/slack"
 
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/hook"
@@ -14,6 +13,7 @@ import (
 
 const (
 	threadTimeout     = 10 * time.Second
+	directHistory     = 7 * 24 * time.Hour // of direct messages outside threads
 	maxThreadMessages = 50
 	maxThreadBytes    = 32 << 10 // as JSON
 )
@@ -29,13 +29,14 @@ type Thread struct {
 
 // ThreadMessage is one message of a thread.
 type ThreadMessage struct {
-	TS     string `json:"ts"`
-	Sender string `json:"sender"`
-	Text   string `json:"text"`
-	Own    bool   `json:"own"`
+	TS     string   `json:"ts"`
+	Sender string   `json:"sender"`
+	Text   string   `json:"text"`
+	Own    bool     `json:"own"`
+	Files  []string `json:"files,omitempty"` // their names
 }
 
-// Thread reads a thread for the turn that the message at wakingTS woke.
+// Thread reads a thread, or the recent direct messages, for the turn that the message at wakingTS woke.
 func (w *WebAPI) Thread(ctx context.Context, tokenName string, at Address, wakingTS string) (*Thread, error) {
 	ctx, cancel := context.WithTimeout(ctx, threadTimeout)
 	defer cancel()
@@ -45,9 +46,10 @@ func (w *WebAPI) Thread(ctx context.Context, tokenName string, at Address, wakin
 	}
 	t := &Thread{Messages: []ThreadMessage{}, waking: Address{at.Channel, wakingTS}}
 	seen := map[string]bool{} // each page repeats the thread's first message
-	err = b.read(ctx, at, time.Time{}, func(m slackgo.Message, own bool) {
-		if !seen[m.Timestamp] {
-			seen[m.Timestamp] = true
+	woken, _ := strconv.ParseFloat(wakingTS, 64)
+	err = b.read(ctx, at, time.Unix(int64(woken), 0).Add(-directHistory), func(m object, own bool) {
+		if ts := m.text("ts"); !seen[ts] {
+			seen[ts] = true
 			t.add(m, own)
 		}
 	})
@@ -60,15 +62,19 @@ func (w *WebAPI) Thread(ctx context.Context, tokenName string, at Address, wakin
 	return t, nil
 }
 
-func (t *Thread) add(m slackgo.Message, own bool) {
-	if !own && compareTS(m.Timestamp, t.waking.TS) > 0 {
+func (t *Thread) add(m object, own bool) {
+	shown := ThreadMessage{TS: m.text("ts"), Sender: "slack:" + cmp.Or(m.text("user"), m.text("bot_id")), Text: words(m), Own: own}
+	for _, f := range m.list("files") {
+		shown.Files = append(shown.Files, fileName(f))
+	}
+	if !own && compareTS(shown.TS, t.waking.TS) > 0 {
 		return // it gets a turn of its own, if it is for the seat
 	}
-	if _, kind := postOf(m); own && kind == channel.KindReply && compareTS(m.Timestamp, t.lastReply) > 0 {
-		t.lastReply = m.Timestamp
+	if _, kind := postOf(m); own && kind == channel.KindReply && compareTS(shown.TS, t.lastReply) > 0 {
+		t.lastReply = shown.TS
 	}
-	i, _ := slices.BinarySearchFunc(t.Messages, m.Timestamp, func(m ThreadMessage, ts string) int { return compareTS(m.TS, ts) })
-	t.Messages = slices.Insert(t.Messages, i, ThreadMessage{m.Timestamp, "slack:" + cmp.Or(m.User, m.BotID), m.Text, own})
+	i, _ := slices.BinarySearchFunc(t.Messages, shown.TS, func(m ThreadMessage, ts string) int { return compareTS(m.TS, ts) })
+	t.Messages = slices.Insert(t.Messages, i, shown)
 	if len(t.Messages) > maxThreadMessages {
 		t.dropOldest()
 	}
@@ -77,11 +83,12 @@ func (t *Thread) add(m slackgo.Message, own bool) {
 func (t *Thread) dropOldest() { t.Messages, t.Dropped = t.Messages[1:], t.Dropped+1 }
 
 // Answered returns the second keys of the messages that a reply to this thread also answers (K2): those of other
-// people that are shown, after the seat's last reply and before the waking message.
+// people that are shown, after the seat's last reply and before the waking message. A message with files needs its own
+// turn, since this one has only their names.
 func (t *Thread) Answered() (keys []string) {
 	for _, m := range t.Messages {
 		key := ChatKey(Address{t.waking.Channel, m.TS}.String())
-		if key != "" && !m.Own && compareTS(m.TS, t.lastReply) > 0 && compareTS(m.TS, t.waking.TS) < 0 {
+		if key != "" && !m.Own && len(m.Files) == 0 && compareTS(m.TS, t.lastReply) > 0 && compareTS(m.TS, t.waking.TS) < 0 {
 			keys = append(keys, key)
 		}
 	}

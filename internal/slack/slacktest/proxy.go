@@ -55,6 +55,7 @@ type Proxy struct {
 
 	mu     sync.Mutex
 	faults map[[2]string][]Fault // by method and channel
+	links  []*Link
 }
 
 // NewProxy returns a proxy without faults.
@@ -80,6 +81,9 @@ func (p *Proxy) nextFault(key [2]string) (next Fault) {
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, method := r.Context(), path.Base(r.URL.Path)
 	pass := func() []byte { return paged(p.Call(ctx, method, r.Form), r.Form) }
+	if token, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); ok && r.ParseForm() == nil {
+		r.Form.Set("token", token)
+	}
 	w.Header().Set("Content-Type", "application/json")
 	if fault := p.nextFault([2]string{method, r.FormValue("channel")}); fault != nil {
 		fault(w, r, pass)
@@ -90,6 +94,9 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // RoundTrip serves a request without a network.
 func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Path == "/link" {
+		return p.link(r)
+	}
 	w := httptest.NewRecorder()
 	if r.Context().Err() == nil {
 		p.ServeHTTP(w, r)

@@ -22,6 +22,7 @@ type Message struct {
 	Text     string          `json:"text"`
 	Blocks   json.RawMessage `json:"blocks,omitempty"`
 	Metadata json.RawMessage `json:"metadata,omitempty"`
+	Reaction string          `json:"reaction,omitempty"` // the newest; Slack has a list
 }
 
 // Workspace is a Web API in which every channel exists, and a token is its user's id.
@@ -39,6 +40,14 @@ func (s *Workspace) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch path.Base(r.URL.Path) {
 	case "auth.test":
 		response["user_id"] = user
+	case "apps.connections.open":
+		response["url"] = "ws://127.0.0.1:1/link?ticket=" + Ticket
+	case "reactions.add", "reactions.remove":
+		for i, m := range s.channels[channel] {
+			if m.TS == r.FormValue("timestamp") {
+				s.channels[channel][i].Reaction = map[bool]string{true: r.FormValue("name")}[strings.HasSuffix(r.URL.Path, "add")]
+			}
+		}
 	case "chat.postMessage":
 		m := Message{
 			TS: fmt.Sprintf("%d.%06d", time.Now().Unix(), len(s.channels[channel])), ThreadTS: r.FormValue("thread_ts"), User: user,

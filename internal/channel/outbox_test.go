@@ -1,0 +1,138 @@
+package channel_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/channel/channeltest"
+)
+
+func newRouter(t *testing.T, c channel.Channel) *channel.Router {
+	r := &channel.Router{
+		Outbox: channel.NewOutbox(new(channeltest.Journal), slog.New(slog.DiscardHandler)),
+		Role:   func(context.Context, string) (company.Role, bool) { return desk, true },
+	}
+	r.Add(c)
+	go r.Outbox.Run(t.Context())
+	return r
+}
+
+func post(t *testing.T, r *channel.Router, p channel.Post) error {
+	for {
+		again, err := r.Post(t.Context(), p)
+		if again.IsZero() {
+			return err
+		}
+		time.Sleep(time.Until(again))
+	}
+}
+
+func TestFailedSends(t *testing.T) {
+	down := errors.New("down")
+	for name, c := range map[string]struct {
+		resend   channel.Resend
+		err      error
+		attempts int
+		why      string
+	}{
+		"a permanent error":      {channel.SameID, fmt.Errorf("send: %w", channel.Permanent(down)), 1, "posted to Fake: send: down"},
+		"duplicates are bounded": {channel.MayDuplicate, down, 3, "3 attempts that may have arrived: down"},
+		"a day of refusals":      {channel.MayDuplicate, channel.RetryAfter(channel.NotSent(down), 5*time.Hour), 5, "24 hours: down"},
+		"an endless Retry-After": {channel.SameID, channel.RetryAfter(down, 1000*time.Hour), 1, "24 hours: down"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f, attempts, began := newFake(c.resend), 0, time.Now()
+			f.fail = func(channel.Post) error { attempts++; return c.err }
+			err := post(t, newRouter(t, f), channel.Post{Seat: "desk", ID: "m", To: "fake:ada", Text: "hi"})
+			if attempts != c.attempts || !strings.Contains(fmt.Sprint(err), c.why) || time.Since(began) > 26*time.Hour {
+				t.Errorf("%s: %d attempts in %v, and %v; want %d and %q", name, attempts, time.Since(began), err, c.attempts, c.why)
+			}
+		})
+	}
+}
+
+type splitting struct{ *fake }
+
+func (splitting) Split(text string) []string { return strings.Fields(text) }
+
+func TestNoPartFollowsOneThatWasGivenUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(channel.SameID)
+		f.fail = func(p channel.Post) error {
+			return map[string]error{"three": channel.Permanent(errors.New("refused"))}[p.Text]
+		}
+		err := post(t, newRouter(t, splitting{f}), channel.Post{Seat: "desk", ID: "m", To: "fake:ada", Text: "one two three four"})
+		if synctest.Wait(); err == nil || !slices.Equal(f.received(), []string{"one", "two"}) {
+			t.Errorf("got %q, %v", f.received(), err)
+		}
+	})
+}
+
+func TestRefusalsLeaveRoomForReplies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(channel.SameID)
+		f.fail = func(p channel.Post) error { return map[string]error{channel.KindTooMany: errors.New("down")}[p.Kind] }
+		r, began := newRouter(t, f), time.Now()
+		for i := range 5000 {
+			r.Notify(t.Context(), channel.Post{Seat: "desk", Kind: channel.KindTooMany, ID: fmt.Sprint(i), To: "fake:stranger"})
+		}
+		if again, _ := r.Post(t.Context(), channel.Post{Seat: "desk", ID: "m", To: "fake:ada", Text: "hi"}); !again.IsZero() {
+			t.Errorf("the reply has not arrived after %v", time.Since(began))
+		}
+	})
+}
+
+func TestReplyText(t *testing.T) {
+	for reply, want := range map[string]string{`"a"`: "a", `{"text":"a"}`: "a", `{"text":1}`: "", `{"Text":"a"}`: "", `" "`: "", `null`: "", ``: ""} {
+		if got := channel.ReplyText([]byte(reply)); got != want {
+			t.Errorf("%s posts %q, want %q", reply, got, want)
+		}
+	}
+}
+
+// stalled is a seat that starts no turn.
+type stalled struct {
+	until time.Time
+	mail  []*events.Mail
+}
+
+func (stalled) DelayedSeats() []string { return []string{"desk"} }
+
+func (s stalled) Delayed(string) (time.Time, bool) { return s.until, true }
+
+func (s stalled) NextWaiting(_ context.Context, _ string, after uint64) (*events.Mail, uint64, error) {
+	if after >= uint64(len(s.mail)) {
+		return nil, 0, events.ErrNotFound
+	}
+	return s.mail[after], after + 1, nil
+}
+
+func TestEachConversationHearsOfALongDelayOnce(t *testing.T) {
+	mail := func(id, conversation string) *events.Mail {
+		return &events.Mail{ID: id, Conversation: conversation, Baggage: events.Baggage{ReplyTo: "fake:" + conversation}}
+	}
+	for expected, atOnce := range map[time.Duration]int{time.Hour: 2, 30 * time.Second: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFake(channel.MayDuplicate)
+			r, s := newRouter(t, f), stalled{time.Now().Add(expected), []*events.Mail{nil, mail("fake:1", "a"), mail("hook:2", "b"), mail("fake:3", "a"), mail("fake:4", "c")}}
+			go r.TellOfDelays(t.Context(), s)
+			if time.Sleep(25 * time.Second); len(f.received()) != atOnce {
+				t.Errorf("a wait of %v: %q", expected, f.received())
+			}
+			go r.TellOfDelays(t.Context(), s) // as a successor does
+			if time.Sleep(5 * time.Minute); len(f.received()) != 2 {
+				t.Errorf("after a long time: %q", f.received())
+			}
+		})
+	}
+}
