@@ -76,7 +76,7 @@ func (w webhook) parse(h http.Header, body []byte) (Accepted, error) {
 	if err := events.ValidData(m.Data); err != nil { // it is one level deeper than the body
 		return Accepted{}, fmt.Errorf("the body is %w", err)
 	}
-	return Accepted{m, w.from.stored, map[string]string{"id": m.ID}}, nil
+	return Accepted{Mail: m, Status: w.from.stored, Response: map[string]string{"id": m.ID}}, nil
 }
 
 // isLine reports whether s can travel in a header unchanged.
