@@ -40,6 +40,7 @@ type Deps struct {
 	Usage       usageReader   // nil: usage is not known here
 	Estate      estateService // nil in a replay
 	Loads       loadReader    // nil in a replay
+	Records     recordReader  // nil in a replay
 	Previews    previewSource // nil in a replay
 
 	// Duties lists the fleet's duties; nil if no node runs.

@@ -49,23 +49,30 @@ func (q queryResolver) Turns(ctx context.Context, handle, conversation, chain *s
 		return nil, err
 	}
 	out := &model.TurnConnection{Edges: []*model.TurnEdge{}}
-	withMemory := selects(ctx, "edges.node.memory")
-	ctx, cancel := context.WithTimeout(ctx, episodesTimeout)
-	defer cancel()
 	var cursors []string
-	var reads errgroup.Group
-	reads.SetLimit(maxEpisodeReads)
 	for _, c := range page.Items {
 		edge := &model.TurnEdge{Cursor: cursorOf(cursorTurn, strconv.FormatUint(c.Position, 10)), Node: turnOf(c)}
 		out.Edges, cursors = append(out.Edges, edge), append(cursors, edge.Cursor)
-		if withMemory {
-			reads.Go(func() error {
-				edge.Node.Memory = q.turnMemory(ctx, c)
-				return nil
-			})
-		}
 	}
 	out.PageInfo = pageInfo(cursors, page.More, after)
+	if selects(ctx, "edges.node.steps") {
+		if err := q.addSteps(ctx, out.Edges); err != nil {
+			return nil, err
+		}
+	}
+	if !selects(ctx, "edges.node.memory") {
+		return out, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, episodesTimeout)
+	defer cancel()
+	var reads errgroup.Group
+	reads.SetLimit(maxEpisodeReads)
+	for i, c := range page.Items {
+		reads.Go(func() error {
+			out.Edges[i].Node.Memory = q.turnMemory(ctx, c)
+			return nil
+		})
+	}
 	return out, reads.Wait()
 }
 
@@ -133,4 +140,9 @@ func turnCosts(c *generated.ComplexityRoot) {
 		return listCost(child+costLogRead, first, 20)
 	}
 	c.Turn.Memory = func(child int) int { return child + costReply/4 }
+	c.Turn.Steps = func(child int) int { return child + costReply/2 }
+	c.Query.Attempts = func(child int, _, _ *string, _ *bool, first *int, _ *string) int {
+		return listCost(child+costLogRead, first, 20) + costMail // it may read many records for few
+	}
+	c.Query.TurnRecord = func(child int, _, _ string) int { return child + 3*costDocument }
 }

@@ -23,6 +23,9 @@ type Chat struct {
 	Options map[string]any
 	// Stall is how long a stream may be silent; 0 is five minutes.
 	Stall time.Duration
+	// OnText, if not nil, is called by Answer with each piece of a streamed answer's text, and must not block. It gets no
+	// reasoning that the endpoint marks as such. first is true when an answer begins: Answer may ask more than once.
+	OnText func(piece string, first bool)
 }
 
 // Of returns the same endpoint for another model, or for the same one if model is "". It returns nil if
@@ -148,7 +151,7 @@ func (c *Chat) answer(ctx context.Context, request []byte, w workarounds, positi
 		x.patience = math.MaxInt64
 	}
 	if c.streams(w) {
-		x.stream, x.stall = p.assemble(), cmp.Or(c.Stall, defaultStall)
+		x.stream, x.stall = p.assemble(c.textSink()), cmp.Or(c.Stall, defaultStall)
 	}
 	body, err := e.ask(ctx, request, x)
 	var m ChatMessage
@@ -160,6 +163,17 @@ func (c *Chat) answer(ctx context.Context, request []byte, w workarounds, positi
 		m.Usage = used
 	}
 	return m, err
+}
+
+// textSink returns what takes the text of one answer.
+func (c *Chat) textSink() textSink {
+	first := true
+	return func(piece string) {
+		if c.OnText != nil && piece != "" {
+			c.OnText(piece, first)
+			first = false
+		}
+	}
 }
 
 // read decodes a response, which follows so many messages.

@@ -9,6 +9,7 @@ import (
 // A completionStream assembles a chat completion from its chunks. It keeps fields that it does not know, since each
 // provider has its own for reasoning.
 type completionStream struct {
+	text    textSink
 	message object
 	calls   []streamedCall
 	ended   string
@@ -21,7 +22,9 @@ type streamedCall struct {
 	fields object
 }
 
-func newCompletionStream() assembler { return &completionStream{message: object{}} }
+func newCompletionStream(text textSink) assembler {
+	return &completionStream{text: text, message: object{}}
+}
 
 func (s *completionStream) add(data []byte) (bool, error) {
 	var chunk struct {
@@ -49,6 +52,13 @@ func (s *completionStream) add(data []byte) (bool, error) {
 			}
 		}
 		delete(delta, "tool_calls")
+		s.text(stringOf(delta["content"]))
+		parts, _ := delta["content"].([]any)
+		for _, part := range parts {
+			if part, _ := part.(object); part["type"] == "text" {
+				s.text(stringOf(part["text"]))
+			}
+		}
 		addDelta(s.message, delta)
 		if s.ended == "" || s.ended == "stop" || s.ended == "tool_calls" { // no later chunk makes a cut answer whole
 			s.ended = cmp.Or(choice.Ended, s.ended)

@@ -28,6 +28,9 @@ type assembler interface {
 	whole() object
 }
 
+// A textSink takes the pieces of an answer's text while they arrive.
+type textSink func(piece string)
+
 // doneEvent ends the streams of chat completions. Some proxies send it in the other protocols too.
 const doneEvent = "[DONE]"
 

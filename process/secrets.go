@@ -8,7 +8,6 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/isolation"
-	"github.com/seat-tenure/tenure/internal/preview"
 	"github.com/seat-tenure/tenure/secret"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -30,7 +29,6 @@ func (n *Node) withSecrets(ctx context.Context, role company.Role, texts map[str
 	}
 	if len(values) > 0 {
 		hide = secret.Hide(values...)
-		preview.From(ctx).Hide(values...)
 	}
 	return full, hide, nil
 }

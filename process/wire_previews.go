@@ -1,9 +1,6 @@
 package process
 
 import (
-	"context"
-	"time"
-
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/live"
 	"github.com/seat-tenure/tenure/projections"
@@ -13,10 +10,10 @@ import (
 // wirePreviews shows the worker's turns to callers who wait for them, on any node.
 func (n *Node) wirePreviews(worker *turn.Worker) module {
 	hub := live.New(live.Config{
-		Self: n.self, Bus: n.bus, Holder: n.holderOf,
+		Self: n.self, Bus: n.bus, Holder: n.holderOf, Secrets: n.secretValues,
 		Capped: func(handle string) bool { return n.inboxes.Waiting(handle) != nil },
 	})
-	worker.Preview(hub, n.roleSecrets)
+	worker.Preview(hub)
 	return module{loops: []task{hub.Run}, api: func(d *graph.Deps) { d.Previews = hub }, peers: []func(){hub.Serve}}
 }
 
@@ -30,21 +27,4 @@ func (n *Node) holderOf(handle string) (node string) {
 		return err
 	})
 	return node
-}
-
-// roleSecrets returns the values of a role's secrets. One that this node cannot read in time is left out: programs add
-// those that they are given.
-func (n *Node) roleSecrets(ctx context.Context, handle string) (values []string) {
-	role, _ := n.company().Role(handle)
-	if len(role.Secrets) == 0 {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	for _, name := range role.Secrets {
-		if value, err := n.cachedSecrets.Get(ctx, name); err == nil {
-			values = append(values, value)
-		}
-	}
-	return values
 }

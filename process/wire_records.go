@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/internal/steps"
 	"github.com/seat-tenure/tenure/secret"
@@ -36,7 +37,7 @@ func (n *Node) wireRecords(worker *turn.Worker) module {
 			_ = reader.Forget(ctx, e.Handle, e.Origin.Scope, e.Conversation, e.Work()) // no history shows it either way
 		}
 	})
-	return module{loops: []task{writer.Run, trimmer.Run}, retain: trimmer.Trim}
+	return module{loops: []task{writer.Run, trimmer.Run}, retain: trimmer.Trim, api: func(d *graph.Deps) { d.Records = reader }}
 }
 
 // turnRecords reads the records of turns.

@@ -26,38 +26,45 @@ type agentEvent struct {
 	resets      time.Time      // when, if the line says so
 	text        string         // that the agent itself says
 	finished    bool           // its last message ended the turn
+	words       *agentWords    // for previews
+	uses        []ownUse       // of its own tools
 	outOfMoney  bool           // it stopped at its own dollar limit
 }
 
-func claudeEvent(line []byte) (e agentEvent) {
-	var l struct {
-		Type, Subtype, Result string
-		Error                 any
-		Session               string `json:"session_id"`
-		Parent                string `json:"parent_tool_use_id"` // set on delegated work
-		StopReason            string `json:"stop_reason"`
-		Message               struct {
-			ID      string
-			Content []struct{ Type, Name, Text string }
-			Usage   struct {
-				Input   int64 `json:"input_tokens"`
-				Read    int64 `json:"cache_read_input_tokens"`
-				Written int64 `json:"cache_creation_input_tokens"`
-				Output  int64 `json:"output_tokens"`
-			}
+// claudeLine is a line of Claude Code's output.
+type claudeLine struct {
+	Type, Subtype, Result string
+	Error                 any
+	Event                 json.RawMessage
+	Session               string `json:"session_id"`
+	Parent                string `json:"parent_tool_use_id"` // set on delegated work
+	StopReason            string `json:"stop_reason"`
+	Message               struct {
+		ID      string
+		Model   string
+		Content []claudeBlock
+		Usage   struct {
+			Input   int64 `json:"input_tokens"`
+			Read    int64 `json:"cache_read_input_tokens"`
+			Written int64 `json:"cache_creation_input_tokens"`
+			Output  int64 `json:"output_tokens"`
 		}
-		ModelUsage map[string]struct{ InputTokens, CacheReadInputTokens, CacheCreationInputTokens, OutputTokens int64 }
-		Cost       float64 `json:"total_cost_usd"`
-		Denials    []struct {
-			Tool string `json:"tool_name"`
-		} `json:"permission_denials"`
-		Status      int `json:"api_error_status"`
-		RetryStatus int `json:"error_status"` // while it retries by itself
-		Limit       struct {
-			Status   string
-			ResetsAt int64
-		} `json:"rate_limit_info"`
 	}
+	ModelUsage map[string]struct{ InputTokens, CacheReadInputTokens, CacheCreationInputTokens, OutputTokens int64 }
+	Cost       float64 `json:"total_cost_usd"`
+	Denials    []struct {
+		Tool string `json:"tool_name"`
+	} `json:"permission_denials"`
+	Status      int `json:"api_error_status"`
+	RetryStatus int `json:"error_status"` // while it retries by itself
+	Limit       struct {
+		Status   string
+		ResetsAt int64
+	} `json:"rate_limit_info"`
+}
+
+func claudeEvent(line []byte) (e agentEvent) {
+	var l claudeLine
 	if json.Unmarshal(line, &l) != nil {
 		return e
 	}
@@ -74,6 +81,15 @@ func claudeEvent(line []byte) (e agentEvent) {
 			} else if l.Parent == "" {
 				e.text += block.Text
 			}
+		}
+		if e.uses = claudeUses(l.Message.Content); l.Parent == "" && l.Error == nil && l.Message.Model != "<synthetic>" {
+			e.words = &agentWords{message: e.message, text: e.text, whole: true}
+		}
+	case "user":
+		e.uses = claudeUses(l.Message.Content)
+	case "stream_event":
+		if l.Parent == "" {
+			e.words = claudePiece(l.Event)
 		}
 	case "result":
 		e.finished = l.StopReason == "end_turn"
@@ -117,6 +133,9 @@ func codexEvent(line []byte) (e agentEvent) {
 	}
 	if json.Unmarshal(line, &l) != nil {
 		return e
+	}
+	if strings.HasPrefix(l.Type, "item.") {
+		e.words, e.uses = codexItem(line, l.Type == "item.completed")
 	}
 	switch e.session = l.Thread; {
 	case l.Type == "turn.completed":

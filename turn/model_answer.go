@@ -32,8 +32,10 @@ func (r *modelRun) correction(text string, said []openai.ChatMessage) (string, e
 	case modeltext.HasCall(text, signatures(r.req.Tools), readIn(said)):
 		correction, fault = answerHadCall, "writes its calls as text; use a model that can call tools, and check its server's chat template and tool parser"
 	default:
+		r.shown.accept(text)
 		return "", nil
 	}
+	r.shown.to.Reset()
 	if r.corrections++; r.corrections > maxCorrections {
 		return "", fmt.Errorf("%s %s", r.Model, fault)
 	}

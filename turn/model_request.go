@@ -47,6 +47,7 @@ type modelRun struct {
 	req   Request
 	calls Calls
 	route *provider.Route
+	shown modelPreview // of the last answer
 
 	said []openai.ChatMessage // the task, the work that the turn continues, and from at on the turn
 	at   int
@@ -126,7 +127,7 @@ func (r *modelRun) request(ctx context.Context, m provider.Model, said []openai.
 		m.Chat.Stall = r.Timeout / 2
 	}
 	began := time.Now()
-	answer, err := tracedAnswer(ctx, m.Chat, said, functions)
+	answer, err := r.answerShown(ctx, m.Chat, said, functions)
 	r.recordAnswer(ctx, began, answer, err)
 	attempt.AnsweredAt(answer.Usage, m.Price)
 	r.begun = r.begun || err == nil

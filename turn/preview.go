@@ -16,8 +16,8 @@ type previewHub interface {
 
 var errAborted = errors.New("the attempt panicked")
 
-// Preview lets callers watch the worker's attempts. secrets returns what to redact in those of a seat.
-func (w *Worker) Preview(hub previewHub, secrets func(ctx context.Context, handle string) []string) {
+// Preview lets callers watch the worker's attempts.
+func (w *Worker) Preview(hub previewHub) {
 	w.Around = append(w.Around, func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (_ Reply, err error) {
 		if t.Events[0].Type == events.ReflectionDue { // it reads the turns of many callers, and answers none
 			return next(ctx)
@@ -25,7 +25,6 @@ func (w *Worker) Preview(hub previewHub, secrets func(ctx context.Context, handl
 		writer, end := hub.Begin(t.Seat, t.Epoch, t.mail())
 		err = errAborted
 		defer func() { end(err) }()
-		writer.Hide(secrets(ctx, t.Seat)...)
 		return next(preview.With(ctx, writer))
 	})
 }

@@ -73,6 +73,39 @@ type ComplexityRoot struct {
 		Position   func(childComplexity int) int
 	}
 
+	Attempt struct {
+		Began        func(childComplexity int) int
+		Conversation func(childComplexity int) int
+		Epoch        func(childComplexity int) int
+		Error        func(childComplexity int) int
+		EventIds     func(childComplexity int) int
+		Handle       func(childComplexity int) int
+		Node         func(childComplexity int) int
+		Number       func(childComplexity int) int
+		Outcome      func(childComplexity int) int
+		Run          func(childComplexity int) int
+		Sender       func(childComplexity int) int
+		StepCount    func(childComplexity int) int
+		Took         func(childComplexity int) int
+		Usage        func(childComplexity int) int
+	}
+
+	AttemptConnection struct {
+		Edges    func(childComplexity int) int
+		PageInfo func(childComplexity int) int
+	}
+
+	AttemptEdge struct {
+		Cursor func(childComplexity int) int
+		Node   func(childComplexity int) int
+	}
+
+	AttemptRecord struct {
+		Attempt      func(childComplexity int) int
+		MissingSteps func(childComplexity int) int
+		Steps        func(childComplexity int) int
+	}
+
 	AttemptsEnded struct {
 		At    func(childComplexity int) int
 		Count func(childComplexity int) int
@@ -669,6 +702,7 @@ type ComplexityRoot struct {
 
 	Query struct {
 		AsOf             func(childComplexity int) int
+		Attempts         func(childComplexity int, handle *string, conversation *string, failed *bool, first *int, after *string) int
 		Caller           func(childComplexity int) int
 		Calls            func(childComplexity int, handle string, outcomes []model.CallOutcome, first *int, after *string) int
 		Company          func(childComplexity int, revision *int) int
@@ -713,6 +747,7 @@ type ComplexityRoot struct {
 		Tasks            func(childComplexity int, state *string, owner *string, label *string, ready *bool, first *int, after *string) int
 		Tenures          func(childComplexity int, handle *string, node *string, first *int, after *string) int
 		TopUsage         func(childComplexity int, window *model.UsageWindow, at *time.Time, first *int) int
+		TurnRecord       func(childComplexity int, handle string, eventID string) int
 		Turns            func(childComplexity int, handle *string, conversation *string, chain *string, first *int, after *string) int
 		Usage            func(childComplexity int, handle *string, window *model.UsageWindow, at *time.Time) int
 		UsageByDay       func(childComplexity int, handle *string, days *int) int
@@ -896,6 +931,13 @@ type ComplexityRoot struct {
 		Why     func(childComplexity int) int
 	}
 
+	StepUsage struct {
+		CachedTokens func(childComplexity int) int
+		InputTokens  func(childComplexity int) int
+		OutputTokens func(childComplexity int) int
+		Usd          func(childComplexity int) int
+	}
+
 	Subscription struct {
 		Events   func(childComplexity int, filter *model.EventFilter, after *string) int
 		Previews func(childComplexity int, handle string, eventID string, follow *bool) int
@@ -972,6 +1014,7 @@ type ComplexityRoot struct {
 		Position     func(childComplexity int) int
 		Retries      func(childComplexity int) int
 		Root         func(childComplexity int) int
+		Steps        func(childComplexity int) int
 		Tokens       func(childComplexity int) int
 		Type         func(childComplexity int) int
 		Usd          func(childComplexity int) int
@@ -992,6 +1035,27 @@ type ComplexityRoot struct {
 		Expired func(childComplexity int) int
 		Mail    func(childComplexity int) int
 		Tools   func(childComplexity int) int
+	}
+
+	TurnStep struct {
+		Approved     func(childComplexity int) int
+		At           func(childComplexity int) int
+		Attempt      func(childComplexity int) int
+		Cut          func(childComplexity int) int
+		Error        func(childComplexity int) int
+		Input        func(childComplexity int) int
+		Kind         func(childComplexity int) int
+		Model        func(childComplexity int) int
+		Number       func(childComplexity int) int
+		Outcome      func(childComplexity int) int
+		Output       func(childComplexity int) int
+		Redacted     func(childComplexity int) int
+		ResumedSteps func(childComplexity int) int
+		Revision     func(childComplexity int) int
+		Text         func(childComplexity int) int
+		Took         func(childComplexity int) int
+		Tool         func(childComplexity int) int
+		Usage        func(childComplexity int) int
 	}
 
 	Usage struct {
@@ -1128,6 +1192,8 @@ type QueryResolver interface {
 	Completion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
 	LastCompletion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
 	Turns(ctx context.Context, handle *string, conversation *string, chain *string, first *int, after *string) (*model.TurnConnection, error)
+	Attempts(ctx context.Context, handle *string, conversation *string, failed *bool, first *int, after *string) (*model.AttemptConnection, error)
+	TurnRecord(ctx context.Context, handle string, eventID string) ([]*model.AttemptRecord, error)
 	NextSchedules(ctx context.Context, first *int) ([]*model.SeatSchedule, error)
 	Schedules(ctx context.Context, first *int, after *string) (*model.SeatScheduleConnection, error)
 	Mailboxes(ctx context.Context, filter *model.MailboxFilter, first *int, after *string) (*model.MailboxConnection, error)
@@ -1326,6 +1392,136 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.AsOf.Position(childComplexity), true
+
+	case "Attempt.began":
+		if e.ComplexityRoot.Attempt.Began == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.Began(childComplexity), true
+	case "Attempt.conversation":
+		if e.ComplexityRoot.Attempt.Conversation == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.Conversation(childComplexity), true
+	case "Attempt.epoch":
+		if e.ComplexityRoot.Attempt.Epoch == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.Epoch(childComplexity), true
+	case "Attempt.error":
+		if e.ComplexityRoot.Attempt.Error == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.Error(childComplexity), true
+	case "Attempt.eventIds":
+		if e.ComplexityRoot.Attempt.EventIds == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.EventIds(childComplexity), true
+	case "Attempt.handle":
+		if e.ComplexityRoot.Attempt.Handle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.Handle(childComplexity), true
+	case "Attempt.node":
+		if e.ComplexityRoot.Attempt.Node == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.Node(childComplexity), true
+	case "Attempt.number":
+		if e.ComplexityRoot.Attempt.Number == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.Number(childComplexity), true
+	case "Attempt.outcome":
+		if e.ComplexityRoot.Attempt.Outcome == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.Outcome(childComplexity), true
+	case "Attempt.run":
+		if e.ComplexityRoot.Attempt.Run == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.Run(childComplexity), true
+	case "Attempt.sender":
+		if e.ComplexityRoot.Attempt.Sender == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.Sender(childComplexity), true
+	case "Attempt.stepCount":
+		if e.ComplexityRoot.Attempt.StepCount == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.StepCount(childComplexity), true
+	case "Attempt.took":
+		if e.ComplexityRoot.Attempt.Took == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.Took(childComplexity), true
+	case "Attempt.usage":
+		if e.ComplexityRoot.Attempt.Usage == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attempt.Usage(childComplexity), true
+
+	case "AttemptConnection.edges":
+		if e.ComplexityRoot.AttemptConnection.Edges == nil {
+			break
+		}
+
+		return e.ComplexityRoot.AttemptConnection.Edges(childComplexity), true
+	case "AttemptConnection.pageInfo":
+		if e.ComplexityRoot.AttemptConnection.PageInfo == nil {
+			break
+		}
+
+		return e.ComplexityRoot.AttemptConnection.PageInfo(childComplexity), true
+
+	case "AttemptEdge.cursor":
+		if e.ComplexityRoot.AttemptEdge.Cursor == nil {
+			break
+		}
+
+		return e.ComplexityRoot.AttemptEdge.Cursor(childComplexity), true
+	case "AttemptEdge.node":
+		if e.ComplexityRoot.AttemptEdge.Node == nil {
+			break
+		}
+
+		return e.ComplexityRoot.AttemptEdge.Node(childComplexity), true
+
+	case "AttemptRecord.attempt":
+		if e.ComplexityRoot.AttemptRecord.Attempt == nil {
+			break
+		}
+
+		return e.ComplexityRoot.AttemptRecord.Attempt(childComplexity), true
+	case "AttemptRecord.missingSteps":
+		if e.ComplexityRoot.AttemptRecord.MissingSteps == nil {
+			break
+		}
+
+		return e.ComplexityRoot.AttemptRecord.MissingSteps(childComplexity), true
+	case "AttemptRecord.steps":
+		if e.ComplexityRoot.AttemptRecord.Steps == nil {
+			break
+		}
+
+		return e.ComplexityRoot.AttemptRecord.Steps(childComplexity), true
 
 	case "AttemptsEnded.at":
 		if e.ComplexityRoot.AttemptsEnded.At == nil {
@@ -3982,6 +4178,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.AsOf(childComplexity), true
+	case "Query.attempts":
+		if e.ComplexityRoot.Query.Attempts == nil {
+			break
+		}
+
+		args, err := ec.field_Query_attempts_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.Attempts(childComplexity, args["handle"].(*string), args["conversation"].(*string), args["failed"].(*bool), args["first"].(*int), args["after"].(*string)), true
 	case "Query.caller":
 		if e.ComplexityRoot.Query.Caller == nil {
 			break
@@ -4437,6 +4644,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.TopUsage(childComplexity, args["window"].(*model.UsageWindow), args["at"].(*time.Time), args["first"].(*int)), true
+	case "Query.turnRecord":
+		if e.ComplexityRoot.Query.TurnRecord == nil {
+			break
+		}
+
+		args, err := ec.field_Query_turnRecord_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.TurnRecord(childComplexity, args["handle"].(string), args["eventId"].(string)), true
 	case "Query.turns":
 		if e.ComplexityRoot.Query.Turns == nil {
 			break
@@ -5158,6 +5376,31 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.Skill.Why(childComplexity), true
 
+	case "StepUsage.cachedTokens":
+		if e.ComplexityRoot.StepUsage.CachedTokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.StepUsage.CachedTokens(childComplexity), true
+	case "StepUsage.inputTokens":
+		if e.ComplexityRoot.StepUsage.InputTokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.StepUsage.InputTokens(childComplexity), true
+	case "StepUsage.outputTokens":
+		if e.ComplexityRoot.StepUsage.OutputTokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.StepUsage.OutputTokens(childComplexity), true
+	case "StepUsage.usd":
+		if e.ComplexityRoot.StepUsage.Usd == nil {
+			break
+		}
+
+		return e.ComplexityRoot.StepUsage.Usd(childComplexity), true
+
 	case "Subscription.events":
 		if e.ComplexityRoot.Subscription.Events == nil {
 			break
@@ -5482,6 +5725,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Turn.Root(childComplexity), true
+	case "Turn.steps":
+		if e.ComplexityRoot.Turn.Steps == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Steps(childComplexity), true
 	case "Turn.tokens":
 		if e.ComplexityRoot.Turn.Tokens == nil {
 			break
@@ -5551,6 +5800,115 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.TurnMemory.Tools(childComplexity), true
+
+	case "TurnStep.approved":
+		if e.ComplexityRoot.TurnStep.Approved == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Approved(childComplexity), true
+	case "TurnStep.at":
+		if e.ComplexityRoot.TurnStep.At == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.At(childComplexity), true
+	case "TurnStep.attempt":
+		if e.ComplexityRoot.TurnStep.Attempt == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Attempt(childComplexity), true
+	case "TurnStep.cut":
+		if e.ComplexityRoot.TurnStep.Cut == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Cut(childComplexity), true
+	case "TurnStep.error":
+		if e.ComplexityRoot.TurnStep.Error == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Error(childComplexity), true
+	case "TurnStep.input":
+		if e.ComplexityRoot.TurnStep.Input == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Input(childComplexity), true
+	case "TurnStep.kind":
+		if e.ComplexityRoot.TurnStep.Kind == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Kind(childComplexity), true
+	case "TurnStep.model":
+		if e.ComplexityRoot.TurnStep.Model == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Model(childComplexity), true
+	case "TurnStep.number":
+		if e.ComplexityRoot.TurnStep.Number == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Number(childComplexity), true
+	case "TurnStep.outcome":
+		if e.ComplexityRoot.TurnStep.Outcome == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Outcome(childComplexity), true
+	case "TurnStep.output":
+		if e.ComplexityRoot.TurnStep.Output == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Output(childComplexity), true
+	case "TurnStep.redacted":
+		if e.ComplexityRoot.TurnStep.Redacted == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Redacted(childComplexity), true
+	case "TurnStep.resumedSteps":
+		if e.ComplexityRoot.TurnStep.ResumedSteps == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.ResumedSteps(childComplexity), true
+	case "TurnStep.revision":
+		if e.ComplexityRoot.TurnStep.Revision == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Revision(childComplexity), true
+	case "TurnStep.text":
+		if e.ComplexityRoot.TurnStep.Text == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Text(childComplexity), true
+	case "TurnStep.took":
+		if e.ComplexityRoot.TurnStep.Took == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Took(childComplexity), true
+	case "TurnStep.tool":
+		if e.ComplexityRoot.TurnStep.Tool == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Tool(childComplexity), true
+	case "TurnStep.usage":
+		if e.ComplexityRoot.TurnStep.Usage == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Usage(childComplexity), true
 
 	case "Usage.cachedTokens":
 		if e.ComplexityRoot.Usage.CachedTokens == nil {
@@ -6025,6 +6383,26 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): TurnConnection!
+  "Recorded attempts at turns, also those that failed or still run; the one that was last heard of first. A long attempt may come again on a later page. They are kept for retention.turns, and need no holder. REFUSED below feature level 3."
+  attempts(
+    "Only the attempts of this seat."
+    handle: ID
+    "Only the attempts in this conversation."
+    conversation: String
+    "Only attempts that failed."
+    failed: Boolean
+    "How many at most, 1 to 500."
+    first: Int = 20
+    "A cursor: the list goes on after it."
+    after: String
+  ): AttemptConnection!
+  "The record of each attempt at some mail, oldest first; empty if none is kept. It needs no holder. REFUSED below feature level 3."
+  turnRecord(
+    "The seat."
+    handle: ID!
+    "The id of the mail."
+    eventId: ID!
+  ): [AttemptRecord!]!
   "The schedules that are due next, the soonest first."
   nextSchedules(
     "How many at most, 1 to 500."
@@ -7549,6 +7927,118 @@ type Turn {
   next: ID
   "What the seat remembers of it; null when its holder cannot be asked now."
   memory: TurnMemory
+  "The steps of all its attempts, in order; null if no record is kept. TOO_COMPLEX if those of a page are over 16 MiB."
+  steps: [TurnStep!]
+}
+
+"One attempt at a turn, as the stream TURNS has it."
+type Attempt {
+  "Names this attempt alone."
+  run: ID!
+  "The seat."
+  handle: ID!
+  "The ids of its mail."
+  eventIds: [ID!]!
+  "The conversation that it belongs to."
+  conversation: String
+  "Who wrote its first mail."
+  sender: String
+  "Which attempt it is, from 1. One that a cap or a rate limit cut short shares its number with the next."
+  number: Int!
+  "The epoch of the tenure that made it."
+  epoch: Epoch!
+  "The node that made it."
+  node: ID!
+  "When it began, by that node's clock."
+  began: Time!
+  "How many steps it has made."
+  stepCount: Int!
+  "How it ended, such as completed, suspended or failed; null while it runs, and if its node died."
+  outcome: String
+  "How long it took; null if outcome is."
+  took: Duration
+  "Why it did not complete. Lists have about 1 KiB of that."
+  error: String
+  "What it used; null if nothing was reported."
+  usage: StepUsage
+}
+
+"An attempt with its steps."
+type AttemptRecord {
+  "The attempt."
+  attempt: Attempt!
+  "Its steps, in order."
+  steps: [TurnStep!]!
+  "How many steps before the last one were lost, or have expired."
+  missingSteps: Int!
+}
+
+"One thing that happened in an attempt. Fields that its kind does not have are null."
+type TurnStep {
+  "The number of its attempt."
+  attempt: Int!
+  "Its number within the attempt, from 1."
+  number: Int!
+  "started, mail, instructions, resumed, answer, review, objection, correction, call, own_tool or ended. More may be added."
+  kind: String!
+  "When it began, by its node's clock."
+  at: Time!
+  "How long it took."
+  took: Duration
+  "For started, the revision of the company."
+  revision: Count
+  "The model that was instructed or asked."
+  model: String
+  "The instructions, the model's answer, or what it was told of that."
+  text: String
+  "The tool that was called."
+  tool: String
+  "The mail, or the call's arguments. A string if it was cut."
+  input: JSON
+  "The call's result, or the reply. A string if it was cut."
+  output: JSON
+  "Why the request, the call or the attempt failed."
+  error: String
+  "For calls made, failed, refused or unknown; for ended, how the attempt did."
+  outcome: String
+  "What the request, or for ended the whole attempt, used."
+  usage: StepUsage
+  "For resumed, how many steps of earlier attempts it goes on from."
+  resumedSteps: Int
+  "The node made this call after a person had approved it."
+  approved: Boolean!
+  "A long value was shortened."
+  cut: Boolean!
+  "A secret was removed."
+  redacted: Boolean!
+}
+
+"What a request to a model, or an attempt, used."
+type StepUsage {
+  "Tokens read, cached ones too."
+  inputTokens: Count!
+  "Tokens read from the provider's cache."
+  cachedTokens: Count!
+  "Tokens written."
+  outputTokens: Count!
+  "Estimated cost; null if that is not known."
+  usd: Float
+}
+
+"An attempt in a list."
+type AttemptEdge {
+  "Where the list goes on after it."
+  cursor: String!
+  "The attempt."
+  node: Attempt!
+}
+
+"A page of attempts. It may be short or empty although the list goes on."
+type AttemptConnection {
+  "Its attempts."
+  edges: [AttemptEdge!]!
+  "Whether the list goes on."
+  pageInfo: PageInfo!
 }
 
 "What a seat remembers of a turn."
@@ -8751,6 +9241,72 @@ func (ec *executionContext) childFields_AsOf(ctx context.Context, field graphql.
 		return ec.fieldContext_AsOf_copy(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type AsOf", field.Name)
+}
+
+func (ec *executionContext) childFields_Attempt(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "run":
+		return ec.fieldContext_Attempt_run(ctx, field)
+	case "handle":
+		return ec.fieldContext_Attempt_handle(ctx, field)
+	case "eventIds":
+		return ec.fieldContext_Attempt_eventIds(ctx, field)
+	case "conversation":
+		return ec.fieldContext_Attempt_conversation(ctx, field)
+	case "sender":
+		return ec.fieldContext_Attempt_sender(ctx, field)
+	case "number":
+		return ec.fieldContext_Attempt_number(ctx, field)
+	case "epoch":
+		return ec.fieldContext_Attempt_epoch(ctx, field)
+	case "node":
+		return ec.fieldContext_Attempt_node(ctx, field)
+	case "began":
+		return ec.fieldContext_Attempt_began(ctx, field)
+	case "stepCount":
+		return ec.fieldContext_Attempt_stepCount(ctx, field)
+	case "outcome":
+		return ec.fieldContext_Attempt_outcome(ctx, field)
+	case "took":
+		return ec.fieldContext_Attempt_took(ctx, field)
+	case "error":
+		return ec.fieldContext_Attempt_error(ctx, field)
+	case "usage":
+		return ec.fieldContext_Attempt_usage(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Attempt", field.Name)
+}
+
+func (ec *executionContext) childFields_AttemptConnection(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "edges":
+		return ec.fieldContext_AttemptConnection_edges(ctx, field)
+	case "pageInfo":
+		return ec.fieldContext_AttemptConnection_pageInfo(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type AttemptConnection", field.Name)
+}
+
+func (ec *executionContext) childFields_AttemptEdge(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "cursor":
+		return ec.fieldContext_AttemptEdge_cursor(ctx, field)
+	case "node":
+		return ec.fieldContext_AttemptEdge_node(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type AttemptEdge", field.Name)
+}
+
+func (ec *executionContext) childFields_AttemptRecord(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "attempt":
+		return ec.fieldContext_AttemptRecord_attempt(ctx, field)
+	case "steps":
+		return ec.fieldContext_AttemptRecord_steps(ctx, field)
+	case "missingSteps":
+		return ec.fieldContext_AttemptRecord_missingSteps(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type AttemptRecord", field.Name)
 }
 
 func (ec *executionContext) childFields_AttemptsEnded(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -10111,6 +10667,20 @@ func (ec *executionContext) childFields_SilentHolder(ctx context.Context, field 
 	return nil, fmt.Errorf("no field named %q was found under type SilentHolder", field.Name)
 }
 
+func (ec *executionContext) childFields_StepUsage(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "inputTokens":
+		return ec.fieldContext_StepUsage_inputTokens(ctx, field)
+	case "cachedTokens":
+		return ec.fieldContext_StepUsage_cachedTokens(ctx, field)
+	case "outputTokens":
+		return ec.fieldContext_StepUsage_outputTokens(ctx, field)
+	case "usd":
+		return ec.fieldContext_StepUsage_usd(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type StepUsage", field.Name)
+}
+
 func (ec *executionContext) childFields_Task(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "id":
@@ -10259,6 +10829,8 @@ func (ec *executionContext) childFields_Turn(ctx context.Context, field graphql.
 		return ec.fieldContext_Turn_next(ctx, field)
 	case "memory":
 		return ec.fieldContext_Turn_memory(ctx, field)
+	case "steps":
+		return ec.fieldContext_Turn_steps(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Turn", field.Name)
 }
@@ -10295,6 +10867,48 @@ func (ec *executionContext) childFields_TurnMemory(ctx context.Context, field gr
 		return ec.fieldContext_TurnMemory_calls(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type TurnMemory", field.Name)
+}
+
+func (ec *executionContext) childFields_TurnStep(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "attempt":
+		return ec.fieldContext_TurnStep_attempt(ctx, field)
+	case "number":
+		return ec.fieldContext_TurnStep_number(ctx, field)
+	case "kind":
+		return ec.fieldContext_TurnStep_kind(ctx, field)
+	case "at":
+		return ec.fieldContext_TurnStep_at(ctx, field)
+	case "took":
+		return ec.fieldContext_TurnStep_took(ctx, field)
+	case "revision":
+		return ec.fieldContext_TurnStep_revision(ctx, field)
+	case "model":
+		return ec.fieldContext_TurnStep_model(ctx, field)
+	case "text":
+		return ec.fieldContext_TurnStep_text(ctx, field)
+	case "tool":
+		return ec.fieldContext_TurnStep_tool(ctx, field)
+	case "input":
+		return ec.fieldContext_TurnStep_input(ctx, field)
+	case "output":
+		return ec.fieldContext_TurnStep_output(ctx, field)
+	case "error":
+		return ec.fieldContext_TurnStep_error(ctx, field)
+	case "outcome":
+		return ec.fieldContext_TurnStep_outcome(ctx, field)
+	case "usage":
+		return ec.fieldContext_TurnStep_usage(ctx, field)
+	case "resumedSteps":
+		return ec.fieldContext_TurnStep_resumedSteps(ctx, field)
+	case "approved":
+		return ec.fieldContext_TurnStep_approved(ctx, field)
+	case "cut":
+		return ec.fieldContext_TurnStep_cut(ctx, field)
+	case "redacted":
+		return ec.fieldContext_TurnStep_redacted(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type TurnStep", field.Name)
 }
 
 func (ec *executionContext) childFields_Usage(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -11957,6 +12571,52 @@ func (ec *executionContext) field_Query___type_args(ctx context.Context, rawArgs
 	return args, nil
 }
 
+func (ec *executionContext) field_Query_attempts_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "conversation",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["conversation"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "failed",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["failed"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg4
+	return args, nil
+}
+
 func (ec *executionContext) field_Query_calls_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -12985,6 +13645,28 @@ func (ec *executionContext) field_Query_topUsage_args(ctx context.Context, rawAr
 	return args, nil
 }
 
+func (ec *executionContext) field_Query_turnRecord_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "eventId",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["eventId"] = arg1
+	return args, nil
+}
+
 func (ec *executionContext) field_Query_turns_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -13746,6 +14428,543 @@ func (ec *executionContext) _AsOf_copy(ctx context.Context, field graphql.Collec
 }
 func (ec *executionContext) fieldContext_AsOf_copy(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("AsOf", field, false, false, "CopyState")
+}
+
+func (ec *executionContext) _Attempt_run(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_run(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Run, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_run(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Attempt_handle(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_handle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Handle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_handle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Attempt_eventIds(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_eventIds(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.EventIds, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNID2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_eventIds(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Attempt_conversation(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_conversation(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Conversation, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_conversation(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "String")
+}
+
+func (ec *executionContext) _Attempt_sender(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_sender(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Sender, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_sender(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "String")
+}
+
+func (ec *executionContext) _Attempt_number(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_number(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Number, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_number(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Attempt_epoch(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_epoch(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Epoch, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.Epoch) graphql.Marshaler {
+			return ec.marshalNEpoch2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐEpoch(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_epoch(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "Epoch")
+}
+
+func (ec *executionContext) _Attempt_node(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_node(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Node, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_node(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Attempt_began(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_began(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Began, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_began(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Attempt_stepCount(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_stepCount(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.StepCount, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_stepCount(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Attempt_outcome(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_outcome(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Outcome, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_outcome(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "String")
+}
+
+func (ec *executionContext) _Attempt_took(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_took(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Took, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Duration) graphql.Marshaler {
+			return ec.marshalODuration2ᚖtimeᚐDuration(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_took(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "Duration")
+}
+
+func (ec *executionContext) _Attempt_error(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_error(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Error, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_error(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attempt", field, false, false, "String")
+}
+
+func (ec *executionContext) _Attempt_usage(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attempt_usage(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Usage, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.StepUsage) graphql.Marshaler {
+			return ec.marshalOStepUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐStepUsage(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Attempt_usage(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Attempt",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_StepUsage(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _AttemptConnection_edges(ctx context.Context, field graphql.CollectedField, obj *model.AttemptConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_AttemptConnection_edges(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Edges, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.AttemptEdge) graphql.Marshaler {
+			return ec.marshalNAttemptEdge2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptEdgeᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_AttemptConnection_edges(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "AttemptConnection",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_AttemptEdge(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _AttemptConnection_pageInfo(ctx context.Context, field graphql.CollectedField, obj *model.AttemptConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_AttemptConnection_pageInfo(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.PageInfo, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.PageInfo) graphql.Marshaler {
+			return ec.marshalNPageInfo2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPageInfo(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_AttemptConnection_pageInfo(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "AttemptConnection",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_PageInfo(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _AttemptEdge_cursor(ctx context.Context, field graphql.CollectedField, obj *model.AttemptEdge) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_AttemptEdge_cursor(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Cursor, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_AttemptEdge_cursor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("AttemptEdge", field, false, false, "String")
+}
+
+func (ec *executionContext) _AttemptEdge_node(ctx context.Context, field graphql.CollectedField, obj *model.AttemptEdge) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_AttemptEdge_node(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Node, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Attempt) graphql.Marshaler {
+			return ec.marshalNAttempt2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttempt(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_AttemptEdge_node(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "AttemptEdge",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Attempt(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _AttemptRecord_attempt(ctx context.Context, field graphql.CollectedField, obj *model.AttemptRecord) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_AttemptRecord_attempt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Attempt, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Attempt) graphql.Marshaler {
+			return ec.marshalNAttempt2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttempt(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_AttemptRecord_attempt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "AttemptRecord",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Attempt(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _AttemptRecord_steps(ctx context.Context, field graphql.CollectedField, obj *model.AttemptRecord) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_AttemptRecord_steps(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Steps, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.TurnStep) graphql.Marshaler {
+			return ec.marshalNTurnStep2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnStepᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_AttemptRecord_steps(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "AttemptRecord",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_TurnStep(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _AttemptRecord_missingSteps(ctx context.Context, field graphql.CollectedField, obj *model.AttemptRecord) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_AttemptRecord_missingSteps(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.MissingSteps, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_AttemptRecord_missingSteps(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("AttemptRecord", field, false, false, "Int")
 }
 
 func (ec *executionContext) _AttemptsEnded_epoch(ctx context.Context, field graphql.CollectedField, obj *model.AttemptsEnded) (ret graphql.Marshaler) {
@@ -24722,6 +25941,94 @@ func (ec *executionContext) fieldContext_Query_turns(ctx context.Context, field 
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_attempts(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_attempts(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().Attempts(ctx, fc.Args["handle"].(*string), fc.Args["conversation"].(*string), fc.Args["failed"].(*bool), fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.AttemptConnection) graphql.Marshaler {
+			return ec.marshalNAttemptConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptConnection(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_attempts(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_AttemptConnection(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_attempts_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_turnRecord(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_turnRecord(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().TurnRecord(ctx, fc.Args["handle"].(string), fc.Args["eventId"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.AttemptRecord) graphql.Marshaler {
+			return ec.marshalNAttemptRecord2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptRecordᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_turnRecord(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_AttemptRecord(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_turnRecord_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_nextSchedules(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -29123,6 +30430,98 @@ func (ec *executionContext) fieldContext_Skill_why(_ context.Context, field grap
 	return graphql.NewScalarFieldContext("Skill", field, false, false, "String")
 }
 
+func (ec *executionContext) _StepUsage_inputTokens(ctx context.Context, field graphql.CollectedField, obj *model.StepUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_StepUsage_inputTokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.InputTokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_StepUsage_inputTokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("StepUsage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _StepUsage_cachedTokens(ctx context.Context, field graphql.CollectedField, obj *model.StepUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_StepUsage_cachedTokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.CachedTokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_StepUsage_cachedTokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("StepUsage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _StepUsage_outputTokens(ctx context.Context, field graphql.CollectedField, obj *model.StepUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_StepUsage_outputTokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.OutputTokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_StepUsage_outputTokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("StepUsage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _StepUsage_usd(ctx context.Context, field graphql.CollectedField, obj *model.StepUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_StepUsage_usd(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Usd, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *float64) graphql.Marshaler {
+			return ec.marshalOFloat2ᚖfloat64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_StepUsage_usd(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("StepUsage", field, false, false, "Float")
+}
+
 func (ec *executionContext) _Subscription_events(ctx context.Context, field graphql.CollectedField) (ret func(ctx context.Context) graphql.Marshaler) {
 	return graphql.ResolveFieldStream(
 		ctx,
@@ -30506,6 +31905,38 @@ func (ec *executionContext) fieldContext_Turn_memory(_ context.Context, field gr
 	return fc, nil
 }
 
+func (ec *executionContext) _Turn_steps(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_steps(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Steps, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.TurnStep) graphql.Marshaler {
+			return ec.marshalOTurnStep2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnStepᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_steps(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Turn",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_TurnStep(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _TurnConnection_edges(ctx context.Context, field graphql.CollectedField, obj *model.TurnConnection) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -30724,6 +32155,429 @@ func (ec *executionContext) fieldContext_TurnMemory_calls(_ context.Context, fie
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _TurnStep_attempt(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_attempt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Attempt, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_attempt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Int")
+}
+
+func (ec *executionContext) _TurnStep_number(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_number(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Number, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_number(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Int")
+}
+
+func (ec *executionContext) _TurnStep_kind(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_kind(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Kind, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_kind(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "String")
+}
+
+func (ec *executionContext) _TurnStep_at(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_at(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.At, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_at(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Time")
+}
+
+func (ec *executionContext) _TurnStep_took(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_took(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Took, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Duration) graphql.Marshaler {
+			return ec.marshalODuration2ᚖtimeᚐDuration(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_took(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Duration")
+}
+
+func (ec *executionContext) _TurnStep_revision(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_revision(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Revision, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int64) graphql.Marshaler {
+			return ec.marshalOCount2ᚖint64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_revision(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Count")
+}
+
+func (ec *executionContext) _TurnStep_model(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_model(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Model, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_model(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "String")
+}
+
+func (ec *executionContext) _TurnStep_text(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_text(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Text, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "String")
+}
+
+func (ec *executionContext) _TurnStep_tool(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_tool(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tool, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_tool(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "String")
+}
+
+func (ec *executionContext) _TurnStep_input(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_input(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Input, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.JSON) graphql.Marshaler {
+			return ec.marshalOJSON2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJSON(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_input(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "JSON")
+}
+
+func (ec *executionContext) _TurnStep_output(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_output(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Output, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.JSON) graphql.Marshaler {
+			return ec.marshalOJSON2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJSON(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_output(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "JSON")
+}
+
+func (ec *executionContext) _TurnStep_error(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_error(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Error, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_error(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "String")
+}
+
+func (ec *executionContext) _TurnStep_outcome(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_outcome(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Outcome, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_outcome(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "String")
+}
+
+func (ec *executionContext) _TurnStep_usage(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_usage(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Usage, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.StepUsage) graphql.Marshaler {
+			return ec.marshalOStepUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐStepUsage(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_usage(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "TurnStep",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_StepUsage(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _TurnStep_resumedSteps(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_resumedSteps(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ResumedSteps, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int) graphql.Marshaler {
+			return ec.marshalOInt2ᚖint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_resumedSteps(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Int")
+}
+
+func (ec *executionContext) _TurnStep_approved(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_approved(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Approved, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_approved(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _TurnStep_cut(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_cut(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Cut, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_cut(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _TurnStep_redacted(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_redacted(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Redacted, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_redacted(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Boolean")
 }
 
 func (ec *executionContext) _Usage_handle(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
@@ -33321,6 +35175,223 @@ func (ec *executionContext) _AsOf(ctx context.Context, sel ast.SelectionSet, obj
 			}
 		case "copy":
 			out.Values[i] = ec._AsOf_copy(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var attemptImplementors = []string{"Attempt"}
+
+func (ec *executionContext) _Attempt(ctx context.Context, sel ast.SelectionSet, obj *model.Attempt) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, attemptImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Attempt")
+		case "run":
+			out.Values[i] = ec._Attempt_run(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "handle":
+			out.Values[i] = ec._Attempt_handle(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "eventIds":
+			out.Values[i] = ec._Attempt_eventIds(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "conversation":
+			out.Values[i] = ec._Attempt_conversation(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "sender":
+			out.Values[i] = ec._Attempt_sender(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "number":
+			out.Values[i] = ec._Attempt_number(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "epoch":
+			out.Values[i] = ec._Attempt_epoch(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "node":
+			out.Values[i] = ec._Attempt_node(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "began":
+			out.Values[i] = ec._Attempt_began(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "stepCount":
+			out.Values[i] = ec._Attempt_stepCount(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "outcome":
+			out.Values[i] = ec._Attempt_outcome(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "took":
+			out.Values[i] = ec._Attempt_took(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "error":
+			out.Values[i] = ec._Attempt_error(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "usage":
+			out.Values[i] = ec._Attempt_usage(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var attemptConnectionImplementors = []string{"AttemptConnection"}
+
+func (ec *executionContext) _AttemptConnection(ctx context.Context, sel ast.SelectionSet, obj *model.AttemptConnection) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, attemptConnectionImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("AttemptConnection")
+		case "edges":
+			out.Values[i] = ec._AttemptConnection_edges(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "pageInfo":
+			out.Values[i] = ec._AttemptConnection_pageInfo(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var attemptEdgeImplementors = []string{"AttemptEdge"}
+
+func (ec *executionContext) _AttemptEdge(ctx context.Context, sel ast.SelectionSet, obj *model.AttemptEdge) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, attemptEdgeImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("AttemptEdge")
+		case "cursor":
+			out.Values[i] = ec._AttemptEdge_cursor(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "node":
+			out.Values[i] = ec._AttemptEdge_node(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var attemptRecordImplementors = []string{"AttemptRecord"}
+
+func (ec *executionContext) _AttemptRecord(ctx context.Context, sel ast.SelectionSet, obj *model.AttemptRecord) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, attemptRecordImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("AttemptRecord")
+		case "attempt":
+			out.Values[i] = ec._AttemptRecord_attempt(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "steps":
+			out.Values[i] = ec._AttemptRecord_steps(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "missingSteps":
+			out.Values[i] = ec._AttemptRecord_missingSteps(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -37338,6 +39409,18 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_turns(ctx, field)
 				})
+		case "attempts":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_attempts(ctx, field)
+				})
+		case "turnRecord":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_turnRecord(ctx, field)
+				})
 		case "nextSchedules":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
 				true, true,
@@ -38783,6 +40866,54 @@ func (ec *executionContext) _Skill(ctx context.Context, sel ast.SelectionSet, ob
 	return out
 }
 
+var stepUsageImplementors = []string{"StepUsage"}
+
+func (ec *executionContext) _StepUsage(ctx context.Context, sel ast.SelectionSet, obj *model.StepUsage) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, stepUsageImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("StepUsage")
+		case "inputTokens":
+			out.Values[i] = ec._StepUsage_inputTokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "cachedTokens":
+			out.Values[i] = ec._StepUsage_cachedTokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "outputTokens":
+			out.Values[i] = ec._StepUsage_outputTokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "usd":
+			out.Values[i] = ec._StepUsage_usd(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var subscriptionImplementors = []string{"Subscription"}
 
 func (ec *executionContext) _Subscription(ctx context.Context, sel ast.SelectionSet) func(ctx context.Context) graphql.Marshaler {
@@ -39272,6 +41403,11 @@ func (ec *executionContext) _Turn(ctx context.Context, sel ast.SelectionSet, obj
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "steps":
+			out.Values[i] = ec._Turn_steps(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -39393,6 +41529,124 @@ func (ec *executionContext) _TurnMemory(ctx context.Context, sel ast.SelectionSe
 			}
 		case "calls":
 			out.Values[i] = ec._TurnMemory_calls(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var turnStepImplementors = []string{"TurnStep"}
+
+func (ec *executionContext) _TurnStep(ctx context.Context, sel ast.SelectionSet, obj *model.TurnStep) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, turnStepImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("TurnStep")
+		case "attempt":
+			out.Values[i] = ec._TurnStep_attempt(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "number":
+			out.Values[i] = ec._TurnStep_number(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "kind":
+			out.Values[i] = ec._TurnStep_kind(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "at":
+			out.Values[i] = ec._TurnStep_at(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "took":
+			out.Values[i] = ec._TurnStep_took(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "revision":
+			out.Values[i] = ec._TurnStep_revision(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "model":
+			out.Values[i] = ec._TurnStep_model(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "text":
+			out.Values[i] = ec._TurnStep_text(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "tool":
+			out.Values[i] = ec._TurnStep_tool(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "input":
+			out.Values[i] = ec._TurnStep_input(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "output":
+			out.Values[i] = ec._TurnStep_output(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "error":
+			out.Values[i] = ec._TurnStep_error(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "outcome":
+			out.Values[i] = ec._TurnStep_outcome(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "usage":
+			out.Values[i] = ec._TurnStep_usage(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "resumedSteps":
+			out.Values[i] = ec._TurnStep_resumedSteps(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "approved":
+			out.Values[i] = ec._TurnStep_approved(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "cut":
+			out.Values[i] = ec._TurnStep_cut(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "redacted":
+			out.Values[i] = ec._TurnStep_redacted(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -40162,6 +42416,70 @@ func (ec *executionContext) marshalNAsOf2ᚖgithubᚗcomᚋseatᚑtenureᚋtenur
 		return graphql.Null
 	}
 	return ec._AsOf(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNAttempt2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttempt(ctx context.Context, sel ast.SelectionSet, v *model.Attempt) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Attempt!")
+		return graphql.Null
+	}
+	return ec._Attempt(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNAttemptConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptConnection(ctx context.Context, sel ast.SelectionSet, v *model.AttemptConnection) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "AttemptConnection!")
+		return graphql.Null
+	}
+	return ec._AttemptConnection(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNAttemptEdge2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptEdgeᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.AttemptEdge) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNAttemptEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptEdge(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNAttemptEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptEdge(ctx context.Context, sel ast.SelectionSet, v *model.AttemptEdge) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "AttemptEdge!")
+		return graphql.Null
+	}
+	return ec._AttemptEdge(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNAttemptRecord2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptRecordᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.AttemptRecord) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNAttemptRecord2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptRecord(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNAttemptRecord2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptRecord(ctx context.Context, sel ast.SelectionSet, v *model.AttemptRecord) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "AttemptRecord!")
+		return graphql.Null
+	}
+	return ec._AttemptRecord(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNAttemptsEnded2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptsEndedᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.AttemptsEnded) graphql.Marshaler {
@@ -41644,6 +43962,30 @@ func (ec *executionContext) marshalNTurnEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 	return ec._TurnEdge(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNTurnStep2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnStepᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.TurnStep) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNTurnStep2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnStep(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNTurnStep2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnStep(ctx context.Context, sel ast.SelectionSet, v *model.TurnStep) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "TurnStep!")
+		return graphql.Null
+	}
+	return ec._TurnStep(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNUsage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Usage) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
@@ -42628,6 +44970,13 @@ func (ec *executionContext) marshalOSilence2ᚖgithubᚗcomᚋseatᚑtenureᚋte
 	return ec._Silence(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalOStepUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐStepUsage(ctx context.Context, sel ast.SelectionSet, v *model.StepUsage) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._StepUsage(ctx, sel, v)
+}
+
 func (ec *executionContext) unmarshalOString2ᚕstringᚄ(ctx context.Context, v any) ([]string, error) {
 	if v == nil {
 		return nil, nil
@@ -42760,6 +45109,25 @@ func (ec *executionContext) marshalOTurnMemory2ᚖgithubᚗcomᚋseatᚑtenure�
 		return graphql.Null
 	}
 	return ec._TurnMemory(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalOTurnStep2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnStepᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.TurnStep) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNTurnStep2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnStep(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
 }
 
 func (ec *executionContext) unmarshalOUsageWindow2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageWindow(ctx context.Context, v any) (*model.UsageWindow, error) {

@@ -76,6 +76,64 @@ type AsOf struct {
 	Copy CopyState `json:"copy"`
 }
 
+// One attempt at a turn, as the stream TURNS has it.
+type Attempt struct {
+	// Names this attempt alone.
+	Run string `json:"run"`
+	// The seat.
+	Handle string `json:"handle"`
+	// The ids of its mail.
+	EventIds []string `json:"eventIds"`
+	// The conversation that it belongs to.
+	Conversation *string `json:"conversation,omitempty"`
+	// Who wrote its first mail.
+	Sender *string `json:"sender,omitempty"`
+	// Which attempt it is, from 1. One that a cap or a rate limit cut short shares its number with the next.
+	Number int `json:"number"`
+	// The epoch of the tenure that made it.
+	Epoch Epoch `json:"epoch"`
+	// The node that made it.
+	Node string `json:"node"`
+	// When it began, by that node's clock.
+	Began time.Time `json:"began"`
+	// How many steps it has made.
+	StepCount int `json:"stepCount"`
+	// How it ended, such as completed, suspended or failed; null while it runs, and if its node died.
+	Outcome *string `json:"outcome,omitempty"`
+	// How long it took; null if outcome is.
+	Took *time.Duration `json:"took,omitempty"`
+	// Why it did not complete. Lists have about 1 KiB of that.
+	Error *string `json:"error,omitempty"`
+	// What it used; null if nothing was reported.
+	Usage *StepUsage `json:"usage,omitempty"`
+}
+
+// A page of attempts. It may be short or empty although the list goes on.
+type AttemptConnection struct {
+	// Its attempts.
+	Edges []*AttemptEdge `json:"edges"`
+	// Whether the list goes on.
+	PageInfo *PageInfo `json:"pageInfo"`
+}
+
+// An attempt in a list.
+type AttemptEdge struct {
+	// Where the list goes on after it.
+	Cursor string `json:"cursor"`
+	// The attempt.
+	Node *Attempt `json:"node"`
+}
+
+// An attempt with its steps.
+type AttemptRecord struct {
+	// The attempt.
+	Attempt *Attempt `json:"attempt"`
+	// Its steps, in order.
+	Steps []*TurnStep `json:"steps"`
+	// How many steps before the last one were lost, or have expired.
+	MissingSteps int `json:"missingSteps"`
+}
+
 // Attempts on one mail that ended in the same way.
 type AttemptsEnded struct {
 	// Fencing token of the tenure that they ran under.
@@ -1134,6 +1192,18 @@ type Skill struct {
 
 func (Skill) IsMemoryContent() {}
 
+// What a request to a model, or an attempt, used.
+type StepUsage struct {
+	// Tokens read, cached ones too.
+	InputTokens int64 `json:"inputTokens"`
+	// Tokens read from the provider's cache.
+	CachedTokens int64 `json:"cachedTokens"`
+	// Tokens written.
+	OutputTokens int64 `json:"outputTokens"`
+	// Estimated cost; null if that is not known.
+	Usd *float64 `json:"usd,omitempty"`
+}
+
 // A page of tasks.
 type TaskConnection struct {
 	// The tasks of this page.
@@ -1226,6 +1296,8 @@ type Turn struct {
 	Next *string `json:"next,omitempty"`
 	// What the seat remembers of it; null when its holder cannot be asked now.
 	Memory *TurnMemory `json:"memory,omitempty"`
+	// The steps of all its attempts, in order; null if no record is kept. TOO_COMPLEX if those of a page are over 16 MiB.
+	Steps []*TurnStep `json:"steps,omitempty"`
 }
 
 // A page of turns.
@@ -1254,6 +1326,46 @@ type TurnMemory struct {
 	Tools []string `json:"tools"`
 	// The calls of all its attempts that reached outside, without arguments and results.
 	Calls []*Call `json:"calls"`
+}
+
+// One thing that happened in an attempt. Fields that its kind does not have are null.
+type TurnStep struct {
+	// The number of its attempt.
+	Attempt int `json:"attempt"`
+	// Its number within the attempt, from 1.
+	Number int `json:"number"`
+	// started, mail, instructions, resumed, answer, review, objection, correction, call, own_tool or ended. More may be added.
+	Kind string `json:"kind"`
+	// When it began, by its node's clock.
+	At time.Time `json:"at"`
+	// How long it took.
+	Took *time.Duration `json:"took,omitempty"`
+	// For started, the revision of the company.
+	Revision *int64 `json:"revision,omitempty"`
+	// The model that was instructed or asked.
+	Model *string `json:"model,omitempty"`
+	// The instructions, the model's answer, or what it was told of that.
+	Text *string `json:"text,omitempty"`
+	// The tool that was called.
+	Tool *string `json:"tool,omitempty"`
+	// The mail, or the call's arguments. A string if it was cut.
+	Input JSON `json:"input,omitempty"`
+	// The call's result, or the reply. A string if it was cut.
+	Output JSON `json:"output,omitempty"`
+	// Why the request, the call or the attempt failed.
+	Error *string `json:"error,omitempty"`
+	// For calls made, failed, refused or unknown; for ended, how the attempt did.
+	Outcome *string `json:"outcome,omitempty"`
+	// What the request, or for ended the whole attempt, used.
+	Usage *StepUsage `json:"usage,omitempty"`
+	// For resumed, how many steps of earlier attempts it goes on from.
+	ResumedSteps *int `json:"resumedSteps,omitempty"`
+	// The node made this call after a person had approved it.
+	Approved bool `json:"approved"`
+	// A long value was shortened.
+	Cut bool `json:"cut"`
+	// A secret was removed.
+	Redacted bool `json:"redacted"`
 }
 
 // What a seat or the company used in one window.

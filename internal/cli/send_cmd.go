@@ -57,7 +57,7 @@ code is 0 if the turn is done, 1 if it failed or the mail was not sent, and 4 if
 timed out or an answer was lost. After a 4, the seat may still work on the mail: to go on
 waiting, repeat the command with the --id from the error. While the command waits, it says on
 stderr why an attempt failed, when the next one is due, and what keeps the seat from
-starting a turn.
+starting a turn. On a terminal, it also shows there what the agent writes and calls.
 
 Only mail of the types task_assigned, external_notification, a2a_request and a2a_message
 runs a turn.`,

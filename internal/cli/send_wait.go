@@ -66,9 +66,9 @@ type turnWait struct {
 // the node does not answer, run asks it again.
 func (w *turnWait) run(ctx context.Context) error {
 	w.began = w.now()
-	what := "for the turn, " + human(w.limit) + " at most"
-	hide := showWait(w.stderr, what)
-	defer func() { hide() }()
+	view := &turnView{w: w.stderr, idle: "for the turn, " + human(w.limit) + " at most"}
+	ended, stop := w.showPreviews(ctx, view)
+	defer func() { stop(w.sent.Completion != nil) }()
 	over := time.NewTimer(w.limit)
 	defer over.Stop()
 	variables := map[string]any{"handle": w.handle, "id": w.sent.ID, "after": before(w.sent.MailSequence)}
@@ -86,16 +86,14 @@ func (w *turnWait) run(ctx context.Context) error {
 		if last || err != nil && !client.Passing(err) {
 			return err
 		}
-		if news := w.news(now); len(news) > 0 {
-			hide()
-			for _, line := range news {
-				fmt.Fprintf(w.stderr, "tenure: %s\n", line)
-			}
-			hide = showWait(w.stderr, what)
+		for _, line := range w.news(now) {
+			view.say(line)
 		}
 		select {
 		case <-ctx.Done():
 			return errors.New("interrupted")
+		case <-ended:
+			ended = nil
 		case <-over.C:
 			last = true
 		case <-time.After(pause):

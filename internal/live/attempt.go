@@ -14,10 +14,11 @@ const maxToolName = 128
 // attempt is the log of one attempt. Previews are redacted only when somebody asks for them, so an attempt that
 // nobody watches costs one append for each.
 type attempt struct {
-	id     runID
-	keys   []Key
-	ended  time.Time // zero while it runs
-	failed bool
+	id      runID
+	keys    []Key
+	ended   time.Time // zero while it runs
+	failed  bool
+	watched bool // it has had the node's secrets
 
 	raw     []preview.Event // not redacted yet
 	secrets []string        // that the redactors do not know yet

@@ -83,6 +83,8 @@ type Config struct {
 	Holder func(handle string) string
 	// Capped reports whether a seat of this node waits for a budget or a rate limit.
 	Capped func(handle string) bool
+	// Secrets returns what to redact. It is called when an attempt's first previews are asked for, and must not block.
+	Secrets func() []string
 }
 
 // Hub is a node's end of previews: for its turns, and for its callers.
@@ -94,7 +96,7 @@ type Hub struct {
 // New returns a Hub. Call Serve before the bus runs, and then Run.
 func New(cfg Config) *Hub {
 	h := &Hub{
-		source{capped: cfg.Capped, runs: map[Key]*attempt{}, watchers: map[Key]map[string]*watcher{}, outbox: newOutbox()},
+		source{capped: cfg.Capped, secrets: cfg.Secrets, runs: map[Key]*attempt{}, watchers: map[Key]map[string]*watcher{}, outbox: newOutbox()},
 		mirrors{self: cfg.Self.NodeID(), holder: cfg.Holder, all: map[Key]*mirror{}, outbox: newOutbox()},
 	}
 	h.ask = peer.Method[question, []update]{Name: "preview-watch", Bus: cfg.Bus, Self: cfg.Self, Handle: h.answer}

@@ -19,9 +19,10 @@ const (
 
 // source is the holder's side of a Hub.
 type source struct {
-	capped func(handle string) bool
-	push   peer.Method[[]update, struct{}]
-	outbox *outbox
+	capped  func(handle string) bool
+	secrets func() []string
+	push    peer.Method[[]update, struct{}]
+	outbox  *outbox
 
 	mu       sync.Mutex
 	begun    uint64
@@ -141,6 +142,9 @@ func (s *source) next(key Key, node string, to *watcher, room *int) update {
 	a := s.runs[key]
 	if a == nil {
 		return update{Key: key}
+	}
+	if len(a.raw) > 0 && !a.watched { // by now the node has read what the agent was given
+		a.watched, a.secrets = true, append(a.secrets, s.secrets()...)
 	}
 	u := a.since(key, to.sent, room)
 	if to.sent = (position{u.From.Run, u.From.At + len(u.Events)}); u.More {

@@ -102,7 +102,7 @@ func (w *Writer) Reset() {
 	}
 }
 
-// Hide names secrets that the agent is given. Call it before the first text.
+// Hide names secrets of this run alone, such as a token: those of the node are known. Call it before the first text.
 func (w *Writer) Hide(values ...string) {
 	if w != nil && w.OnSecrets != nil {
 		w.OnSecrets(values...)

@@ -1,0 +1,174 @@
+package graph
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strconv"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+const (
+	cursorAttempt  = "attempt:"
+	maxRecordReads = 2        // at once, for one page of turns
+	maxStepBytes   = 16 << 20 // of one page of turns
+)
+
+// recordReader reads the record of turns from the broker.
+type recordReader interface {
+	List(ctx context.Context, q steps.Query) (list []steps.Attempt, next uint64, err error)
+	Mail(ctx context.Context, handle, id string) ([]steps.Attempt, error)
+}
+
+var errNoRecords = model.Unavailablef("a replay does not show the record of turns; it is in the export's lines of the stream TURNS")
+
+// recorded returns an error unless the fleet records turns.
+func (d *Deps) recorded(ctx context.Context) error {
+	if d.Records == nil {
+		return errNoRecords
+	}
+	fleet, err := d.Level(ctx)
+	if err != nil {
+		return err
+	}
+	return level.Check("the record of turns", level.Three, fleet)
+}
+
+// Attempts lists recorded attempts, without their steps.
+func (q queryResolver) Attempts(ctx context.Context, handle, conversation *string, failed *bool, first *int, after *string) (*model.AttemptConnection, error) {
+	query := steps.Query{Failed: failed != nil && *failed}
+	var badHandle, badConversation, badSize, badCursor error
+	if handle != nil {
+		query.Handle, badHandle = *handle, token("handle", *handle)
+	}
+	if conversation != nil {
+		query.Conversation, badConversation = *conversation, line("conversation", *conversation, maxConversation)
+	}
+	query.Limit, badSize = pageUpTo(steps.MaxListed, first, 20)
+	query.Before, badCursor = positionBefore(cursorAttempt, after)
+	if err := cmp.Or(badHandle, badConversation, badSize, badCursor, q.deps.recorded(ctx)); err != nil {
+		return nil, err
+	}
+	list, next, err := q.deps.Records.List(ctx, query)
+	if err == nil && len(list) == 0 && handle != nil && after == nil { // a removed seat may have records
+		err = q.addressed(ctx, *handle)
+	}
+	if err != nil {
+		return nil, err
+	}
+	cursor := func(position uint64) string { return cursorOf(cursorAttempt, strconv.FormatUint(position, 10)) }
+	out := &model.AttemptConnection{Edges: []*model.AttemptEdge{}}
+	var cursors []string
+	for _, a := range list {
+		cursors = append(cursors, cursor(a.Position))
+		out.Edges = append(out.Edges, &model.AttemptEdge{Cursor: cursor(a.Position), Node: attemptOf(a)})
+	}
+	if out.PageInfo = pageInfo(cursors, next > 0, after); next > 0 {
+		out.PageInfo.EndCursor = new(cursor(next))
+	}
+	return out, nil
+}
+
+// TurnRecord reads all attempts at some mail.
+func (q queryResolver) TurnRecord(ctx context.Context, handle, eventID string) ([]*model.AttemptRecord, error) {
+	if err := cmp.Or(token("handle", handle), line("eventId", eventID, events.MaxMailID), q.deps.recorded(ctx)); err != nil {
+		return nil, err
+	}
+	attempts, err := q.attemptsAt(ctx, handle, eventID)
+	if err == nil && len(attempts) == 0 {
+		err = q.addressed(ctx, handle)
+	}
+	out := make([]*model.AttemptRecord, len(attempts))
+	for i, a := range attempts {
+		out[i] = &model.AttemptRecord{Attempt: attemptOf(a), Steps: stepsOf(a), MissingSteps: a.Missing()}
+	}
+	return out, err
+}
+
+func (q queryResolver) attemptsAt(ctx context.Context, handle, id string) ([]steps.Attempt, error) {
+	attempts, err := q.deps.Records.Mail(ctx, handle, id)
+	if errors.Is(err, steps.ErrTooLarge) {
+		return nil, &model.Error{Code: model.TooComplex, Message: err.Error()}
+	}
+	return attempts, err
+}
+
+// addSteps gives turns their steps, as far as those are recorded.
+func (q queryResolver) addSteps(ctx context.Context, turns []*model.TurnEdge) error {
+	if err := q.deps.recorded(ctx); errors.Is(err, errNoRecords) || refusal.Is(err, refusal.NeedsUpgrade) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	var size atomic.Int64
+	reads, ctx := errgroup.WithContext(ctx)
+	reads.SetLimit(maxRecordReads)
+	for _, edge := range turns {
+		reads.Go(func() error {
+			attempts, err := q.attemptsAt(ctx, edge.Node.Completion.Handle, edge.Node.Completion.EventIds[0])
+			for _, a := range attempts {
+				edge.Node.Steps = append(edge.Node.Steps, stepsOf(a)...)
+				for _, s := range a.Steps {
+					if size.Add(int64(200+len(s.Text)+len(s.Input)+len(s.Output)+len(s.Error))) > maxStepBytes {
+						return &model.Error{Code: model.TooComplex, Message: "the steps of these turns are over 16 MiB; ask for fewer turns, or for turnRecord"}
+					}
+				}
+			}
+			return err
+		})
+	}
+	return reads.Wait()
+}
+
+func attemptOf(a steps.Attempt) *model.Attempt {
+	out := &model.Attempt{
+		Run: a.Run, Handle: a.Handle, EventIds: listed(a.EventIDs), Conversation: text(a.Conversation), Sender: text(a.Sender),
+		Number: a.Attempt, Epoch: model.Epoch(a.Epoch), Node: a.Owner.NodeID(), Began: a.Began, StepCount: len(a.Steps) + a.Missing(),
+	}
+	if end, over := a.End(); over {
+		out.Outcome, out.Took, out.Error, out.Usage = text(end.Outcome), new(end.Took.Duration()), text(end.Error), stepUsageOf(end.Usage)
+	}
+	return out
+}
+
+func stepsOf(a steps.Attempt) []*model.TurnStep {
+	all := make([]*model.TurnStep, len(a.Steps))
+	for i, s := range a.Steps {
+		out := &model.TurnStep{
+			Attempt: a.Attempt, Number: s.Number, Kind: string(s.Kind), At: s.At, Model: text(s.Model), Text: text(s.Text), Tool: text(s.Tool),
+			Input: model.JSON(s.Input), Output: model.JSON(s.Output), Error: text(s.Error), Outcome: text(s.Outcome), Usage: stepUsageOf(s.Usage),
+			Approved: s.Approved, Cut: s.Cut, Redacted: s.Redacted,
+		}
+		switch s.Kind {
+		case events.StepStarted:
+			out.Revision = new(int64(s.Revision))
+		case events.StepResumed:
+			out.ResumedSteps = new(s.Taken)
+		case events.StepAnswer, events.StepReview, events.StepCall, events.StepOwnTool, events.StepEnded:
+			out.Took = new(s.Took.Duration())
+		default:
+		}
+		all[i] = out
+	}
+	return all
+}
+
+func stepUsageOf(u events.Usage) *model.StepUsage {
+	if u.Tokens() == 0 && u.MicroUSD == 0 {
+		return nil
+	}
+	out := &model.StepUsage{InputTokens: u.Input, CachedTokens: u.Cached, OutputTokens: u.Output}
+	if u.MicroUSD > 0 && u.Unpriced == 0 {
+		out.Usd = new(budget.USD.Float(u.MicroUSD))
+	}
+	return out
+}

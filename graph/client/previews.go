@@ -1,0 +1,39 @@
+package client
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"net/url"
+	"path"
+	"strconv"
+	"strings"
+)
+
+// maxEventLine bounds a server-sent event. The text of a preview is at most 1 MiB, before JSON escapes it.
+const maxEventLine = 8 << 20
+
+// Previews calls fn with the name and the JSON data of each server-sent event about a mail's turn, until the last. With
+// follow, that is the end of the work.
+func (cl *Client) Previews(ctx context.Context, handle, id string, follow bool, fn func(name string, data []byte)) error {
+	route := "/seats/" + handle + "/completions/" + id
+	if path.Clean(route) != route { // the node would redirect to another mail
+		return errors.New("this id cannot be part of a path")
+	}
+	body, err := cl.open(ctx, route, url.Values{"stream": {"true"}, "follow": {strconv.FormatBool(follow)}})
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	lines := bufio.NewScanner(body)
+	lines.Buffer(nil, maxEventLine)
+	for name := ""; lines.Scan(); {
+		switch field, value, _ := strings.Cut(lines.Text(), ": "); field {
+		case "event":
+			name = value
+		case "data":
+			fn(name, []byte(value))
+		}
+	}
+	return lines.Err()
+}

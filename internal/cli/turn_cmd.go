@@ -1,0 +1,135 @@
+package cli
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+)
+
+func (c *cli) turnCommand() *cobra.Command {
+	return group(&cobra.Command{
+		Use:   "turn",
+		Short: "what agents read, called and answered in their turns",
+		Long: `Each attempt at a turn leaves a record, which is kept for retention.turns. Any node can
+read it, also while no node holds the seat.`,
+		Example: "  tenure turn ls --failed\n  tenure turn show writer order-4711",
+	}, c.turnListCommand(), c.turnShowCommand())
+}
+
+const (
+	stepUsageFields = `usage { inputTokens cachedTokens outputTokens usd }`
+	attemptFields   = `run handle eventIds conversation sender number epoch node began stepCount outcome took error ` + stepUsageFields
+	attemptsQuery   = `query($handle: ID, $conversation: String, $failed: Boolean, $first: Int, $after: String) {
+  attempts(handle: $handle, conversation: $conversation, failed: $failed, first: $first, after: $after) {
+    edges { node { ` + attemptFields + ` } } pageInfo { hasNextPage endCursor }
+  }
+}`
+)
+
+// attempt is an attempt at a turn as the API has it.
+type attempt struct {
+	Run          string     `json:"run"`
+	Handle       string     `json:"handle"`
+	EventIDs     []string   `json:"eventIds"`
+	Conversation *string    `json:"conversation"`
+	Sender       *string    `json:"sender"`
+	Number       int        `json:"number"`
+	Epoch        string     `json:"epoch"`
+	Node         string     `json:"node"`
+	Began        time.Time  `json:"began"`
+	StepCount    int        `json:"stepCount"`
+	Outcome      *string    `json:"outcome"`
+	Took         *string    `json:"took"`
+	Error        *string    `json:"error"`
+	Usage        *stepUsage `json:"usage"`
+}
+
+type stepUsage struct {
+	InputTokens  int64    `json:"inputTokens"`
+	CachedTokens int64    `json:"cachedTokens"`
+	OutputTokens int64    `json:"outputTokens"`
+	USD          *float64 `json:"usd"`
+}
+
+const meansUnended = "an attempt without an outcome still runs, or its node died"
+
+func (c *cli) turnListCommand() *cobra.Command {
+	var conversation string
+	var failed bool
+	var limit int
+	cmd := &cobra.Command{
+		Use:   "ls [HANDLE]",
+		Short: "attempts at turns, newest first",
+		Long: `Lists the recorded attempts of a seat, or of all seats. --failed lists those that failed
+as a whole; an attempt in which only a call failed is not among them.`,
+		Example: "  tenure turn ls\n  tenure turn ls writer --failed\n  tenure turn ls writer --conversation acme-launch",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := checkLimit(limit, maxPage); err != nil {
+				return err
+			}
+			variables := map[string]any{"failed": failed}
+			if len(args) > 0 {
+				if err := events.ValidHandle(args[0]); err != nil {
+					return exit.Usagef("%w", err)
+				}
+				variables["handle"] = args[0]
+			}
+			if cmd.Flags().Changed("conversation") {
+				variables["conversation"] = conversation
+			}
+			return c.listAttempts(cmd, variables, limit)
+		},
+	}
+	cmd.Flags().StringVar(&conversation, "conversation", "", "only the attempts in this conversation")
+	cmd.Flags().BoolVar(&failed, "failed", false, "only attempts that failed")
+	cmd.Flags().IntVar(&limit, "limit", 50, "how many at most")
+	return cmd
+}
+
+func (c *cli) listAttempts(cmd *cobra.Command, variables map[string]any, limit int) error {
+	cl, err := c.client(cmd)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	all := []attempt{}
+	for more := true; more && len(all) < limit; {
+		variables["first"] = limit - len(all)
+		got, err := client.Ask[struct{ Attempts client.Page[attempt] }](cmd.Context(), cl, attemptsQuery, variables)
+		if err != nil {
+			return err
+		}
+		for _, e := range got.Attempts.Edges {
+			if !slices.ContainsFunc(all, func(a attempt) bool { return a.Run == e.Node.Run }) {
+				all = append(all, e.Node)
+			}
+		}
+		if more = got.Attempts.PageInfo.HasNextPage; more {
+			if variables["after"] = got.Attempts.PageInfo.EndCursor; len(all) >= limit {
+				cl.Warn(moreToShow)
+			}
+		}
+	}
+	if slices.ContainsFunc(all, func(a attempt) bool { return a.Outcome == nil }) {
+		cl.Warn(meansUnended)
+	}
+	return listing[attempt]{
+		whole: map[string]any{"attempts": all}, items: all,
+		header: []string{"BEGAN", "SEAT", "MAIL", "ATTEMPT", "OUTCOME", "TOOK", "STEPS", "CONVERSATION", "ERROR"},
+		row: func(a attempt) []string {
+			return []string{
+				ago(&a.Began, c.now()), plain.Text(a.Handle), list(a.EventIDs), strconv.Itoa(a.Number), known(a.Outcome), humanISO(a.Took),
+				strconv.Itoa(a.StepCount), given(a.Conversation), brief(*cmp.Or(a.Error, new(none))),
+			}
+		},
+	}.write(c.output(cmd))
+}

@@ -1,0 +1,182 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+)
+
+// shownOfValue is how many bytes of a value are shown without --full.
+const shownOfValue = 2000
+
+const turnRecordQuery = `query($handle: ID!, $id: ID!) {
+  turnRecord(handle: $handle, eventId: $id) {
+    attempt { ` + attemptFields + ` } missingSteps
+    steps { number kind at took revision model text tool input output error outcome ` + stepUsageFields + ` resumedSteps approved cut redacted }
+  }
+}`
+
+type turnStep struct {
+	Number       int             `json:"number"`
+	Kind         events.StepKind `json:"kind"`
+	At           time.Time       `json:"at"`
+	Took         *string         `json:"took"`
+	Revision     *int64          `json:"revision"`
+	Model        *string         `json:"model"`
+	Text         *string         `json:"text"`
+	Tool         *string         `json:"tool"`
+	Input        json.RawMessage `json:"input"`
+	Output       json.RawMessage `json:"output"`
+	Error        *string         `json:"error"`
+	Outcome      *string         `json:"outcome"`
+	Usage        *stepUsage      `json:"usage"`
+	ResumedSteps *int            `json:"resumedSteps"`
+	Approved     bool            `json:"approved"`
+	Cut          bool            `json:"cut"`
+	Redacted     bool            `json:"redacted"`
+}
+
+type attemptRecord struct {
+	Attempt      attempt    `json:"attempt"`
+	Steps        []turnStep `json:"steps"`
+	MissingSteps int        `json:"missingSteps"`
+}
+
+func (c *cli) turnShowCommand() *cobra.Command {
+	var full bool
+	cmd := &cobra.Command{
+		Use:   "show HANDLE MAIL_ID",
+		Short: "every step of the turn that worked on a mail",
+		Long: `Shows each attempt at the mail: the mail itself, the model's instructions and answers, each
+call with its arguments and its result or error, and the end. Secrets are redacted. Work
+that goes on after a job or a question is a turn of its own; "tenure turn ls" lists it.`,
+		Example: "  tenure turn show writer order-4711\n  tenure turn show writer order-4711 -o json | jq '.attempts[].steps[] | select(.error)'",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) != 2 {
+				return exit.Usagef("write the seat's handle and the mail's id; `tenure turn ls` lists both")
+			}
+			return events.ValidHandle(args[0])
+		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.showTurn(cmd, args[0], args[1], full) },
+	}
+	cmd.Flags().BoolVar(&full, "full", false, "do not shorten long values; JSON always has them as recorded")
+	return cmd
+}
+
+func (c *cli) showTurn(cmd *cobra.Command, handle, id string, full bool) error {
+	cl, err := c.client(cmd)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	got, err := client.Ask[struct{ TurnRecord []attemptRecord }](cmd.Context(), cl, turnRecordQuery, map[string]any{"handle": handle, "id": id})
+	switch {
+	case err != nil:
+		return err
+	case len(got.TurnRecord) == 0:
+		return fmt.Errorf("%s has no record of the mail %s: no turn has begun on it, or retention.turns does not keep it; `tenure turn ls %[1]s` lists the records", handle, plain.Text(id))
+	}
+	out := c.output(cmd)
+	if out.format != formatText {
+		return listing[attemptRecord]{whole: map[string]any{"attempts": got.TurnRecord}, items: got.TurnRecord}.write(out)
+	}
+	page := recordPage{full: full}
+	for _, record := range got.TurnRecord {
+		page.attempt(record)
+	}
+	if _, err := io.WriteString(out.w, page.String()); err != nil {
+		return err
+	}
+	if page.shortened {
+		cl.Warn("long values are shortened; --full shows them as recorded")
+	}
+	return nil
+}
+
+// recordPage is the record of a turn, for people.
+type recordPage struct {
+	strings.Builder
+	full, shortened bool
+}
+
+func (p *recordPage) attempt(r attemptRecord) {
+	a := r.Attempt
+	if p.Len() > 0 {
+		p.WriteByte('\n')
+	}
+	fmt.Fprintf(p, "attempt %d on %s, epoch %s, began %s\n", a.Number, plain.Text(a.Node), plain.Text(a.Epoch), wallTime(&a.Began))
+	for _, s := range r.Steps {
+		fmt.Fprintf(p, "%4d  %s\n", s.Number, strings.Join(s.headline(), "  "))
+		input, output := "arguments", "result"
+		if s.Kind == events.StepMail || s.Kind == events.StepEnded {
+			input, output = "mail", "reply"
+		}
+		p.value("text", *cmp.Or(s.Text, new("")))
+		p.value(input, jsonText(s.Input))
+		p.value(output, jsonText(s.Output))
+		p.value("error", *cmp.Or(s.Error, new("")))
+	}
+	if r.MissingSteps > 0 {
+		fmt.Fprintf(p, "      (%s lost or expired)\n", plain.Count(r.MissingSteps, "step"))
+	}
+	if a.Outcome == nil {
+		p.WriteString("      (no end is recorded: it still runs, or its node died)\n")
+	}
+}
+
+// value writes a value beside its name. Further lines keep the margin, so that none passes for a step.
+func (p *recordPage) value(name, text string) {
+	if text == "" {
+		return
+	}
+	if !p.full && len(text) > shownOfValue {
+		text, p.shortened = events.Shorten(text, shownOfValue), true
+	}
+	for line := range strings.SplitSeq(harmless(strings.TrimRight(text, "\r\n")), "\n") {
+		fmt.Fprintf(p, "      %-9s %s%s\n", name, margin, line)
+		name = ""
+	}
+}
+
+func jsonText(value json.RawMessage) string {
+	if string(value) == "null" {
+		return ""
+	}
+	return string(value)
+}
+
+// headline says in a few words what a step was.
+func (s turnStep) headline() []string {
+	words := []string{plain.Text(string(s.Kind))}
+	for _, word := range []*string{s.Model, s.Tool, s.Outcome} {
+		if word != nil {
+			words = append(words, plain.Text(*word))
+		}
+	}
+	add := func(is bool, format string, args ...any) {
+		if is {
+			words = append(words, fmt.Sprintf(format, args...))
+		}
+	}
+	add(s.Revision != nil, "company revision %s", known(s.Revision))
+	add(s.ResumedSteps != nil, "after %s earlier steps", known(s.ResumedSteps))
+	add(s.Took != nil, "%s", humanISO(s.Took))
+	if u := s.Usage; u != nil {
+		add(u.InputTokens+u.OutputTokens > 0, "%d tokens in (%d cached), %d out", u.InputTokens, u.CachedTokens, u.OutputTokens)
+		add(u.USD != nil, "$%.4f", *cmp.Or(u.USD, new(0.0)))
+	}
+	add(s.Approved, "approved")
+	add(s.Cut, "cut")
+	add(s.Redacted, "redacted")
+	return words
+}
