@@ -83,7 +83,7 @@ func claudeEvent(line []byte) (e agentEvent) {
 			}
 		}
 		if e.uses = claudeUses(l.Message.Content); l.Parent == "" && l.Error == nil && l.Message.Model != "<synthetic>" {
-			e.words = &agentWords{message: e.message, text: e.text, whole: true}
+			e.words = &agentWords{text: e.text, whole: true}
 		}
 	case "user":
 		e.uses = claudeUses(l.Message.Content)

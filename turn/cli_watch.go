@@ -18,9 +18,9 @@ const maxOpenUses = 256
 
 // agentWords is what a line of an agent's output adds to its reply.
 type agentWords struct {
-	message string // id of the model's answer; "" for the one that goes on
-	text    string
-	whole   bool // the text is not a piece, and may have come in pieces before
+	begins bool // a new answer of the model's, whose text follows in pieces
+	text   string
+	whole  bool // the text is not a piece, and may have come in pieces before
 }
 
 // ownUse is the beginning of a use of the agent's own tool, its end, or both.
@@ -34,16 +34,15 @@ type ownUse struct {
 
 // agentWatch shows what an agent writes, and records what it does with its own tools.
 type agentWatch struct {
-	message  string
-	streamed bool // that message has come in pieces
+	streamed bool // the answer has come in pieces
 	open     []ownUse
 }
 
 func (w *agentWatch) take(ctx context.Context, e agentEvent) {
 	to := preview.From(ctx)
 	if said := e.words; said != nil {
-		if said.message != "" && said.message != w.message { // only the last message is the reply
-			w.message, w.streamed = said.message, false
+		if said.begins || said.whole && !w.streamed { // only the last answer is the reply
+			w.streamed = false
 			to.Remark()
 		}
 		if w.streamed = w.streamed || !said.whole && said.text != ""; !said.whole || !w.streamed {
@@ -109,13 +108,12 @@ func claudeUses(blocks []claudeBlock) (uses []ownUse) {
 // claudePiece reads an event of the model's stream, which Claude Code passes on. Thinking has deltas of its own type.
 func claudePiece(event json.RawMessage) *agentWords {
 	var e struct {
-		Type    string
-		Message struct{ ID string }
-		Delta   struct{ Type, Text string }
+		Type  string
+		Delta struct{ Type, Text string }
 	}
 	switch err := json.Unmarshal(event, &e); {
 	case err == nil && e.Type == "message_start":
-		return &agentWords{message: e.Message.ID}
+		return &agentWords{begins: true}
 	case err == nil && e.Delta.Type == "text_delta":
 		return &agentWords{text: e.Delta.Text}
 	}
@@ -137,7 +135,7 @@ func codexItem(line []byte, over bool) (*agentWords, []ownUse) {
 		if !over {
 			return nil, nil
 		}
-		return &agentWords{message: use.id, text: take("text"), whole: true}, nil
+		return &agentWords{text: take("text"), whole: true}, nil
 	case "reasoning", "error":
 		return nil, nil
 	case "mcp_tool_call":
