@@ -197,14 +197,15 @@ func decodeAnthropic(body []byte) (reply, error) {
 
 // An anthropicStream assembles a message from its events.
 type anthropicStream struct {
+	text           textSink
 	message, usage object
 	blocks         []object
 	byIndex        map[int]object
 	stopped        bool
 }
 
-func newAnthropicStream() assembler {
-	return &anthropicStream{message: object{}, usage: object{}, byIndex: map[int]object{}}
+func newAnthropicStream(text textSink) assembler {
+	return &anthropicStream{text: text, message: object{}, usage: object{}, byIndex: map[int]object{}}
 }
 
 var errNoBlock = errors.New("an event is about a block that has not begun")
@@ -232,10 +233,16 @@ func (s *anthropicStream) add(data []byte) (bool, error) {
 			return false, errNoBlock
 		}
 		s.blocks, s.byIndex[event.Index] = append(s.blocks, block), block
+		if block["type"] == "text" {
+			s.text(stringOf(block["text"]))
+		}
 	case "content_block_delta":
 		block := s.byIndex[event.Index]
 		if block == nil {
 			return false, errNoBlock
+		}
+		if block["type"] == "text" {
+			s.text(stringOf(delta["text"]))
 		}
 		for _, key := range []string{"text", "thinking", "signature", "partial_json"} {
 			if piece, is := delta[key].(string); is {

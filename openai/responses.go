@@ -151,28 +151,34 @@ func decodeResponse(body []byte) (reply, error) {
 	return r, err
 }
 
-// A responseStream assembles a response from its finished items. Their deltas only show that the model is at work.
+// A responseStream assembles a response from its finished items. Their deltas are only previews.
 type responseStream struct {
-	begun    int // items
+	text     textSink
+	remark   bool // the item that is being written is no part of the reply
+	begun    int  // items
 	items    []json.RawMessage
 	response object
 }
 
-func newResponseStream() assembler { return &responseStream{} }
+func newResponseStream(text textSink) assembler { return &responseStream{text: text} }
 
 func (s *responseStream) add(data []byte) (bool, error) {
 	var event struct {
 		Type           string
 		Item, Response json.RawMessage
+		Delta          any
 	}
 	if err := json.Unmarshal(data, &event); err != nil {
 		return false, err
 	}
 	switch kind := strings.TrimPrefix(event.Type, "response."); kind {
 	case "output_item.added":
-		s.begun++
+		item := objectIn(event.Item)
+		s.begun, s.remark = s.begun+1, item["type"] == "reasoning" || item["phase"] == "commentary"
 	case "output_text.delta", "function_call_arguments.delta":
-		s.begun = max(s.begun, 1)
+		if s.begun = max(s.begun, 1); kind == "output_text.delta" && !s.remark {
+			s.text(stringOf(event.Delta))
+		}
 	case "output_item.done":
 		s.items = append(s.items, event.Item)
 	case "completed", "incomplete", "failed":

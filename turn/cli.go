@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/gateway"
 	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/internal/preview"
 	"github.com/seat-tenure/tenure/internal/session"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
@@ -204,6 +205,8 @@ func (c CLI) runOnce(ctx context.Context, req Request, calls Calls, first []byte
 	r := &cliRun{usage: usage, calls: guardRepeats(calls, req.Tools), hide: c.env.Hide, wrote: c.wrote(req), end: end, answered: make(chan struct{})}
 	open := c.Gateway.Open(ctx, append(req.Tools[:len(req.Tools):len(req.Tools)], submit), r.call)
 	defer open.Close()
+	defer usage.watch.end(ctx)
+	preview.From(ctx).Hide(open.Token)
 	program, err := c.prepare(open.Token)
 	if err != nil {
 		return Reply{}, &StartError{c.String(), err}

@@ -16,7 +16,7 @@ var CLIKinds = map[string]CLIKind{
 	"claude-code": {
 		Program: []string{
 			"claude", "-p", "--mcp-config", "{config}", "--strict-mcp-config", "--permission-mode", "dontAsk", "--allowedTools=mcp__seat",
-			"--output-format", "stream-json", "--verbose",
+			"--output-format", "stream-json", "--include-partial-messages", "--verbose",
 		},
 		Env:    []string{"ENABLE_TOOL_SEARCH=false", "CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC=1"}, // the model is shown all tools
 		Config: claudeConfig, Says: claudeSays, event: claudeEvent, interruptible: true, dollarFlag: "--max-budget-usd",

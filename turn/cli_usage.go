@@ -25,6 +25,7 @@ const (
 type agentUsage struct {
 	kind    CLIKind
 	attempt *meter.Attempt
+	watch   agentWatch
 
 	seen        map[string]bool // messages that were charged
 	session     string
@@ -68,6 +69,7 @@ func (u *agentUsage) read(ctx context.Context, line []byte) (interrupt bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	e := u.kind.event(line)
+	u.watch.take(ctx, e)
 	u.session, u.resets = cmp.Or(e.session, u.session), cmp.Or(e.resets, u.resets)
 	u.worked, u.acted = u.worked || e.worked, u.acted || len(e.tools) > 0
 	u.limited = e.limited || u.limited && !e.worked && e.totals == nil
