@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/acp"
 	"github.com/seat-tenure/tenure/internal/meter"
 	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/internal/session"
 	"github.com/seat-tenure/tenure/internal/steps"
 )
 
@@ -37,6 +39,9 @@ func (ACP) Rewords() bool { return true }
 // UsesModel reports that each run asks a language model, and so costs money.
 func (ACP) UsesModel() bool { return true }
 
+// Instructions returns what the record of a turn shows as the agent's task.
+func (a ACP) Instructions(Request) (model, text string) { return a.String(), a.Task }
+
 // WithTask returns the same agent with another task.
 func (a ACP) WithTask(task string) Runner {
 	a.Task = task
@@ -55,11 +60,21 @@ func (a ACP) Run(ctx context.Context, req Request, calls Calls) (reply Reply, er
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	a.owned, a.skims, a.maxLine = true, true, acp.MaxLine
+	var s *session.Session
 	var release func()
-	a.Exec, release, err = a.settled(ctx, req.Seat)
+	layout := session.LayoutOf(a.Program)
+	a.Exec, s, release, err = a.settledInSession(ctx, req.Seat, layout)
 	defer release()
 	if err != nil {
 		return Reply{}, err
+	}
+	if s == nil && a.Forgets { // agents keep each chat in their home, where their tools find it later
+		defer child.Remove(a.home.Tmp)
+		vars, err := layout.Scratch(a.home.Tmp, a.environ(), a.env.User)
+		if err != nil {
+			return Reply{}, &StartError{a.String(), err}
+		}
+		a.env.Vars = slices.Concat(a.env.Vars, vars)
 	}
 	line, placed, err := a.turnLine(ctx, req)
 	defer placed.Remove()
@@ -76,10 +91,16 @@ func (a ACP) Run(ctx context.Context, req Request, calls Calls) (reply Reply, er
 	}
 	r := &acpRun{
 		cliRun:  &cliRun{usage: usage, calls: guardRepeats(calls, req.Tools), hide: a.env.Hide, wrote: a.wrote(req), end: end, answered: make(chan struct{})},
-		preview: preview.From(ctx), steps: steps.From(ctx), files: files, stop: make(chan struct{}), line: string(withoutMentions(line)),
+		preview: preview.From(ctx), steps: steps.From(ctx), files: files, session: s, stop: make(chan struct{}), line: string(withoutMentions(line)),
 	}
 	r.cancel = sync.OnceFunc(func() { close(r.stop) })
-	reply, err = a.attempt(ctx, req, r)
+	if reply, err = a.attempt(ctx, req, r); r.rejected && !errors.Is(err, child.ErrAlive) {
+		// The new session replaces the old one only if the turn succeeds, so a wrong guess costs no session.
+		if err := s.Restart(err.Error()); err != nil {
+			return Reply{}, err
+		}
+		reply, err = a.attempt(ctx, req, r)
+	}
 	return usage.explain(reply, err, r.wrote)
 }
 
@@ -123,6 +144,7 @@ func (a ACP) attempt(ctx context.Context, req Request, r *acpRun) (Reply, error)
 	if err := proc.AwaitStart(ctx); err != nil && ctx.Err() == nil {
 		return Reply{}, errors.Join(&StartError{a.String(), err}, endProgram(ctx, proc, farewellTerminate))
 	}
+	continues := r.session.ID() != ""
 	result, failure := a.talk(ctx, proc, config, r)
 	how := farewellPolite
 	if ctx.Err() != nil {
@@ -146,6 +168,7 @@ func (a ACP) attempt(ctx context.Context, req Request, r *acpRun) (Reply, error)
 		r.wrote(clip(strings.TrimSpace(line), maxShownLine), false)
 	}
 	reply, err := end.outcome()
+	r.rejected = continues && err != nil && cause == nil && !r.usage.limited && rejectsSession(result, failure)
 	return reply, errors.Join(err, alive)
 }
 
@@ -161,10 +184,32 @@ func (a ACP) talk(ctx context.Context, proc *child.Child, config acp.Config, r *
 	if err := client.Initialize(ctx); err != nil {
 		return acp.Result{}, err
 	}
-	if _, err := client.NewSession(ctx); err != nil {
+	var err error
+	id := r.session.ID()
+	if id == "" {
+		id, err = client.NewSession(ctx)
+	} else {
+		err = client.LoadSession(ctx, id)
+	}
+	if err != nil {
 		return acp.Result{}, err
 	}
-	return client.Prompt(ctx, a.Task+"\n\n"+r.line, r.hasAnswered, r.stop)
+	r.session.Began(id)
+	notice := r.session.Notice()
+	if first, _, _ := strings.Cut(notice, "\n"); first != "" {
+		r.wrote("it is told: "+first, false)
+	}
+	return client.Prompt(ctx, a.Task+"\n\n"+notice+r.line, r.hasAnswered, r.stop)
+}
+
+// rejectsSession reports whether an agent failed before it did anything, and perhaps because of its session.
+func rejectsSession(result acp.Result, failure error) bool {
+	if failure == nil || result.Acted || result.Text != "" {
+		return false
+	}
+	e, answered := errors.AsType[*acp.AgentError](failure)
+	return errors.Is(failure, acp.ErrNotLoaded) || errors.Is(failure, acp.ErrMaxTokens) ||
+		answered && (e.Code == http.StatusBadRequest || sessionRejected.MatchString(e.Message))
 }
 
 // finalText returns the agent's last message. A secret may have come in pieces, so it is removed again.

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/acp"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/internal/session"
 	"github.com/seat-tenure/tenure/internal/steps"
 )
 
@@ -24,6 +25,9 @@ type acpRun struct {
 	preview *preview.Writer
 	stop    chan struct{} // closed by cancel
 	cancel  func()        // asks the agent to end its prompt
+
+	session  *session.Session // nil if the turn has none
+	rejected bool             // the agent could not go on with it
 }
 
 // call does a call of one of the seat's tools. At a cap the agent may still submit its answer.
@@ -130,7 +134,11 @@ func (r *acpRun) Stray(line []byte) {
 func (r *acpRun) charge(result acp.Result, failure error) {
 	u, spent := r.usage, result.Usage.Tokens
 	if usd := result.Usage.SessionUSD; usd > 0 && (budget.Report{USD: usd}).Plausible() { // 0 is for a model whose price it does not know
-		spent.USD, spent.Priced = usd, true
+		total := budget.Report{USD: usd}.Usage()
+		if more := total.MicroUSD - r.session.Totals().MicroUSD; more >= 0 { // else it has lost count, and the role's price applies
+			spent.USD, spent.Priced = budget.USD.Float(more), true
+		}
+		r.session.SetTotals(total)
 	}
 	u.attempt.Totals("", spent, true)
 	if result.Usage.Partial {

@@ -116,7 +116,7 @@ func (c *Client) NewSession(ctx context.Context) (string, error) {
 	return string(c.session), c.makeAsk(ctx, r.Modes)
 }
 
-// ErrNotLoaded means that the agent does not have a session, or cannot read it. It can begin a new one.
+// ErrNotLoaded means that the agent does not have a session, or cannot read it.
 var ErrNotLoaded = errors.New("the agent cannot load its session")
 
 // LoadSession goes on with an earlier session.
@@ -133,7 +133,7 @@ func (c *Client) LoadSession(ctx context.Context, id string) error {
 	}
 	c.session = sdk.SessionId(id)
 	r, err := call[sdk.LoadSessionResponse](ctx, c, method, sdk.LoadSessionRequest{SessionId: c.session, Cwd: c.config.Dir, McpServers: servers}, nil)
-	if e, is := errors.AsType[*AgentError](err); is && !e.NeedsLogin() {
+	if e, is := errors.AsType[*AgentError](err); is && !e.NeedsLogin() || errors.Is(err, ErrClosed) {
 		return fmt.Errorf("%w: %w", ErrNotLoaded, err)
 	} else if err != nil {
 		return err
@@ -198,12 +198,15 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
+// ErrMaxTokens means that the agent's context is full, or its answer was too long.
+var ErrMaxTokens = errors.New("it reached its limit of tokens (max_tokens)")
+
 func stopError(reason sdk.StopReason) error {
 	switch reason {
 	case sdk.StopReasonEndTurn:
 		return nil
 	case sdk.StopReasonMaxTokens:
-		return errors.New("it reached its limit of tokens (max_tokens)")
+		return ErrMaxTokens
 	case sdk.StopReasonMaxTurnRequests:
 		return errors.New("it reached its limit of requests to its model, or found itself in a loop (max_turn_requests)")
 	case sdk.StopReasonRefusal:

@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -30,6 +31,7 @@ import (
 //	write FILE TEXT   writes a file
 //	learn WORD        adds a word to its session; recall notes those words
 //	prompt            notes the prompt
+//	resumed           ends the prompt; a turn that resumes begins after it
 //	tell              says what it has noted
 //	wait              waits until it is canceled
 //	end JSON          ends the prompt with that result; fail JSON with that error; exit with no response
@@ -133,8 +135,13 @@ func (a *Agent) answer(ctx context.Context, m Message) string {
 }
 
 func (a *Agent) prompt(ctx context.Context, text string) string {
-	if _, script, has := strings.Cut(text, `"do":`); has {
+	// The turn's mail comes before its memory, and the mail that it resumes after that.
+	_, mail, _ := strings.Cut(text, `"resume":{`)
+	if _, script, has := strings.Cut(cmp.Or(mail, text), `"do":`); has {
 		_ = json.NewDecoder(strings.NewReader(script)).Decode(&a.steps)
+		if mail != "" {
+			a.steps = a.steps[slices.Index(a.steps, "resumed")+1:]
+		}
 	}
 	for len(a.steps) > 0 {
 		verb, arg, _ := strings.Cut(a.steps[0], " ")
@@ -143,6 +150,8 @@ func (a *Agent) prompt(ctx context.Context, text string) string {
 			return `"result":` + arg
 		case "fail":
 			return `"error":` + arg
+		case "resumed":
+			a.steps = nil
 		case "exit":
 			return ""
 		case "wait":
