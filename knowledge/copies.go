@@ -35,6 +35,7 @@ func (s *Seat) Copies(id events.RowID) []string {
 	}
 	return append(copies,
 		"the completions of these turns, for 7 days, and parked mail, for 90",
+		"the records of these turns, for as long as retention.turns says",
 		"the memories of other seats that were told of it",
 		"the brokers' files, until the brokers write over mail, calls and old versions of rows that were removed",
 		"the brokers' raft logs, until their next snapshot",
