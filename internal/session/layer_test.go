@@ -48,7 +48,7 @@ func FuzzUnpack(f *testing.F) {
 			t.Skip()
 		}
 		dir := t.TempDir()
-		must(t, os.Mkdir(filepath.Join(dir, "folder"), 0o700))
+		must(t, os.MkdirAll(filepath.Join(dir, "folder/work"), 0o700))
 		others := []string{filepath.Join(dir, "outside"), filepath.Join(dir, "folder/group")}
 		for _, path := range others {
 			must(t, os.WriteFile(path, []byte("safe"), 0o600))

@@ -31,9 +31,11 @@ func (s *Session) Open(ctx context.Context, site Site) (err error) {
 		return err
 	}
 	err = s.restore(ctx)
-	if err != nil && !errors.Is(err, errDamaged) && !errors.Is(err, ErrUnreachable) && s.head.Now.Stays == "" {
+	if err != nil && !errors.Is(err, errDamaged) && !errors.Is(err, ErrUnreachable) {
 		child.Remove(filepath.Join(s.folder, stateDir)) // the agent may have left what the node cannot change
-		child.Remove(filepath.Join(s.folder, workDir))
+		if s.head.Now.Stays == "" {                     // else it is the only copy
+			child.Remove(filepath.Join(s.folder, workDir))
+		}
 		err = s.restore(ctx)
 	}
 	if errors.Is(err, errDamaged) {
@@ -142,8 +144,9 @@ func (s *Session) restore(ctx context.Context) error {
 	}
 	v := s.head.Now
 	s.id, s.since, s.totals, s.base, s.notices = v.ID, v.Since, v.Totals, nil, nil
-	moved, err := false, error(nil)
+	var moved bool
 	if v.Stays == "" {
+		var err error
 		if moved, err = s.restoreLayers(ctx, v); err != nil {
 			return err
 		}
