@@ -42,6 +42,8 @@ type Start struct {
 	Stay func()
 	// Up, unless nil, is called once the node serves, with the URL of its API and its company.
 	Up func(url string, c company.Company)
+	// HooksUp, unless nil, is called before Up with the host:port of the hooks listener, if there is one.
+	HooksUp func(addr string)
 }
 
 // Run runs one node until ctx ends, and then stops it in order. The second signal to this process
@@ -74,6 +76,9 @@ func Run(ctx context.Context, s Start) error {
 		m.renew = append(m.renew, func() { reopenLogFile(logFile, log) })
 	}
 	n.stay = s.Stay
+	if s.HooksUp != nil && n.Hooks != nil {
+		s.HooksUp(n.Hooks.Addr().String())
+	}
 	if s.Up != nil {
 		c, _ := n.roster.Current()
 		s.Up(n.API.URL(), c)

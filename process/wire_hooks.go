@@ -62,6 +62,7 @@ func (n *Node) serveHooks(ctx context.Context) error {
 	return hook.NewReceiver(hook.Deps{
 		Self: n.self, Company: n.roster.Current, Secret: n.cachedSecrets.Get, Send: n.shell.Send, Count: n.Metrics.HookRequest, Log: n.Log,
 		Routes:    n.modules.routes(),
+		Pages:     n.modules.pages(),
 		Ready:     func() bool { return len(n.NotReady()) == 0 },
 		Withdrawn: func() bool { return n.posture.State().Withdrawn() },
 	}).Serve(ctx, n.Hooks)

@@ -72,6 +72,11 @@ roles:
     # What one customer says is never shown in the turn of another.
     memory: {scope: sender}
     budget: {usd: {day: 20}}
+    # Customers write at /chat/support of the hooks listener. Sites in origins may embed it.
+    web:
+      title: Acme posters
+      greeting: Hello! Ask me about our posters, send a picture, or write **reprint** to see me wait for the owner.
+      origins: []
     schedules:
       # As one conversation, two checks never run at once.
       - {name: complaints, every: 30s, conversation: complaints, data: {chore: complaints}}

@@ -139,10 +139,11 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 		a.requested, a.joins = same, true
 		return map[string]string{"id": same.ID(), "next": stopNow}, nil
 	}
-	open := 0
+	var open job.Load
+	visitor := job.Visitor(a.turn.Baggage)
 	for _, other := range a.jobs() {
 		if job.Open(*other) && (a.due == nil || other.Key != a.due.j.Key) {
-			open++
+			open.Add(other.Baggage, visitor)
 		}
 	}
 	switch {
@@ -150,8 +151,9 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 		return nil, tool.Refuse(name, "%s: it is empty", field)
 	case len(text) > job.MaxText:
 		return nil, tool.Refuse(name, "%s: %d bytes, and the limit is %d", field, len(text), job.MaxText)
-	case !a.reserve(open):
-		return nil, tool.Refuse(name, "this seat has %d open jobs, which is the limit: finish with what you know", max(open, job.MaxOpen))
+	}
+	if full, limit := a.reserve(open, visitor); full != "" {
+		return nil, tool.Refuse(name, "%s has %d open jobs, which is the limit: finish with what you know", full, limit)
 	}
 	if err := a.Shell.Require(ctx, level.Two, "a job"); refusal.Is(err, refusal.NeedsUpgrade) {
 		return nil, fmt.Errorf("%s refused (%s): %w", name, refusal.NeedsUpgrade, err)
@@ -163,19 +165,28 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 	return map[string]string{"id": j.ID(), "next": stopNow}, nil
 }
 
-// reserve reports whether the seat has room for another job beside those that are open, and those that other turns
-// are about to create. The attempt keeps that room until it is over.
-func (a *attempt) reserve(open int) bool {
+// reserve takes room for another job beside those that are open, and those that other turns are about to create, or
+// returns who has none. The attempt keeps that room until it is over.
+func (a *attempt) reserve(open job.Load, visitor string) (full string, limit int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !a.reserved && open+a.asking < job.MaxOpen {
-		a.reserved = true
-		a.asking++
-		a.releases = append(a.releases, func() {
-			a.mu.Lock()
-			defer a.mu.Unlock()
-			a.asking--
-		})
+	if a.reserved {
+		return "", 0
 	}
-	return a.reserved
+	for _, baggage := range a.asking {
+		open.Add(baggage, visitor)
+	}
+	if full, limit = open.Full(visitor); full != "" {
+		return full, limit
+	}
+	if a.reserved = true; a.asking == nil {
+		a.asking = map[*attempt]events.Baggage{}
+	}
+	a.asking[a] = a.turn.Baggage
+	a.releases = append(a.releases, func() {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		delete(a.asking, a)
+	})
+	return "", 0
 }

@@ -30,6 +30,7 @@ type Config struct {
 	Retention    RetentionSection
 	API          APISection
 	Hooks        HooksSection
+	Web          WebSection
 	Slack        SlackSection
 	Embeddings   EmbeddingsSection
 	Chat         EndpointSection // of a language model, for seats and their learning

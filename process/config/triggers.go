@@ -23,6 +23,7 @@ func (k *check) triggers() {
 	if hooks.Listen != "" {
 		k.listen("hooks.listen", hooks.Listen)
 	}
+	k.web()
 	if k.c.Slack.URL == "" {
 		return
 	}

@@ -24,6 +24,11 @@ type agent struct {
 type event struct {
 	Type string          `json:"type"`
 	Data json.RawMessage `json:"data"`
+
+	Conversation string `json:"conversation"`
+	Attachments  []struct {
+		Name string `json:"name"`
+	} `json:"attachments"`
 }
 
 // run does one turn as a script says.
@@ -84,11 +89,13 @@ func (a *agent) say(format string, args ...any) { fmt.Fprintf(a.log, format+"\n"
 // job is what a turn is to do.
 type job struct {
 	text     string
-	question bool   // another seat asks
-	answer   bool   // to a question of this seat
-	chore    string // what a schedule asks for
-	task     string // the id of the task that the turn is about
-	outcome  string // of the approval that the turn waited for
+	question bool     // another seat asks
+	answer   bool     // to a question of this seat
+	chore    string   // what a schedule asks for
+	task     string   // the id of the task that the turn is about
+	outcome  string   // of the approval that the turn waited for
+	visitor  bool     // somebody writes in the web chat
+	files    []string // the names of what was attached
 }
 
 // maxText is how long the text of a poster may be, in characters.
@@ -108,6 +115,10 @@ func jobOf(events []event) (j job) {
 			Outcome  string          `json:"outcome"`
 		}
 		_ = json.Unmarshal(e.Data, &data) // other data is a text as it is
+		j.visitor = strings.HasPrefix(e.Conversation, "web:")
+		for _, file := range e.Attachments {
+			j.files = append(j.files, file.Name)
+		}
 		text := data.Text
 		switch {
 		case e.Type == "job_finished":

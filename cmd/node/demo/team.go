@@ -66,6 +66,8 @@ func ops(a *agent, j job) (string, error) {
 // support delivers the posters, which ends the work, and handles complaints about them.
 func support(a *agent, j job) (string, error) {
 	switch {
+	case j.visitor:
+		return chat(a, j)
 	case j.chore == "complaints":
 		return checkComplaints(a)
 	case j.outcome != "":

@@ -51,6 +51,7 @@ func Command(version string) *cobra.Command {
 			"support pass each mail on until its poster is delivered. Their agents follow a\n" +
 			"script, and need neither a key nor a network. Data is kept between starts, in\n" +
 			"$XDG_STATE_HOME/tenure/dev unless --data-dir names another place.\n\n" +
+			"If a seat has a web chat, as support does, its address is printed at the start.\n\n" +
 			"With --nodes N, each node is a process of its own. Node 1 listens on the port of\n" +
 			"--listen, and the others on the ports after it. The first three carry the log.\n" +
 			"DIR/node-1 has the first node's file and, while it runs, its pid and addr. Kill a\n" +
@@ -83,6 +84,7 @@ func Command(version string) *cobra.Command {
 			f.warn(cmd.ErrOrStderr(), doc)
 			ctx, stop := untilHangup(cmd.Context())
 			defer stop()
+			f.listenForChats(ctx, doc)
 			if f.nodes > 1 {
 				return f.runFleet(ctx, doc, cmd.OutOrStdout(), cmd.ErrOrStderr())
 			}
@@ -90,10 +92,12 @@ func Command(version string) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			var hooks string
 			return process.Run(ctx, process.Start{
 				Config: cfg, Company: doc, Version: version, Stderr: cmd.ErrOrStderr(), Warned: true,
+				HooksUp: func(addr string) { hooks = addr },
 				Up: func(url string, c company.Company) {
-					lines.Within(bannerFor, func() { f.banner(cmd.OutOrStdout(), url, c) })
+					lines.Within(bannerFor, func() { f.banner(cmd.OutOrStdout(), url, hooks, c) })
 				},
 			})
 		},

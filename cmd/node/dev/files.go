@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -26,8 +27,9 @@ type member struct {
 	carriesLog bool
 
 	child *child
-	url   chan string // gets the API's URL once it serves
-	at    string      // that URL, once the node is ready
+	url   chan string            // gets the API's URL once it serves
+	hooks atomic.Pointer[string] // host:port of its hooks listener, if it has one
+	at    string                 // that URL, once the node is ready
 }
 
 // members is what a plan's nodes are, each with its node file's text.

@@ -111,6 +111,7 @@ func runFleet(ctx context.Context, f fleetStart, stdout, stderr io.Writer) error
 // What the supervisor reads in the nodes' logs. An agent's output is in them too, further on in a line.
 var (
 	servingLine  = regexp.MustCompile(`^time=\S+ level=INFO msg=node_started .*api=(\S+)`)
+	hooksLine    = regexp.MustCompile(`^time=\S+ level=INFO msg=hooks_listening .*addr=(\S+)`)
 	returnedLine = regexp.MustCompile(`^time=\S+ level=INFO msg=node_seats_returned `)
 )
 
@@ -143,6 +144,9 @@ func (r *fleetRun) hears(n *member, line string) {
 		case n.url <- m[1]:
 		default:
 		}
+	}
+	if m := hooksLine.FindStringSubmatch(line); m != nil {
+		n.hooks.Store(&m[1])
 	}
 	if !returnedLine.MatchString(line) {
 		return

@@ -15,7 +15,7 @@ type triggerOptions struct{ listen, secretsDir, slackURL string }
 
 func (o *triggerOptions) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&o.listen, "hooks-listen", "", "also take webhooks and Slack's events at host:port; further nodes take the ports after it")
+	flags.StringVar(&o.listen, "hooks-listen", "", "take webhooks, web chat and Slack's events at host:port; further nodes take the ports after it")
 	flags.StringVar(&o.secretsDir, "secrets-dir", "", "folder of secrets, one file each (default $"+config.EnvName("secrets.dir")+")")
 	flags.StringVar(&o.slackURL, "slack-url", "", "base address of Slack's Web API, for an emulator (default $"+config.EnvName("slack.url")+")")
 }

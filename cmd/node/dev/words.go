@@ -14,12 +14,12 @@ import (
 )
 
 // banner says where the node is and what to try.
-func (f *options) banner(w io.Writer, url string, c company.Company) {
+func (f *options) banner(w io.Writer, url, hooks string, c company.Company) {
 	fmt.Fprintf(w, `
 Tenure is running: %s, one node.
 
   API    %s/graphql
-  data   %s
+%[7]s  data   %[3]s
 
 Four things to try in another terminal:
 
@@ -30,7 +30,7 @@ Four things to try in another terminal:
 
 %[6]sCtrl-C gives the seats back and stops.
 
-`, companyWords(c), url, kept(f.dataDir, f.ephemeral), asking(url), aSeat(c), demoHint(c))
+`, companyWords(c), url, kept(f.dataDir, f.ephemeral), asking(url), aSeat(c), demoHint(c), chatLines("  chat   ", hooks, c))
 }
 
 // banner says where the nodes are and what to try.
@@ -44,6 +44,7 @@ func (r *fleetRun) banner(f fleetStart, c company.Company) string {
 		}
 		fmt.Fprintf(&b, "  %-8s %s/graphql  %s\n", n.id, n.at, role)
 	}
+	b.WriteString(chatLines("  chat     ", r.nodes[0].hooksAddr(), c))
 	fmt.Fprintf(&b, `  data     %s
 
 Four things to try in another terminal:

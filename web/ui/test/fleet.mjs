@@ -48,13 +48,18 @@ async function terminate(child) {
 /** start runs `tenure dev` with those arguments, and a browser. */
 export async function start(...args) {
   const dir = mkdtempSync(tmpdir() + '/tenure-console-')
-  const fleet = spawn(tenure, ['dev', '--data-dir', dir, '--listen', '127.0.0.1:0', ...args], { stdio: ['ignore', 'pipe', 'ignore'] })
+  const fleet = spawn(tenure, ['dev', '--data-dir', dir, '--listen', '127.0.0.1:0', ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
+  let output = ''
+  for (const stream of [fleet.stdout, fleet.stderr]) stream.on('data', (chunk) => { if (output.length < 1 << 20) output += chunk })
   const addr = await firstMatch(fleet.stdout, /(http:\S+)\/graphql/)
   const browser = await browse()
   const more = []
   return {
     dir,
     browser,
+    pid: fleet.pid,
+    /** output is the start of what `tenure dev` has printed and logged. */
+    output: () => output,
     screen: 'fleet', // on which pages open
     /** tenure runs a command on the fleet, and returns what it prints. */
     tenure: (...args) => execFileSync(tenure, ['--addr', addr, ...args], { timeout: patience }).toString().trim(),

@@ -1,0 +1,54 @@
+package webchat
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/channel"
+)
+
+// maxPart keeps an entry within a message of the broker, even if JSON needs six bytes for each of its own.
+const maxPart = 128 << 10
+
+// Channel adds a seat's posts to its visitors' transcripts. It implements channel.Channel.
+type Channel struct{ Store *Store }
+
+// Traits implements channel.Channel.
+func (Channel) Traits() channel.Traits {
+	return channel.Traits{Scheme: Scheme, Name: "the web chat", Advice: "check that the stream CHATS takes writes", Resend: channel.SameID}
+}
+
+// Audience implements channel.Channel. A seat can write only to its own visitors.
+func (Channel) Audience(role company.Role, to string) string {
+	if v, ok := ParseVisitor(to); !ok || v.Seat != role.Handle || role.Web == nil {
+		return ""
+	}
+	return "a visitor in the web chat"
+}
+
+// Send implements channel.Channel.
+func (c Channel) Send(ctx context.Context, p channel.Post) (string, error) {
+	v, _ := ParseVisitor(p.To) // Audience has checked it
+	e := Entry{ID: p.Key()[:32], From: FromNotice, Text: p.Text, At: time.Now().UTC()}
+	if p.Kind == channel.KindReply {
+		e.From = FromAgent
+	}
+	if message, ok := strings.CutPrefix(p.ID, v.mailID("")); ok {
+		e.To = message
+	}
+	return e.ID, c.Store.Append(ctx, v, e)
+}
+
+// Split implements channel.Splitter.
+func (Channel) Split(text string) (parts []string) {
+	for len(text) > maxPart {
+		part := strings.ToValidUTF8(text[:maxPart], "") // a reply is valid, so this drops only half a character at the end
+		if end := strings.LastIndexByte(part, '\n'); end > maxPart/2 {
+			part = part[:end+1]
+		}
+		parts, text = append(parts, part), text[len(part):]
+	}
+	return append(parts, text)
+}

@@ -1,0 +1,6 @@
+package webchat
+
+var (
+	ClientAddress = clientAddress
+	Script        = script
+)

@@ -1,0 +1,199 @@
+package webchat
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"mime/multipart"
+	"net/http"
+	"regexp"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/attach"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/hook"
+)
+
+const (
+	maxText       = 8000      // characters
+	maxBody       = 128 << 10 // bytes of a message without its files
+	uploadTimeout = 5 * time.Minute
+)
+
+var messageID = regexp.MustCompile(`^[\w-]{1,48}$`)
+
+// mailData is what the agent reads.
+type mailData struct {
+	Text string `json:"text"`
+	User string `json:"user,omitempty"` // the id that the site has signed
+}
+
+// message is a visitor's message, read up to its first file.
+type message struct {
+	id, text string
+	form     *multipart.Reader
+	file     *multipart.Part // the first; nil if it has none
+}
+
+// receive stores a message as mail, and then in the transcript. In that order, whatever a visitor sees has its mail,
+// and a message that the transcript has is a repeat.
+func (s *Server) receive(r *request) *refusal {
+	who, refused := s.authenticate(r)
+	if refused != nil {
+		return refused
+	}
+	m, refused := readMessage(r)
+	if refused != nil {
+		return refused
+	}
+	timeout, bytes := storeTimeout, int64(0)
+	if m.file != nil {
+		release := s.uploads.take(r.address)
+		if release == nil {
+			return unavailable(errors.New("no room for another upload"))
+		}
+		defer release()
+		timeout, bytes = uploadTimeout, r.ContentLength
+	}
+	// Once the mail is stored the entry must follow, even if the visitor has left.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), timeout)
+	defer cancel()
+	repeat, _, err := s.deps.Store.find(ctx, who.Visitor, FromVisitor, m.id, 0)
+	if err != nil {
+		return unavailable(err)
+	}
+	if !repeat {
+		if refused = s.charge(ctx, r, who.Visitor, bytes); refused == nil {
+			refused = s.store(ctx, r, who, m)
+		}
+	}
+	if refused != nil {
+		return refused
+	}
+	return r.respond(http.StatusAccepted, map[string]string{"id": m.id})
+}
+
+// readMessage reads JSON, or a form whose field text comes before its files.
+func readMessage(r *request) (m message, _ *refusal) {
+	tooLarge := refuse(http.StatusRequestEntityTooLarge, fmt.Sprintf("This is too long. Please keep to %d characters.", maxText))
+	if m.id = r.Header.Get("Idempotency-Key"); !messageID.MatchString(m.id) {
+		return m, refuse(http.StatusBadRequest, "Idempotency-Key must be the message's id: 1 to 48 letters, digits, '-' and '_'.")
+	}
+	var err error
+	if m.form, _ = r.MultipartReader(); m.form == nil { // it is not a form
+		var body mailData
+		err = json.NewDecoder(http.MaxBytesReader(nil, r.Body, maxBody)).Decode(&body)
+		m.text = body.Text
+	} else if r.ContentLength < 0 {
+		return m, refuse(http.StatusLengthRequired, "A form needs a Content-Length.")
+	} else if r.ContentLength > maxUpload {
+		return m, refuse(http.StatusRequestEntityTooLarge, channel.Notice(channel.KindTooLarge))
+	} else {
+		err = m.readText()
+	}
+	m.text = strings.TrimSpace(strings.ReplaceAll(strings.ToValidUTF8(m.text, "\uFFFD"), "\r\n", "\n"))
+	switch {
+	case errors.As(err, new(*http.MaxBytesError)) || utf8.RuneCountInString(m.text) > maxText:
+		return m, tooLarge
+	case err != nil:
+		return m, refuse(http.StatusBadRequest, `Send {"text":"…"}, or a form with the field text and then the files.`)
+	case m.text == "" && m.file == nil:
+		return m, refuse(http.StatusBadRequest, "The message is empty.")
+	case m.file != nil && r.role.Web.Limits.Files == 0:
+		return m, refuse(http.StatusRequestEntityTooLarge, "This chat takes no files.")
+	}
+	return m, nil
+}
+
+func (m *message) readText() error {
+	part, err := m.form.NextPart()
+	if err == nil && part.FileName() == "" && part.FormName() == "text" {
+		var text []byte
+		if text, err = io.ReadAll(http.MaxBytesReader(nil, part, maxBody)); err == nil {
+			part, err = m.form.NextPart()
+		}
+		m.text = string(text)
+	}
+	if m.file = part; err == io.EOF { //nolint:errorlint // a wrapped EOF is a form that was cut off
+		return nil
+	}
+	return err
+}
+
+// charge counts files before they arrive, or an upload that is cut off would store them for free.
+func (s *Server) charge(ctx context.Context, r *request, v Visitor, bytes int64) *refusal {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	select {
+	case s.charging <- struct{}{}:
+		defer func() { <-s.charging }()
+	case <-ctx.Done():
+		return unavailable(errors.New("too many messages wait to be counted"))
+	}
+	err := s.deps.Store.charge(ctx, v.Seat, quotas(r.role.Web.Limits, v, r.address), time.Now().In(r.company.Location()), bytes)
+	switch over, _ := errors.AsType[limitError](err); {
+	case over == "files":
+		return &refusal{status: http.StatusTooManyRequests, message: "Sorry, I cannot take more files today.", cause: err}
+	case over != "":
+		return &refusal{status: http.StatusTooManyRequests, message: "Sorry, I cannot take more messages today.", cause: err}
+	case err != nil:
+		return unavailable(err)
+	}
+	return nil
+}
+
+func (s *Server) store(ctx context.Context, r *request, who caller, m message) *refusal {
+	mail := events.Mail{
+		Handle: who.Seat, Type: events.ExternalNotification, ID: who.mailID(m.id), Data: hook.Marshal(mailData{m.text, who.user}),
+		Conversation: who.String(), Sender: who.String(), SenderName: who.name, Baggage: events.Baggage{ReplyTo: who.String()},
+	}
+	if refused := s.attach(ctx, r, &mail, m); refused != nil {
+		return refused
+	}
+	entry := Entry{ID: m.id, From: FromVisitor, Text: m.text, At: time.Now().UTC()}
+	for _, a := range mail.Attachments {
+		entry.Files = append(entry.Files, File{a.Name, a.Bytes})
+	}
+	_, err := s.deps.Intake.Submit(ctx, who.principal(), mail)
+	if err == nil {
+		err = s.deps.Store.Append(ctx, who.Visitor, entry)
+	}
+	if err != nil {
+		return unavailable(err)
+	}
+	return nil
+}
+
+// attach stores the files of a message. It stops at the first that is left out, since the visitor can choose again.
+func (s *Server) attach(ctx context.Context, r *request, mail *events.Mail, m message) *refusal {
+	if m.file == nil {
+		return nil
+	}
+	control, deadline := http.NewResponseController(r.w), time.Now().Add(uploadTimeout)
+	_, _ = control.SetReadDeadline(deadline), control.SetWriteDeadline(deadline.Add(storeTimeout)) // else the listener's own apply
+	var err error
+	for part := m.file; err == nil; part, err = m.form.NextPart() {
+		if part.FileName() == "" {
+			return refuse(http.StatusBadRequest, "Only files may follow the field text.")
+		}
+		if err := s.deps.Files.Add(ctx, mail, part.FileName(), part.Header.Get("Content-Type"), part); err != nil {
+			return unavailable(err)
+		}
+		switch added, left := mail.Attachments[len(mail.Attachments)-1], attach.Refused(*mail); added.LeftOut {
+		case "":
+		case attach.TooLarge, attach.TooMany:
+			return refuse(http.StatusRequestEntityTooLarge, left.Error()+".")
+		default:
+			return &refusal{status: http.StatusRequestEntityTooLarge, message: "Sorry, I cannot take files right now.", cause: left}
+		}
+	}
+	if err != io.EOF { //nolint:errorlint // a wrapped EOF is a form that was cut off
+		return unavailable(err)
+	}
+	return nil
+}

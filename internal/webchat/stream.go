@@ -1,0 +1,175 @@
+package webchat
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"time"
+
+	"github.com/seat-tenure/tenure/internal/hook"
+	"github.com/seat-tenure/tenure/internal/intake"
+	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+const (
+	// heartbeat keeps proxies from closing a quiet stream, lets the browser notice a dead one, and makes up for a lost wake-up.
+	heartbeat    = 15 * time.Second
+	writeTimeout = 10 * time.Second
+	// minLife is the least time after which a stream ends, so that its token and origin are checked again.
+	minLife = 10 * time.Minute
+)
+
+// stream sends the visitor's transcript, and then what happens.
+func (s *Server) stream(r *request) *refusal {
+	who, refused := s.authenticate(r)
+	if refused != nil {
+		return refused
+	}
+	release := s.streams.take(r.address)
+	if release == nil {
+		return unavailable(errors.New("no room for another open chat"))
+	}
+	defer release()
+	life := minLife + rand.N(minLife/2)
+	if who.User {
+		life = min(life, time.Until(who.expires))
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), life)
+	defer cancel()
+	hook.Detach(r.w, r.Request)
+	r.w.Header().Set("Content-Type", "text/event-stream")
+	r.w.Header().Set("X-Accel-Buffering", "no") // for nginx
+	c := chat{Server: s, visitor: who.Visitor, w: r.w, control: http.NewResponseController(r.w)}
+	_ = c.run(ctx) // whatever ended it, the browser connects again
+	return nil
+}
+
+// A chat is one open stream.
+type chat struct {
+	*Server
+	visitor Visitor
+	w       http.ResponseWriter
+	control *http.ResponseController
+
+	position uint64
+	progress progress
+	watch    watch
+}
+
+// A watch follows the work on one message. The zero value follows none, and its channels are never ready.
+type watch struct {
+	message  string
+	previews chan preview.Event
+	ended    chan watched
+	cancel   context.CancelFunc
+}
+
+type watched struct {
+	completion projections.Completion
+	err        error
+}
+
+func (c *chat) run(ctx context.Context) error {
+	woken, leave := c.hub.join(c.visitor)
+	defer leave()
+	defer c.unwatch()
+	beat := time.NewTicker(heartbeat)
+	defer beat.Stop()
+	err := c.catchUp(ctx)
+	if err == nil {
+		err = c.send(event{"ready", struct{}{}})
+	}
+	for err == nil {
+		if err = errors.Join(c.watchNewest(ctx), c.control.Flush()); err != nil {
+			break
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-c.stopped:
+			return nil
+		case <-woken:
+			err = c.catchUp(ctx)
+		case <-beat.C:
+			err = errors.Join(c.catchUp(ctx), c.send(event{"ping", struct{}{}}))
+		case e := <-c.watch.previews:
+			err = c.send(shown(e))
+		case end := <-c.watch.ended:
+			err = c.end(ctx, end)
+		}
+	}
+	return err
+}
+
+func (c *chat) send(e event) error {
+	_ = c.control.SetWriteDeadline(time.Now().Add(writeTimeout)) // else the listener's own applies
+	_, err := fmt.Fprintf(c.w, "event: %s\ndata: %s\n\n", e.name, hook.Marshal(e.data))
+	return err
+}
+
+// catchUp sends the entries that are new. One of the seat ends the watch, so that no late preview follows it, and so does
+// one of the visitor while earlier work waits for a person.
+func (c *chat) catchUp(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	c.position, err = c.deps.Store.Read(ctx, c.visitor, c.position, func(e Entry) error {
+		if e.From != FromVisitor || !c.progress.expected {
+			c.unwatch()
+		}
+		c.progress = c.progress.add(e)
+		return c.send(event{"message", e})
+	})
+	return err
+}
+
+// watchNewest begins to watch the newest message, unless an earlier one is still being answered.
+func (c *chat) watchNewest(ctx context.Context) error {
+	message := c.progress.toWatch(time.Now())
+	if message == "" || c.watch.message != "" {
+		return nil
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	w := watch{message, make(chan preview.Event), make(chan watched, 1), cancel}
+	c.watch = w
+	go func() {
+		defer close(w.ended)
+		ref := intake.Ref{Handle: c.visitor.Seat, ID: c.visitor.mailID(message), Follow: true}
+		result, err := c.deps.Intake.Watch(ctx, c.visitor.principal(), ref, func(e preview.Event) error {
+			select {
+			case w.previews <- e:
+				return nil
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		})
+		w.ended <- watched{result, err}
+	}()
+	if !c.progress.expected {
+		return nil
+	}
+	return c.send(status(stateWorking))
+}
+
+func (c *chat) unwatch() {
+	if c.watch.message != "" {
+		c.watch.cancel()
+		<-c.watch.ended
+		c.watch = watch{}
+	}
+}
+
+func (c *chat) end(ctx context.Context, end watched) error {
+	message := c.watch.message
+	c.unwatch()
+	if err := errors.Join(end.err, c.catchUp(ctx)); err != nil {
+		return err
+	}
+	var state string
+	if c.progress, state = c.progress.end(message, end.completion); state == "" {
+		return nil
+	}
+	return c.send(status(state))
+}

@@ -1,0 +1,39 @@
+// Elements are built one by one, so no text is ever parsed as HTML.
+
+export type Child = Node | string | false | undefined
+
+export function h<K extends keyof HTMLElementTagNameMap>(tag: K, attributes: Record<string, string> = {}, ...children: Child[]): HTMLElementTagNameMap[K] {
+  const element = document.createElement(tag)
+  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value)
+  element.append(...children.filter((child) => child !== false && child !== undefined))
+  return element
+}
+
+const paths = {
+  chat: 'M21 11.5a8.5 8.5 0 0 1-12.4 7.5L3 21l2-5.6A8.5 8.5 0 1 1 21 11.5Z',
+  close: 'M6 6l12 12M18 6 6 18',
+  send: 'M12 19V5M5.5 11.5 12 5l6.5 6.5',
+  file: 'M16.5 7v9a4.5 4.5 0 0 1-9 0V6a3 3 0 0 1 6 0v10a1.5 1.5 0 0 1-3 0V7',
+  restart: 'M4 4v5h5M4.6 9A8 8 0 1 1 4 13',
+}
+
+export function icon(name: keyof typeof paths): SVGElement {
+  const svg = document.createElementNS('http://www.w3.org/2000/svg', 'svg')
+  const path = document.createElementNS('http://www.w3.org/2000/svg', 'path')
+  svg.setAttribute('viewBox', '0 0 24 24')
+  svg.setAttribute('aria-hidden', 'true')
+  path.setAttribute('d', paths[name])
+  svg.append(path)
+  return svg
+}
+
+export function button(kind: string, label: string, picture: keyof typeof paths, click: () => void): HTMLButtonElement {
+  const element = h('button', { type: 'button', class: kind, 'aria-label': label, title: label }, icon(picture))
+  element.addEventListener('click', click)
+  return element
+}
+
+/** say changes a live region only if its text differs, since each change is read out. */
+export function say(region: HTMLElement, text: string): void {
+  if (region.textContent !== text) region.textContent = text
+}

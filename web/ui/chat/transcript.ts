@@ -1,0 +1,97 @@
+// Shows a conversation.
+import type { Entry, State } from './api'
+import type { Conversation, Outgoing } from './conversation'
+import { h, icon, say } from './dom'
+import { markdown } from './markdown'
+
+const states: Record<State, string> = {
+  idle: '',
+  working: 'Working on it…',
+  queued: 'Waiting for my turn…',
+  person: 'Waiting for a person. You can leave and come back.',
+  delayed: 'This will take a while. You can leave and come back.',
+  failed: 'Sorry, I could not finish this.',
+}
+const speakers = { visitor: 'You: ', agent: 'Reply: ', notice: 'Notice: ' }
+const pause = 30 * 60_000 // after which a message shows its time
+
+export const size = (bytes: number): string => (bytes < 1 << 20 ? `${Math.ceil(bytes / 1024)} KB` : `${+(bytes / (1 << 20)).toFixed(1)} MB`)
+
+function bubble({ from, text, files = [] }: Pick<Entry, 'from' | 'text' | 'files'>): HTMLElement {
+  return h('div', { class: `bubble ${from}` },
+    h('span', { class: 'hidden' }, speakers[from]),
+    ...from === 'agent' ? markdown(text) : [text !== '' && h('p', { dir: 'auto' }, text)],
+    ...files.map((file) => h('p', { class: 'file' }, icon('file'), h('bdi', {}, file.name), h('small', {}, size(file.bytes)))))
+}
+
+function time(at: string): HTMLElement {
+  const date = new Date(at)
+  const today = date.toDateString() === new Date().toDateString()
+  return h('time', { datetime: at }, date.toLocaleString([], { timeStyle: 'short', dateStyle: today ? undefined : 'medium' }))
+}
+
+/** arrange makes nodes the children of parent. It leaves those in place that are, or a screen reader would read them again. */
+function arrange(parent: HTMLElement, nodes: HTMLElement[]): void {
+  for (const child of Array.from(parent.children)) if (!nodes.includes(child as HTMLElement)) child.remove()
+  nodes.forEach((node, i) => parent.children[i] === node || parent.insertBefore(node, parent.children[i] ?? null))
+}
+
+export class Transcript {
+  private readonly log = h('div', { role: 'log', 'aria-label': 'Messages' })
+  private readonly pending = h('div')
+  private readonly draft = h('div', { class: 'bubble agent', 'aria-hidden': 'true', inert: '' })
+  private readonly status = h('span', { role: 'status' })
+  private readonly line = h('p', { class: 'status' }, h('span', { class: 'dots' }, h('i'), h('i'), h('i')), this.status)
+  private readonly built = new WeakMap<Entry | Outgoing, HTMLElement>()
+  private shownDraft = ''
+  private following = true // the end is in view, and is to stay there
+  readonly element: HTMLElement
+
+  constructor(greeting: string, private readonly retry: () => void) {
+    const content = h('div', { class: 'content' }, greeting !== '' && h('div', { class: 'bubble agent' }, ...markdown(greeting)), this.log, this.pending, this.draft, this.line)
+    const element = this.element = h('div', { class: 'scroller', tabindex: '0', role: 'group', 'aria-label': 'Conversation' }, content)
+    let top = 0
+    element.addEventListener('scroll', () => {
+      this.following = element.scrollHeight - element.scrollTop - element.clientHeight < 40 || this.following && element.scrollTop >= top
+      top = element.scrollTop
+    })
+    const sizes = new ResizeObserver(() => this.following && this.toEnd())
+    sizes.observe(content)
+    sizes.observe(element)
+  }
+
+  toEnd(): void {
+    this.following = true
+    this.element.scrollTop = this.element.scrollHeight
+  }
+
+  show(c: Conversation): void {
+    this.log.setAttribute('aria-busy', String(!c.ready && c.entries.length > 0))
+    arrange(this.log, c.entries.map((e, i) => this.once(e, () => {
+      const before = c.entries[i - 1]
+      return h('div', { class: 'entry' }, (!before || Date.parse(e.at) - Date.parse(before.at) > pause) && time(e.at), bubble(e))
+    })))
+    arrange(this.pending, c.outgoing.map((m) => this.outgoing(m)))
+    this.draft.hidden = c.draft === ''
+    if (this.shownDraft !== c.draft) this.draft.replaceChildren(...markdown(this.shownDraft = c.draft))
+    this.line.dataset.state = c.offline ? 'offline' : c.state
+    say(this.status, c.offline ? 'Reconnecting…' : states[c.state])
+  }
+
+  private outgoing(m: Outgoing): HTMLElement {
+    const element = this.once(m, () => {
+      const again = h('button', { type: 'button', class: 'again' }, 'Not sent. Try again')
+      again.addEventListener('click', this.retry)
+      const files = m.files.map((file) => ({ name: file.name, bytes: file.size }))
+      return h('div', { class: 'entry' }, bubble({ from: 'visitor', text: m.text, files }), h('small', { class: 'sending' }, 'Sending…'), again)
+    })
+    element.dataset.state = m.state
+    return element
+  }
+
+  private once(of: Entry | Outgoing, build: () => HTMLElement): HTMLElement {
+    const element = this.built.get(of) ?? build()
+    this.built.set(of, element)
+    return element
+  }
+}

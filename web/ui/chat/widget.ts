@@ -1,0 +1,129 @@
+// The chat's frame: a button and a dialog on a site, or the whole of its own page.
+import type { Settings } from './api'
+import { Composer } from './composer'
+import { Conversation, type User } from './conversation'
+import { button, h, say } from './dom'
+import { flag } from './saved'
+import css from './style.css?inline'
+import { Transcript } from './transcript'
+
+const expectReplies = 7 * 24 * 3600_000 // after the last message, a closed chat looks for them
+const narrow = (): boolean => matchMedia('(max-width: 480px), (max-height: 480px)').matches
+
+export class Widget {
+  readonly host = document.createElement('tenure-chat')
+  private readonly alert = h('p', { role: 'alert' })
+  private readonly launcher = button('launcher', '', 'chat', () => this.toggle(!this.isOpen))
+  private readonly restart = button('plain', 'Start a new chat', 'restart', () => this.startOver())
+  private readonly transcript: Transcript
+  private readonly composer: Composer
+  private readonly dialog: HTMLDialogElement | undefined
+  private conversation: Conversation
+  private scheduled = false
+
+  constructor(private readonly base: string, private readonly settings: Settings, page: boolean, user?: User) {
+    this.conversation = this.begin(user)
+    this.transcript = new Transcript(settings.greeting, () => this.conversation.retry())
+    this.composer = new Composer(settings, (text, files) => {
+      this.conversation.send(text, files)
+      this.transcript.toEnd()
+    }, (problem) => {
+      this.conversation.problem = problem
+      this.update()
+    })
+    const parts = [
+      h('div', { class: 'header' }, h(page ? 'h1' : 'h2', { dir: 'auto' }, settings.title), this.restart, !page && button('plain', 'Close chat', 'close', () => this.toggle(false))),
+      this.transcript.element, this.alert, this.composer.element,
+    ]
+    this.dialog = page ? undefined : h('dialog', { class: 'panel', 'aria-label': settings.title }, ...parts)
+    this.dialog?.addEventListener('close', () => this.isOpen || this.toggle(false))
+    this.dialog?.addEventListener('keydown', (e) => {
+      e.stopPropagation() // the site's shortcuts cannot see that a field has the focus
+      if (e.key === 'Escape' && !e.isComposing) this.toggle(false)
+    })
+    const root = this.host.attachShadow({ mode: 'open' })
+    const sheet = new CSSStyleSheet() // a site's policy for styles does not block this
+    sheet.replaceSync(css)
+    root.adoptedStyleSheets = [sheet]
+    root.append(...this.dialog ? [this.launcher, this.dialog] : [h('div', { class: 'page' }, h('main', { class: 'panel' }, ...parts))])
+    document.body.append(this.host)
+    if (this.dialog && flag(base) && !narrow()) this.dialog.open = true // as on the last page, but without taking the focus
+    document.addEventListener('visibilitychange', () => this.connect())
+    addEventListener('storage', (e) => {
+      if (e.key !== this.conversation.key) return
+      if (!this.conversation.user && !this.conversation.saved.token && this.conversation.ready) this.signIn() // another tab started over
+      this.connect()
+    })
+    this.connect()
+  }
+
+  private get isOpen(): boolean {
+    return this.dialog?.open ?? true
+  }
+
+  toggle(open: boolean): void {
+    if (!this.dialog) return
+    flag(this.base, open)
+    if (open && !this.isOpen) {
+      if (narrow()) this.dialog.showModal()
+      else this.dialog.show()
+      const first = narrow() ? this.transcript.element : this.composer.input // a phone's keyboard would cover the greeting
+      first.focus()
+    } else if (!open) {
+      this.dialog.close()
+      this.launcher.focus()
+    }
+    this.connect()
+  }
+
+  /** signIn changes to the conversation of a user, or without one to the anonymous one. */
+  signIn(user?: User, forget = false): void {
+    const { key } = this.conversation
+    this.conversation.close(forget)
+    this.conversation = this.begin(user)
+    if (this.conversation.key !== key) this.composer.clear()
+    this.connect()
+  }
+
+  private begin(user?: User): Conversation {
+    const c = new Conversation(this.base, user)
+    c.changed = () => this.update()
+    c.refused = (m) => this.composer.restore(m.text, m.files)
+    return c
+  }
+
+  private startOver(): void {
+    if (!confirm('Start a new chat? You will not see this one again, nor any reply that is still to come.')) return
+    this.signIn(undefined, true)
+    this.composer.input.focus()
+  }
+
+  private get barred(): boolean {
+    return this.settings.require_sign_in && !this.conversation.user
+  }
+
+  /** connect spares hidden tabs a stream, since a browser opens only six connections to a host. */
+  private connect(): void {
+    const c = this.conversation
+    c.connect(!document.hidden && !this.barred && (this.isOpen || Date.now() - (c.saved.wrote ?? 0) < expectReplies))
+    this.update()
+  }
+
+  private update(): void {
+    if (this.scheduled) return
+    this.scheduled = true
+    requestAnimationFrame(() => {
+      this.scheduled = false
+      const c = this.conversation
+      if (this.isOpen) c.markRead()
+      this.transcript.show(c)
+      say(this.alert, this.barred ? 'Please sign in to chat.' : c.problem)
+      this.composer.element.hidden = this.barred
+      this.restart.hidden = Boolean(c.user) || c.entries.length === 0
+      this.launcher.title = this.settings.title + (c.unread ? ': new reply' : '')
+      this.launcher.setAttribute('aria-label', this.launcher.title)
+      this.launcher.setAttribute('aria-expanded', String(this.isOpen))
+      this.launcher.classList.toggle('unread', c.unread)
+    })
+  }
+}
