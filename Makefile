@@ -282,7 +282,7 @@ generate-check: ## fail when the generated code is not what the schema gives
 
 # Committed, since go install has no Node.
 .PHONY: web
-web: web/ui/node_modules ## the console's pages, from web/ui into web/dist (Debian: nodejs, npm)
+web: web/ui/node_modules ## the console and the web chat, from web/ui into web/dist and internal/webchat/dist (Debian: nodejs, npm)
 	cd web/ui && npm run --silent build
 
 web/ui/node_modules: web/ui/package-lock.json
@@ -292,7 +292,7 @@ web/ui/node_modules: web/ui/package-lock.json
 .PHONY: web-check
 web-check: ## fail when web/dist is not what web/ui gives; without npm and Node.js 20.19 it checks nothing
 	@if command -v npm >/dev/null && printf 'v20.19\n%s\n' "$$(node --version)" | sort -VC; then \
-		tools/unchanged '$(MAKE) --no-print-directory web' web/dist; \
+		tools/unchanged "tools/unchanged '$(MAKE) --no-print-directory web' web/dist" internal/webchat/dist; \
 		else echo 'web-check: left out, so web/dist was not built again; install npm and Node.js 20.19 or newer'; fi
 
 .PHONY: web-lint

@@ -83,7 +83,7 @@ func (a *Auditor) AddLine(line int, m events.Message) {
 	if memory, is := a.takesOver(m.Subject); is {
 		memory.takeovers++
 	}
-	if m.Stream == streams.Files || m.Stream == events.StreamBlobs && kind != events.NameStreamMarked || a.passed(m) {
+	if m.Stream == streams.Files || (m.Stream == events.StreamBlobs || m.Stream == streams.Chats) && kind != events.NameStreamMarked || a.passed(m) {
 		return
 	}
 	if m.Stream == events.StreamMail && kind != events.NameStreamMarked {

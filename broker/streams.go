@@ -9,6 +9,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/streams"
 )
 
 // What every stream of a fleet has in common.
@@ -64,6 +65,7 @@ func allSettings(prefix string) []settings {
 		{stream: events.StreamVectors, token: "vectors", marker: "_log", perSubj: 1, batches: true},
 		{stream: events.StreamTurns, token: "turns", marker: "_log.%s", perSubj: -1, batches: true},
 		{stream: events.StreamBlobs, token: "blobs", marker: "_log", perSubj: 1},
+		{stream: streams.Chats, token: "chats", marker: "_log.%s", wake: "chatwake", perSubj: streams.ChatEntries, maxAge: streams.ChatDays * 24 * time.Hour, batches: true},
 	}
 	for i := range all {
 		all[i].name, all[i].prefix = strings.ToUpper(prefix)+"_"+string(all[i].stream), prefix

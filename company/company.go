@@ -74,6 +74,7 @@ type Role struct {
 	// Schedules and Slack bring the seat work. Slack is nil if it has no app.
 	Schedules []Schedule
 	Slack     *SlackApp
+	Web       *WebChat // nil: it has no web chat
 	// Again: a turn that breaks after it acted is run again, and is told what was done.
 	Again bool
 	// Concurrency is 0 unless the file sets it; see MaxTurns.

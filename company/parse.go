@@ -148,6 +148,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 	{"runner", "a human has no runner", "remove runner, or write kind: agent"},
 	{"schedules", "a human has no mailbox", "remove schedules"},
 	{"slack", "only an agent has a Slack app", "remove slack"},
+	{"web", "only an agent has a web chat", "remove web"},
 	{"learning", "a human's seat remembers nothing", "remove learning"},
 	{"memory", "a human's seat remembers nothing", "remove memory"},
 	{"servers", "a human calls no tools", "remove servers"},
@@ -162,7 +163,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 // readRole reads one role. lines has the line of each handle so far.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "slack", "concurrency")
+	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "concurrency")
 	if !ok {
 		return role
 	}
@@ -205,6 +206,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	readProgramOf(&role, fields)
 	role.readConcurrency(fields)
 	role.readSpending(fields)
+	role.readWeb(fields)
 	warnOfDottedDollars(fields)
 	readTriggersOf(&role, fields)
 	role.readTools(fields, named.servers)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"net/http"
 	"slices"
 
 	"github.com/seat-tenure/tenure/company"
@@ -42,6 +43,8 @@ type module struct {
 
 	// routes are those of the hooks listener, by the first element of their path.
 	routes map[string]hookRoute
+	// pages are like routes, but answer their requests themselves.
+	pages map[string]http.Handler
 	// api sets what the API reads from the module.
 	api func(*graph.Deps)
 	// peers register the methods that other nodes call. They are called before the bus runs.
@@ -146,6 +149,14 @@ func (ms modules) routes() map[string]hookRoute {
 	all := map[string]hookRoute{}
 	for _, m := range ms {
 		maps.Copy(all, m.routes)
+	}
+	return all
+}
+
+func (ms modules) pages() map[string]http.Handler {
+	all := map[string]http.Handler{}
+	for _, m := range ms {
+		maps.Copy(all, m.pages)
 	}
 	return all
 }

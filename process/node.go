@@ -110,6 +110,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wireChannels(worker),
 		n.wireSlack(worker),
 		n.wireCallbacks(),
+		n.wireWebChat(),
 		n.wireBudget(worker),
 		n.wireMemory(lasting, worker),
 		n.wireRecords(worker),

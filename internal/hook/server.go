@@ -68,6 +68,7 @@ type Deps struct {
 	Company func() (company.Company, bool)
 	// Routes finds the route of /KIND/NAME, by kind.
 	Routes    map[string]func(c company.Company, name string) (Route, bool)
+	Pages     map[string]http.Handler // answer everything below /KIND/ themselves
 	Secret    func(ctx context.Context, name string) (string, error)
 	Send      func(context.Context, events.Mail) (uint64, error)
 	Ready     func() bool
@@ -123,6 +124,9 @@ func (s *Receiver) Serve(ctx context.Context, l net.Listener) error {
 
 // ServeHTTP implements http.Handler.
 func (s *Receiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if s.servePage(w, r) {
+		return
+	}
 	route, found := s.route(r.URL.Path)
 	var accepted Accepted
 	var refused *refusal
