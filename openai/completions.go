@@ -27,11 +27,15 @@ func encodeCompletion(r request) object {
 }
 
 func completionMessages(r request) (messages []any) {
-	// An endpoint that writes reasoning_content may demand it of every answer, also of those that it did not write.
-	fill := r.fillReasoning || slices.ContainsFunc(r.messages, ChatMessage.hasReasoningContent)
+	// An endpoint that writes reasoning_content may demand it also of answers that it did not write. Those of earlier turns
+	// get it only on demand: they must not change between requests, or no cache would hold them.
+	from := slices.IndexFunc(r.messages, ChatMessage.hasReasoningContent)
+	for from > 0 && r.messages[from-1].Role != User {
+		from--
+	}
 	var images []object // a tool's message takes only text, so they follow the last result of a round
 	for i, m := range r.messages {
-		switch {
+		switch fill := r.fillReasoning || from >= 0 && i >= from; {
 		case m.Role == Assistant && (fill || r.fillSignatures):
 			messages = append(messages, filled(m.fields(), fill, r.fillSignatures))
 		case m.Role == User && len(m.Images)+len(m.Files) > 0:
