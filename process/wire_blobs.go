@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/attach"
 	"github.com/seat-tenure/tenure/internal/blob"
 	"github.com/seat-tenure/tenure/internal/jobhost"
@@ -35,7 +36,11 @@ func (n *Node) wireAttachments(worker *turn.Worker) module {
 	if n.SeatsDir != "" {
 		turn.RemovePlacedFiles(n.SeatsDir)
 	}
+	n.memories.ForgotTurn = append(n.memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
+		_ = files.Remove(ctx, e.Handle, e.EventIDs...) // else they expire
+	})
 	return module{
+		api: func(d *graph.Deps) { d.Attachments = files },
 		retain: func(ctx context.Context) error {
 			removed, err := files.Expire(ctx, n.company().Retention().Turns, n.openMail)
 			if removed > 0 {

@@ -50,6 +50,7 @@ type keptProgram struct {
 	slot
 	key     programKey
 	current func() bool
+	exec    Exec // with its folders
 	child   *child.Child
 	log     *slog.Logger
 	request atomic.Pointer[Request] // of its latest turn

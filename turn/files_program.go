@@ -136,3 +136,19 @@ func (e Exec) turnLine(ctx context.Context, req Request) ([]byte, placedFiles, e
 	line, err := encodeTurn(files.Request)
 	return line, files, err
 }
+
+// withPaths is turnLine for a turn whose line was encoded before it had a program.
+func (e Exec) withPaths(ctx context.Context, req Request, line []byte) ([]byte, placedFiles, error) {
+	if len(req.Files()) == 0 {
+		return line, placedFiles{}, nil
+	}
+	return e.turnLine(ctx, req)
+}
+
+// reading returns the kind with permission to read the turn's files in dir, if it needs that.
+func (k CLIKind) reading(dir string) CLIKind {
+	if dir == "" || k.dirFlag == "" {
+		return k
+	}
+	return k.With([]string{k.dirFlag + "=" + dir})
+}

@@ -65,7 +65,7 @@ func (s *Store) Touch(ctx context.Context, g Group) error {
 // Expire deletes the groups of a kind that nothing was written to for age, by the broker's clock, and returns their
 // number. If needed is set, it is asked about each. A group stays if it is needed, or if that is not known.
 func (s *Store) Expire(ctx context.Context, kind Kind, age time.Duration, needed func(context.Context, Group) (bool, error)) (removed int, _ error) {
-	info, err := s.info(ctx)
+	info, err := s.stream().Info(ctx) // once: the next pass is the retry
 	if err != nil {
 		return 0, err
 	}

@@ -21,10 +21,11 @@ func (a *attempt) laterFiles(j job.Record) (files []events.Attachment) {
 	return files
 }
 
-// Attachments returns the files that the open jobs of a seat will resume with.
+// Attachments returns the files that a seat's open jobs, and its questions to other seats, will resume with.
 func (r Reader) Attachments(ctx context.Context, handle string) (files []events.Attachment, _ error) {
 	jobs := map[string]job.Record{}
-	if _, err := r.Scan(ctx, handle, func(j job.Record) {
+	if _, err := r.scan(ctx, handle, func(m events.Message) { // Scan leaves out the questions to other seats
+		j, _ := r.decode(m) // one that cannot be read resumes nothing
 		if jobs[j.Key] = j; j.State == events.JobEnded {
 			delete(jobs, j.Key)
 		}

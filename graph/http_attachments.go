@@ -1,0 +1,168 @@
+package graph
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"mime"
+	"mime/multipart"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/attach"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+const (
+	maxForm  = attach.MaxFiles*attach.MaxBytes + events.MaxMailData + 1<<20 // with the headers of its parts
+	maxParts = 2 * attach.MaxFiles                                          // browsers also send file fields that are empty
+
+	// partTimeout is for each part to arrive. It lets the largest file through at 1 Mbit/s.
+	partTimeout = 3 * time.Minute
+)
+
+// mailForm is the body of a request for mail with files: the field data, and parts that have a file name.
+type mailForm struct {
+	body    io.Reader
+	parts   *multipart.Reader
+	hasData bool
+}
+
+// takeForm returns nil unless the request has a form. Otherwise it leaves an empty JSON object in its place, so that the
+// rest of the request can be checked before any file is read.
+func takeForm(w http.ResponseWriter, r *http.Request) (*mailForm, *http.Request) {
+	mediaType, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	if mediaType != "multipart/form-data" {
+		return nil, r
+	}
+	body, rest := http.MaxBytesReader(w, r.Body, maxForm), r.WithContext(r.Context())
+	rest.Body = io.NopCloser(strings.NewReader("{}"))
+	return &mailForm{body: body, parts: multipart.NewReader(body, params["boundary"])}, rest
+}
+
+// formError is a refusal with an HTTP status of its own.
+type formError struct {
+	status int
+	shown  *model.Error
+}
+
+func (e *formError) Error() string { return e.shown.Message }
+
+func formTooLarge(argument, format string, args ...any) error {
+	return &formError{http.StatusRequestEntityTooLarge, model.Badf(argument, format, args...)}
+}
+
+// readForm gives valid mail the data and the files of the form. If it reports false, it has answered the request.
+func (a *api) readForm(w http.ResponseWriter, r *http.Request, form *mailForm, mail *events.Mail) bool {
+	err := a.readParts(w, r, form, mail)
+	if err == nil {
+		return true
+	}
+	if r.Header.Get("Idempotency-Key") == "" { // else another request may have sent the mail
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), queryTimeout)
+		defer cancel()
+		_ = a.deps.Attachments.Remove(ctx, mail.Handle, mail.ID) // else they expire
+	}
+	if refused, ok := errors.AsType[*formError](err); ok {
+		a.refuse(w, refused.status, refused.shown)
+	} else {
+		a.fail(w, r, err)
+	}
+	return false
+}
+
+func (a *api) readParts(w http.ResponseWriter, r *http.Request, form *mailForm, mail *events.Mail) error {
+	if r.ContentLength > maxForm {
+		return formTooLarge("body", "%s, and %s", attach.TooMany, attach.TooLarge)
+	}
+	if err := a.resolver.intake.Check(r.Context(), principalOf(r.Context()), *mail); err != nil {
+		return err
+	}
+	queued, cancel := context.WithTimeout(r.Context(), queryTimeout)
+	defer cancel()
+	leave := a.uploads.enter(queued)
+	if leave == nil {
+		return model.Unavailablef("too many files are being sent: a node takes %d mails with files at once, and half from one token; try again", maxTransfers)
+	}
+	defer leave()
+	conn := http.NewResponseController(w)
+	for range maxParts {
+		_ = conn.SetReadDeadline(time.Now().Add(partTimeout))
+		part, err := form.parts.NextPart()
+		if err == io.EOF { //nolint:errorlint // it is wrapped if the body ends too early
+			_, _ = io.Copy(io.Discard, io.LimitReader(form.body, small))
+			_ = conn.SetReadDeadline(time.Time{}) // or it would end the wait for the reply
+			return nil
+		}
+		if err != nil {
+			return model.Badf("body", "it is not a whole form, and nothing was sent: %v", err)
+		}
+		if part.FileName() != "" && part.FormName() != "data" {
+			err = a.readFile(r.Context(), part, mail)
+		} else {
+			err = form.readField(part, mail)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return formTooLarge("body", "%s", attach.TooMany)
+}
+
+func (f *mailForm) readField(part *multipart.Part, mail *events.Mail) error {
+	data, err := io.ReadAll(io.LimitReader(part, events.MaxMailData+1))
+	data = bytes.TrimPrefix(data, []byte("\ufeff"))
+	switch name := part.FormName(); {
+	case err != nil:
+		return model.Badf("body", "it did not arrive whole, and nothing was sent: %v", err)
+	case name != "data" && len(data) == 0:
+		return nil
+	case name != "data":
+		return model.Badf("body", "the field %.40q is not a file; a form has files, as curl -F file=@PATH sends them, and the mail's JSON in the field data", name)
+	case f.hasData:
+		return model.Badf("data", "it is given twice; keep one")
+	case len(data) > events.MaxMailData:
+		return formTooLarge("data", "mail may have %d bytes at most; send the rest as a file", events.MaxMailData)
+	}
+	if err := events.ValidData(data); err != nil {
+		return model.Badf("data", "this is %v", err)
+	}
+	mail.Data, f.hasData = data, true
+	return nil
+}
+
+// sentPart tells the failures of a sender from those of the store.
+type sentPart struct{ io.Reader }
+
+func (p sentPart) Read(b []byte) (int, error) {
+	n, err := p.Reader.Read(b)
+	if err != nil && err != io.EOF { //nolint:errorlint // as io.Reader has it
+		return n, model.Badf("body", "it did not arrive whole, and nothing was sent: %v", err)
+	}
+	return n, err
+}
+
+// readFile stores one file. A caller can react, so a file that would be left out refuses the whole mail.
+func (a *api) readFile(ctx context.Context, part *multipart.Part, mail *events.Mail) error {
+	err := a.deps.Attachments.Add(ctx, mail, part.FileName(), part.Header.Get("Content-Type"), sentPart{part})
+	if _, theirs := errors.AsType[*model.Error](err); theirs {
+		return err
+	} else if err != nil {
+		return model.Unavailablef("the mail was not sent: %v; try again", err)
+	}
+	why := attach.Refused(*mail)
+	switch mail.Attachments[len(mail.Attachments)-1].LeftOut {
+	case "":
+		return nil
+	case attach.NotYet:
+		return &formError{http.StatusConflict, refused(string(refusal.NeedsUpgrade), "attachments need feature level 3: "+level.Advice, nil)}
+	case attach.NoRoom:
+		return &formError{http.StatusInsufficientStorage, refused("files_full", why.Error()+"; raise retention.files_size, or make room on the servers' disks", nil)}
+	}
+	return formTooLarge("body", "%v; the mail was not sent", why)
+}
