@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/attach"
 	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/placement"
 	"github.com/seat-tenure/tenure/projections"
@@ -16,6 +17,8 @@ import (
 
 // Deps is what the API needs from its node. All fields but ReadOnly, SpoolDir, Ended and Now are needed.
 type Deps struct {
+	Attachments *attach.Store // nil: mail with files is refused
+
 	Node     string             // stable id of this node
 	Self     events.Incarnation // this run of it
 	LeaseTTL time.Duration      // of the fleet (L7)

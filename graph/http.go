@@ -26,6 +26,7 @@ type api struct {
 
 	running *gate // operations
 	costly  *gate // those that take long to work out
+	uploads *gate // mail with files
 	codes   codes
 
 	exports     *quota
@@ -49,7 +50,7 @@ func newAPI(deps Deps) *api {
 	code := coder{deps.Log}
 	a := &api{
 		deps: deps.clocked(), code: code,
-		running: newGate(maxRunning), costly: newGate(maxCostly),
+		running: newGate(maxRunning), costly: newGate(maxCostly), uploads: newGate(maxTransfers),
 		exports: newQuota("exports", maxExports), followers: newQuota("followers", maxFollowers), sockets: newQuota("clients with subscriptions", maxSockets), subscribers: newQuota("subscriptions", maxSubscribers),
 		unread: newQuota("bytes of unread answers", maxUnread), asked: newQuota("bytes of requests under way", maxAsked),
 		decoded:   newQuota("bytes of decoded variables", maxDecoded),

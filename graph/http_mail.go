@@ -122,11 +122,15 @@ func (a *api) postMail(w http.ResponseWriter, r *http.Request) {
 		a.refuse(w, http.StatusForbidden, forbidden)
 		return
 	}
+	form, r := takeForm(w, r)
 	body := &held{Reader: http.MaxBytesReader(w, r.Body, events.MaxMailData), all: a.asked, by: who.name}
 	defer body.free()
 	mail, q, err := a.readMail(r, body)
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		a.refuse(w, http.StatusRequestEntityTooLarge, model.Badf("data", "mail may have %d bytes at most; send it in parts, or send a link", events.MaxMailData))
+		return
+	}
+	if err == nil && form != nil && !a.readForm(w, r, form, &mail) {
 		return
 	}
 	out, status := mailResponse{ID: mail.ID}, http.StatusAccepted

@@ -58,8 +58,9 @@ type Given struct {
 	API     *API           // nil when the node has no role "api"
 	Metrics *metrics.Set   // nil: nothing is measured
 
-	Hooks          net.Listener      // for webhooks and Slack's events; nil: none
-	SlackTransport http.RoundTripper // nil: the network
+	Hooks             net.Listener      // for webhooks and Slack's events; nil: none
+	SlackTransport    http.RoundTripper // nil: the network
+	CallbackTransport http.RoundTripper // nil: the network
 
 	Gateway  *gateway.Gateway // gives agents such as Claude Code their tools; nil: they cannot run
 	SeatsDir string           // where each of these agents has a folder

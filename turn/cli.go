@@ -54,6 +54,7 @@ type CLIKind struct {
 	event         func(line []byte) agentEvent                        // nil: it reports no usage
 	interruptible bool                                                // on SIGINT it stops and reports its totals
 	dollarFlag    string                                              // limits what one run spends
+	dirFlag       string                                              // lets it read a folder beside the one that it works in
 	defaults      []string                                            // variables that a role's env overrides, unlike those of Env
 	forSeat       func(k CLIKind, args []string, scoped bool) CLIKind // see ForSeat; it may change args
 	layout        session.Layout
@@ -180,10 +181,12 @@ func (c CLI) Run(ctx context.Context, req Request, calls Calls) (reply Reply, er
 	if err != nil {
 		return Reply{}, err
 	}
-	first, err := encodeTurn(req)
+	first, files, err := c.turnLine(ctx, req)
+	defer files.Remove()
 	if err != nil {
 		return Reply{}, err
 	}
+	c.Kind = c.Kind.reading(files.Dir)
 	if s != nil {
 		return c.runInSession(ctx, req, calls, first, s)
 	}

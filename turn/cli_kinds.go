@@ -19,7 +19,7 @@ var CLIKinds = map[string]CLIKind{
 			"--output-format", "stream-json", "--include-partial-messages", "--verbose",
 		},
 		Env:    []string{"ENABLE_TOOL_SEARCH=false", "CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC=1"}, // the model is shown all tools
-		Config: claudeConfig, Says: claudeSays, event: claudeEvent, interruptible: true, dollarFlag: "--max-budget-usd",
+		Config: claudeConfig, Says: claudeSays, event: claudeEvent, interruptible: true, dollarFlag: "--max-budget-usd", dirFlag: "--add-dir",
 		defaults: []string{
 			"CLAUDE_CODE_DISABLE_FILE_MENTIONS=1", noAutoMemory,
 			"CLAUDE_CODE_MAX_MCP_DESCRIPTION_LENGTH=65536", // the instructions of all servers are one text, which it would cut at 4,096

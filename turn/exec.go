@@ -231,14 +231,15 @@ func (e Exec) Run(ctx context.Context, req Request, calls Calls) (reply Reply, e
 	ended := e.began(req)
 	defer func() { ended(reply, err) }()
 	limit := e.limit()
-	first, err := encodeTurn(req)
-	if err != nil {
-		return Reply{}, err
-	}
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, errTimeout)
 	defer cancel()
 	e, release, err := e.settled(ctx, req.Seat)
 	defer release()
+	if err != nil {
+		return Reply{}, err
+	}
+	first, files, err := e.turnLine(ctx, req)
+	defer files.Remove()
 	if err != nil {
 		return Reply{}, err
 	}

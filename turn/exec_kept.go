@@ -106,7 +106,7 @@ func (k KeptExec) launch(ctx context.Context, e Exec, req Request, key programKe
 		return nil, err
 	}
 	p := &keptProgram{
-		slot: at, key: key, current: k.Current, taken: make(chan struct{}), done: make(chan struct{}),
+		slot: at, key: key, exec: e, current: k.Current, taken: make(chan struct{}), done: make(chan struct{}),
 		log: cmp.Or(e.Log, slog.New(slog.DiscardHandler)).With(keySeat, req.Seat, keyEpoch, req.Epoch),
 	}
 	p.request.Store(&req)
@@ -153,6 +153,11 @@ func (k KeptExec) converse(ctx context.Context, p *keptProgram, req Request, fir
 			p.leave()
 		}
 	}()
+	first, files, err := p.exec.withPaths(ctx, req, first)
+	defer files.Remove()
+	if err != nil {
+		return Reply{}, err
+	}
 	p.request.Store(&req)
 	t := talk{child: p.child, calls: callsOfProgram(req, calls), limit: k.limit(), runID: req.run, running: p.turns > 0}
 	v := t.run(ctx, first)

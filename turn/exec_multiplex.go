@@ -32,6 +32,8 @@ func (k KeptExec) multiplex(ctx context.Context, req Request, first []byte, call
 	if err != nil {
 		return Reply{}, err
 	}
+	first, files, err := p.exec.withPaths(ctx, req, first)
+	defer files.Remove()
 	t := &sharedTurn{p: p, req: req, route: route, calls: callsOfProgram(req, calls), trace: Trace{Program: k.String(), shared: true}}
 	defer func() { // also when calls panics
 		if t.open {
@@ -46,6 +48,9 @@ func (k KeptExec) multiplex(ctx context.Context, req Request, first []byte, call
 			err = errors.Join(err, p.shared.alive)
 		}
 	}()
+	if err != nil {
+		return Reply{}, err
+	}
 	running, cancel := context.WithTimeoutCause(ctx, k.limit(), errTimeout)
 	defer cancel()
 	if reply, err = t.run(running, first); errors.Is(err, errTimeout) {

@@ -31,6 +31,9 @@ const sendMutation = `mutation($handle: ID!, $type: String!, $data: JSON!, $id: 
 // nodes do not know.
 var sendFor = strings.NewReplacer("$conversation: String", "$conversation: String, $sender: MessageSender", "conversation: $conversation", "conversation: $conversation, sender: $sender").Replace(sendMutation)
 
+// withReplyTo adds replyTo to one of these mutations. Older nodes do not know that either.
+var withReplyTo = strings.NewReplacer("$id: ID!", "$id: ID!, $replyTo: String", "id: $id", "id: $id, replyTo: $replyTo")
+
 type sendFlags struct {
 	mailType     string
 	data         string
@@ -40,6 +43,9 @@ type sendFlags struct {
 	fromName     string
 	wait         time.Duration
 	follow       bool
+	replyTo      string
+	attach       []string
+	uploads      []client.Upload // read from attach
 }
 
 func (c *cli) sendCommand() *cobra.Command {
@@ -50,7 +56,8 @@ func (c *cli) sendCommand() *cobra.Command {
 		Long: `Sends mail to a seat's inbox. The mail is kept even if no node holds the seat now. If you
 send it again with the same --id, the seat still works on it only once.
 
---data is the content of the mail: JSON, @FILE, or - for stdin.
+--data is the content of the mail: JSON, @FILE, or - for stdin. --attach adds a file; a
+mail can have 10, of 20 MiB each.
 
 With --wait, the command waits until the turn has ended, and prints the reply. The exit
 code is 0 if the turn is done, 1 if it failed or the mail was not sent, and 4 if the command
@@ -65,7 +72,8 @@ runs a turn.`,
   tenure send writer --data @task.json --wait
   echo '{"text":"hello"}' | tenure send writer --data - --wait=5m -o json
   tenure send writer --data @task.json --id order-4711 --conversation acme-launch
-  tenure send writer --data '{"text":"hello"}' --from chat:ada --from-name 'Ada'`,
+  tenure send writer --data '{"text":"hello"}' --from chat:ada --from-name 'Ada'
+  tenure send writer --data '{"text":"sum this up"}' --attach report.pdf --reply-to callback:shop`,
 		Args: oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error { return c.send(cmd, args[0], f) },
 	}
@@ -75,6 +83,8 @@ runs a turn.`,
 	flags.StringVar(&f.conversation, "conversation", "", "conversation that the mail belongs to")
 	flags.StringVar(&f.from, "from", "", "who wrote the mail: a handle of the company, or PLATFORM:ID")
 	flags.StringVar(&f.fromName, "from-name", "", "name of the writer")
+	flags.StringArrayVar(&f.attach, "attach", nil, "`FILE` to send with the mail; repeat it for several")
+	flags.StringVar(&f.replyTo, "reply-to", "", "post the last reply or the failure to callback:NAME of the company")
 	f.addIDAndWait(cmd)
 	complete(cmd, "type", []string{events.TaskAssigned, events.ExternalNotification, events.A2ARequest, events.A2AMessage})
 	return cmd
@@ -97,6 +107,15 @@ func (c *cli) send(cmd *cobra.Command, handle string, f sendFlags) error {
 	if variables["sender"] != nil {
 		mutation = sendFor
 	}
+	if cmd.Flags().Changed("reply-to") {
+		if !strings.HasPrefix(f.replyTo, events.CallbackPrefix) {
+			return exit.Usagef("--reply-to: write callback:NAME, with a name under callbacks in the company file")
+		}
+		mutation, variables["replyTo"] = withReplyTo.Replace(mutation), f.replyTo
+	}
+	if f.uploads, err = readUploads(cmd, f); err != nil {
+		return err
+	}
 	return c.submit(cmd, handle, f, mutation, variables)
 }
 
@@ -108,7 +127,12 @@ func (c *cli) submit(cmd *cobra.Command, handle string, f sendFlags, mutation st
 	}
 	defer cl.Close()
 	noTurn := whyNoTurn(cmd.Context(), cl, handle, f)
-	got, err := client.Ask[struct{ SendMessage sendResult }](cmd.Context(), cl, mutation, variables)
+	var got struct{ SendMessage sendResult }
+	if len(f.uploads) > 0 {
+		got.SendMessage, err = sendFiles(cmd.Context(), cl, handle, f, variables)
+	} else {
+		got, err = client.Ask[struct{ SendMessage sendResult }](cmd.Context(), cl, mutation, variables)
+	}
 	var lost *client.LostError
 	if errors.As(err, &lost) {
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("%w; the mail may have been stored: send it again with --id %s, and the seat works on it only once", err, plain.Text(fmt.Sprint(variables["id"])))}
