@@ -21,7 +21,7 @@ type realACP struct{ command, env, settingsFile, settings string }
 
 var (
 	realGemini = realACP{
-		"[gemini, --acp, --model, gemini-2.5-flash]", `GOOGLE_GEMINI_BASE_URL: "MODEL", GEMINI_API_KEY: made-up`, ".gemini/settings.json",
+		"[gemini, --acp, --model, gemini-2.5-flash]", `GOOGLE_GEMINI_BASE_URL: "{model}", GEMINI_API_KEY: made-up`, ".gemini/settings.json",
 		`{"general": {"enableAutoUpdate": false, "enableAutoUpdateNotification": false}, "privacy": {"usageStatisticsEnabled": false},
 		"telemetry": {"enabled": false}, "security": {"auth": {"selectedType": "gemini-api-key"}}}`,
 	}
@@ -29,7 +29,7 @@ var (
 		"[opencode, acp]", `OPENCODE_DISABLE_AUTOUPDATE: "1", OPENCODE_DISABLE_MODELS_FETCH: "1", OPENCODE_DISABLE_LSP_DOWNLOAD: "1", OPENCODE_DISABLE_DEFAULT_PLUGINS: "1", npm_config_offline: "true"`,
 		".config/opencode/opencode.json",
 		`{"model": "scripted/m", "share": "disabled", "enabled_providers": ["scripted"], "provider": {"scripted": {
-		"npm": "@ai-sdk/openai-compatible", "options": {"baseURL": "MODEL/v1", "apiKey": "made-up"},
+		"npm": "@ai-sdk/openai-compatible", "options": {"baseURL": "{model}/v1", "apiKey": "made-up"},
 		"models": {"m": {"modalities": {"input": ["text", "image"], "output": ["text"]}, "limit": {"context": 200000, "output": 8000}, "cost": {"input": 1, "output": 1}}}}}}`,
 	}
 )
@@ -45,7 +45,7 @@ func (a realACP) company(t *testing.T, runner string) (file, dir string, newHome
 		settings := filepath.Join(dir, "home", a.settingsFile)
 		os.RemoveAll(dir + "/home")
 		os.MkdirAll(filepath.Dir(settings), 0o700)
-		writeFile(t, settings, strings.ReplaceAll(a.settings, "MODEL", model))
+		writeFile(t, settings, strings.ReplaceAll(a.settings, "{model}", model))
 	}
 	newHome()
 	return fileOf(t, "company.yaml", fmt.Sprintf(`company: {name: Acme}
@@ -58,7 +58,7 @@ roles:
     memory: {scope: conversation}
     env: {HOME: %q, HTTP_PROXY: %[4]q, HTTPS_PROXY: %[4]q, DO_NOT_TRACK: "1", %s}
     runner: {acp: %s, prompt: Help the customer., permit: [read, edit], timeout: 4m, %s}
-`, os.Args[0], dir, dir+"/home", model, strings.ReplaceAll(a.env, "MODEL", model), a.command, runner)), dir, newHome
+`, os.Args[0], dir, dir+"/home", model, strings.ReplaceAll(a.env, "{model}", model), a.command, runner)), dir, newHome
 }
 
 // showLogs shows what the agent wrote if the test fails.
