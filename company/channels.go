@@ -94,7 +94,7 @@ func checkPostTo(root strictyaml.Place, c Company) {
 	})
 	root.EachText(func(n strictyaml.Place, to string) {
 		path, isPostTo := strings.CutSuffix(n.Path(), ".post_to")
-		if role, rest, _ := strings.Cut(path, "."); strings.HasPrefix(rest, "schedules[") && strings.HasSuffix(rest, "]") {
+		if role, rest, _ := strings.Cut(path, "."); strings.HasPrefix(rest, "schedules[") && !strings.Contains(rest, ".") {
 			path = role
 		}
 		seat, known := c.Role(seats[path])

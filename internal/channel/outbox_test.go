@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/channeltest"
+	"github.com/seat-tenure/tenure/internal/retry"
 )
 
 func newRouter(t *testing.T, c channel.Channel) *channel.Router {
@@ -33,7 +34,7 @@ func post(t *testing.T, r *channel.Router, p channel.Post) error {
 		if again.IsZero() {
 			return err
 		}
-		time.Sleep(time.Until(again))
+		retry.Sleep(t.Context(), time.Until(again))
 	}
 }
 

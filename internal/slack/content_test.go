@@ -239,7 +239,7 @@ func TestSignOfWork(t *testing.T) {
 		connector := slack.NewConnector(d.api, func() (company.Company, bool) { return c, true }, logs.Logger())
 		go connector.Run(t.Context())
 		shown := func() bool {
-			time.Sleep(time.Minute)
+			d.fleet.Advance(time.Minute)
 			return strings.Contains(string(d.Call(t.Context(), "conversations.history", map[string][]string{"channel": {"C1"}})), "eyes")
 		}
 		work := func() (during bool) {

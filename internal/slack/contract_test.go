@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/channeltest"
 	"github.com/seat-tenure/tenure/internal/hook"
+	"github.com/seat-tenure/tenure/internal/retry"
 	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/internal/slack/slacktest"
 )
@@ -84,7 +85,7 @@ func TestContractInSocketMode(t *testing.T) {
 		return subject(t, "app_token: app", func(ctx context.Context, api *slack.WebAPI, c company.Company, store storeFunc) func(string) bool {
 			go sockets(api, c, store).Run(ctx)
 			return func(body string) bool {
-				time.Sleep(2 * time.Second)
+				retry.Sleep(t.Context(), 2*time.Second)
 				return api.Transport.(*slacktest.Proxy).Links()[0].Push(t.Context(), body)
 			}
 		})

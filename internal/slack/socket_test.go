@@ -15,6 +15,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/retry"
 	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/internal/slack/slacktest"
 	"github.com/seat-tenure/tenure/seat/seattest"
@@ -60,7 +61,7 @@ func atSocketDesk(t *testing.T, test func(*testing.T, *socketDesk)) {
 
 func (d *socketDesk) expectLinks(after time.Duration, want int) []*slacktest.Link {
 	d.t.Helper()
-	time.Sleep(after)
+	retry.Sleep(d.t.Context(), after)
 	synctest.Wait()
 	links := d.Links()
 	if len(links) != want {
