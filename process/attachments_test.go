@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/attach"
 	"github.com/seat-tenure/tenure/process"
+	"github.com/seat-tenure/tenure/process/nodetest"
 	"github.com/seat-tenure/tenure/seat/seattest"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -188,6 +189,28 @@ func TestMailWithFilesOverHTTP(t *testing.T) {
 		d.graphql(fmt.Sprintf(`mutation {forgetMemory(handle: "support", id: %q, reason: "asked to") {__typename}}`, key), "Accepted")
 		if len(d.stored()) == 3 {
 			t.Error("a forgotten turn has left its files")
+		}
+
+		d.pause("support")
+		began := time.Now()
+		if d.upload("", "wait=4m", `202`, "w", "W"); time.Since(began) < 4*time.Minute {
+			t.Errorf("the time limit of the upload ended the wait after %v", time.Since(began))
+		}
+	})
+}
+
+func TestFilesNeedLevelThree(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		d := &shopDesk{frontDesk: &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t}}
+		if err := nodetest.Apply(t.Context(), d.Fleet, events.RosterSeat{Handle: "support"}, events.RosterSeat{Handle: "store"}); err != nil {
+			t.Fatal(err)
+		}
+		d.start(nil)
+		d.upload("", "", `409 .*fleet upgrade.*NEEDS_UPGRADE`, "a.txt", "A")
+		d.upload("", "wait=1m", `200 .*re: hi`, "data", `{"text":"hi"}`)
+		if d.outlastRetention(); d.node.logs.Count("duty_tick_failed") > 0 {
+			t.Error("a duty needs a stream of level 3")
 		}
 	})
 }
