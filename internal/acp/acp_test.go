@@ -184,6 +184,10 @@ func TestProgress(t *testing.T) {
 			[]string{announce(`"title":"a","kind":"edit"`), ask(``), revise(`"status":"failed"`), "say No."},
 			[]string{`used edit {"title":"a"} |denied: runner.permit does not list edit`, "text No."}, "No.",
 		},
+		"a request that overtakes its call": {
+			[]string{ask(shell), announce(shell + `,"status":"in_progress"`), revise(`"status":"completed"`), "say Done."},
+			[]string{"began execute", `used execute {"title":"cat notes"} |`, "text Done."}, "Done.",
+		},
 		"a tool without an end": {
 			[]string{announce(shell + `,"status":"in_progress"`), "say Hm."}, []string{"began execute", "text Hm.", `used execute {"title":"cat notes"} |its outcome is unknown`}, "Hm.",
 		},

@@ -14,6 +14,6 @@ func Defaults() []string {
 		"NO_BROWSER=1",
 		"CLAUDE_CODE_DISABLE_FILE_MENTIONS=1", // else @path in an attachment is replaced with that file
 		// It would ask for nothing. It does not pass on its sub-agents' requests, which then wait for ever.
-		`OPENCODE_PERMISSION={"*":"ask","task":"deny","question":"deny","todowrite":"allow"}`,
+		`OPENCODE_PERMISSION={"*":"ask","task":"deny","question":"deny","todowrite":"allow","seat_*":"allow"}`,
 	}
 }

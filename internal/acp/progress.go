@@ -45,9 +45,11 @@ func (p *progress) apply(u sdk.SessionUpdate, tools []string, now time.Time) cha
 		p.usd = max(p.usd, u.UsageUpdate.Cost.Amount)
 	case u.ToolCall != nil:
 		t := u.ToolCall
-		delete(p.calls, t.ToolCallId) // some models number their calls anew in each answer
-		call := p.call(t.ToolCallId, now)
-		call.ofSeat = titleNamesSeat(t.Title, t.Kind, tools)
+		if old := p.calls[t.ToolCallId]; old != nil && old.announced { // some models number their calls anew in each answer
+			delete(p.calls, t.ToolCallId)
+		}
+		call := p.call(t.ToolCallId, now) // its request for permission may have come first
+		call.announced, call.ofSeat = true, titleNamesSeat(t.Title, t.Kind, tools)
 		return p.report(call, sdk.ToolCallUpdate{
 			ToolCallId: t.ToolCallId, Meta: sdk.PatchSet(t.Meta), Name: sdk.PatchFromPtr(t.Name), Title: sdk.PatchSet(t.Title), Kind: sdk.PatchSet(t.Kind),
 			Status: sdk.PatchSet(t.Status), RawInput: sdk.PatchSet(t.RawInput), RawOutput: sdk.PatchSet(t.RawOutput), Content: sdk.PatchSet(t.Content),

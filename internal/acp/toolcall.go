@@ -36,8 +36,8 @@ type toolCall struct {
 	kind                sdk.ToolKind
 	input               json.RawMessage
 
-	ofSeat         bool // it calls one of the seat's tools
-	running, ended bool
+	ofSeat                    bool // it calls one of the seat's tools
+	announced, running, ended bool
 }
 
 func (t *toolCall) merge(u sdk.ToolCallUpdate) {

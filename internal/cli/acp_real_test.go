@@ -107,13 +107,16 @@ func TestRealACPOpenCodeStays(t *testing.T) {
 		defer a.showLogs()
 		holderOf(t, map[string]*running{"a": a})
 		a.script("ann", "word=false notes=", "write", "order", "touch "+dir+"/touched")
-		a.script("ann", "word=true notes=true", "read")
+		a.script("ann", "word=true notes=true", "read", "touch here")
+		if logs := a.must(nil, "seat", "logs", "clerk"); !strings.Contains(logs, "runner.permit does not list execute") {
+			t.Error("it did not ask before a command")
+		}
 		a.script("bob", "word=false notes=false", "read")
 		if _, err := os.Stat(dir + "/touched"); err == nil || read(t, dir+"/orders") != "paper\n" {
 			t.Errorf("it ran a command (%v), or did not order once", err)
 		}
-		if u := a.usage("clerk"); u.USD != 0.00808 || u.Unreported != 3 {
-			t.Errorf("got %+v, want the dollars of eight requests, and tokens marked as incomplete", u)
+		if u := a.usage("clerk"); u.USD != 0.00909 || u.Unreported != 3 {
+			t.Errorf("got %+v, want the dollars of nine requests, and tokens marked as incomplete", u)
 		}
 	}()
 	a.stop()
