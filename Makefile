@@ -179,11 +179,19 @@ interop-frameworks:
 	@tools/sdk/run .cache/sdk frameworks
 
 # Each part is a target interop-NAME. They take too long for CI.
-INTEROP := agents frameworks
+INTEROP := agents frameworks acp webhooks
 
 .PHONY: interop
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
 	@$(MAKE) --no-print-directory ONLY= $(addprefix interop-,$(or $(shell tr , ' ' <<<'$(ONLY)'),$(INTEROP)))
+
+.PHONY: interop-acp
+interop-acp:
+	@tools/acp/run $(CURDIR)/.cache/acp
+
+.PHONY: interop-webhooks
+interop-webhooks:
+	@tools/webhooks/run $(CURDIR)/.cache/webhooks
 
 .PHONY: interop-agents
 interop-agents:
