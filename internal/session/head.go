@@ -8,9 +8,9 @@ import (
 
 const (
 	headName = "head"
-	// A session is stored whole again after maxLayers, or once its later layers outweigh the first by slack bytes.
+	// A session is stored whole again after maxLayers, or once its later layers outweigh half of the first by slack bytes.
 	maxLayers = 100
-	slack     = 1 << 20
+	slack     = 256 << 10
 	// maxTurns bounds the head, which lists them.
 	maxTurns = 10_000
 )
@@ -106,5 +106,5 @@ func (v version) extensible() bool {
 	for _, l := range v.Layers[1:] {
 		later += l.Size
 	}
-	return later <= v.Layers[0].Size+slack
+	return later <= v.Layers[0].Size/2+slack
 }
