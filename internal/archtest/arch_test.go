@@ -251,7 +251,7 @@ var thirdParty = []thirdPartyRule{
 	{"google.golang.org/protobuf", nil, []string{"internal/cli"}, "tests read the spans that nodes export"},
 	{"github.com/google/jsonschema-go", []string{"tool"}, nil, "what a tool's arguments may be is read off their type, once"},
 	{"github.com/google/uuid", append([]string{"company"}, shell...), nil, "ids are minted at the edge and travel inside commands; company/ derives an agent's from its name (G1)"},
-	{"github.com/klauspost/compress", []string{"broker", "badgerstore", "cmd", "internal/cli", "bench"}, nil, "compression belongs to what stores or ships"},
+	{"github.com/klauspost/compress", []string{"broker", "badgerstore", "cmd", "internal/cli", "bench", "internal/session"}, nil, "compression belongs to what stores or ships"},
 	{"golang.org/x/sync", shell, nil, "goroutines belong to the shell"},
 	{"golang.org/x/time", shell, nil, "time belongs to the shell"},
 	{"golang.org/x/sys", shell, nil, "system calls belong to the shell"},
