@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"sync/atomic"
 
@@ -27,6 +28,7 @@ const (
 type recordReader interface {
 	List(ctx context.Context, q steps.Query) (list []steps.Attempt, next uint64, err error)
 	Mail(ctx context.Context, handle, id string) ([]steps.Attempt, error)
+	Work(ctx context.Context, handle, conversation, workKey string) ([]steps.Attempt, error)
 }
 
 var errNoRecords = model.Unavailablef("a replay does not show the record of turns; it is in the export's lines of the stream TURNS")
@@ -69,6 +71,9 @@ func (q queryResolver) Attempts(ctx context.Context, handle, conversation *strin
 	out := &model.AttemptConnection{Edges: []*model.AttemptEdge{}}
 	var cursors []string
 	for _, a := range list {
+		if q.listedBefore(ctx, a, query.Before) {
+			continue
+		}
 		cursors = append(cursors, cursor(a.Position))
 		out.Edges = append(out.Edges, &model.AttemptEdge{Cursor: cursor(a.Position), Node: attemptOf(a)})
 	}
@@ -76,6 +81,15 @@ func (q queryResolver) Attempts(ctx context.Context, handle, conversation *strin
 		out.PageInfo.EndCursor = new(cursor(next))
 	}
 	return out, nil
+}
+
+// listedBefore reports whether an earlier page had the attempt, because its newer steps lie there.
+func (q queryResolver) listedBefore(ctx context.Context, a steps.Attempt, before uint64) bool {
+	if _, over := a.End(); over || before == 0 {
+		return false
+	}
+	all, _ := q.deps.Records.Work(ctx, a.Handle, a.Conversation, a.WorkKey) // else it is listed twice
+	return slices.ContainsFunc(all, func(b steps.Attempt) bool { return b.Run == a.Run && b.Position >= before })
 }
 
 // TurnRecord reads all attempts at some mail.

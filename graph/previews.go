@@ -35,10 +35,10 @@ func serverEvent(name string, data any) string {
 func (a *api) streamWork(w http.ResponseWriter, r *http.Request, ref intake.Ref, wait time.Duration, seq uint64) {
 	w.Header().Set("Content-Type", mediaStream)
 	w.Header().Set("X-Accel-Buffering", "no") // a proxy is to pass on each event at once
-	var writing sync.Mutex
+	writing := make(chan struct{}, 1)         // a lock for which tests in virtual time can wait
 	send := func(text string) error {
-		writing.Lock()
-		defer writing.Unlock()
+		writing <- struct{}{}
+		defer func() { <-writing }()
 		if len(text) > small { // a caller who does not read it costs memory
 			name := callerOf(r.Context()).name
 			a.unread.count(name, len(text))

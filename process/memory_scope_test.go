@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,6 +17,9 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/identity"
+	"github.com/seat-tenure/tenure/internal/intake"
+	"github.com/seat-tenure/tenure/internal/preview"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/fleettest"
 	"github.com/seat-tenure/tenure/refusal"
@@ -39,6 +43,9 @@ func (g *gossip) Run(ctx context.Context, req turn.Request, calls turn.Calls) (t
 		g.t.Errorf("a turn of %s on %s reads %q", req.Seat, mail, codes)
 		return turn.Reply{JSON: []byte(`{}`)}, nil
 	}
+	for _, piece := range strings.SplitAfter(codes[0], " ") {
+		preview.From(ctx).Text(piece)
+	}
 	if doorCodes.Match(req.Memory()) {
 		g.remembered.Store(req.Seat+" "+first.Type, true)
 	}
@@ -52,8 +59,24 @@ func (g *gossip) Run(ctx context.Context, req turn.Request, calls turn.Calls) (t
 	return turn.Reply{JSON: fmt.Appendf(nil, "%q", codes[0])}, err
 }
 
+// watch fails the test if the previews of a mail have another code than its customer's. It reports whether they had any.
+func (g *gossip) watch(on *hosted, id, code string) bool {
+	var seen string
+	ref := intake.Ref{Handle: "support", ID: id, Follow: true}
+	_, err := graph.Intake(on.Deps()).Watch(g.t.Context(), identity.OfToken("ops", identity.Read), ref, func(e preview.Event) error {
+		if e.Kind == preview.Text {
+			seen += e.Text
+		}
+		return nil
+	})
+	if strings.ReplaceAll(seen, code, "") != "" || err != nil {
+		g.t.Errorf("the watcher of %s, with the %s, sees %q, %v", id, code, seen, err)
+	}
+	return seen != ""
+}
+
 // Customers write into shared conversations while the seats move, mail and ask each other, and
-// reflect. No turn sees two customers, and operators see all.
+// reflect. No turn sees two customers, no watcher sees another's previews, and operators see all.
 func TestCustomersStayApartAcrossSeats(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -65,13 +88,21 @@ roles:
 `)
 		with := func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return agent } }
 		a, b := boot(t, f, "a", doc, with), boot(t, f, "b", nil, with)
-		boot(t, f, "c", nil, with)
+		nodes := []*hosted{a, b, boot(t, f, "c", nil, with)}
+		var watchers sync.WaitGroup
+		var shown atomic.Int32
 		pick := func(from ...string) string { return from[random.IntN(len(from))] }
 		for round := range 4 {
 			for i := range 8 {
 				customer := pick("1", "2", "3")
+				id := fmt.Sprint(pick("send", "ask", "tell"), round*8+i)
+				watchers.Go(func() {
+					if agent.watch(nodes[i%len(nodes)], id, "door code "+customer) {
+						shown.Add(1)
+					}
+				})
 				_, err := f.Op.Send(t.Context(), events.Mail{
-					Handle: "support", Mailbox: events.Inbox, ID: fmt.Sprint(pick("send", "ask", "tell"), round*8+i), Type: events.ExternalNotification,
+					Handle: "support", Mailbox: events.Inbox, ID: id, Type: events.ExternalNotification,
 					Time: time.Now(), Sender: "chat:" + customer, Conversation: pick("", "lobby", "lobby"), Data: []byte(`"door code ` + customer + `"`),
 				})
 				if err != nil {
@@ -85,6 +116,9 @@ roles:
 				return err == nil
 			})
 			f.Advance(2 * time.Minute)
+		}
+		if watchers.Wait(); shown.Load() < 16 {
+			t.Errorf("only %d of 32 watchers saw text", shown.Load())
 		}
 		for _, kind := range []string{"support external_notification", "support a2a_message", "support reflection_due", "depot a2a_message", "depot a2a_request"} {
 			if _, did := agent.remembered.Load(kind); !did {

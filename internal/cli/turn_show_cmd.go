@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"time"
 
@@ -173,7 +174,7 @@ func (s turnStep) headline() []string {
 	add(s.Took != nil, "%s", humanISO(s.Took))
 	if u := s.Usage; u != nil {
 		add(u.InputTokens+u.OutputTokens > 0, "%d tokens in (%d cached), %d out", u.InputTokens, u.CachedTokens, u.OutputTokens)
-		add(u.USD != nil, "$%.4f", *cmp.Or(u.USD, new(0.0)))
+		add(u.USD != nil, "$%s", strconv.FormatFloat(*cmp.Or(u.USD, new(0.0)), 'f', -1, 64))
 	}
 	add(s.Approved, "approved")
 	add(s.Cut, "cut")
