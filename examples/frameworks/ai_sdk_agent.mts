@@ -20,7 +20,8 @@ await serve(async (turn) => {
     // The AI SDK hands a tool's exception to the model, so the loop has to be told when the turn is over.
     stopWhen: [isStepCount(20), () => turn.suspended || turn.overBudget],
     async onStepEnd({ usage }) {
-      await turn.charge({ input_tokens: usage.inputTokens, output_tokens: usage.outputTokens });
+      const cached_tokens = usage.inputTokenDetails.cacheReadTokens;
+      await turn.charge({ input_tokens: usage.inputTokens, cached_tokens, output_tokens: usage.outputTokens });
     },
   });
   for await (const part of result.stream) {

@@ -25,7 +25,8 @@ async def agent(turn: tenure.Turn) -> str:
             turn.stream(piece.text)
             answer += piece
         if used := answer.usage_metadata:
-            await turn.charge(input_tokens=used["input_tokens"], output_tokens=used["output_tokens"])
+            read, cached = used["input_tokens"], used.get("input_token_details", {}).get("cache_read")
+            await turn.charge(input_tokens=read, cached_tokens=cached, output_tokens=used["output_tokens"])
         return {"messages": [answer]}
 
     graph = StateGraph(MessagesState).add_node(think).add_node(ToolNode(tools))

@@ -151,6 +151,12 @@ roles:
 		!strings.HasPrefix(requests[1].Last().Content, "error: remember refused") {
 		t.Errorf("the model refused %q, and got %d requests, want 4: %+v", script.Refusals(), len(requests), requests)
 	}
-	t.Log(c.must(nil, "usage", "-o", "json"))
+	fleettest.Eventually(t, time.Minute, "three answers are charged", func() bool {
+		var used struct {
+			Usage []struct{ Tokens, CachedTokens int }
+		}
+		c.must(&used, "usage", "-o", "json")
+		return used.Usage[0].Tokens == 3*1050 && used.Usage[0].CachedTokens == 3*600 // see modeltest.Usage
+	})
 	c.must(nil, "audit")
 }
