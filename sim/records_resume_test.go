@@ -47,11 +47,11 @@ func TestModelResumesAfterEachStep(t *testing.T) {
 				s.atMoment(moment, s.kill)
 				s.write("m", "chat:ada", "c", tenOrders)
 				c, sold, requests := s.await("m"), s.sales(), len(s.endpoint.Requests())
-				want := 10
-				if moment%4 == 3 { // between the call's row and the shop: it is unknown, and this model does not insist
+				want, more := 10, [...]int{2, 0, 1, 2}[moment%4] // an unknown call costs its answer, and a warning
+				if moment%4 == 3 {                               // between the call's row and the shop: it is unknown, and this model does not insist
 					want = 9
 				}
-				if c.Outcome != events.OutcomeDone || c.Attempts != 2 || requests > 11+2 || repeated(sold) || len(sold) != want {
+				if c.Outcome != events.OutcomeDone || c.Attempts != 2 || requests > 11+more || repeated(sold) || len(sold) != want {
 					t.Errorf("%s after %d attempts and %d requests, of which 11 are needed; the shop sold %v", c.Outcome, c.Attempts, requests, sold)
 				}
 			})
@@ -223,6 +223,85 @@ func TestTurnsGoOnWithoutTheStream(t *testing.T) {
 		}
 		if n := s.logged("turn_record_stalled"); n != 1 {
 			t.Errorf("%d warnings, want 1", n)
+		}
+	})
+}
+
+// A call whose result reached its step and not its row is unknown.
+func TestCallRowsWinOverSteps(t *testing.T) {
+	inShop(t, openai.ChatCompletions, "ab", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
+		var moments atomic.Int64
+		s.at = func(n *nodetest.Node, _ string) {
+			switch moments.Add(1) {
+			case 4: // after the call
+				n.Conn.Faults.DropWrite(events.StreamMemories, ">", 1000)
+			case 5:
+				s.kill(n)
+			}
+		}
+		line, since := turnOf(s.say("m", "chat:ada", "c", "order:1"))
+		if len(since) != 2 || len(line.Before) != 1 || line.Before[0].Outcome != events.CallUnknown {
+			t.Errorf("before is %+v, and the model has read:\n%s", line.Before, textOf(since))
+		}
+	})
+}
+
+// dieBefore has a turn's node die at a write to a stream, which is not stored.
+func (s *shopFleet) dieBefore(st events.Stream, id, text string) {
+	first := s.holder()
+	first.Conn.Faults.DropWrite(st, ">", 1000)
+	s.write(id, "chat:bo", "c", text)
+	s.Advance(2 * time.Second)
+	s.kill(first)
+}
+
+// The step of a call that suspends is stored before its job is.
+func TestSuspendingCallIsNotResumed(t *testing.T) {
+	inShop(t, openai.ChatCompletions, "ab", "", ", supervisor: ada, approve: [send]", doesCalls, func(t *testing.T, s *shopFleet) {
+		s.dieBefore(events.StreamMemories, "m", "look:1 send:")
+		if c := s.await("m"); c.Next == "" || c.Attempts != 2 || len(s.endpoint.Requests()) != 3 {
+			t.Errorf("%d requests, and %+v", len(s.endpoint.Requests()), c)
+		}
+	})
+}
+
+// A turn that was remembered and not completed takes its stored answer. Without one, it does not find itself in its history.
+func TestRememberedTurnResumes(t *testing.T) {
+	for top, want := range map[string]int{"": 1, "retention: {turns: 0}": 2} {
+		inShop(t, openai.ChatCompletions, "ab", top, "", doesCalls, func(t *testing.T, s *shopFleet) {
+			s.dieBefore(events.StreamWork, "m", "hello")
+			c, all := s.await("m"), s.endpoint.Requests()
+			if read := textOf(all[len(all)-1].Messages); c.Attempts != 2 || len(all) != want || strings.Contains(read, "re: hello") {
+				t.Errorf("%q: %d attempts and %d requests; the last reads:\n%s", top, c.Attempts, len(all), read)
+			}
+		})
+	}
+}
+
+func TestOtherMailWithTheSameIDIsNotResumed(t *testing.T) {
+	inShop(t, openai.ChatCompletions, "a", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
+		s.say("m", "chat:ada", "c", "hello")
+		s.Conn.StepClock(8 * 24 * time.Hour) // its completion expires
+		s.say("between", "chat:ada", "other", "hello")
+		s.say("m", "chat:ada", "c", "goodbye")
+		if c := s.await("m"); !strings.Contains(string(c.Reply), "re: goodbye") {
+			t.Errorf("the reply is %s", c.Reply)
+		}
+	})
+}
+
+// A former holder's turn breaks after its successor has completed the work.
+func TestFormerHolderKeepsOutOfTheHistory(t *testing.T) {
+	inShop(t, openai.ChatCompletions, "ab", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
+		s.atMoment(6, func(n *nodetest.Node) {
+			n.Conn.Faults.DropWrite(events.StreamFleet, ">", 1000)
+			_ = pass(t.Context(), 25*time.Second)
+		})
+		s.write("m", "chat:ada", "c", "order:1")
+		s.Advance(40 * time.Second)
+		end, _ := s.attemptsAt("m")[0].End()
+		if read := textOf(s.say("next", "chat:ada", "c", "and?").Messages); end.Outcome != "broke" || !strings.Contains(read, "assistant: re: order:1") {
+			t.Errorf("the former holder ended with %+v, and the next turn reads:\n%s", end, read)
 		}
 	})
 }
