@@ -134,6 +134,7 @@ func makeExamples() map[string]example {
 		add(all, e)
 	}
 	addTriggers(all)
+	addEmail(all)
 	addBackups(all)
 	addRetirements(all)
 	for _, l := range []events.Lease{events.SeatLease("dev-2"), events.NodeLease("node-1"), {Kind: events.KindWorker, ID: "retention"}} {

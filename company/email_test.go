@@ -1,0 +1,80 @@
+package company_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/seat-tenure/tenure/company"
+)
+
+const emailDocument = `company: {name: Shop}
+roles:
+  - handle: support
+    runner: {echo: {}}
+    email_account:
+      address: Shop Support <Support@Shop.example>
+      imap: imaps://IMAP.shop.example/Help%20Desk
+      smtp: smtp://smtp.shop.example
+      password: mailbox
+      allow: [Bob@b.example, "@c.example", "*@d.example", e.example]
+    schedules: [{name: daily, cron: "0 8 * * *", data: {text: report}, post_to: "mailto:ada"}]
+  - {handle: ada, kind: human, email: ada@shop.example}
+  - {handle: joe, kind: human}
+`
+
+func TestEmailAccount(t *testing.T) {
+	c, err := company.Parse("company.yaml", []byte(emailDocument))
+	if err != nil {
+		t.Fatal(err)
+	}
+	role, _ := c.Role("support")
+	want := &company.EmailAccount{
+		Address: "support@shop.example", Name: "Shop Support", User: "support@shop.example", Password: "mailbox", MaxReplies: 50,
+		IMAP: company.EmailServer{Addr: "imap.shop.example:993", TLS: true}, Folder: "Help Desk",
+		SMTP:  company.EmailServer{Addr: "smtp.shop.example:587"},
+		Allow: []string{"bob@b.example", "@c.example", "@d.example", "@e.example"},
+	}
+	if diff := cmp.Diff(want, role.EmailAccount); diff != "" {
+		t.Error(diff)
+	}
+	for address, allowed := range map[string]bool{"bob@b.example": true, "x@e.example": true, "xbob@b.example": false, "x@notc.example": false, "x@c.example.org": false} {
+		if role.EmailAccount.Allows(address) != allowed {
+			t.Errorf("%s is allowed: %t", address, !allowed)
+		}
+	}
+	for _, sender := range []string{"ada@shop.example", "email:ada@shop.example", "mailto:ada@shop.example", "mailto:ada"} {
+		if _, is := c.HumanOf(sender); is {
+			t.Errorf("%s speaks as a human role", sender)
+		}
+	}
+	if err := company.CheckLevel([]byte(emailDocument), 2); err == nil {
+		t.Error("a fleet at level 2 takes an email_account")
+	}
+}
+
+func TestBadEmailKeys(t *testing.T) {
+	for _, c := range [][3]string{
+		{"Shop Support <Support@Shop.example>", "support", "is not an e-mail address"},
+		{"imaps://IMAP", "IMAP", "write imaps://HOST"},
+		{"imaps://IMAP", "imaps://me:hunter2@IMAP", "has a user or a password"},
+		{"smtp.shop.example", "smtp.shop.example:465", "port 465 does not speak smtp"},
+		{"smtp.shop.example", "smtp.shop.example:99999", "has no valid port"},
+		{"smtp.shop.example", "smtp.shop.example?tls=no", "has more than a host"},
+		{"password: mailbox", "password: my hunter2", "is not the name of a secret"},
+		{"password: mailbox", "password: mailbox\n      max_replies: 0", "must be between 1 and"},
+		{"Bob@b.example", "bob", "neither an address nor a domain"},
+		{"      allow:", "      #", "write who may wake the seat"},
+		{"ada@shop.example", "support@shop.example", "is already the address of support"},
+		{"email: ada@shop.example", "email_account: {}", "only an agent reads a mailbox"},
+		{"    runner:", "    email: a@b.example\n    runner:", "is only for humans"},
+		{"mailto:ada", "mailto:joe", "joe has no email"},
+		{"mailto:ada", "mailto:ada@shop.example", "has no human role"},
+	} {
+		_, err := company.Parse("company.yaml", []byte(strings.Replace(emailDocument, c[0], c[1], 1)))
+		if err == nil || !strings.Contains(err.Error(), c[2]) || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%s: %v, want %q", c[1], err, c[2])
+		}
+	}
+}

@@ -1,0 +1,205 @@
+package email
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/emersion/go-message/textproto"
+)
+
+// Limits of a message. One that is past them is refused.
+const (
+	maxMessage = 64 << 20
+	maxText    = 256 << 10 // without its history; even escaped, it fits a mail
+	maxMarkup  = 4 << 20   // of all text parts, with their history and HTML
+	maxParts   = 500
+	maxDepth   = 16
+)
+
+// maxQuoted bounds the history that an agent gets. The rest is dropped.
+const maxQuoted = 8 << 10
+
+// Content is what the body of a message holds.
+type Content struct {
+	Text     string // what the sender wrote
+	Quoted   string // the history that the sender's client added
+	Files    []Enclosure
+	TooLarge bool // the text or the structure is past a limit, so the rest is incomplete
+}
+
+// An Enclosure is a file in a message. Its name and type are the sender's.
+type Enclosure struct {
+	Name, Type string
+	Data       []byte
+	Embedded   bool // it is part of the layout, like the logo in a signature
+}
+
+// ParseContent reads a whole message, whose heading is h. Embedded files come last.
+func ParseContent(h Heading, raw []byte) Content {
+	var w walker
+	text := tidy(w.part(raw, "text/plain", 0))
+	c := Content{Text: text, Files: slices.Concat(w.files, w.embedded)}
+	if h.quotes {
+		c.Text, c.Quoted = splitHistory(text)
+	}
+	if len(c.Quoted) > maxQuoted {
+		c.Quoted = clip(c.Quoted, maxQuoted) + "\n[the rest of the history is left out]"
+	}
+	c.TooLarge = w.tooLarge || len(c.Text) > maxText
+	return c
+}
+
+// A walker collects the files of a message, and counts towards its limits.
+type walker struct {
+	files, embedded []Enclosure
+	parts, markup   int
+	tooLarge        bool
+}
+
+// part returns the text of one part.
+func (w *walker) part(raw []byte, defaultType string, depth int) string {
+	if w.parts++; w.parts > maxParts || depth > maxDepth {
+		w.tooLarge = true
+		return ""
+	}
+	fields, body := splitHeader(raw)
+	mediaType, params := parseParameters(fields.Get("Content-Type"))
+	if !strings.Contains(mediaType, "/") {
+		mediaType = defaultType
+	}
+	if strings.HasPrefix(mediaType, "multipart/") {
+		if parts := splitParts(body, params.text("boundary")); len(parts) > 0 {
+			return w.multipart(mediaType, parts, depth)
+		}
+		mediaType = "text/plain" // better than nothing
+	}
+	disposition, shown := parseParameters(fields.Get("Content-Disposition"))
+	name := cmp.Or(shown.text("filename"), params.text("name"))
+	data := decodeTransfer(body, fields.Get("Content-Transfer-Encoding"))
+	if (mediaType == "text/plain" || mediaType == "text/html") && disposition != "attachment" && (name == "" || depth == 0) {
+		return w.text(mediaType, params, data)
+	}
+	w.file(fields, Enclosure{Name: name, Type: mediaType, Data: data}, disposition)
+	return ""
+}
+
+func (w *walker) multipart(mediaType string, parts [][]byte, depth int) string {
+	defaultType := "text/plain"
+	switch mediaType {
+	case "multipart/digest":
+		defaultType = "message/rfc822"
+	case "multipart/signed":
+		parts = parts[:1]
+	}
+	var texts []string
+	for _, raw := range parts { // also every alternative: Apple Mail puts files into the one in HTML
+		if text := w.part(raw, defaultType, depth+1); strings.TrimSpace(text) != "" {
+			texts = append(texts, text)
+		}
+	}
+	if mediaType == "multipart/alternative" && len(texts) > 0 {
+		return texts[0] // the plainest
+	}
+	return strings.Join(texts, "\n")
+}
+
+var metaCharset = regexp.MustCompile(`(?i)<meta[^>]+charset\s*=\s*["']?([\w-]+)`)
+
+func (w *walker) text(mediaType string, params parameters, data []byte) string {
+	if w.markup += len(data); w.markup > maxMarkup {
+		w.tooLarge = true
+		return ""
+	}
+	charset := withoutComments(params.text("charset"))
+	if mediaType == "text/html" {
+		if m := metaCharset.FindSubmatch(data[:min(len(data), 2048)]); charset == "" && m != nil {
+			charset = string(m[1])
+		}
+		return htmlToText(toUTF8(data, charset))
+	}
+	text := strings.ReplaceAll(toUTF8(data, charset), "\r\n", "\n")
+	if strings.EqualFold(params["format"], "flowed") {
+		return unflow(text, strings.EqualFold(params["delsp"], "yes"))
+	}
+	return text
+}
+
+func (w *walker) file(fields textproto.Header, f Enclosure, disposition string) {
+	if f.Name == "" && f.Type == "message/rfc822" {
+		f.Name = "message.eml"
+	}
+	if f.Embedded = disposition != "attachment" && fields.Has("Content-Id"); f.Embedded {
+		w.embedded = append(w.embedded, f)
+	} else {
+		w.files = append(w.files, f)
+	}
+}
+
+// splitParts returns up to maxParts+1 parts of a multipart body. Unlike the libraries' readers it copies nothing, and
+// neither a malformed part nor a missing last boundary hides the others.
+func splitParts(body []byte, boundary string) (parts [][]byte) {
+	delimiter, start, end := []byte("--"+boundary), -1, 0
+	for line := range bytes.Lines(body) {
+		at := end
+		end += len(line)
+		rest, found := bytes.CutPrefix(line, delimiter)
+		if rest = bytes.TrimSpace(rest); !found || boundary == "" || len(rest) > 0 && string(rest) != "--" {
+			continue
+		}
+		if start >= 0 {
+			parts = append(parts, bytes.TrimSuffix(bytes.TrimSuffix(body[start:at], []byte("\n")), []byte("\r")))
+		}
+		if start = end; len(rest) > 0 { // some clients use a boundary again inside, so more may follow
+			start = -1
+		}
+		if len(parts) > maxParts {
+			return parts
+		}
+	}
+	if start >= 0 {
+		parts = append(parts, body[start:])
+	}
+	return parts
+}
+
+// unflow joins the lines of format=flowed text (RFC 3676).
+func unflow(text string, deleteSpace bool) string {
+	var out strings.Builder
+	open, openDepth := false, 0
+	for line := range strings.SplitSeq(text, "\n") {
+		content := strings.TrimLeft(line, ">")
+		depth := len(line) - len(content)
+		content = strings.TrimPrefix(content, " ")
+		if !open || depth != openDepth || content == "-- " {
+			out.WriteString("\n" + line[:depth] + strings.Repeat(" ", min(depth, 1)))
+		}
+		if open, openDepth = strings.HasSuffix(content, " ") && content != "-- ", depth; open && deleteSpace {
+			content = content[:len(content)-1]
+		}
+		out.WriteString(content)
+	}
+	return out.String()
+}
+
+// tidy removes control characters, spaces at the ends of lines, and runs of empty lines.
+func tidy(text string) string {
+	var out strings.Builder
+	empty := true
+	for line := range strings.SplitSeq(text, "\n") {
+		line = strings.TrimRightFunc(strings.Map(func(r rune) rune {
+			if r == '\ufeff' || r != '\t' && unicode.IsControl(r) {
+				return -1
+			}
+			return r
+		}, line), unicode.IsSpace)
+		if line != "" || !empty {
+			out.WriteString(line + "\n")
+		}
+		empty = line == ""
+	}
+	return strings.TrimRight(out.String(), "\n")
+}

@@ -1,0 +1,139 @@
+package email
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/base64"
+	"io"
+	"mime"
+	"mime/quotedprintable"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/htmlindex"
+	"golang.org/x/text/encoding/ianaindex"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// toUTF8 decodes text. Labels mean what they mean to browsers, since clients label Windows-1252 as ISO-8859-1 and GBK
+// as GB2312. Text without a usable label is UTF-8 if it can be, and Windows-1252 otherwise.
+func toUTF8(data []byte, charset string) string {
+	charset = strings.ToLower(strings.TrimSpace(charset))
+	enc, _ := htmlindex.Get(charset)
+	if enc == nil || enc == encoding.Replacement {
+		enc, _ = ianaindex.MIME.Encoding(charset)
+	}
+	if enc == nil || charset == "us-ascii" {
+		if enc = charmap.Windows1252; utf8.Valid(data) {
+			enc = unicode.UTF8
+		}
+	}
+	text, _, _ := transform.Bytes(unicode.BOMOverride(enc.NewDecoder()), data) // decoders replace what they cannot read
+	return strings.ToValidUTF8(string(text), "\ufffd")
+}
+
+var words = &mime.WordDecoder{CharsetReader: func(charset string, r io.Reader) (io.Reader, error) {
+	data, err := io.ReadAll(r)
+	return strings.NewReader(toUTF8(data, charset)), err
+}}
+
+// latin1Word matches the label that package mime decodes by itself, and so without the euro sign and curly quotes.
+var latin1Word = regexp.MustCompile(`(?i)=\?iso-8859-1\?`)
+
+// decodeWords decodes the text of a field, with its encoded words (RFC 2047).
+func decodeWords(field string) string {
+	field = toUTF8([]byte(field), "")
+	if text, err := words.DecodeHeader(latin1Word.ReplaceAllString(field, "=?windows-1252?")); err == nil {
+		return strings.ToValidUTF8(text, "\ufffd")
+	}
+	return field
+}
+
+// decodeTransfer undoes a Content-Transfer-Encoding, as far as that is possible.
+func decodeTransfer(body []byte, transfer string) []byte {
+	switch strings.ToLower(strings.Trim(transfer, `"; `)) {
+	case "base64":
+		return decodeBase64(body)
+	case "quoted-printable":
+		// The decoder fails on a line that is longer than its buffer.
+		data, err := io.ReadAll(quotedprintable.NewReader(bufio.NewReaderSize(bytes.NewReader(body), len(body)+4096)))
+		if err == nil {
+			return data
+		}
+	}
+	return body
+}
+
+// decodeBase64 ignores characters outside the alphabet (RFC 2045), and takes padding anywhere or none.
+func decodeBase64(body []byte) []byte {
+	data, run := make([]byte, 0, len(body)*3/4), make([]byte, 0, 4096)
+	flush := func() {
+		data, _ = base64.RawStdEncoding.AppendDecode(data, run) // only a single last character is lost
+		run = run[:0]
+	}
+	for _, c := range body {
+		if c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '+' || c == '/' {
+			run = append(run, c)
+		}
+		if c == '=' || len(run) == cap(run) {
+			flush()
+		}
+	}
+	flush()
+	return data
+}
+
+var (
+	parameterPattern = regexp.MustCompile(`;\s*([\w*.-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^;]*))`)
+	unquote          = strings.NewReplacer(`\"`, `"`, `\\`, `\`)
+)
+
+// parameters are those of a Content-Type or Content-Disposition.
+type parameters map[string]string
+
+// parseParameters reads such a field. Package mime drops all of one that has a repeated parameter or an unquoted
+// space, and file names in other character sets than UTF-8.
+func parseParameters(field string) (value string, params parameters) {
+	value, _, _ = strings.Cut(field, ";")
+	params = parameters{}
+	for _, m := range parameterPattern.FindAllStringSubmatch(field, 100) {
+		if name := strings.ToLower(m[1]); params[name] == "" {
+			params[name] = unquote.Replace(m[2]) + strings.TrimSpace(m[3])
+		}
+	}
+	value, _, _ = strings.Cut(strings.TrimSpace(withoutComments(value)), " ")
+	return strings.ToLower(value), params
+}
+
+// text returns a parameter, which may be encoded and come in pieces (RFC 2231).
+func (p parameters) text(name string) string {
+	var data, charset string
+	for i := range len(p) {
+		key := name + "*" + strconv.Itoa(i)
+		piece, encoded := p[key+"*"]
+		if whole, ok := p[name+"*"]; ok && i == 0 {
+			piece, encoded = whole, true
+		}
+		if !encoded {
+			data += p[key]
+			continue
+		}
+		if parts := strings.SplitN(piece, "'", 3); i == 0 && len(parts) == 3 {
+			charset, piece = parts[0], parts[2]
+		}
+		if plain, err := url.PathUnescape(piece); err == nil {
+			piece = plain
+		}
+		data += piece
+	}
+	if data == "" {
+		data = p[name]
+	}
+	return decodeWords(toUTF8([]byte(data), charset))
+}

@@ -1,0 +1,18 @@
+package email
+
+import (
+	"errors"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+)
+
+// ComposeReply returns the message that a reply address leads to.
+func ComposeReply(address, text string) ([]byte, error) {
+	r, ok := parseRoute(address)
+	if !ok {
+		return nil, errors.New("not a reply address")
+	}
+	raw, _, err := compose(&company.EmailAccount{Address: "support@shop.example"}, r, "key", text, time.Unix(1, 0))
+	return raw, err
+}

@@ -1,0 +1,289 @@
+package email
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/emersion/go-imap/v2"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/retry"
+)
+
+const (
+	headBytes     = maxHeader + bodySample // enough for a Heading, and all of most messages
+	firstBackoff  = time.Second
+	maxBackoff    = time.Minute
+	logTimeout    = 30 * time.Second // of one request to the broker
+	maxFailures   = 3                // in a row, after which a message is deferred
+	retryInterval = 2 * time.Minute  // of deferred messages
+	saveEvery     = 200              // messages that led to nothing
+)
+
+// A reader turns the messages of one account into mail, for one tenure. It stores each mail before it records the
+// position after it, so a successor repeats at most one, and the ledger drops that.
+type reader struct {
+	*Readers
+	tenure  commands.Tenure
+	account *company.EmailAccount
+
+	folder   *folder
+	at       position
+	unsaved  int
+	failing  uint32 // the UID that failed last
+	failures int
+	retryAt  time.Time
+}
+
+// A storeError is no fault of the message that met it.
+type storeError struct{ error }
+
+func (r *reader) seat() string { return r.tenure.Lease.ID }
+
+func (r *reader) run(ctx context.Context) {
+	for pauses := retry.Backoff(firstBackoff, maxBackoff); ; {
+		worked := false
+		err := r.session(ctx, func() { worked = true })
+		if ctx.Err() != nil {
+			return
+		}
+		if worked { // servers hang up now and then
+			pauses.Reset()
+			r.Log.Info("email_reconnecting", "seat", r.seat(), "err", err)
+		} else {
+			r.Log.Warn("email_unread", "seat", r.seat(), "err", err,
+				"do", "if this lasts, check the seat's email_account and its password; messages wait on the server")
+		}
+		if !retry.Sleep(ctx, pauses.NextBackOff()) {
+			return
+		}
+	}
+}
+
+// session reads over one connection until something fails. It calls worked whenever it has made progress.
+func (r *reader) session(ctx context.Context, worked func()) (err error) {
+	brief, cancel := context.WithTimeout(ctx, logTimeout)
+	defer cancel()
+	if r.at.EmailRead, err = r.Fleet.LastEmailRead(brief, r.seat()); err != nil {
+		return fmt.Errorf("read the position: %w", err)
+	}
+	if r.folder, err = r.open(ctx, r.account); err != nil {
+		return err
+	}
+	defer r.folder.close()
+	for {
+		if err := r.catchUp(ctx, worked); err != nil {
+			return err
+		}
+		worked()
+		if err := r.retryDeferred(ctx); err != nil {
+			return err
+		}
+		if err := r.folder.wait(); err != nil {
+			return fmt.Errorf("wait for messages: %w", err)
+		}
+	}
+}
+
+func (r *reader) catchUp(ctx context.Context, worked func()) error {
+	state, err := r.folder.examine()
+	if err != nil {
+		return err
+	}
+	if err := r.align(ctx, state); err != nil {
+		return err
+	}
+	found, err := r.folder.list(state, r.at.UID, r.at.UID < r.at.Renumbered)
+	if err != nil {
+		return err
+	}
+	for _, m := range found {
+		if m.uid <= r.at.Renumbered && r.at.old(m.uid, m.arrived, time.Now()) { // spares fetching years of messages
+			r.at.pass(m.uid)
+			r.unsaved = max(r.unsaved, 1)
+		} else if err := r.read(ctx, m.uid); err != nil {
+			if r.at.UID == m.uid { // deferred
+				worked()
+			}
+			return err
+		}
+	}
+	return r.flush(ctx)
+}
+
+// align makes the position one in this folder.
+func (r *reader) align(ctx context.Context, state *imap.SelectData) error {
+	server, first := r.account.IMAP.Addr, r.at.Account != accountKey(r.account)
+	if !first && !r.at.void(server, state.UIDValidity, uint32(state.UIDNext)) {
+		return nil
+	}
+	found, err := r.folder.list(state, 0, first)
+	if err != nil {
+		return err
+	}
+	if first {
+		r.at = begin(r.account, state.UIDValidity, found, time.Now())
+	} else {
+		r.at.renumber(server, state.UIDValidity, found, time.Now())
+	}
+	if err := r.save(ctx); err != nil {
+		return err
+	}
+	if first {
+		r.Log.Info("email_started", "seat", r.seat(), "address", r.account.Address, "ignored", len(found))
+	} else {
+		r.Log.Info("email_renumbered", "seat", r.seat(), "messages", len(found))
+	}
+	return nil
+}
+
+func (r *reader) retryDeferred(ctx context.Context) error {
+	if time.Now().Before(r.retryAt) {
+		return nil
+	}
+	for _, d := range slices.Clone(r.at.Deferred) {
+		r.retryAt = time.Now().Add(retryInterval)
+		if err := r.read(ctx, d.UID); err != nil {
+			return err
+		}
+	}
+	return r.flush(ctx)
+}
+
+// read deals with one message. After an error the connection must be given up.
+func (r *reader) read(ctx context.Context, uid uint32) error {
+	acted, err := r.take(ctx, uid)
+	if err != nil && !errors.Is(err, errGone) {
+		if ctx.Err() == nil && !errors.As(err, new(storeError)) {
+			err = errors.Join(err, r.failed(ctx, uid, err))
+		}
+		return fmt.Errorf("message %d: %w", uid, err)
+	}
+	r.at.pass(uid)
+	if r.unsaved++; acted || r.unsaved >= saveEvery {
+		return r.save(ctx)
+	}
+	return nil
+}
+
+// failed defers a message that keeps failing, so that it blocks no other.
+func (r *reader) failed(ctx context.Context, uid uint32, cause error) error {
+	if uid != r.failing {
+		r.failing, r.failures = uid, 0
+	}
+	if r.failures++; r.failures < maxFailures && uid > r.at.UID {
+		return r.flush(ctx)
+	}
+	r.retryAt = time.Now().Add(retryInterval)
+	if dropped := r.at.postpone(uid, time.Now()); dropped {
+		r.Log.Error("email_unreadable", "seat", r.seat(), "uid", uid, "err", cause, "do", "open the message in a mail client, and answer it there")
+	}
+	return r.save(ctx)
+}
+
+// take reads a message, and reports whether that led to mail or to a notice.
+func (r *reader) take(ctx context.Context, uid uint32) (acted bool, err error) {
+	defer func() {
+		if v := recover(); v != nil { // or one message would end each node that takes the seat
+			err = fmt.Errorf("panic: %v", v)
+		}
+	}()
+	m, err := r.folder.fetch(uid, headBytes, commandTimeout)
+	if err != nil {
+		return false, err
+	}
+	h, now := ParseHeading(m.raw), time.Now()
+	arrived := arrival(m.listed, h)
+	if r.at.knows(h.stamp()) || r.at.old(uid, arrived, now) {
+		return false, nil
+	}
+	switch why, sent := unwanted(r.account, h), r.at.sent(h.From, now); {
+	case uid <= r.at.Backlog:
+	case why != "":
+		r.skipped(uid, h, why)
+	case sent >= r.account.MaxReplies:
+		if r.skipped(uid, h, skipTooMany); sent == r.account.MaxReplies { // only once, or the notices would keep a loop going
+			r.refuse(ctx, h, channel.KindTooMany)
+			acted = true
+		}
+		r.at.count(h.From, now)
+	default:
+		if err := r.accept(ctx, m, h); err != nil {
+			return false, err
+		}
+		r.at.count(h.From, now)
+		acted = true
+	}
+	r.at.remember(h.stamp(), arrived)
+	return acted, nil
+}
+
+// accept stores a message as mail, or tells its sender that it is too large.
+func (r *reader) accept(ctx context.Context, m fetched, h Heading) error {
+	if m.size <= maxMessage && len(m.raw) >= headBytes {
+		release, err := r.reserve(ctx, m.size)
+		if err != nil {
+			return err
+		}
+		defer release()
+		if m, err = r.folder.fetch(m.uid, maxMessage+1, bulkTimeout); err != nil {
+			return err
+		}
+	}
+	c := Content{TooLarge: true}
+	if max(m.size, int64(len(m.raw))) <= maxMessage {
+		c = ParseContent(h, m.raw)
+	}
+	if pastLimit(c) {
+		r.skipped(m.uid, h, skipTooLarge)
+		r.refuse(ctx, h, channel.KindTooLarge)
+		return nil
+	}
+	mail := MailOf(r.seat(), h, c)
+	mail.Time, mail.Source = time.Now(), r.Source
+	ctx, cancel := context.WithTimeout(ctx, logTimeout*time.Duration(1+len(c.Files)))
+	defer cancel()
+	for _, f := range c.Files {
+		if err := r.Files.Add(ctx, &mail, f.Name, f.Type, bytes.NewReader(f.Data)); err != nil {
+			return err
+		}
+	}
+	if _, err := r.Fleet.Send(ctx, mail); err != nil {
+		return storeError{err}
+	}
+	return nil
+}
+
+func (r *reader) refuse(ctx context.Context, h Heading, kind string) {
+	r.Notify(ctx, channel.Post{Seat: r.seat(), Kind: kind, ID: h.mailID(), To: h.replyAddress()})
+}
+
+// skipped logs the UID and the sender's domain, which let an operator find the message without naming a person.
+func (r *reader) skipped(uid uint32, h Heading, why string) {
+	_, domain, _ := strings.Cut(h.From, "@")
+	r.Log.Info("email_skipped", "seat", r.seat(), "uid", uid, "domain", domain, "why", why)
+}
+
+func (r *reader) flush(ctx context.Context) error {
+	if r.unsaved == 0 {
+		return nil
+	}
+	return r.save(ctx)
+}
+
+func (r *reader) save(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, logTimeout)
+	defer cancel()
+	if err := r.Fleet.RecordEmailRead(ctx, r.tenure, r.at.EmailRead); err != nil {
+		return fmt.Errorf("record the position: %w", err)
+	}
+	r.unsaved = 0
+	return nil
+}

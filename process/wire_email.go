@@ -1,0 +1,38 @@
+package process
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/email"
+	"github.com/seat-tenure/tenure/part"
+)
+
+// wireEmail reads the e-mail accounts of the seats that this node holds, and sends their replies.
+func (n *Node) wireEmail() module {
+	access := email.Access{Secret: n.cachedSecrets.Get, Dial: n.EmailDial}
+	current := func() company.Company {
+		c, _ := n.roster.Current()
+		return c
+	}
+	n.channels.Add(&email.Mailer{Access: access, Company: current})
+	readers := &email.Readers{
+		Access: access, Company: current, Fleet: n.shell, Files: n.attachments(), Notify: n.channels.Notify,
+		Source: string(n.self), Log: n.Log,
+	}
+	return module{
+		parts: []part.Part{readers}, preflight: n.checkEmailPassword,
+		retain: func(ctx context.Context) error {
+			return email.Prune(ctx, n.Store.Stream(events.StreamFleet), n.Store.Subjects())
+		},
+	}
+}
+
+// checkEmailPassword fails if the seat has an account whose password this node lacks.
+func (n *Node) checkEmailPassword(ctx context.Context, role company.Role) (err error) {
+	if role.EmailAccount != nil {
+		_, err = n.cachedSecrets.Get(ctx, role.EmailAccount.Password)
+	}
+	return err
+}
