@@ -51,6 +51,7 @@ func (a Access) open(ctx context.Context, account *company.EmailAccount) (*folde
 		if err := f.client.WaitGreeting(); err != nil {
 			return fmt.Errorf("connect to %s: %w", account.IMAP.Addr, err)
 		}
+		f.client.Caps() // after STARTTLS the client asks in the background, which must not wait behind IDLE
 		if err := f.client.Login(account.User, password).Wait(); err != nil {
 			return fmt.Errorf("log in to %s as %s: %w", account.IMAP.Addr, account.User, err)
 		}

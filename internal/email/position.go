@@ -3,6 +3,7 @@ package email
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
@@ -132,12 +133,19 @@ func (p *position) count(from string, now time.Time) {
 	if i := p.sender(from); i >= 0 {
 		p.Senders = slices.Delete(p.Senders, i, i+1)
 	}
-	p.Senders = append(p.Senders[max(len(p.Senders)+1-maxSenders, 0):], events.EmailCount{Sender: digest(from), Messages: n})
+	p.Senders = append(p.Senders[max(len(p.Senders)+1-maxSenders, 0):], events.EmailCount{Sender: senderKey(from), Messages: n})
 }
 
 func (p *position) sender(from string) int {
-	key := digest(from)
+	key := senderKey(from)
 	return slices.IndexFunc(p.Senders, func(c events.EmailCount) bool { return c.Sender == key })
+}
+
+// senderKey ignores a +tag, which some robots change with each message.
+func senderKey(from string) string {
+	mailbox, domain, _ := strings.Cut(from, "@")
+	mailbox, _, _ = strings.Cut(mailbox, "+")
+	return digest(mailbox, domain)
 }
 
 func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }

@@ -49,8 +49,7 @@ func (r *reader) seat() string { return r.tenure.Lease.ID }
 
 func (r *reader) run(ctx context.Context) {
 	for pauses := retry.Backoff(firstBackoff, maxBackoff); ; {
-		worked := false
-		err := r.session(ctx, func() { worked = true })
+		worked, err := r.session(ctx)
 		if ctx.Err() != nil {
 			return
 		}
@@ -67,32 +66,33 @@ func (r *reader) run(ctx context.Context) {
 	}
 }
 
-// session reads over one connection until something fails. It calls worked whenever it has made progress.
-func (r *reader) session(ctx context.Context, worked func()) (err error) {
+// session reads over one connection until something fails. It has worked if it moved the position, or waited for
+// a while. Otherwise reconnecting at once would only get the account locked.
+func (r *reader) session(ctx context.Context) (worked bool, err error) {
 	brief, cancel := context.WithTimeout(ctx, logTimeout)
 	defer cancel()
 	if r.at.EmailRead, err = r.Fleet.LastEmailRead(brief, r.seat()); err != nil {
-		return fmt.Errorf("read the position: %w", err)
+		return false, fmt.Errorf("read the position: %w", err)
 	}
 	if r.folder, err = r.open(ctx, r.account); err != nil {
-		return err
+		return false, err
 	}
 	defer r.folder.close()
-	for {
-		if err := r.catchUp(ctx, worked); err != nil {
-			return err
+	r.unsaved = 0
+	for began, from := time.Now(), r.at.UID; err == nil; {
+		if err = r.catchUp(ctx); err == nil {
+			err = r.retryDeferred(ctx)
 		}
-		worked()
-		if err := r.retryDeferred(ctx); err != nil {
-			return err
+		if err == nil {
+			err = r.folder.wait()
+			worked = worked || time.Since(began) >= pollInterval
 		}
-		if err := r.folder.wait(); err != nil {
-			return fmt.Errorf("wait for messages: %w", err)
-		}
+		worked = worked || r.at.UID != from && r.unsaved == 0
 	}
+	return worked, err
 }
 
-func (r *reader) catchUp(ctx context.Context, worked func()) error {
+func (r *reader) catchUp(ctx context.Context) error {
 	state, err := r.folder.examine()
 	if err != nil {
 		return err
@@ -109,9 +109,6 @@ func (r *reader) catchUp(ctx context.Context, worked func()) error {
 			r.at.pass(m.uid)
 			r.unsaved = max(r.unsaved, 1)
 		} else if err := r.read(ctx, m.uid); err != nil {
-			if r.at.UID == m.uid { // deferred
-				worked()
-			}
 			return err
 		}
 	}

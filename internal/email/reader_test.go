@@ -39,6 +39,20 @@ func TestReadingBeginsAtTheFirstConnectionAndSurvivesMoves(t *testing.T) {
 	})
 }
 
+func TestAServerThatKeepsHangingUpIsNotHammered(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		d.start(t.Context())
+		for range 600 {
+			d.Fail(emailtest.Faults{Down: true})
+			d.Fail(emailtest.Faults{})
+			time.Sleep(1001 * time.Millisecond)
+		}
+		if logins := strings.Count(d.Wire(), " LOGIN "); logins < 10 || logins > 20 {
+			t.Errorf("%d logins in ten minutes", logins)
+		}
+	}, "imaps://"+emailtest.Host, "imap://localhost")
+}
+
 func TestPollingWithoutIdle(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		d.Fail(emailtest.Faults{NoIdle: true})
@@ -89,7 +103,7 @@ func TestTheBoundOnRepliesSurvivesAMove(t *testing.T) {
 		d.expect("1")
 		for n := 2; n < 6; n++ {
 			d.start(t.Context())
-			d.deliver(letter(ada, n))
+			d.deliver(letter([]string{"ada+tag@a.example", ada}[n%2], n))
 			time.Sleep(time.Second)
 		}
 		d.deliver(letter("bob@b.example", 6))

@@ -15,6 +15,12 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
+// agent answers "Where is order 7?" with "Is it order 7?".
+const agent = `read -r turn
+order=${turn#*\"events\"*Where is }
+echo "{\"type\":\"done\",\"reply\":\"Is it ${order%%\?*}?\"}"
+`
+
 // fleet is two nodes, which share a broker in the test's process.
 type fleet struct {
 	*site
@@ -28,12 +34,13 @@ func newFleet(s *site) *fleet {
 	doc := "company: {name: Shop}\nroles:\n"
 	for _, name := range []string{"support", "sales"} {
 		doc += fmt.Sprintf(`  - handle: %s
-    runner: {echo: {}}
+    runner: {exec: [sh, %s/agent.sh]}
     concurrency: 8
-    email_account: {address: %[1]s@shop.example, imap: "imaps://%s", smtp: "smtps://%s", password: mailbox, allow: ["*"]}
-`, name, s.imap, s.smtp)
+    email_account: {address: %[1]s@shop.example, imap: "imaps://%[3]s", smtp: "smtps://%[4]s", password: mailbox, allow: ["*"]}
+`, name, s.dir, s.imap, s.smtp)
 	}
 	s.write("company.yaml", doc)
+	s.write("agent.sh", agent)
 	s.must(os.Mkdir(filepath.Join(s.dir, "secrets"), 0o700))
 	s.write("secrets/mailbox", password+"\n")
 	f.start("a")
@@ -197,7 +204,7 @@ func renumbering(t *testing.T, f *fleet) {
 	}
 }
 
-// BenchmarkArrivalToReply times a message from Dovecot to its echo in Mailpit, which bounds the start of its turn.
+// BenchmarkArrivalToReply times a message from Dovecot to its reply in Mailpit, which bounds the start of its turn.
 // x-idle compares that with a bare client that only waits in IDLE for the same message.
 func BenchmarkArrivalToReply(b *testing.B) {
 	f := newFleet(newSite(b))

@@ -25,7 +25,7 @@ import (
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
-const password = "pass word \"ä\"" // needs an IMAP literal
+const password = `pass"wörd` // needs an IMAP literal
 
 // site has Dovecot and Mailpit, both with TLS and passwords.
 type site struct {
