@@ -178,6 +178,10 @@ sdk: ## lints, type-checks, packages and tests the Python and TypeScript SDKs (D
 interop-frameworks:
 	@tools/sdk/run .cache/sdk frameworks
 
+.PHONY: mail
+mail: build ## real nodes against Dovecot and Mailpit (Debian: dovecot-imapd; micromamba); ARGS='-run=^$$ -bench=.' measures
+	@tools/mail $(CURDIR)/.cache/mail $(CURDIR)/bin/tenure $(ARGS)
+
 # Each part is a target interop-NAME. They take too long for CI.
 INTEROP := agents frameworks acp webhooks
 

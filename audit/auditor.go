@@ -150,6 +150,7 @@ func (a *Auditor) judge(rec events.Recorded) {
 	case events.TurnCompleted:
 		a.completed(rec, e)
 	case events.ScheduleFired, events.ReplyAttempted, events.ReplyPosted: // ordered by their own subjects, on no tenure
+	case events.EmailRead: // the broker checked its tenure, and only the newest is kept
 	case events.MailParked:
 		a.parked(rec, e)
 	case events.MemoryOpened:

@@ -75,6 +75,9 @@ type Role struct {
 	Schedules []Schedule
 	Slack     *SlackApp
 	Web       *WebChat // nil: it has no web chat
+	// Email is where a human gets reports; it never identifies a sender. EmailAccount is nil if a seat has no mailbox.
+	Email        string
+	EmailAccount *EmailAccount
 	// Again: a turn that breaks after it acted is run again, and is told what was done.
 	Again bool
 	// Concurrency is 0 unless the file sets it; see MaxTurns.

@@ -54,6 +54,7 @@ func approves(entry, tool string) bool {
 type humans struct {
 	supervisors []strictyaml.Place
 	slackUsers  map[string]string // handle by member id
+	emails      map[string]string // handle by address
 }
 
 // read reads the keys of a role that concern jobs. The role's kind, runner, program and servers must have been read.

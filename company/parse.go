@@ -134,7 +134,7 @@ func readRoles(n strictyaml.Place, named declarations) []Role {
 	}
 	roles := make([]Role, 0, len(list))
 	lines := map[string]int{}
-	people := &humans{slackUsers: map[string]string{}}
+	people := &humans{slackUsers: map[string]string{}, emails: map[string]string{}}
 	for _, one := range list {
 		roles = append(roles, readRole(one, people, lines, named))
 	}
@@ -163,7 +163,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 // readRole reads one role. lines has the line of each handle so far.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "concurrency")
+	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency")
 	if !ok {
 		return role
 	}
@@ -179,6 +179,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	if k, ok := fields.Get("kind"); ok {
 		role.Kind, kindKnown = readKind(k)
 	}
+	readEmail(&role, fields, people.emails)
 	if kindKnown && role.Kind == Human {
 		for _, f := range notForHumans {
 			if field, has := fields.Get(f.field); has {

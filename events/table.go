@@ -49,6 +49,7 @@ var table = []row{
 	{"seat-proven", 1, StreamFleet, atHost, SeatProven{}},
 	{"turn-trigger-skipped", 1, StreamFleet, atHost, TriggerSkipped{}},
 	{"schedule-fired", 1, StreamFleet, atSchedule, ScheduleFired{}},
+	{"email-read", 1, StreamFleet, atEmail, EmailRead{}},
 
 	{"handoff-requested", 1, StreamFleet, atHandoff, HandoffRequested{}},
 	{"handoff-warmed", 1, StreamFleet, atHandoff, HandoffWarmed{}},

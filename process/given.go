@@ -61,6 +61,8 @@ type Given struct {
 	Hooks             net.Listener      // for webhooks and Slack's events; nil: none
 	SlackTransport    http.RoundTripper // nil: the network
 	CallbackTransport http.RoundTripper // nil: the network
+	// EmailDial connects to IMAP and SMTP servers; nil: the network.
+	EmailDial func(ctx context.Context, network, addr string) (net.Conn, error)
 
 	Gateway  *gateway.Gateway // gives agents such as Claude Code their tools; nil: they cannot run
 	SeatsDir string           // where each of these agents has a folder

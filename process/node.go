@@ -111,6 +111,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wireSlack(worker),
 		n.wireCallbacks(),
 		n.wireWebChat(),
+		n.wireEmail(),
 		n.wireBudget(worker),
 		n.wireMemory(lasting, worker),
 		n.wireRecords(worker),
