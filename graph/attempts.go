@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -14,14 +15,19 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/retry"
 	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
 const (
 	cursorAttempt  = "attempt:"
-	maxRecordReads = 2        // at once, for one page of turns
-	maxStepBytes   = 16 << 20 // of one page of turns
+	maxRecordReads = 2 // at once, for one page of turns
+	// recordLag is for how long after a completion its steps are waited for. They are written in batches, so a caller who
+	// has just got a reply would often miss them.
+	recordLag    = 2 * time.Second
+	maxStepBytes = 16 << 20 // of one page of turns
 )
 
 // recordReader reads the record of turns from the broker.
@@ -60,6 +66,17 @@ func (q queryResolver) Attempts(ctx context.Context, handle, conversation *strin
 	if err := cmp.Or(badHandle, badConversation, badSize, badCursor, q.deps.recorded(ctx)); err != nil {
 		return nil, err
 	}
+	var newest []projections.Completion
+	_ = readingOf(ctx).read(ctx, func(r projections.Reader) error { // without a view, the newest steps may be missing
+		if turns, lists := r.(turnReader); lists && after == nil {
+			page, _ := turns.Turns(projections.TurnFilter{Handle: query.Handle}, 0, 1)
+			newest = page.Items
+		}
+		return nil
+	})
+	for _, c := range newest {
+		q.awaitRecord(ctx, c.Handle, c.EventID, c.At, c.Attempts)
+	}
 	list, next, err := q.deps.Records.List(ctx, query)
 	if err == nil && len(list) == 0 && handle != nil && after == nil { // a removed seat may have records
 		err = q.addressed(ctx, *handle)
@@ -97,6 +114,9 @@ func (q queryResolver) TurnRecord(ctx context.Context, handle, eventID string) (
 	if err := cmp.Or(token("handle", handle), line("eventId", eventID, events.MaxMailID), q.deps.recorded(ctx)); err != nil {
 		return nil, err
 	}
+	if c, _ := q.Completion(ctx, handle, eventID); c != nil {
+		q.awaitRecord(ctx, handle, eventID, c.At, *c.Attempts)
+	}
 	attempts, err := q.attemptsAt(ctx, handle, eventID)
 	if err == nil && len(attempts) == 0 {
 		err = q.addressed(ctx, handle)
@@ -106,6 +126,19 @@ func (q queryResolver) TurnRecord(ctx context.Context, handle, eventID string) (
 		out[i] = &model.AttemptRecord{Attempt: attemptOf(a), Steps: stepsOf(a), MissingSteps: a.Missing()}
 	}
 	return out, err
+}
+
+// awaitRecord waits briefly for the end of the attempt that has just completed some mail.
+func (q queryResolver) awaitRecord(ctx context.Context, handle, id string, completed time.Time, attempt int) {
+	ctx, cancel := context.WithTimeout(ctx, min(recordLag, recordLag-time.Since(completed))) // the clocks may differ
+	defer cancel()
+	for ctx.Err() == nil {
+		all, err := q.deps.Records.Mail(ctx, handle, id)
+		if err != nil || slices.ContainsFunc(all, func(a steps.Attempt) bool { _, over := a.End(); return over && a.Attempt >= attempt }) {
+			return
+		}
+		retry.Sleep(ctx, recordLag/40)
+	}
 }
 
 func (q queryResolver) attemptsAt(ctx context.Context, handle, id string) ([]steps.Attempt, error) {
@@ -128,7 +161,9 @@ func (q queryResolver) addSteps(ctx context.Context, turns []*model.TurnEdge) er
 	reads.SetLimit(maxRecordReads)
 	for _, edge := range turns {
 		reads.Go(func() error {
-			attempts, err := q.attemptsAt(ctx, edge.Node.Completion.Handle, edge.Node.Completion.EventIds[0])
+			c := edge.Node.Completion
+			q.awaitRecord(ctx, c.Handle, c.EventIds[0], c.At, *c.Attempts)
+			attempts, err := q.attemptsAt(ctx, c.Handle, c.EventIds[0])
 			for _, a := range attempts {
 				edge.Node.Steps = append(edge.Node.Steps, stepsOf(a)...)
 				for _, s := range a.Steps {

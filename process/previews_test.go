@@ -364,7 +364,9 @@ func TestRecordsAreReadWithoutAHolder(t *testing.T) {
 	whileWatched(t, narratorDoc, nil, func(t *testing.T, w *watched) {
 		d := &frontDesk{t: t, node: w.front}
 		d.api("POST /seats/support/mail?wait=1m&conversation=c", `"RECALL FAIL"`, `200`, "Idempotency-Key", "m")
+		d.graphql(`{turnRecord(handle: "support", eventId: "m") {attempt {outcome}}}`, `"completed"`) // at once
 		d.api("POST /seats/store/mail?wait=1m", `"Hello"`, `200`, "Idempotency-Key", "other")
+		d.graphql(`{attempts(handle: "store") {edges {node {outcome}}}}`, `"completed"`)
 		w.holder.stop()
 		d.graphql(`{turns(handle: "support") {edges {node {steps {attempt kind tool input error}}}}}`,
 			`{"attempt":1,"kind":"call","tool":"recall","input":{"query":"x"}.*"error":"the agent fails".*{"attempt":2,"kind":"ended"`)

@@ -6383,7 +6383,7 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): TurnConnection!
-  "Recorded attempts at turns, also those that failed or still run; the one that was last heard of first. A long attempt may come again on a later page. They are kept for retention.turns, and need no holder. REFUSED below feature level 3."
+  "Recorded attempts at turns, also those that failed or still run; the one that was last heard of first. They are kept for retention.turns, and need no holder. REFUSED below feature level 3."
   attempts(
     "Only the attempts of this seat."
     handle: ID
