@@ -39,7 +39,7 @@ func TestLimitsHoldAcrossNodes(t *testing.T) {
 		if len(r.stored()) != 6 {
 			t.Errorf("%d mails, want 6", len(r.stored()))
 		}
-		time.Sleep(24 * time.Hour)
+		r.advance(24 * time.Hour)
 		say(a, "202")
 	})
 }
@@ -89,7 +89,7 @@ func TestAFloodIsThrottled(t *testing.T) {
 		}
 		r.expect(b.call("POST /visitor", nil), "429")
 		r.expect(n.visit("192.0.2.2").say("m", "hi"), "202")
-		time.Sleep(time.Second)
+		r.advance(time.Second)
 		r.expect(b.say("m", "hi"), "202")
 	})
 }

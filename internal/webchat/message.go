@@ -181,7 +181,8 @@ func (s *Server) attach(ctx context.Context, r *request, mail *events.Mail, m me
 		if part.FileName() == "" {
 			return refuse(http.StatusBadRequest, "Only files may follow the field text.")
 		}
-		if err := s.deps.Files.Add(ctx, mail, part.FileName(), part.Header.Get("Content-Type"), part); err != nil {
+		name := strings.ReplaceAll(part.FileName(), "%22", `"`) // as browsers write a quote
+		if err := s.deps.Files.Add(ctx, mail, name, part.Header.Get("Content-Type"), part); err != nil {
 			return unavailable(err)
 		}
 		switch added, left := mail.Attachments[len(mail.Attachments)-1], attach.Refused(*mail); added.LeftOut {

@@ -340,3 +340,9 @@ func (r *rig) same(got []string, want ...string) {
 		r.t.Errorf("got %.200q, want %.200q", got, want)
 	}
 }
+
+// advance lets the bubble's time pass.
+func (*rig) advance(d time.Duration) {
+	<-time.After(d)
+	synctest.Wait()
+}

@@ -35,7 +35,8 @@ const (
 
 	maxStreams        = 4096
 	maxAddressStreams = 100
-	maxUploads        = 8 // each holds a file in memory
+	maxWaiting        = 100 // watches of work that waits; each costs more than the rest of its chat
+	maxUploads        = 8   // each holds a file in memory
 	maxAddressUploads = 2
 )
 
@@ -67,6 +68,7 @@ type Server struct {
 	throttle throttle
 	streams  slots
 	uploads  slots
+	waiting  slots
 	charging chan struct{} // the requests of a node take turns, or they would all conflict on the day's counter
 
 	logging rate.Sometimes
@@ -78,7 +80,7 @@ func NewServer(deps Deps) *Server {
 	s := &Server{
 		deps: deps, routes: http.NewServeMux(), stopped: make(chan struct{}), charging: make(chan struct{}, 1),
 		streams: slots{total: maxStreams, each: maxAddressStreams}, uploads: slots{total: maxUploads, each: maxAddressUploads},
-		logging: rate.Sometimes{Interval: time.Second},
+		waiting: slots{total: maxWaiting, each: maxWaiting}, logging: rate.Sometimes{Interval: time.Second},
 	}
 	for pattern, serve := range map[string]func(*request) *refusal{
 		"GET /chat/{seat}":           s.page,

@@ -57,6 +57,8 @@ type chat struct {
 	position uint64
 	progress progress
 	watch    watch
+	rested   string // a message that waits, and found no room among the watches that do
+	due      bool   // a heartbeat has come since
 }
 
 // A watch follows the work on one message. The zero value follows none, and its channels are never ready.
@@ -65,6 +67,7 @@ type watch struct {
 	previews chan preview.Event
 	ended    chan watched
 	cancel   context.CancelFunc
+	release  func() // its place among those that wait, if it has one
 }
 
 type watched struct {
@@ -94,9 +97,10 @@ func (c *chat) run(ctx context.Context) error {
 		case <-woken:
 			err = c.catchUp(ctx)
 		case <-beat.C:
+			c.due = true
 			err = errors.Join(c.catchUp(ctx), c.send(event{"ping", struct{}{}}))
 		case e := <-c.watch.previews:
-			err = c.send(shown(e))
+			err = c.show(e)
 		case end := <-c.watch.ended:
 			err = c.end(ctx, end)
 		}
@@ -128,11 +132,11 @@ func (c *chat) catchUp(ctx context.Context) (err error) {
 // watchNewest begins to watch the newest message, unless an earlier one is still being answered.
 func (c *chat) watchNewest(ctx context.Context) error {
 	message := c.progress.toWatch(time.Now())
-	if message == "" || c.watch.message != "" {
+	if message == "" || c.watch.message != "" || message == c.rested && !c.due {
 		return nil
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	w := watch{message, make(chan preview.Event), make(chan watched, 1), cancel}
+	w := watch{message: message, previews: make(chan preview.Event), ended: make(chan watched, 1), cancel: cancel}
 	c.watch = w
 	go func() {
 		defer close(w.ended)
@@ -147,14 +151,35 @@ func (c *chat) watchNewest(ctx context.Context) error {
 		})
 		w.ended <- watched{result, err}
 	}()
-	if !c.progress.expected {
+	if !c.progress.expected || message == c.rested {
 		return nil
 	}
 	return c.send(status(stateWorking))
 }
 
+// show sends a preview. Work may wait for days, so beyond maxWaiting a chat only looks at it with each heartbeat.
+func (c *chat) show(e preview.Event) error {
+	if e.Kind != preview.Waiting {
+		c.watch.stopWaiting()
+	} else if c.watch.release == nil {
+		if c.watch.release = c.waiting.take(""); c.watch.release == nil {
+			c.rested, c.due = c.watch.message, false
+			c.unwatch()
+		}
+	}
+	return c.send(shown(e))
+}
+
+func (w *watch) stopWaiting() {
+	if w.release != nil {
+		w.release()
+		w.release = nil
+	}
+}
+
 func (c *chat) unwatch() {
 	if c.watch.message != "" {
+		c.watch.stopWaiting()
 		c.watch.cancel()
 		<-c.watch.ended
 		c.watch = watch{}

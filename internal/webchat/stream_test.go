@@ -66,7 +66,7 @@ func TestAReplyComesHoursLater(t *testing.T) {
 		b.node.stop()
 		r.same(tab.news(), "end")
 
-		time.Sleep(9 * time.Hour)
+		r.advance(9 * time.Hour)
 		job.ID = "job-1.finished"
 		r.boot().post(job, channel.KindReply, "refunded")
 		r.same(b.on(r.boot()).open().news(), "visitor: refund", "notice: wait", "visitor: hello?", "agent: Soon", "agent: refunded", "ready")
@@ -92,10 +92,42 @@ func TestALostWakeUpOnlyDelays(t *testing.T) {
 		tab.news()
 		b.node.post(r.stored()[0], channel.KindReply, "hello")
 		r.same(tab.news())
-		time.Sleep(16 * time.Second)
+		r.advance(16 * time.Second)
 		r.same(tab.news(), "agent: hello")
-		time.Sleep(5 * time.Minute) // far beyond the listener's timeouts
+		r.advance(5 * time.Minute) // far beyond the listener's timeouts
 		r.same(tab.news())
+	})
+}
+
+func TestFewChatsKeepWatchingWorkThatWaits(t *testing.T) {
+	withRig(t, "", func(r *rig) {
+		n, queued := r.boot(), preview.Event{Kind: preview.Waiting, Text: preview.ForQueue}
+		var last *tab
+		for i := range 101 {
+			b := n.visit(fmt.Sprint("192.0.2.", i))
+			b.say("m", "hi")
+			last = b.open()
+			r.work(r.stored()[i].ID) <- queued
+			r.same(last.news(), "visitor: hi", "ready", status("working"), status("queued"))
+		}
+		work := r.work(r.stored()[100].ID)
+		watched := func() bool {
+			r.advance(time.Second)
+			select {
+			case work <- queued:
+				return true
+			default:
+				return false
+			}
+		}
+		if watched() {
+			t.Error("a 101st chat watches")
+		}
+		r.work(r.stored()[0].ID) <- preview.Event{Kind: preview.Text, Text: "Now"} // makes room
+		if r.advance(15 * time.Second); !watched() || !watched() {
+			t.Error("the chat does not watch again")
+		}
+		r.same(last.news(), status("queued"), status("queued"))
 	})
 }
 
@@ -107,7 +139,7 @@ func TestOpenChatsAreBoundedApartFromDeliveries(t *testing.T) {
 		first := b.open()
 		for i := 1; i < 1100; i++ {
 			if i%50 == 0 {
-				time.Sleep(time.Second)
+				r.advance(time.Second)
 			}
 			b.from = fmt.Sprint("192.0.2.", 1+i%11)
 			if tab := b.open(); tab.status != 200 {

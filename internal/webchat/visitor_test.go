@@ -66,7 +66,7 @@ func TestAChangedPassOpensNothing(t *testing.T) {
 			changed := b
 			changed.token = b.token[:i] + map[bool]string{true: "3", false: "2"}[b.token[i] == '2'] + b.token[i+1:]
 			r.expect(changed.say("x", "theirs"), "401")
-			time.Sleep(time.Second)
+			r.advance(time.Second)
 		}
 		elsewhere, none := b, b
 		elsewhere.seat, none.token = "sales", ""
@@ -81,19 +81,20 @@ func TestAPassLastsAsLongAsItIsRenewed(t *testing.T) {
 		b := r.boot().visit("192.0.2.1")
 		b.say("m1", "one")
 		b.node.stop()
-		time.Sleep(29 * 24 * time.Hour)
+		r.advance(29 * 24 * time.Hour)
 		old := b.on(r.boot())
 		b = old
 		b.token = old.renew()
 		r.same(b.transcript(), "visitor: one")
 		b.say("m2", "two")
-		time.Sleep(2 * 24 * time.Hour)
+		r.advance(2 * 24 * time.Hour)
 		r.same(b.transcript(), "visitor: two")
 		r.expect(old.say("m3", "three"), "401")
 		old.token = old.renew()
 		r.same(old.transcript())
 
 		cut := b.on(r.boot())
+		cut.node.visit("192.0.2.2") // it has today's key, and not that of the pass
 		cut.node.conn.Faults.CutOff(true)
 		r.expect(cut.call("POST /visitor", nil), "503") // a new pass would lose the conversation
 	})
@@ -130,7 +131,7 @@ func TestSignIn(t *testing.T) {
 		r.same(n.user("support", "192.0.2.9", "42").transcript(), "visitor: hi") // on another device
 		tab := ada.open()
 		tab.news()
-		time.Sleep(3 * time.Minute)
+		r.advance(3 * time.Minute)
 		r.same(tab.news(), "end")
 
 		anonymous := n.visit("192.0.2.1")

@@ -14,7 +14,7 @@ const paths = {
   close: 'M6 6l12 12M18 6 6 18',
   send: 'M12 19V5M5.5 11.5 12 5l6.5 6.5',
   file: 'M16.5 7v9a4.5 4.5 0 0 1-9 0V6a3 3 0 0 1 6 0v10a1.5 1.5 0 0 1-3 0V7',
-  restart: 'M4 4v5h5M4.6 9A8 8 0 1 1 4 13',
+  restart: 'M11 5H7a3 3 0 0 0-3 3v9a3 3 0 0 0 3 3h9a3 3 0 0 0 3-3v-4M18 3l3 3-8 8-4 1 1-4Z',
 }
 
 export function icon(name: keyof typeof paths): SVGElement {

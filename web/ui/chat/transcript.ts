@@ -8,7 +8,7 @@ const states: Record<State, string> = {
   idle: '',
   working: 'Working on it…',
   queued: 'Waiting for my turn…',
-  person: 'Waiting for a person. You can leave and come back.',
+  person: 'You can leave, and come back for the answer.', // a notice has said why
   delayed: 'This will take a while. You can leave and come back.',
   failed: 'Sorry, I could not finish this.',
 }

@@ -1,5 +1,5 @@
 // Measures what open web chats add to a node's resident memory: node test/chat.bench.mjs [CHATS]
-// Each chat has a message that waits for a paused seat, which is the most that one costs.
+// Each chat has a message that waits for a paused seat, which costs more than one that is answered.
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'

@@ -120,7 +120,7 @@ test('on a phone, text and file names stay text, and what is over a limit is kep
   await look(page, 'phone-files')
   await press(page, 'Send')
   await shows(page, 'I have 3000 bytes.')
-  await shows(page, /^<b>.+receipt.+\.txt$/)
+  await shows(page, name)
   assert.equal(await page.locator('tenure-chat').locator('img, b, a:not([href^="https://other.example/"])').count(), 0)
   assert.equal(await page.locator('.scroller').evaluate((e) => e.scrollWidth - e.clientWidth), 0)
 
@@ -188,7 +188,7 @@ test('a reply streams, and the chat survives a reload, a wait and a killed node'
   await page.getByRole('log').getByRole('link', { name: /track it.*post.example/ }).waitFor()
 
   await say(page, 'That is too late. I would like a refund.')
-  await page.getByRole('status').getByText('Waiting for a person').waitFor()
+  await page.getByRole('status').getByText('come back for the answer').waitFor()
   await shows(page, 'I am waiting for a person')
   await look(page, 'wide-waiting')
 
