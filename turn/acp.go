@@ -134,7 +134,7 @@ func (a ACP) attempt(ctx context.Context, req Request, r *acpRun) (Reply, error)
 		config.Tools = append(config.Tools, t.Name)
 	}
 	direct := strings.TrimPrefix(cmp.Or(os.Getenv("NO_PROXY"), os.Getenv("no_proxy"))+",127.0.0.1", ",") // the gateway is on this machine
-	a.env.Vars = slices.Concat(acp.Defaults(), a.env.Vars, []string{"NO_PROXY=" + direct, "no_proxy=" + direct})
+	a.env.Vars = slices.Concat(acp.Defaults(a.env.Vars), a.env.Vars, []string{"NO_PROXY=" + direct, "no_proxy=" + direct})
 	a.token = strings.NewReplacer(open.Token, "[token]").Replace
 	proc, err := a.start(req)
 	if err != nil {

@@ -155,6 +155,21 @@ func TestACPLeavesNothing(t *testing.T) {
 	}
 }
 
+func TestACPDefaults(t *testing.T) {
+	t.Parallel()
+	for vars, want := range map[string]string{
+		"A=1":              `"true "`, // as for a login by subscription
+		"GEMINI_API_KEY=k": `"true gemini-api-key"`,
+		"GEMINI_API_KEY=k GEMINI_CLI_AUTH_OVERRIDE=vertex-ai GEMINI_CLI_TRUST_WORKSPACE=false": `"false vertex-ai"`,
+	} {
+		agent, req := acpAgent(t, `say "`, "env GEMINI_CLI_TRUST_WORKSPACE", "env GEMINI_CLI_AUTH_OVERRIDE", "tell", `say "`)
+		agent.Env = func(context.Context) (turn.Env, error) { return turn.Env{Vars: strings.Fields(vars)}, nil }
+		if reply, err := agent.Run(t.Context(), req, &witness{t: t}); err != nil || reply.Did.Account != want {
+			t.Errorf("%s: got %s, %v; want %s", vars, reply.Did.Account, err, want)
+		}
+	}
+}
+
 func TestACPTimeout(t *testing.T) {
 	t.Parallel()
 	agent, req := acpAgent(t, "wait", "wait")

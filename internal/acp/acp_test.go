@@ -177,7 +177,7 @@ func TestProgress(t *testing.T) {
 			[]string{"text Wait.", "began execute", `used execute {"command":"cat"} out|`, "reset", "text Done."}, "Done.",
 		},
 		"a tool that fails unasked": {
-			[]string{announce(`"title":"a","name":"Read","status":"in_progress"`), revise(`"status":"failed",` + output), "say No."},
+			[]string{announce(`"title":"a","name":"Read","status":"in_progress"`), revise(`"status":"failed","rawOutput":"out"`), "say No."},
 			[]string{"began Read", `used Read {"title":"a"} |out`, "text No."}, "No.",
 		},
 		"a denied tool is no step, and one use": {

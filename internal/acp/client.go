@@ -133,7 +133,7 @@ func (c *Client) LoadSession(ctx context.Context, id string) error {
 	}
 	c.session = sdk.SessionId(id)
 	r, err := call[sdk.LoadSessionResponse](ctx, c, method, sdk.LoadSessionRequest{SessionId: c.session, Cwd: c.config.Dir, McpServers: servers}, nil)
-	if e, is := errors.AsType[*AgentError](err); is && !e.NeedsLogin() || errors.Is(err, ErrClosed) {
+	if errors.As(err, new(*AgentError)) || errors.Is(err, ErrClosed) {
 		return fmt.Errorf("%w: %w", ErrNotLoaded, err)
 	} else if err != nil {
 		return err
@@ -163,7 +163,7 @@ type Result struct {
 // tool. Closing stop cancels the work.
 func (c *Client) Prompt(ctx context.Context, text string, done func() bool, stop <-chan struct{}) (result Result, err error) {
 	c.prompting = true
-	prompt := append([]sdk.ContentBlock{sdk.TextBlock(text)}, blocks(c.config.Files, c.can.PromptCapabilities)...)
+	prompt := append([]sdk.ContentBlock{sdk.TextBlock(text)}, blocks(c.config.Files, c.agent, c.can.PromptCapabilities)...)
 	for reminders := 0; ; reminders++ {
 		uses, denials := c.progress.uses, c.progress.denials
 		var r sdk.PromptResponse

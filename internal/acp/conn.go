@@ -185,14 +185,11 @@ const authRequired = -32000
 
 func (e *AgentError) Error() string {
 	text := fmt.Sprintf("%s: %s (%d)", e.Method, e.Message, e.Code)
-	if e.NeedsLogin() {
+	if e.Code == authRequired {
 		text += "; give it its key in the role's env, or log it in as the user that runs it"
 	}
 	return text
 }
-
-// NeedsLogin reports whether the agent lacks a login or a key.
-func (e *AgentError) NeedsLogin() bool { return e.Code == authRequired }
 
 func agentError(method string, err error) error {
 	e, is := errors.AsType[*sdk.RequestError](err)

@@ -26,7 +26,7 @@ type File struct {
 }
 
 // blocks returns the files that the agent takes in a prompt. Their content decides, since their senders chose the type.
-func blocks(files []File, can sdk.PromptCapabilities) (all []sdk.ContentBlock) {
+func blocks(files []File, agent string, can sdk.PromptCapabilities) (all []sdk.ContentBlock) {
 	room := maxFiles
 	for _, f := range files {
 		if len(f.Data) == 0 || len(f.Data) > min(room, MaxFile) {
@@ -34,13 +34,13 @@ func blocks(files []File, can sdk.PromptCapabilities) (all []sdk.ContentBlock) {
 		}
 		media, uri := http.DetectContentType(f.Data), (&url.URL{Scheme: "file", Path: f.Path}).String()
 		var resource sdk.EmbeddedResourceResource
-		switch {
-		case can.Image && slices.Contains([]string{"image/png", "image/jpeg", "image/gif", "image/webp"}, media):
+		switch image := can.Image && slices.Contains([]string{"image/png", "image/jpeg", "image/gif", "image/webp"}, media); {
+		case image && agent != geminiCLI: // which drops image blocks from a prompt that has a resource
 			all, room = append(all, sdk.ImageBlock(base64.StdEncoding.EncodeToString(f.Data), media)), room-len(f.Data)
 			continue
 		case !can.EmbeddedContext:
 			continue
-		case media == "application/pdf":
+		case image, media == "application/pdf":
 			resource.BlobResourceContents = &sdk.BlobResourceContents{Uri: uri, MimeType: &media, Blob: base64.StdEncoding.EncodeToString(f.Data)}
 		case len(f.Data) <= maxTextFile && utf8.Valid(f.Data) && !bytes.Contains(f.Data, []byte{0}):
 			resource.TextResourceContents = &sdk.TextResourceContents{Uri: uri, MimeType: new("text/plain"), Text: string(f.Data)}

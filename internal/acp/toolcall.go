@@ -73,7 +73,11 @@ func outputOf(u sdk.ToolCallUpdate) string {
 		}
 	}
 	raw, _ := u.RawOutput.Value()
-	return cmp.Or(strings.Join(parts, "\n"), string(raw))
+	var text string
+	if raw != nil && json.Unmarshal(raw, &text) != nil {
+		text = string(raw)
+	}
+	return cmp.Or(strings.Join(parts, "\n"), text)
 }
 
 // serverOf returns the MCP server of a call, "" for none, if the agent says so in a field that its model cannot write.

@@ -23,7 +23,7 @@ var (
 	realGemini = realACP{
 		"[gemini, --acp, --model, gemini-2.5-flash]", `GOOGLE_GEMINI_BASE_URL: "{model}", GEMINI_API_KEY: made-up`, ".gemini/settings.json",
 		`{"general": {"enableAutoUpdate": false, "enableAutoUpdateNotification": false}, "privacy": {"usageStatisticsEnabled": false},
-		"telemetry": {"enabled": false}, "security": {"auth": {"selectedType": "gemini-api-key"}}}`,
+		"telemetry": {"enabled": false}}`,
 	}
 	realOpenCode = realACP{
 		"[opencode, acp]", `OPENCODE_DISABLE_AUTOUPDATE: "1", OPENCODE_DISABLE_MODELS_FETCH: "1", OPENCODE_DISABLE_LSP_DOWNLOAD: "1", OPENCODE_DISABLE_DEFAULT_PLUGINS: "1", npm_config_offline: "true"`,

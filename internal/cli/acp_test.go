@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -92,7 +93,13 @@ func TestACPKeepsNoChatInItsHome(t *testing.T) {
 	if _, err := os.Stat(home + "/.gemini"); err == nil {
 		t.Error("the chat is in its home")
 	}
-	node.script("ann", "Done.", spent("0")...)
+	node.must(nil, "send", "clerk", "--id", "m2", "--wait=4m", "--data", acptest.Script(append([]string{
+		`update {"sessionUpdate":"tool_call","toolCallId":"1","title":"notes","kind":"read","status":"completed","rawOutput":"a rose"}`,
+	}, spent("0")...)...))
+	fleettest.Eventually(t, time.Minute, "its use of a tool is a step", func() bool {
+		steps, _, _ := node.tenure("turn", "show", "clerk", "m2")
+		return regexp.MustCompile(`own_tool +read(?s:.*)a rose`).MatchString(steps)
+	})
 	fleettest.Eventually(t, time.Minute, "the role's price applies", func() bool { return node.usage("clerk").USD == 0.1 })
 }
 
