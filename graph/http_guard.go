@@ -76,10 +76,21 @@ func sameOrigin(r *http.Request) bool {
 	return false
 }
 
-// authorize asks for a token. Each allows to read; see roles.go for the rest.
+// authorize lets in the callers who may read everything. A route is closed to narrow ones unless it uses authenticate.
 func (a *api) authorize(next http.HandlerFunc) http.HandlerFunc {
+	return a.authenticate(func(w http.ResponseWriter, r *http.Request) {
+		if who := callerOf(r.Context()); who.narrow() {
+			a.refuse(w, http.StatusForbidden, who.tooNarrow(clip(r.URL.Path)))
+			return
+		}
+		next(w, r)
+	})
+}
+
+// authenticate lets in every known caller, so next must check what a narrow one may do.
+func (a *api) authenticate(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		who, known := a.deps.Tokens().caller(r, a.deps.Now())
+		who, known := a.identify(r)
 		if !known {
 			w.Header().Set("WWW-Authenticate", `Bearer realm="tenure"`)
 			a.refuse(w, http.StatusUnauthorized, &model.Error{
@@ -88,13 +99,17 @@ func (a *api) authorize(next http.HandlerFunc) http.HandlerFunc {
 			})
 			return
 		}
-		admitted := context.WithValue(r.Context(), admittedKey{}, func() bool { return a.admits(r) })
+		admitted := context.WithValue(r.Context(), admittedKey{}, func() bool { return a.admitsAs(r, who) })
 		next(w, withCaller(r.WithContext(admitted), who))
 	}
 }
 
-// admits says whether the request carries a token or session that is taken now.
-func (a *api) admits(r *http.Request) bool {
-	_, known := a.deps.Tokens().caller(r, a.deps.Now())
-	return known
+// admits reports whether the caller of the request is still admitted. On a route that asks for no token, it reports
+// whether the request shows one that may read everything.
+func (a *api) admits(r *http.Request) bool { return a.admitsAs(r, callerOf(r.Context())) }
+
+// admitsAs reports whether the request's token or session is valid now, and has not become narrower than it was.
+func (a *api) admitsAs(r *http.Request, was caller) bool {
+	now, known := a.identify(r)
+	return known && (now == was || !now.narrow())
 }

@@ -158,7 +158,7 @@ func (s *socketConn) init(ctx context.Context, payload json.RawMessage) *websock
 		return closeInvalid
 	case s.who == caller{}:
 		s.request.Header.Set("Authorization", "Bearer "+tokenIn(params))
-		who, known := s.deps.Tokens().caller(s.request, s.deps.Now())
+		who, known := s.identify(s.request)
 		if !known {
 			return closeForbidden
 		}
@@ -196,7 +196,7 @@ func (s *socketConn) subscribe(ctx context.Context, m socketMessage) *websocket.
 	case s.started.Add(1) > maxSubscribers: // refused ones linger while the client does not read
 		return closeFull
 	}
-	ctx = context.WithValue(context.WithValue(ctx, callerKey{}, s.who), admittedKey{}, func() bool { return s.admits(s.request) })
+	ctx = context.WithValue(context.WithValue(ctx, callerKey{}, s.who), admittedKey{}, func() bool { return s.admitsAs(s.request, s.who) })
 	running, stop := context.WithCancel(graphql.StartOperationTrace(ctx))
 	if _, used := s.active.LoadOrStore(m.ID, &stop); used {
 		stop()

@@ -43,6 +43,7 @@ type DecideJob struct {
 	Text   string // of an answer
 	Launch int    // whose question is answered; 0 for the newest
 	Admin  bool   // the caller may decide in anybody's place
+	Named  bool   // the caller may decide only the jobs that name it
 }
 
 func (DecideJob) operation() {}

@@ -2,6 +2,7 @@ package graph
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/99designs/gqlgen/graphql"
 
@@ -20,7 +21,15 @@ const (
 	RoleAdmin
 )
 
-var roleNames = map[string]TokenRole{"read": RoleRead, "operate": RoleOperate, "admin": RoleAdmin}
+// Roles that allow one thing each. They are below zero, so that no comparison takes them for one of the others.
+const (
+	// RoleSend sends mail, and reads the results of its own mail.
+	RoleSend TokenRole = -1
+	// RoleDecide sees and decides the jobs that are for the human role of its name.
+	RoleDecide TokenRole = -2
+)
+
+var roleNames = map[string]TokenRole{"send": RoleSend, "decide": RoleDecide, "read": RoleRead, "operate": RoleOperate, "admin": RoleAdmin}
 
 func (r TokenRole) String() string {
 	for name, role := range roleNames {
@@ -104,5 +113,17 @@ func (c caller) lacks(action string, need TokenRole) *model.Error {
 		Code:    model.Forbidden,
 		Message: fmt.Sprintf("%s needs a token with the role %s; the role of %s is %s", action, need, c.name, c.role),
 		More:    map[string]any{"needed": need.String(), "role": c.role.String()},
+	}
+}
+
+// tooNarrow refuses a narrow caller what is only for those who may see everything.
+func (c caller) tooNarrow(action string) *model.Error {
+	if refusal := c.lacks(action, RoleRead); refusal != nil {
+		return refusal
+	}
+	return &model.Error{
+		Code:    model.Forbidden,
+		Message: fmt.Sprintf("%s concerns the whole company, and %s is limited to the seats %s", action, c.name, strings.Join(c.seats.List(), ", ")),
+		More:    map[string]any{"role": c.role.String(), "seats": c.seats.List()},
 	}
 }

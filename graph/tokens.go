@@ -7,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/identity"
 )
 
 // minToken is the least length of a token, in bytes: what a random one of 96
@@ -24,13 +26,15 @@ type Tokens struct {
 	callers []caller // whose each is
 }
 
-// caller is who shows a token.
+// caller is who shows a token, or has signed in.
 type caller struct {
-	name string // for the log
-	role TokenRole
+	name   string // for the log
+	role   TokenRole
+	seats  identity.Seats
+	person bool // has signed in, and shows no token
 }
 
-// ParseTokens reads a file of tokens: [NAME:]TOKEN [ROLE], one a line. The log
+// ParseTokens reads a file of tokens: [NAME:]TOKEN [ROLE [seats=A,B]], one a line. The log
 // keeps the name with each act; without one it is "token-" and the beginning of the
 // token's SHA-256. A token without a role is an admin's. Empty lines and lines that begin
 // with # are ignored. ParseTokens refuses a file without tokens, a token that could be
@@ -45,8 +49,8 @@ func ParseTokens(file, text string) (*Tokens, error) {
 		number++
 		words := strings.Fields(line)
 		// Only after the role: before it, a comment could hide one and make the token an admin's.
-		if len(words) > 2 && strings.HasPrefix(words[2], "#") {
-			words = words[:2]
+		if i := slices.IndexFunc(words[min(2, len(words)):], func(w string) bool { return w[0] == '#' }); i >= 0 {
+			words = words[:2+i]
 		}
 		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
 			continue
@@ -63,11 +67,9 @@ func ParseTokens(file, text string) (*Tokens, error) {
 
 // add takes in the words of a line.
 func (t *Tokens) add(words []string) error {
-	who := caller{role: RoleAdmin}
-	if len(words) > 1 {
-		if who.role = roleNames[strings.ToLower(words[1])]; who.role == 0 || len(words) > 2 {
-			return errors.New("expected NAME:TOKEN ROLE, with the role read, operate or admin; a token has no spaces")
-		}
+	who, err := parseRights(words[1:])
+	if err != nil {
+		return err
 	}
 	name, secret, named := strings.Cut(words[0], ":") // a token may have colons, a name has none
 	if !named {
@@ -90,6 +92,32 @@ func (t *Tokens) add(words []string) error {
 	}
 	t.digests, t.callers = append(t.digests, digest), append(t.callers, who)
 	return nil
+}
+
+// parseRights reads the words after a token. Earlier releases refuse every line that it takes for a narrow one, since
+// they know neither its role nor a third word. Keep it so: they would give such a token more.
+func parseRights(words []string) (who caller, err error) {
+	if len(words) == 0 {
+		return caller{role: RoleAdmin}, nil
+	}
+	who.role = roleNames[strings.ToLower(words[0])]
+	key, list, _ := strings.Cut(strings.Join(words[1:], " "), "=")
+	switch {
+	case who.role != 0 && len(words) == 1:
+		return who, nil
+	case who.role == 0 || !strings.EqualFold(strings.TrimSpace(key), "seats"):
+		return who, errors.New("expected NAME:TOKEN ROLE, with the role send, decide, read, operate or admin, and then perhaps seats=A,B; a token has no spaces")
+	case who.role == RoleAdmin:
+		return who, errors.New("seats cannot limit an admin, who can change the company; write operate")
+	}
+	handles := strings.Split(list, ",")
+	for i := range handles {
+		if handles[i] = strings.TrimSpace(handles[i]); events.ValidHandle(handles[i]) != nil {
+			return who, errors.New("seats takes handles with commas between them, as in seats=support,sales")
+		}
+	}
+	who.seats = identity.Only(handles...)
+	return who, nil
 }
 
 // digestShown is the digest of the token that the request shows, if it shows one.

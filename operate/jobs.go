@@ -46,7 +46,7 @@ func (o *Operator) decideJobOnce(ctx context.Context, by graph.Act, op graph.Dec
 		return graph.Done{}, err
 	}
 	d := job.Decision{
-		ID: op.ID, Verb: job.Verb(op.Verb), Text: op.Text, Launch: op.Launch, By: by.Actor, Admin: op.Admin, Reason: by.Reason, DryRun: by.DryRun,
+		ID: op.ID, Verb: job.Verb(op.Verb), Text: op.Text, Launch: op.Launch, By: by.Actor, Admin: op.Admin, Named: op.Named, Reason: by.Reason, DryRun: by.DryRun,
 	}
 	// Refusals and repeats need no holder.
 	c, _ := o.Company()

@@ -1,0 +1,71 @@
+package intake
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/identity"
+)
+
+// forbiddenError is ErrForbidden with a reason.
+type forbiddenError string
+
+func (e forbiddenError) Error() string { return string(e) }
+
+func (forbiddenError) Unwrap() error { return ErrForbidden }
+
+func forbidden(format string, args ...any) error { return forbiddenError(fmt.Sprintf(format, args...)) }
+
+func errOtherSeat(who identity.Principal) error {
+	return forbidden("%s is limited to the seats %s", who.ID, strings.Join(who.Seats.List(), ", "))
+}
+
+// Own returns the mail as it is stored: a send token's id, conversation and sender lie in its namespace. Mail without a
+// sender gets none, or all users of one token would share what a seat remembers by sender. Applying Own twice changes
+// nothing. Call it before the id is used for anything else, such as attachments.
+func Own(who identity.Principal, m events.Mail) events.Mail {
+	m.ID, m.Conversation, m.Sender = who.Qualify(m.ID), who.Qualify(m.Conversation), who.Qualify(m.Sender)
+	return m
+}
+
+// permit returns ErrForbidden unless who may send the mail.
+func permit(who identity.Principal, m events.Mail) error {
+	id, callback := who.Qualify(m.ID), events.CallbackPrefix+who.ID
+	switch {
+	case !who.Seats.Has(m.Handle):
+		return errOtherSeat(who)
+	case !who.MaySend(m.Handle, id), id != m.ID && len(m.Attachments) > 0: // its files would lie under another's id
+		return ErrForbidden
+	case !who.Narrow() || who.Kind == identity.Visitor:
+	case m.Baggage.ReplyTo != "" && m.Baggage.ReplyTo != callback:
+		return forbidden("%s may have replies posted only to the callback of its own name, %s", who.ID, callback)
+	case who.Role == identity.Send && m.Type != events.TaskAssigned && m.Type != events.ExternalNotification:
+		return forbidden("a send token sends only mail of the types %s and %s", events.TaskAssigned, events.ExternalNotification)
+	}
+	return nil
+}
+
+// Readable returns ref with the id under which its mail is stored, or ErrForbidden.
+func Readable(who identity.Principal, ref Ref) (Ref, error) {
+	switch ref.ID = who.Qualify(ref.ID); {
+	case !who.Seats.Has(ref.Handle):
+		return ref, errOtherSeat(who)
+	case !who.MayRead(ref.Handle, ref.ID):
+		return ref, ErrForbidden
+	}
+	return ref, nil
+}
+
+// Seats returns the seats to which who may send mail.
+func (in *Intake) Seats(who identity.Principal) []company.Role {
+	c, _ := in.Company.Company()
+	var seats []company.Role
+	for _, r := range c.AgentSeats() {
+		if who.Has(identity.Send) && who.Seats.Has(r.Handle) {
+			seats = append(seats, r)
+		}
+	}
+	return seats
+}
