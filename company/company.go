@@ -71,6 +71,9 @@ type Role struct {
 	Approve    []string            // tools whose calls wait for approval; see NeedsApproval
 	Sandbox    *events.SandboxSpec // nil: the agent cannot call run_sandbox
 	SlackUser  string              // a human's member ID on Slack
+	// Access is what a human may do after signing in: decide, read, operate or admin; "" for nothing.
+	Access string
+	Seats  []string // to which Access is limited; nil for all
 	// Schedules and Slack bring the seat work. Slack is nil if it has no app.
 	Schedules []Schedule
 	Slack     *SlackApp

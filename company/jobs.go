@@ -52,6 +52,7 @@ func approves(entry, tool string) bool {
 
 // humans collects the references between roles, which can be checked only after all roles are read.
 type humans struct {
+	seats       []strictyaml.Place
 	supervisors []strictyaml.Place
 	slackUsers  map[string]string // handle by member id
 	emails      map[string]string // handle by address

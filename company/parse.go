@@ -139,6 +139,7 @@ func readRoles(n strictyaml.Place, named declarations) []Role {
 		roles = append(roles, readRole(one, people, lines, named))
 	}
 	people.check(roles)
+	people.checkSeats(roles)
 	return roles
 }
 
@@ -163,7 +164,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 // readRole reads one role. lines has the line of each handle so far.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency")
+	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency")
 	if !ok {
 		return role
 	}
@@ -180,6 +181,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 		role.Kind, kindKnown = readKind(k)
 	}
 	readEmail(&role, fields, people.emails)
+	people.readAccess(&role, fields)
 	if kindKnown && role.Kind == Human {
 		for _, f := range notForHumans {
 			if field, has := fields.Get(f.field); has {

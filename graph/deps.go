@@ -4,12 +4,14 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"net/http"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/attach"
+	"github.com/seat-tenure/tenure/internal/identity"
 	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/placement"
 	"github.com/seat-tenure/tenure/projections"
@@ -51,6 +53,8 @@ type Deps struct {
 	// Tokens returns the tokens that are valid now. Every path but /health and /ready asks for
 	// one.
 	Tokens func() *Tokens
+	// SignedIn returns the person whose session the request shows, with the rights that she has now. It may be nil.
+	SignedIn func(*http.Request) (identity.Principal, bool)
 	// Level returns the fleet's feature level; nil stands for level 1.
 	Level func(context.Context) (int, error)
 	// Posture returns the config posture of this node. It and Integrations are nil if no node runs.

@@ -153,6 +153,8 @@ func (a *api) fail(w http.ResponseWriter, r *http.Request, err error) {
 	case model.Unauthenticated:
 		w.Header().Set("WWW-Authenticate", `Bearer realm="tenure"`)
 		status = http.StatusUnauthorized
+	case model.Forbidden:
+		status = http.StatusForbidden
 	case model.BeforeHistory:
 		status = http.StatusGone
 	case model.Unavailable:

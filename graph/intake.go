@@ -8,7 +8,6 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/identity"
 	"github.com/seat-tenure/tenure/internal/intake"
 	"github.com/seat-tenure/tenure/internal/live"
 	"github.com/seat-tenure/tenure/internal/preview"
@@ -30,14 +29,6 @@ func Intake(d Deps) *intake.Intake {
 		Jobs: d.Jobs, Previews: d.Previews, Resent: d.maybeResent,
 		View: func(ctx context.Context, fn func(projections.Reader) error) error { return d.Views.View(ctx, fn) },
 	}
-}
-
-var accessOf = map[TokenRole]identity.Access{RoleRead: identity.Read, RoleOperate: identity.Operate, RoleAdmin: identity.Admin}
-
-// principalOf returns who asks.
-func principalOf(ctx context.Context) identity.Principal {
-	who := callerOf(ctx)
-	return identity.OfToken(who.name, accessOf[who.role])
 }
 
 // intakeError returns what callers are shown of an error of package intake. It returns other errors as they are.

@@ -137,7 +137,7 @@ func line(argument, s string, limit int) error { return intakeError(intake.Line(
 
 // addressed refuses handles that are not an agent's seat.
 func (r *resolver) addressed(ctx context.Context, handle string) error {
-	return intakeError(r.intake.Addressed(ctx, handle))
+	return intakeError(r.intake.Addressed(ctx, principalOf(ctx), handle))
 }
 
 // clip shortens a name that an error quotes.

@@ -118,8 +118,8 @@ func (in *Intake) parkedRecord(ctx context.Context, p projections.Parked) (e eve
 
 // Read returns the result if this node's views have it.
 func (in *Intake) Read(ctx context.Context, who identity.Principal, ref Ref) (c projections.Completion, found bool, err error) {
-	if !who.MayRead(ref.ID) {
-		return c, false, ErrForbidden
+	if ref, err = Readable(who, ref); err != nil {
+		return c, false, err
 	}
 	if !ref.Follow {
 		err = in.View(ctx, func(r projections.Reader) (err error) {
@@ -137,8 +137,9 @@ func (in *Intake) Read(ctx context.Context, who identity.Principal, ref Ref) (c 
 
 // Await is Read, but waits until there is a result or ctx ends.
 func (in *Intake) Await(ctx context.Context, who identity.Principal, ref Ref) (projections.Completion, error) {
-	if !who.MayRead(ref.ID) {
-		return projections.Completion{}, ErrForbidden
+	ref, err := Readable(who, ref)
+	if err != nil {
+		return projections.Completion{}, err
 	}
 	return in.await(ctx, ref, func(work) {})
 }

@@ -63,7 +63,7 @@ type Intake struct {
 	}
 }
 
-// ErrForbidden means that the principal may not send or read mail with that id.
+// ErrForbidden means that the principal may not send or read that mail. Errors that match it say why.
 var ErrForbidden = errors.New("the caller may not send or read this mail")
 
 // InvalidError says what is wrong with one field of a mail.
@@ -91,12 +91,13 @@ func (e *MaybeStoredError) Error() string {
 	return "the mail may have been stored; send it again with the id " + e.ID + ", and the seat works on it only once"
 }
 
-// Submit stores mail in its seat's inbox, and returns its position. It sets the mailbox, time, source and actor, and a
-// visitor as the sender. Errors: those of Check, *MaybeStoredError, and the broker's.
+// Submit stores mail in its seat's inbox, as Own returns it, and returns its position. It sets the mailbox, time, source
+// and actor, and a visitor as the sender. Errors: those of Check, *MaybeStoredError, and the broker's.
 func (in *Intake) Submit(ctx context.Context, who identity.Principal, mail events.Mail) (uint64, error) {
 	if err := in.Check(ctx, who, mail); err != nil {
 		return 0, err
 	}
+	mail = Own(who, mail)
 	mail.Mailbox, mail.Time, mail.Source, mail.Actor = events.Inbox, time.Now(), string(in.Self), who.ID
 	if who.Kind == identity.Visitor {
 		mail.Sender, mail.Actor = who.ID, ""
@@ -113,13 +114,13 @@ func (in *Intake) Submit(ctx context.Context, who identity.Principal, mail event
 
 // Check returns why Submit would refuse the mail: ErrForbidden, *InvalidError or *NoSeatError.
 func (in *Intake) Check(ctx context.Context, who identity.Principal, mail events.Mail) error {
-	if !who.MaySend(mail.ID) {
-		return ErrForbidden
-	}
-	if err := Validate(mail); err != nil {
+	if err := permit(who, mail); err != nil {
 		return err
 	}
-	return in.Addressed(ctx, mail.Handle)
+	if err := Validate(Own(who, mail)); err != nil {
+		return err
+	}
+	return in.Addressed(ctx, who, mail.Handle)
 }
 
 // Validate checks the fields of a mail that its caller chooses.
@@ -159,8 +160,12 @@ func Line(field, s string, limit int) error {
 }
 
 // Addressed returns a *NoSeatError for a handle that is not an agent's seat. A newer revision than this node's may
-// have the seat, so it refuses none before it has asked for that.
-func (in *Intake) Addressed(ctx context.Context, handle string) error {
+// have the seat, so it refuses none before it has asked for that. A narrow principal learns nothing of other seats, or
+// of people: it gets ErrForbidden for a seat that is not its own, whether that exists or not.
+func (in *Intake) Addressed(ctx context.Context, who identity.Principal, handle string) error {
+	if !who.Seats.Has(handle) {
+		return errOtherSeat(who)
+	}
 	c, found := in.Company.Company()
 	role, known := c.Role(handle)
 	if known && role.Kind == company.Agent {
@@ -172,6 +177,8 @@ func (in *Intake) Addressed(ctx context.Context, handle string) error {
 		return err
 	case !found:
 		return &NoSeatError{Message: "there is no company yet, so there are no seats; apply one first"}
+	case who.Narrow():
+		return &NoSeatError{Message: fmt.Sprintf("the company has no seat %.128q", handle)}
 	case !known:
 		handle = handle[:min(len(handle), MaxText)] // keeps the search short
 		nearest := c.Nearest(handle, nearestHandles)

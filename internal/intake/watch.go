@@ -14,9 +14,10 @@ import (
 
 // Watch is Await, and meanwhile calls show with the previews of the work, from the beginning of the attempt that is
 // running. An error of show ends the watch, and is returned. While show blocks, pieces of text are joined and
-// discarded text is skipped; nobody else waits. Visitors are shown no steps.
+// discarded text is skipped; nobody else waits. Visitors and send tokens are shown no steps.
 func (in *Intake) Watch(ctx context.Context, who identity.Principal, ref Ref, show func(preview.Event) error) (projections.Completion, error) {
-	if in.Previews == nil || !who.MayRead(ref.ID) {
+	ref, refused := Readable(who, ref)
+	if in.Previews == nil || refused != nil {
 		return in.Await(ctx, who, ref)
 	}
 	var (
@@ -37,7 +38,7 @@ func (in *Intake) Watch(ctx context.Context, who identity.Principal, ref Ref, sh
 			}
 		})
 	})
-	v := &viewing{in: in, steps: who.Kind != identity.Visitor, show: show, work: ref.work()}
+	v := &viewing{in: in, steps: who.Has(identity.Read), show: show, work: ref.work()}
 	v.reader = in.Previews.Open(live.Key{Handle: ref.Handle, ID: ref.ID}, false)
 	defer func() { v.reader.Close() }()
 	for {

@@ -43,6 +43,7 @@ type Decision struct {
 	Launch int    `json:"launch,omitempty"` // whose question is answered; 0 for the newest
 	By     string `json:"by"`               // the name of the token
 	Admin  bool   `json:"admin,omitempty"`
+	Named  bool   `json:"named,omitempty"` // By may decide only the jobs that name it, and not those for any operator
 	Reason string `json:"reason,omitempty"`
 	DryRun bool   `json:"dry_run,omitempty"`
 }
@@ -53,8 +54,13 @@ func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, chang
 	who := identity.OfToken(d.By, identity.Operate) // the API has refused lesser roles
 	if d.Admin {
 		who.Role = identity.Admin
+	} else if d.Named {
+		who.Role = identity.Decide
 	}
-	if !who.MayDecide(d.Verb.act(), j.To) {
+	if !who.MayDecide(d.Verb.act(), identity.Job{Seat: j.Handle, Decider: j.To}) {
+		if j.To == "" {
+			return j, false, refusal.New(refusal.NotYours, "%s is for an operator to decide", j.ID())
+		}
 		return j, false, refusal.New(refusal.NotYours, "%s is for %s to decide: use a token named %s, or an admin token", j.ID(), j.To, j.To)
 	}
 	switch d.Verb {
@@ -153,16 +159,17 @@ func cancel(j Record, d Decision, inFlight bool, now time.Time) (Record, bool, e
 // AnsweredBy reports whether the mail at seq, written by a human role, can answer j.
 func AnsweredBy(j Record, m events.Mail, seq uint64, human string) bool {
 	return j.State == events.JobWaiting && len(j.Exchanges) > 0 && seq > j.AnswerAfter &&
-		m.Conversation == j.Conversation && identity.OfHuman(human).MayDecide(identity.Answer, j.To)
+		m.Conversation == j.Conversation && identity.OfHuman(human).MayDecide(identity.Answer, identity.Job{Seat: j.Handle, Decider: j.To})
 }
 
-// AnswerByMail answers j with the mail's text, or else its JSON, and consumes the mail.
+// AnswerByMail answers j with the mail's text, or else its JSON, and consumes the mail. If a token sent the mail, the
+// answer is recorded as that token's, because it only claims to speak for the human.
 func AnswerByMail(j Record, m events.Mail, human string, now time.Time) (Record, error) {
 	var data struct{ Text string }
 	if json.Unmarshal(m.Data, &data) != nil || strings.TrimSpace(data.Text) == "" {
 		data.Text = string(m.Data)
 	}
 	j.Mail = append(slices.Clip(j.Mail), events.JobMail{EventIDs: []string{m.ID}, Attachments: m.Attachments})
-	j, _, err := answer(j, Decision{Text: data.Text, By: human}, now)
+	j, _, err := answer(j, Decision{Text: data.Text, By: cmp.Or(m.Actor, human)}, now)
 	return j, err
 }
