@@ -188,6 +188,10 @@ func TestProgress(t *testing.T) {
 			[]string{ask(shell), announce(shell + `,"status":"in_progress"`), revise(`"status":"completed"`), "say Done."},
 			[]string{"began execute", `used execute {"title":"cat notes"} |`, "text Done."}, "Done.",
 		},
+		"an id that is used again": {
+			[]string{announce(`"title":"a","kind":"edit"`), ask(``), announce(shell + `,"status":"completed"`), "say Done."},
+			[]string{`used edit {"title":"a"} |denied: runner.permit does not list edit`, "began execute", `used execute {"title":"cat notes"} |`, "text Done."}, "Done.",
+		},
 		"a tool without an end": {
 			[]string{announce(shell + `,"status":"in_progress"`), "say Hm."}, []string{"began execute", "text Hm.", `used execute {"title":"cat notes"} |its outcome is unknown`}, "Hm.",
 		},
@@ -323,9 +327,13 @@ func TestFiles(t *testing.T) {
 	large := append([]byte("\x89PNG\r\n\x1a\n"), make([]byte, acp.MaxFile-8)...)
 	files := []acp.File{
 		{Path: "/a b.txt", Data: []byte("Größe")}, {Path: "/b.pdf", Data: []byte("%PDF-1.7")}, {Path: "/c.png", Data: []byte("PK\x03\x04\x00")},
-		{Path: "/long.txt", Data: bytes.Repeat([]byte("x"), 1<<20)}, {Data: large}, {Data: large}, {Data: large},
+		{Path: "/long.txt", Data: bytes.Repeat([]byte("x"), 1<<20)}, {Data: large[:9]}, {Data: large[:9]},
 	}
 	for can, want := range map[string][3]int{`{}`: {0, 0, 0}, `{"image":true}`: {0, 0, 2}, `{"image":true,"embeddedContext":true}`: {1, 1, 2}} {
+		files := files
+		if want[0] == 1 && !testing.Short() { // the third of these has no room
+			files = slices.Concat(files[:4], []acp.File{{Data: large}, {Data: large}, {Data: large}})
+		}
 		a := &acptest.Agent{Hello: `{"protocolVersion":1,"agentCapabilities":{"promptCapabilities":` + can + `}}`}
 		c, hangUp := dial(t, a, &seen{}, acp.Config{Files: files})
 		c.Initialize(t.Context())
