@@ -121,18 +121,21 @@ func TestCLIContinuesItsSession(t *testing.T) {
 	}
 }
 
-func TestSessionLastsAsLongAsItsWork(t *testing.T) {
+func TestSessionIsKeptOnlyForWorkThatPauses(t *testing.T) {
 	t.Parallel()
 	for conversation, retained := range map[string]bool{"": true, "c": false} {
 		s := newSessionSeat(t)
 		s.retained = retained
-		s.answers("suspends", conversation, "x", nil)
-		s.answers("resumes", conversation, "xx", func(t *turn.Turn) {
-			t.Resume = &turn.Resume{Events: []turn.TriggerEvent{{ID: "suspends", Conversation: conversation}}}
-		})
+		s.answers("1", conversation, "x", nil)
 		info, err := s.blobs.Broker.Stream(events.StreamBlobs).Info(t.Context())
 		if left, _ := filepath.Glob(s.agent.Folder.Path + "/sessions/*"); err != nil || info.Messages > 0 || len(left) > 0 {
 			t.Errorf("conversation %q: %d messages (%v) and the folders %v are left", conversation, info.Messages, err, left)
+		}
+		s.answers("suspends", conversation, "x", nil)
+		for range 2 { // the first completion is lost
+			s.answers("resumes", conversation, "xx", func(t *turn.Turn) {
+				t.Resume = &turn.Resume{Events: []turn.TriggerEvent{{ID: "suspends", Conversation: conversation}}}
+			})
 		}
 	}
 }

@@ -20,7 +20,7 @@ import (
 const sessionRetry = 2 * time.Second
 
 // KeepSessions gives each conversation a session in m, on the seats for which size is above 0. Unless retained, a session
-// lasts only as long as a piece of work. It is stored before the completion of its turn, so no later turn can miss it.
+// is stored only for work that pauses. It is stored before the completion of its turn, so no later turn can miss it.
 func (w *Worker) KeepSessions(m *session.Manager, terms func(handle string) (size int64, retained bool)) {
 	w.Around = append(w.Around, func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) {
 		limit, retained := terms(t.Seat)
@@ -44,16 +44,19 @@ func (w *Worker) KeepSessions(m *session.Manager, terms func(handle string) (siz
 		}
 		ctx, cancel := outlast(ctx)
 		defer cancel()
-		if lasts && retained || t.Asked != "" || suspends(reply) {
+		switch resumed := t.Resume != nil; {
+		case t.Asked != "", suspends(reply), lasts && (retained || resumed || len(t.OpenJobs) > 0):
 			s.Commit(ctx)
-		} else {
+		case resumed: // the turn needs the stored session again if its completion is lost
+			s.Evict()
+		default:
 			s.Discard(ctx)
 		}
 		return reply, err
 	})
 }
 
-// sessionName names the turn's session. Mail without a conversation has one that lasts only as long as its work.
+// sessionName names the turn's session. Mail without a conversation has one for its own work alone.
 func (t *Turn) sessionName() (name string, lasts bool) {
 	began := t.Events[0]
 	if t.Resume != nil && len(t.Resume.Events) > 0 {

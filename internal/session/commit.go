@@ -144,3 +144,10 @@ func (s *Session) Discard(ctx context.Context) {
 	}
 	child.Remove(s.folder)
 }
+
+// Evict removes this node's copy of a stored session, and with it what the attempt has added.
+func (s *Session) Evict() {
+	if s.ready && s.head.Now.Saved == "" {
+		child.Remove(s.folder)
+	}
+}
