@@ -75,7 +75,7 @@ func (d *desk) apply(replace ...string) {
 	d.mu.Unlock()
 	if d.readers != nil {
 		d.readers.Applied()
-		time.Sleep(time.Second)
+		advance(time.Second)
 	}
 }
 
@@ -107,13 +107,19 @@ func (d *desk) start(ctx context.Context) {
 	held.Tenure.Lease = events.SeatLease("support")
 	readers.Up(ctx, held)
 	d.readers = readers
-	time.Sleep(time.Second)
+	advance(time.Second)
 }
 
 func (d *desk) stop() {
 	if d.readers != nil {
 		d.readers.Down(context.Background(), "support", part.Fenced)
 	}
+}
+
+// advance moves fake time. It panics outside a synctest bubble.
+func advance(d time.Duration) {
+	<-time.After(d)
+	synctest.Wait()
 }
 
 func letter(from string, n int) string {
@@ -131,8 +137,7 @@ func (d *desk) deliver(messages ...string) (uid uint32) {
 // expect waits for a second, and checks the texts of the mail that has been stored since it was last called.
 func (d *desk) expect(want ...string) []events.Mail {
 	d.t.Helper()
-	time.Sleep(time.Second)
-	synctest.Wait()
+	advance(time.Second)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	mail, got := d.mail, []string(nil)

@@ -32,9 +32,9 @@ func TestReadingBeginsAtTheFirstConnectionAndSurvivesMoves(t *testing.T) {
 		d.expect("3")
 		d.Fail(emailtest.Faults{Down: true})
 		d.deliver(letter(ada, 4))
-		time.Sleep(time.Hour)
+		advance(time.Hour)
 		d.Fail(emailtest.Faults{})
-		time.Sleep(time.Minute)
+		advance(time.Minute)
 		d.expect("4")
 	})
 }
@@ -45,7 +45,7 @@ func TestAServerThatKeepsHangingUpIsNotHammered(t *testing.T) {
 		for range 600 {
 			d.Fail(emailtest.Faults{Down: true})
 			d.Fail(emailtest.Faults{})
-			time.Sleep(1001 * time.Millisecond)
+			advance(1001 * time.Millisecond)
 		}
 		if logins := strings.Count(d.Wire(), " LOGIN "); logins < 10 || logins > 20 {
 			t.Errorf("%d logins in ten minutes", logins)
@@ -58,7 +58,7 @@ func TestPollingWithoutIdle(t *testing.T) {
 		d.Fail(emailtest.Faults{NoIdle: true})
 		d.start(t.Context())
 		d.deliver(letter(ada, 1))
-		time.Sleep(10 * time.Second)
+		advance(10 * time.Second)
 		if d.expect("1"); strings.Contains(d.Wire(), "IDLE") || !strings.Contains(d.Wire(), "EXAMINE") {
 			t.Errorf("the client said %s", d.Wire())
 		}
@@ -104,12 +104,12 @@ func TestTheBoundOnRepliesSurvivesAMove(t *testing.T) {
 		for n := 2; n < 6; n++ {
 			d.start(t.Context())
 			d.deliver(letter([]string{"ada+tag@a.example", ada}[n%2], n))
-			time.Sleep(time.Second)
+			advance(time.Second)
 		}
 		d.deliver(letter("bob@b.example", 6))
 		d.expect("2", "6")
 		d.expectNotices(channel.KindTooMany, 1)
-		time.Sleep(24 * time.Hour)
+		advance(24 * time.Hour)
 		d.deliver(letter(ada, 7))
 		d.expect("7")
 	}, "password:", "max_replies: 2, password:")
@@ -158,18 +158,18 @@ func TestAPoisonousMessageBlocksNothingAndIsNotLost(t *testing.T) {
 			d.start(t.Context())
 			d.Fail(emailtest.Faults{Poison: 1, PoisonKills: kills})
 			d.deliver(letter(ada, 1), letter(ada, 2))
-			time.Sleep(10 * time.Second)
+			advance(10 * time.Second)
 			d.expect("2")
 			d.start(t.Context())
 			d.deliver(letter(ada, 3))
-			time.Sleep(10 * time.Minute)
+			advance(10 * time.Minute)
 			d.expect("3")
 			d.Fail(emailtest.Faults{Poison: 4, PoisonKills: kills})
 			d.deliver(letter(ada, 4))
-			time.Sleep(5 * time.Minute)
+			advance(5 * time.Minute)
 			d.expect("1")
 			d.stop()
-			time.Sleep(24 * time.Hour)
+			advance(24 * time.Hour)
 			d.start(t.Context())
 			if d.log.Count("email_unreadable") != 1 || len(d.position().Deferred) > 0 {
 				t.Errorf("after a day, %v is still deferred\n%s", d.position().Deferred, d.log.String())
@@ -194,7 +194,7 @@ func TestRenumberingRepeatsNothingAndLosesNothing(t *testing.T) {
 			var all []message
 			arrive := func(n int, apart time.Duration) (texts []string) {
 				for range n {
-					time.Sleep(apart)
+					advance(apart)
 					received := "Received: by mx; " + time.Now().Format(time.RFC1123Z) + "\n"
 					all = append(all, message{received + letter(fmt.Sprintf("c%d@a.example", len(all)), len(all)), time.Now()})
 					d.deliver(all[len(all)-1].text)
@@ -208,7 +208,7 @@ func TestRenumberingRepeatsNothingAndLosesNothing(t *testing.T) {
 			for range 2 {
 				d.stop()
 				unread := arrive(3, 0) // a second after the last that was read
-				time.Sleep(30 * 24 * time.Hour)
+				advance(30 * 24 * time.Hour)
 				unread = append(unread, arrive(3, time.Minute)...)
 				d.Empty(account)
 				var want []string

@@ -88,7 +88,7 @@ func TestContract(t *testing.T) {
 			},
 			Say: func(n int) bool {
 				uid := d.deliver(letter("ada@a.example", n))
-				time.Sleep(2 * time.Minute)
+				advance(2 * time.Minute)
 				return d.position().UID >= uid && len(d.position().Deferred) == 0
 			},
 			Received: func() (texts []string) {
@@ -130,7 +130,7 @@ func TestSending(t *testing.T) {
 				}
 				again, err := d.router.Post(t.Context(), p)
 				for ; !again.IsZero(); again, err = d.router.Post(t.Context(), p) {
-					time.Sleep(time.Minute)
+					advance(time.Minute)
 				}
 				sent := d.Sent()
 				if len(sent) != c.copies || (err == nil) != (c.failed == "") || !strings.Contains(fmt.Sprint(err), c.failed) {

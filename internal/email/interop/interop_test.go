@@ -119,7 +119,8 @@ func twoSeatsStop(t *testing.T, f *fleet) {
 	first := f.replies()[id(500)][0]
 	f.deliver("sales", first.raw, letter(customer(1), 501)) // Mailpit delivers nothing itself
 	f.answered(501)
-	if all := f.replies(); len(all) != 2 || f.logged("why=automatic") != 1 || !strings.Contains(first.Get("To"), "sales@shop.example") {
+	f.await("sales skips the reply", func() bool { return f.logged("why=automatic") == 1 })
+	if all := f.replies(); len(all) != 2 || !strings.Contains(first.Get("To"), "sales@shop.example") {
 		t.Fatalf("the replies are %v", all)
 	}
 }
