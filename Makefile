@@ -40,9 +40,10 @@ CI_TEST       := 1150
 CI_RACE       := 2800
 CI_SIM        := 2950
 CI_ROBUST     := 3100
-CI_AGENTS     := 3400
-CI_WEB        := 3500
-CI_COMPAT     := 4080
+CI_AGENTS     := 3450
+CI_MAIL       := 3600
+CI_WEB        := 3800
+CI_COMPAT     := 4180
 
 # Seeds that `make sim` plays, and the first of them. The stage of `make ci` plays
 # for SIM_FOR, and fails if that is less than SIM_LEAST.
@@ -334,6 +335,7 @@ ci: ## all that must pass before a change lands, in less than 70 minutes
 	@$(STAGE) sim $(CI_SIM) $(MAKE) --no-print-directory sim-budget
 	@$(STAGE) robust $(CI_ROBUST) $(MAKE) --no-print-directory robust-budget
 	@$(STAGE) agents $(CI_AGENTS) $(MAKE) --no-print-directory agents sdk
+	@$(STAGE) mail $(CI_MAIL) $(MAKE) --no-print-directory mail
 	@$(STAGE) web $(CI_WEB) $(MAKE) --no-print-directory web-test
 	@$(STAGE) compat $(CI_COMPAT) $(MAKE) --no-print-directory compat portable
 

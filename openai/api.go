@@ -22,7 +22,7 @@ type protocol struct {
 }
 
 var protocols = map[API]protocol{
-	"":              {"", encodeCompletion, nil, decodeCompletion, usageIn},
+	"":              {"", encodeCompletion, newCompletionStream, decodeCompletion, usageIn},
 	ChatCompletions: {"/chat/completions", encodeCompletion, newCompletionStream, decodeCompletion, usageIn},
 	Responses:       {"/responses", encodeResponse, newResponseStream, decodeResponse, responseUsage},
 	Anthropic:       {"/messages", encodeAnthropic, newAnthropicStream, decodeAnthropic, anthropicUsage},

@@ -18,6 +18,8 @@ type Chat struct {
 	// API is the endpoint's protocol. With one, answers are streamed, and URL may be a base address. Without, URL is
 	// asked as it is, for a chat completion in one piece.
 	API API
+	// Stream has answers streamed also without an API.
+	Stream bool
 	// Options are added to each request, but do not replace its model, conversation, tools or streaming. A nil value
 	// removes a field that would be sent by default.
 	Options map[string]any

@@ -50,7 +50,7 @@ func isNull(value any) bool {
 	return is && string(raw) == "null"
 }
 
-func (c *Chat) streams(w workarounds) bool { return c.API != "" && !w.noStream }
+func (c *Chat) streams(w workarounds) bool { return (c.API != "" || c.Stream) && !w.noStream }
 
 // identity tells the models apart that may take turns in a conversation.
 func (c *Chat) identity() string {

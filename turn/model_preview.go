@@ -33,6 +33,7 @@ func (r *modelRun) answerShown(ctx context.Context, chat *openai.Chat, said []op
 	left, distrusted := beginsThinking.Load(model)
 	r.shown = modelPreview{to, modeltext.NewSieve(tools, distrusted)}
 	chat = new(*chat)
+	chat.Stream = chat.Stream || to.Watched() // released builds never ask the node file's chat for a stream
 	chat.OnText = func(piece string, first bool) {
 		if first {
 			to.Remark()

@@ -122,7 +122,7 @@ func (r *modelRun) request(ctx context.Context, m provider.Model, said []openai.
 		r.model, r.prompt = m.Chat.Model, promptSize{}
 	}
 	// A slow machine is silent while it reads a long prompt, and only the role's timeout can say that it is that slow.
-	if m.Chat.API != "" && m.Chat.Stall == 0 && r.Timeout > DefaultTimeout {
+	if m.Chat.Stall == 0 && r.Timeout > DefaultTimeout {
 		m.Chat = new(*m.Chat)
 		m.Chat.Stall = r.Timeout / 2
 	}

@@ -50,6 +50,11 @@ func (s *source) Begin(handle string, epoch uint64, ids []string) (_ *preview.Wr
 	s.announce(a)
 	w := preview.NewWriter(func(e preview.Event) { s.change(a, func() { a.add(e) }) })
 	w.OnSecrets = func(values ...string) { s.change(a, func() { a.secrets = append(a.secrets, values...) }) }
+	w.IsWatched = func() (watched bool) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.hasWatchers(a)
+	}
 	return w, func(err error) { s.change(a, func() { s.end(a, err != nil) }) }
 }
 
@@ -78,11 +83,15 @@ func (s *source) end(a *attempt, failed bool) {
 		a.add(preview.Event{Kind: preview.Reset})
 	}
 	a.ended, a.failed = time.Now(), failed
-	if a.size == 0 && !slices.ContainsFunc(a.keys, func(key Key) bool { return len(s.watchers[key]) > 0 }) {
+	if a.size == 0 && !s.hasWatchers(a) {
 		s.forget(a)
 	} else if s.ended = append(s.ended, a); len(s.ended) > maxEnded {
 		s.forgetOldest()
 	}
+}
+
+func (s *source) hasWatchers(a *attempt) bool {
+	return slices.ContainsFunc(a.keys, func(key Key) bool { return len(s.watchers[key]) > 0 })
 }
 
 func (s *source) forgetOldest() {

@@ -38,6 +38,8 @@ type Event struct {
 type Writer struct {
 	// OnSecrets, if not nil, gets the arguments of Hide. Set it before the Writer is used.
 	OnSecrets func(values ...string)
+	// IsWatched, if not nil, answers Watched. Set it before the Writer is used.
+	IsWatched func() bool
 
 	emit   func(Event)
 	wrote  atomic.Bool // there is text that was not discarded
@@ -101,6 +103,9 @@ func (w *Writer) Reset() {
 		w.emit(Event{Kind: Reset})
 	}
 }
+
+// Watched reports whether somebody watches just now, for a runner that would not stream otherwise.
+func (w *Writer) Watched() bool { return w != nil && w.IsWatched != nil && w.IsWatched() }
 
 // Hide names secrets of this run alone, such as a token: those of the node are known. Call it before the first text.
 func (w *Writer) Hide(values ...string) {

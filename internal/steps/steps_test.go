@@ -37,12 +37,13 @@ type rig struct {
 	keep    time.Duration
 	size    int64
 	runs    int
+	advance func(time.Duration)
 }
 
 func withRig(t *testing.T, test func(*testing.T, *rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		f, log := seattest.New(t, 15*time.Second), slog.New(slog.DiscardHandler)
-		r := &rig{t: t, conn: f.Conn.Peer(), keep: time.Hour, size: 1 << 30}
+		r := &rig{t: t, conn: f.Conn.Peer(), keep: time.Hour, size: 1 << 30, advance: f.Advance}
 		defer r.conn.Close()
 		shell := commands.New(broker.NewLog(r.conn), f.Subjects, owner)
 		leveltest.Raise(t, r.conn)
@@ -160,8 +161,7 @@ func TestTheQueueIsBoundedAndGapsShow(t *testing.T) {
 		for range 5 {
 			a.Add(events.TurnStep{Text: big})
 		}
-		synctest.Wait()
-		time.Sleep(time.Second)
+		r.advance(time.Second)
 		a.End(events.TurnStep{}, false)
 		a.Sync(t.Context())
 		if got := r.mail("1")[0]; got.Missing() != 2 || len(got.Steps) != 4 {
@@ -181,10 +181,10 @@ func TestWritesOutlastAnElection(t *testing.T) {
 		if waited := time.Since(began); waited > 2*time.Second {
 			t.Errorf("the turn waited for %v", waited)
 		}
-		time.Sleep(9 * time.Second)
+		r.advance(9 * time.Second)
 		r.conn.Faults.DropAnswer(events.StreamTurns, ">", 1) // so one is stored twice
 		r.conn.Faults.CutOff(false)
-		time.Sleep(15 * time.Second)
+		r.advance(15 * time.Second)
 		if got := r.mail("1"); len(got) != 1 || len(got[0].Steps) != 10 || got[0].Missing() != 0 {
 			t.Errorf("stored %+v", got)
 		}
@@ -233,7 +233,7 @@ func TestListAgreesWithAFilter(t *testing.T) {
 				all = append(all, e)
 			}
 		}
-		time.Sleep(time.Second)
+		r.advance(time.Second)
 		r.Stream = copyOf(t, r.conn.Stream(events.StreamTurns))
 		for _, q := range []steps.Query{{Handle: "a"}, {Handle: "a", Failed: true, Limit: 30}, {Conversation: "c7", Limit: 200}, {Handle: "c"}} {
 			var got, want []string
@@ -265,7 +265,7 @@ func TestTrimTakesTheOldest(t *testing.T) {
 		}
 		for i := range 100 { // the old ones are the large ones
 			r.begin("s", "", fmt.Sprint(i)).End(events.TurnStep{Text: strings.Repeat("x", 100*(100-i))}, false)
-			time.Sleep(time.Minute)
+			r.advance(time.Minute)
 		}
 		oldest := func() int {
 			t.Helper()
@@ -287,9 +287,9 @@ func TestTrimTakesTheOldest(t *testing.T) {
 		if r.keep = 0; oldest() != 100 {
 			t.Errorf("%d messages are left, want a backup's marker", r.info().Messages)
 		}
-		time.Sleep(25 * time.Hour)
+		r.advance(25 * time.Hour)
 		r.begin("s", "", "late").End(events.TurnStep{}, false)
-		time.Sleep(time.Second)
+		r.advance(time.Second)
 		oldest()
 		if _, err := r.Stream.Last(t.Context(), r.Subjects.Marker(events.StreamTurns, "*")); !errors.Is(err, events.ErrNotFound) {
 			t.Errorf("an old marker stays: %v", err)
