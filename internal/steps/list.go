@@ -13,7 +13,7 @@ const (
 	// MaxListed is how many attempts one call of List returns at most.
 	MaxListed = 500
 
-	firstWindow = 128
+	firstWindow = 32
 	maxInWindow = 2000   // messages; a window with more is read again, narrower
 	maxScanned  = 50_000 // by one call
 )
