@@ -53,5 +53,9 @@ func actorOf(ctx context.Context) string { return callerOf(ctx).name }
 // Caller answers who asks.
 func (q queryResolver) Caller(ctx context.Context) (*model.Caller, error) {
 	who := callerOf(ctx)
-	return &model.Caller{Name: who.name, Role: model.Role(strings.ToUpper(who.role.String()))}, nil
+	out := &model.Caller{Name: who.name, Role: model.Role(strings.ToUpper(who.role.String()))}
+	if who.seats.Limited() {
+		out.Seats = who.seats.List()
+	}
+	return out, nil
 }

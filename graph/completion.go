@@ -5,6 +5,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/intake"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -16,12 +17,9 @@ func (q queryResolver) Completion(ctx context.Context, handle, eventID string) (
 	if eventID == "" || len(eventID) > events.MaxMailID {
 		return nil, model.Badf("eventId", "an event id has 1 to %d bytes", events.MaxMailID)
 	}
-	var c projections.Completion
-	var found bool
-	err := readingOf(ctx).read(ctx, func(reader projections.Reader) (err error) {
-		c, found, err = reader.Completion(handle, eventID)
-		return err
-	})
+	snapshot := *q.intake
+	snapshot.View = readingOf(ctx).read
+	c, found, err := snapshot.Read(ctx, principalOf(ctx), intake.Ref{Handle: handle, ID: eventID})
 	if err != nil || !found {
 		return nil, err
 	}

@@ -60,3 +60,12 @@ const WeightOfValue, WeightOfMap = weightOfValue, weightOfMap
 
 // EstateService is the type of Deps.Estate.
 type EstateService = estateService
+
+// Rules reports of each field that has a rule, as TYPE.FIELD, whether any narrow caller may use it.
+func Rules() map[string]bool {
+	open := map[string]bool{}
+	for name, r := range rules {
+		open[name.object+"."+name.field] = r.reach != ofCompany
+	}
+	return open
+}

@@ -44,7 +44,7 @@ func (a *api) socket(w http.ResponseWriter, r *http.Request) {
 		a.upgrade(w, r, a.anonymous)
 		return
 	}
-	a.authorize(func(w http.ResponseWriter, r *http.Request) { a.upgrade(w, r, a.sockets) })(w, r)
+	a.authenticate(func(w http.ResponseWriter, r *http.Request) { a.upgrade(w, r, a.sockets) })(w, r)
 }
 
 func (a *api) upgrade(w http.ResponseWriter, r *http.Request, room *quota) {

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/approval"
+	"github.com/seat-tenure/tenure/internal/identity"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -44,6 +45,12 @@ func (q queryResolver) newJobReading() *jobReading {
 		r.company, _ = q.deps.Company.Company()
 	}
 	return r
+}
+
+// sees reports whether the caller may see j, of which it needs the seat, the kind, the state and the addressee.
+func (r *jobReading) sees(ctx context.Context, j job.Record) bool {
+	who := principalOf(ctx)
+	return !who.Narrow() || who.MaySee(identity.Job{Seat: j.Handle, Decider: approval.Decider(r.company, j)})
 }
 
 // marks returns what whoever decides j should know. Nothing of it is stored, so it cannot be out of date.
@@ -99,6 +106,10 @@ func (r *jobReading) callMarks(ctx context.Context, j job.Record) ([]*model.JobM
 				does = "has made"
 			} else if o.Made() {
 				does = "may have made"
+			}
+			if !r.sees(ctx, job.Record{Handle: o.Handle, Kind: o.Kind, State: o.State, To: o.To}) { // the warning must stay
+				marks = append(marks, &model.JobMark{Kind: kind, Text: fmt.Sprintf("a job that you may not see %s %s", does, call)})
+				continue
 			}
 			marks = append(marks, &model.JobMark{
 				Kind: kind, Job: new(o.ID()), Text: fmt.Sprintf("%s of %s, requested at %s, %s %s", o.ID(), o.Handle, markTime(o.Created), does, call),

@@ -88,7 +88,8 @@ func (q queryResolver) Jobs(ctx context.Context, handle, to *string, kind *model
 	}
 	r := q.newJobReading()
 	matches := func(s *job.Summary) bool {
-		return (handle == nil || *handle == s.Handle) && (kind == nil || strings.EqualFold(string(*kind), string(s.Kind))) &&
+		return r.sees(ctx, job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}) &&
+			(handle == nil || *handle == s.Handle) && (kind == nil || strings.EqualFold(string(*kind), string(s.Kind))) &&
 			(len(states) == 0 || slices.ContainsFunc(states, func(state model.JobState) bool { return strings.EqualFold(string(state), string(s.State)) })) &&
 			(to == nil || *to == approval.Decider(r.company, job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}))
 	}
@@ -155,6 +156,7 @@ func (q queryResolver) JobLog(ctx context.Context, id string) (*string, error) {
 	return new(string(log)), err
 }
 
+// findJob finds no job that the caller may not see.
 func (q queryResolver) findJob(ctx context.Context, id string) (j job.Record, found bool, err error) {
 	if q.deps.Jobs == nil {
 		return j, false, errNoJobs
@@ -162,7 +164,7 @@ func (q queryResolver) findJob(ctx context.Context, id string) (j job.Record, fo
 	if j, err = q.deps.Jobs.Get(ctx, "", id); refusal.Is(err, refusal.UnknownJob) {
 		return j, false, nil
 	}
-	return j, err == nil, err
+	return j, err == nil && q.newJobReading().sees(ctx, j), err
 }
 
 // load converts a record. Of its long values it reads those that the query selects below path, and returns their size.
@@ -252,7 +254,15 @@ func (m mutationResolver) RetryJob(ctx context.Context, id string, reason *strin
 }
 
 func (m mutationResolver) decideJob(ctx context.Context, op DecideJob, reason *string, dryRun *bool) (model.OperationResult, error) {
-	op.Admin = callerOf(ctx).role >= RoleAdmin
+	who := callerOf(ctx)
+	op.Admin, op.Named = who.role >= RoleAdmin, who.role == RoleDecide
+	if who.narrow() {
+		if _, found, err := (queryResolver{m.resolver}).findJob(ctx, op.ID); err != nil {
+			return nil, err
+		} else if !found {
+			return model.Refusal{Code: string(refusal.UnknownJob), Message: who.name + " has no such job; `tenure job ls --all` lists its jobs"}, nil
+		}
+	}
 	if reason == nil || *reason == "" {
 		return m.perform(ctx, asked("", dryRun), op)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 )
 
-// TokenRole is what a token allows. Each role allows what the roles before it do.
+// TokenRole is what a token allows. From RoleRead on, each role allows what the roles before it do.
 type TokenRole int
 
 const (
@@ -97,9 +97,15 @@ func (c caller) beyond(op *graphql.OperationContext) *model.Error {
 	var most string // the mutation that asks for most
 	var need TokenRole
 	for _, field := range graphql.CollectFields(op, op.Operation.SelectionSet, []string{"Mutation"}) {
+		if rules[fieldName{"Mutation", field.Name}].also == c.role && c.role != 0 {
+			continue
+		}
 		if role, _ := Needs(field.Name); field.Name != "__typename" && role > need {
 			most, need = field.Name, role
 		}
+	}
+	if most == "" {
+		return nil
 	}
 	return c.lacks(most, need)
 }

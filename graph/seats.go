@@ -2,6 +2,7 @@ package graph
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -148,6 +149,7 @@ func (r *reading) seats(ctx context.Context, q seatQuery, size int, cursor *stri
 		step = size + 1 // nearly every row is one of the page, and one tells whether there are more
 	}
 	err = r.eachSeat(ctx, q.rows, after, step, func(rows []projections.Seat) (bool, error) {
+		rows = visible(ctx, slices.Clone(rows), func(s projections.Seat) string { return s.Handle })
 		states, err := r.states(ctx, rows)
 		if err != nil {
 			return false, err

@@ -45,6 +45,7 @@ func (q queryResolver) usage(ctx context.Context, handle *string, window *model.
 	if err != nil {
 		return nil, err
 	}
+	statements = visible(ctx, statements, func(s budget.Statement) string { return s.Seat }) // the company's has no seat
 	used := func(s budget.Statement) bool { return s.Used != (events.Usage{}) }
 	if handle != nil && !slices.ContainsFunc(statements, used) { // a misspelt handle must not look like an idle seat
 		if err := q.addressed(ctx, *handle); err != nil {

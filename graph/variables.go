@@ -51,7 +51,7 @@ func (a *api) reserve(ctx context.Context, body []byte) (release func(), err err
 	switch n := weight(body); {
 	case n <= light:
 		return func() {}, nil
-	case n > maxWeight, callerOf(ctx).role < needs["sendMessage"]:
+	case n > maxWeight, callerOf(ctx).maySend() != nil:
 		return nil, errTooManyValues
 	default:
 		return a.decoded.take(ctx, n)

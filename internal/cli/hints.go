@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
@@ -44,10 +45,16 @@ func whyNoTurn(ctx context.Context, cl *client.Client, handle string, f sendFlag
 		return ""
 	}
 	type edge struct{ Node struct{ ID string } }
-	got, _, _ := client.AskPart[struct {
+	type used struct {
 		Completion  *struct{}
 		WaitingMail struct{ Edges []edge }
-	}](ctx, cl, usedIDQuery, map[string]any{"handle": handle, "id": f.id})
+	}
+	variables := map[string]any{"handle": handle, "id": f.id}
+	got, _, err := client.AskPart[used](ctx, cl, usedIDQuery, variables)
+	if forbidden(err) { // a send token sees no inbox
+		query, _, _ := strings.Cut(usedIDQuery, "  waitingMail(")
+		got, _, _ = client.AskPart[used](ctx, cl, query+"}", variables)
+	}
 	if got.Completion == nil && !slices.ContainsFunc(got.WaitingMail.Edges, func(e edge) bool { return e.Node.ID == f.id }) {
 		return ""
 	}

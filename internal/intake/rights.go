@@ -32,19 +32,32 @@ func Own(who identity.Principal, m events.Mail) events.Mail {
 
 // permit returns ErrForbidden unless who may send the mail.
 func permit(who identity.Principal, m events.Mail) error {
-	id, callback := who.Qualify(m.ID), events.CallbackPrefix+who.ID
+	id := who.Qualify(m.ID)
 	switch {
 	case !who.Seats.Has(m.Handle):
 		return errOtherSeat(who)
 	case !who.MaySend(m.Handle, id), id != m.ID && len(m.Attachments) > 0: // its files would lie under another's id
 		return ErrForbidden
-	case !who.Narrow() || who.Kind == identity.Visitor:
-	case m.Baggage.ReplyTo != "" && m.Baggage.ReplyTo != callback:
-		return forbidden("%s may have replies posted only to the callback of its own name, %s", who.ID, callback)
 	case who.Role == identity.Send && m.Type != events.TaskAssigned && m.Type != events.ExternalNotification:
 		return forbidden("a send token sends only mail of the types %s and %s", events.TaskAssigned, events.ExternalNotification)
 	}
 	return nil
+}
+
+// CheckReplyTo checks a reply address that a caller has chosen in the named field. A narrow principal may choose only
+// the callback of its own name: the others belong to other applications.
+func (in *Intake) CheckReplyTo(who identity.Principal, field, address string) error {
+	c, _ := in.Company.Company()
+	err := c.CheckReplyTo(address)
+	switch own := events.CallbackPrefix + who.ID; {
+	case who.Narrow() && address != own:
+		return forbidden("%s: %s may name only the callback of its own name, %s", field, who.ID, own)
+	case err == nil:
+		return nil
+	case who.Narrow():
+		return invalid(field, "the company has no callback %q", who.ID)
+	}
+	return invalid(field, "%v", err)
 }
 
 // Readable returns ref with the id under which its mail is stored, or ErrForbidden.

@@ -24,14 +24,15 @@ const chosen = signal<Act | null>(null)
 export const accepted = signal<Act | null>(null)
 addEventListener('hashchange', () => (accepted.value = null))
 const roles: Role[] = ['READ', 'OPERATE', 'ADMIN']
+const decisions = ['answerJob', 'approveJob', 'denyJob']
 
 /** refusal says why the caller cannot do what needs that role; null when they can. */
 export function refusal(needs: Role = 'OPERATE'): string | null {
   if (ended.value) return 'This is a replay, in which nothing can be changed.'
   const who = caller.value
   if (!who) return 'It is not known yet what you may do.'
-  if (roles.indexOf(who.role) >= roles.indexOf(needs)) return null
-  return `${who.name} may ${who.role === 'READ' ? 'only read' : 'not do this'}. Sign in with a token that has the role ${needs.toLowerCase()}.`
+  if (who.role === needs || roles.indexOf(who.role) >= roles.indexOf(needs === 'DECIDE' ? 'OPERATE' : needs)) return null
+  return `${who.name} may ${who.role === 'READ' ? 'only read' : 'not do this'}. Sign in with a token that has the role ${needs === 'DECIDE' ? 'operate' : needs.toLowerCase()}.`
 }
 
 /** Refusal is that sentence, once for all the buttons that are off. */
@@ -41,7 +42,7 @@ export function Refusal({ needs }: { needs?: Role }) {
 }
 
 export function Button({ act, quiet, off }: { act: Act; quiet?: boolean; off?: boolean }) {
-  const why = refusal()
+  const why = refusal(decisions.includes(act.mutation) ? 'DECIDE' : 'OPERATE')
   return (
     <button type="button" class={quiet ? 'small' : act.look} disabled={!!why || off} title={why ?? undefined} aria-label={quiet ? `${act.name} ${act.on}` : undefined} onClick={() => (chosen.value = act)}>
       {act.name}

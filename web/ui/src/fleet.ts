@@ -1,6 +1,6 @@
 // What the page knows of the fleet, kept up to date: a snapshot first, then events.
 import { computed, signal } from '@preact/signals'
-import { ask, follow, gql, Late, patience, SignedOut } from './api'
+import { ask, follow, gql, Late, patience, Refused, SignedOut } from './api'
 import { lookForNeeds } from './needs'
 import { pages } from './pages'
 import type { AsOf, Caller, Event, Fleet, Node, Seat as FullSeat } from './schema'
@@ -11,6 +11,8 @@ export type Seat = Pick<FullSeat, 'handle' | 'title' | 'state' | 'owner' | 'sinc
 
 export const asOf = signal<AsOf | null>(null)
 export const caller = signal<Caller | null>(null)
+/** Whether the caller may see only a part of the company, and so not the fleet. */
+export const narrow = computed(() => !!caller.value && (!!caller.value.seats || ['SEND', 'DECIDE'].includes(caller.value.role)))
 export const nodes = signal<Node[]>([])
 export const seats = signal<ReadonlyMap<string, Seat>>(new Map())
 /** Whether seats has all of them; the first pages of a large fleet are shown before. */
@@ -33,11 +35,13 @@ const seatFields = `handle title state owner since paused startError unprovenSec
 
 const looking = gql`query {
   asOf { answeredBy position cursor copy lag asOf }
-  caller { name role }
+  caller { name role seats }
   fleet { nodes { id state silence { since seatsMoveAt } since seatsHeld seatsWithdrawn companyRevision roles } }
   company { revision }
 }`
 type Looked = { asOf: AsOf; caller: Caller; fleet: Pick<Fleet, 'nodes'> | null; company: { revision: number } | null }
+
+const lookingNarrowly = gql`query { asOf { answeredBy position cursor copy lag asOf } caller { name role seats } }`
 
 const listing = gql`query($first: Int, $after: String) {
   seats(first: $first, after: $after) { edges { node { ${seatFields} } } pageInfo { hasNextPage endCursor } }
@@ -84,6 +88,11 @@ export async function run() {
     let began = Infinity
     try {
       const cursor = (await patiently(look, stop.signal)).asOf.cursor
+      if (narrow.value) { // its lists ask again by themselves
+        hear()
+        await pause(5000)
+        continue
+      }
       void lookForNeeds(stop.signal)
       await list()
       hear()
@@ -127,10 +136,17 @@ async function patiently<T>(fn: () => Promise<T>, stop: AbortSignal): Promise<T>
 export const pause = (ms: number) => new Promise((done) => setTimeout(done, ms))
 
 async function look(): Promise<Looked> {
-  const got = await ask<Looked>(looking)
+  const got = await ask<Looked>(narrow.value ? lookingNarrowly : looking).catch((e) => {
+    if (e instanceof Refused) return ask<Looked>(lookingNarrowly)
+    throw e
+  })
+  caller.value = got.caller
+  if (narrow.value) {
+    asOf.value = got.asOf
+    return got
+  }
   if (!got.fleet) throw new Error('the node cannot see the fleet')
   asOf.value = got.asOf
-  caller.value = got.caller
   nodes.value = got.fleet.nodes
   revision.value = got.company?.revision ?? null
   return got

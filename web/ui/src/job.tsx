@@ -121,7 +121,7 @@ function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; 
   const answer = { on: job.handle, args: { id: job.id, text, launch: job.launch }, details: <blockquote class="verbatim">{text}</blockquote> }
   return (
     <>
-      {answers && <textarea aria-label={`Your answer to ${job.handle}`} placeholder="Your answer" rows={1} disabled={!!refusal()} value={text} onInput={(e) => setText(e.currentTarget.value)} />}
+      {answers && <textarea aria-label={`Your answer to ${job.handle}`} placeholder="Your answer" rows={1} disabled={!!refusal('DECIDE')} value={text} onInput={(e) => setText(e.currentTarget.value)} />}
       <div class="line">
         {children}
         <div class="acts">

@@ -5,12 +5,13 @@ import { signIn, signOut } from './api'
 import { escapeBidiControls } from './bidi'
 import { CompanyScreen } from './company-screen'
 import { EventsScreen } from './events-screen'
-import { asOf, blind, ended, lost, run, shown, signedIn } from './fleet'
+import { asOf, blind, ended, lost, narrow, run, shown, signedIn } from './fleet'
 import { FleetScreen } from './fleet-screen'
 import { HomeScreen } from './home-screen'
 import { WaitingCount } from './job'
 import { JobsScreen } from './jobs-screen'
 import { MailScreen } from './mail-screen'
+import { NarrowScreen } from './narrow-screen'
 import { PagesScreen } from './pages-screen'
 import { link, place, type Screen } from './place'
 import { SeatScreen } from './seat-screen'
@@ -49,7 +50,7 @@ function Page() {
       <header class="top">
         <a class="name" href={link('home')}>Tenure</a>
         <nav aria-label="Screens">
-          {(ended.value ? [fleetMenu] : [workMenu, fleetMenu]).map((menu) => (
+          {(narrow.value ? [['jobs'] as Screen[]] : ended.value ? [fleetMenu] : [workMenu, fleetMenu]).map((menu) => (
             <div>{menu.map((id) => <a href={link(id)} aria-current={id === here ? 'page' : undefined}>{screens[id][0]}{id === 'home' && id !== here && asOf.value && !lost.value && <WaitingCount />}</a>)}</div>
           ))}
         </nav>
@@ -58,7 +59,7 @@ function Page() {
       </header>
       <main key={here} class={lost.value ? 'old' : ''}>
         <h1 class="unseen">{title}</h1>
-        {asOf.value && <Shown now={shown(now.value)} />}
+        {asOf.value && (narrow.value ? <NarrowScreen /> : <Shown now={shown(now.value)} />)}
       </main>
       <Dialog />
     </>

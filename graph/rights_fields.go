@@ -1,0 +1,92 @@
+package graph
+
+// closedFields are hidden from narrow callers who may see their parent, by type.
+var closedFields = map[string]string{
+	"Seat": "holder", // a node has other seats; owner names it
+}
+
+// openFields are shown to whoever may see their parent, by type. List a field here only if it says nothing of another
+// seat, token or person. Types that no narrow caller can reach need no entry.
+var openFields = map[string]string{
+	"Accepted":               "position sagaId dryRun copies turn",
+	"AsOf":                   "answeredBy position cursor asOf lag copy",
+	"Attempt":                "run handle eventIds conversation sender number epoch node began stepCount outcome took error usage",
+	"AttemptConnection":      "edges pageInfo",
+	"AttemptEdge":            "cursor node",
+	"AttemptRecord":          "attempt steps missingSteps",
+	"AttemptsEnded":          "epoch end count why at",
+	"Call":                   "position tool to outcome why arguments result began ended epoch eventIds node",
+	"CallConnection":         "asOf edges pageInfo totalCount",
+	"CallEdge":               "cursor node",
+	"Caller":                 "name role seats",
+	"Completion":             "handle workKey eventIds epoch node at outcome skipped attempts reply replyBytes why",
+	"Conversation":           "key turns people began ended asked",
+	"ConversationConnection": "asOf edges pageInfo totalCount",
+	"ConversationEdge":       "cursor node",
+	"DryRun":                 "would asOf",
+	"Episode": `asked answered account people tools skills outcome why conversation began ended eventIds shown knew
+		turns`,
+	"Event":           "position id type subject handle at source epoch correlation causation actor reason data",
+	"EventConnection": "asOf edges pageInfo totalCount",
+	"EventEdge":       "cursor node",
+	"Forgotten":       "by why",
+	"Job": `id handle kind state outcome end why to by brief question answer tool arguments argumentsText result
+		exitCode reply next launch node owner epoch conversation chain eventIds created ended marks`,
+	"JobConnection": "edges pageInfo totalCount",
+	"JobEdge":       "cursor node",
+	"JobMark":       "kind job text",
+	"KnownPerson":   "person knownAs facts timesMet lastMet",
+	"LastError":     "state why at attempt nextAttempt mailSequence",
+	"Load": `runningTurns concurrency heldConversations waitingConversations moreWaiting oldestWait
+		oldestWaitSeat waitsFor`,
+	"Mailbox": `handle agentId state pending oldestAge parked absentSince retiresAt refused retirementId
+		retirementStep`,
+	"MemoryAsOf":       "holder epoch position",
+	"MemoryConnection": "asOf edges pageInfo totalCount",
+	"MemoryEdge":       "cursor node",
+	"MemoryRow":        "id kind position replaces at epoch source who trust scope workKey from text content",
+	"Note":             "text until about",
+	"PageInfo":         "hasNextPage hasPreviousPage startCursor endCursor",
+	"ParkedContent":    "position headers data raw",
+	"ParkedDecision":   "how by reason at position mailSequence",
+	"ParkedMail": `position handle id type conversation chain mailSequence at reason attempts history bytes clipped
+		decided`,
+	"ParkedMailConnection": "asOf edges pageInfo totalCount",
+	"ParkedMailEdge":       "cursor node",
+	"Pause":                "by reason since stopTurn",
+	"PausedTurn":           "state turns mail program processes ran detail",
+	"Preview":              "kind text tool waitingFor completion",
+	"Recalled":             "asOf hits searched cut",
+	"RecalledRow":          "row matched weak",
+	"RecurringWork":        "asOf works",
+	"Refused":              "code message",
+	"Saga": `id kind step handle from to fromOwner toOwner reason by startedAt startedPosition deadline endedAt
+		outcome cause darkFor`,
+	"SagaConnection": "asOf edges pageInfo totalCount",
+	"SagaEdge":       "cursor node",
+	"Seat": `handle agentId title state owner epoch since expiresAt preferred paused pause unprovenSeconds
+		silence working load lastError startError unprovenWhy unknownCalls budgetWait handoff tenures`,
+	"SeatConnection":   "asOf edges pageInfo totalCount",
+	"SeatEdge":         "cursor node",
+	"SendResult":       "id mailSequence completion",
+	"Silence":          "since seatsMoveAt",
+	"Skill":            "name summary body tools state pinned why",
+	"StepUsage":        "inputTokens cachedTokens outputTokens usd",
+	"Tenure":           "handle epoch owner nodeId claimedAt claimedPosition endedAt endedPosition end reason",
+	"TenureConnection": "asOf edges pageInfo totalCount",
+	"TenureEdge":       "cursor node",
+	"Turn":             "position completion chains root conversation type from began tokens usd retries next memory steps",
+	"TurnConnection":   "edges pageInfo",
+	"TurnEdge":         "cursor node",
+	"TurnMemory":       "expired mail tools calls",
+	"TurnStep": `attempt number kind at took revision model text tool input output error outcome usage resumedSteps
+		approved cut redacted`,
+	"Usage": `handle from until timezone tokens inputTokens cachedTokens outputTokens usd turns unpricedTokens
+		unreported caps exhausted`,
+	"UsageCaps": "tokens usd turns",
+	"WaitingMail": `position id type conversation chain from source at state attempts lastError run replayOf bytes data
+		undecodable`,
+	"WaitingMailConnection": "edges pageInfo",
+	"WaitingMailEdge":       "cursor node",
+	"Work":                  "turns tools ended asked",
+}
