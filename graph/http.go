@@ -73,6 +73,7 @@ func newAPI(deps Deps) *api {
 	a.exec.Use(&limits{})
 	a.exec.AroundRootFields(whileAdmitted)
 	a.exec.AroundFields(code.resolved)
+	a.exec.AroundFields(a.resolver.withinRights)
 	return a
 }
 
@@ -87,17 +88,17 @@ func schema() *ast.Schema {
 
 func (a *api) routes() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("/graphql", a.only(a.authorize(withLevel(a.graphql)), http.MethodPost))
+	mux.HandleFunc("/graphql", a.only(a.authenticate(withLevel(a.graphql)), http.MethodPost))
 	mux.HandleFunc("GET /graphql", a.socket)
-	mux.HandleFunc("POST /session/code", a.authorize(a.mintCode))
+	mux.HandleFunc("POST /session/code", a.authenticate(a.mintCode))
 	mux.HandleFunc("POST /session", a.signIn)
 	mux.HandleFunc("DELETE /session", a.signOut)
-	mux.HandleFunc("/seats/{handle}/mail", a.only(a.authorize(a.postMail), http.MethodPost))
-	mux.HandleFunc("/seats/{handle}/completions/{id...}", a.only(a.authorize(a.getCompletion), http.MethodGet))
+	mux.HandleFunc("/seats/{handle}/mail", a.only(a.authenticate(a.postMail), http.MethodPost))
+	mux.HandleFunc("/seats/{handle}/completions/{id...}", a.only(a.authenticate(a.getCompletion), http.MethodGet))
 	mux.HandleFunc("/query/fleet", a.only(a.authorize(a.queryFleet), http.MethodGet))
 	mux.HandleFunc("/events", a.only(a.authorize(a.events), http.MethodGet))
 	mux.HandleFunc("/backup", a.only(a.authorize(a.backup), http.MethodPost))
-	mux.HandleFunc("/transcript", a.only(a.authorize(a.transcript), http.MethodGet))
+	mux.HandleFunc("/transcript", a.only(a.authenticate(a.transcript), http.MethodGet))
 	// Supervisors and load balancers have no token. These two tell them what they
 	// need, and say what runs here only to callers with a token.
 	mux.HandleFunc("/health", a.only(a.health, http.MethodGet, http.MethodHead))

@@ -114,7 +114,7 @@ func parseMailQuery(r *http.Request, known ...string) (q mailQuery, err error) {
 // postMail is sendMessage without GraphQL.
 func (a *api) postMail(w http.ResponseWriter, r *http.Request) {
 	ctx, who := r.Context(), callerOf(r.Context())
-	forbidden := who.lacks("sending mail", needs["sendMessage"])
+	forbidden := who.maySend()
 	if a.deps.ReadOnly != "" {
 		forbidden = &model.Error{Code: model.Forbidden, Message: a.deps.ReadOnly}
 	}
@@ -183,11 +183,11 @@ func (a *api) readMail(r *http.Request, body io.Reader) (mail events.Mail, q mai
 		return mail, q, err
 	}
 	if q.Has("reply_to") {
-		if err := a.resolver.replyTo(&mail, "reply_to", q.Get("reply_to")); err != nil {
+		if err := a.resolver.replyTo(r.Context(), &mail, "reply_to", q.Get("reply_to")); err != nil {
 			return mail, q, err
 		}
 	}
-	return mail, q, judgeMail(mail, q.Has("conversation"), q.wait)
+	return intake.Own(principalOf(r.Context()), mail), q, judgeMail(mail, q.Has("conversation"), q.wait)
 }
 
 func (a *api) getCompletion(w http.ResponseWriter, r *http.Request) {
@@ -198,6 +198,7 @@ func (a *api) getCompletion(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, r, err)
 		return
 	}
+	ref.ID = principalOf(ctx).Qualify(ref.ID)
 	c, found, leave, err := a.resolver.readOrEnter(ctx, ref, q.wait != nil)
 	if leave != nil {
 		defer leave()

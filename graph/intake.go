@@ -79,6 +79,9 @@ func (r *resolver) readOrEnter(ctx context.Context, ref intake.Ref, waits bool) 
 	if found { // also of a seat that has since been removed
 		return c, true, nil, nil
 	}
+	if errors.Is(err, intake.ErrForbidden) {
+		return c, false, nil, err
+	}
 	if err := r.addressed(ctx, ref.Handle); err != nil {
 		return c, false, nil, err
 	}

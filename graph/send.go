@@ -41,13 +41,14 @@ func (m mutationResolver) SendMessage(ctx context.Context, handle, mailType stri
 		return nil, err
 	}
 	if replyTo != nil {
-		if err := m.replyTo(&mail, "replyTo", *replyTo); err != nil {
+		if err := m.replyTo(ctx, &mail, "replyTo", *replyTo); err != nil {
 			return nil, err
 		}
 	}
 	if err := judgeMail(mail, conversation != nil, wait); err != nil {
 		return nil, err
 	}
+	mail = intake.Own(principalOf(ctx), mail)
 	out := &model.SendResult{ID: mail.ID}
 	seq, err := m.submit(ctx, mail, wait != nil, func(uint64) { out.Completion = m.await(ctx, handle, mail.ID, *wait) })
 	if err != nil {
@@ -78,11 +79,10 @@ func (m mutationResolver) submit(ctx context.Context, mail events.Mail, waits bo
 	return seq, err
 }
 
-// replyTo gives the mail a reply address, if the company allows that one.
-func (r *resolver) replyTo(m *events.Mail, argument, address string) error {
-	c, _ := r.deps.Company.Company()
-	if err := c.CheckReplyTo(address); err != nil {
-		return model.Badf(argument, "%v", err)
+// replyTo gives the mail a reply address, if the caller may choose that one.
+func (r *resolver) replyTo(ctx context.Context, m *events.Mail, argument, address string) error {
+	if err := r.intake.CheckReplyTo(principalOf(ctx), argument, address); err != nil {
+		return intakeError(err)
 	}
 	m.Baggage.ReplyTo = address
 	return nil

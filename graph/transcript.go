@@ -103,6 +103,9 @@ func (a *api) transcriptOf(r *http.Request) (handle string, follow bool, err err
 			return "", false, model.Badf("follow", "write true or false")
 		}
 	}
+	if refusal := callerOf(r.Context()).lacks("a transcript", RoleRead); refusal != nil {
+		return "", false, refusal
+	}
 	handle = q.Get("seat")
 	return handle, follow, a.resolver.addressed(r.Context(), handle)
 }

@@ -142,8 +142,9 @@ type ComplexityRoot struct {
 	}
 
 	Caller struct {
-		Name func(childComplexity int) int
-		Role func(childComplexity int) int
+		Name  func(childComplexity int) int
+		Role  func(childComplexity int) int
+		Seats func(childComplexity int) int
 	}
 
 	CompanyRevision struct {
@@ -1677,6 +1678,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Caller.Role(childComplexity), true
+	case "Caller.seats":
+		if e.ComplexityRoot.Caller.Seats == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Caller.Seats(childComplexity), true
 
 	case "CompanyRevision.actor":
 		if e.ComplexityRoot.CompanyRevision.Actor == nil {
@@ -8305,13 +8312,15 @@ type SendResult {
 
 "Who asks."
 type Caller {
-  "Name of the token, as the log keeps it with each act."
+  "Name of the token, or handle of the person, as the log keeps it with each act."
   name: String!
-  "What it allows; each role allows what those before it do."
+  "What it allows."
   role: Role!
+  "The seats to which it is limited; null if it has all."
+  seats: [ID!]
 }
 
-"What a token allows."
+"What a token or a person may do. OPERATE includes READ, SEND and DECIDE, and ADMIN includes all."
 enum Role {
   "To see everything, and change nothing."
   READ
@@ -8319,6 +8328,10 @@ enum Role {
   OPERATE
   "To decide which programs run, and to delete mailboxes."
   ADMIN
+  "Only to send mail, and read the results of its own."
+  SEND
+  "Only to see and decide the jobs that are for it."
+  DECIDE
 }
 
 "Something that takes several steps, each of them in the log."
@@ -9385,6 +9398,8 @@ func (ec *executionContext) childFields_Caller(ctx context.Context, field graphq
 		return ec.fieldContext_Caller_name(ctx, field)
 	case "role":
 		return ec.fieldContext_Caller_role(ctx, field)
+	case "seats":
+		return ec.fieldContext_Caller_seats(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Caller", field.Name)
 }
@@ -15576,6 +15591,29 @@ func (ec *executionContext) _Caller_role(ctx context.Context, field graphql.Coll
 }
 func (ec *executionContext) fieldContext_Caller_role(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Caller", field, false, false, "Role")
+}
+
+func (ec *executionContext) _Caller_seats(ctx context.Context, field graphql.CollectedField, obj *model.Caller) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Caller_seats(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Seats, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalOID2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Caller_seats(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Caller", field, false, false, "ID")
 }
 
 func (ec *executionContext) _CompanyRevision_revision(ctx context.Context, field graphql.CollectedField, obj *model.CompanyRevision) (ret graphql.Marshaler) {
@@ -35658,6 +35696,11 @@ func (ec *executionContext) _Caller(ctx context.Context, sel ast.SelectionSet, o
 		case "role":
 			out.Values[i] = ec._Caller_role(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "seats":
+			out.Values[i] = ec._Caller_seats(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:

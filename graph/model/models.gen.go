@@ -198,10 +198,12 @@ type CallEdge struct {
 
 // Who asks.
 type Caller struct {
-	// Name of the token, as the log keeps it with each act.
+	// Name of the token, or handle of the person, as the log keeps it with each act.
 	Name string `json:"name"`
-	// What it allows; each role allows what those before it do.
+	// What it allows.
 	Role Role `json:"role"`
+	// The seats to which it is limited; null if it has all.
+	Seats []string `json:"seats,omitempty"`
 }
 
 // One revision of the company.
@@ -2479,7 +2481,7 @@ func (e PreviewKind) MarshalJSON() ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// What a token allows.
+// What a token or a person may do. OPERATE includes READ, SEND and DECIDE, and ADMIN includes all.
 type Role string
 
 const (
@@ -2489,17 +2491,23 @@ const (
 	RoleOperate Role = "OPERATE"
 	// To decide which programs run, and to delete mailboxes.
 	RoleAdmin Role = "ADMIN"
+	// Only to send mail, and read the results of its own.
+	RoleSend Role = "SEND"
+	// Only to see and decide the jobs that are for it.
+	RoleDecide Role = "DECIDE"
 )
 
 var AllRole = []Role{
 	RoleRead,
 	RoleOperate,
 	RoleAdmin,
+	RoleSend,
+	RoleDecide,
 }
 
 func (e Role) IsValid() bool {
 	switch e {
-	case RoleRead, RoleOperate, RoleAdmin:
+	case RoleRead, RoleOperate, RoleAdmin, RoleSend, RoleDecide:
 		return true
 	}
 	return false

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -30,6 +31,18 @@ const progressQuery = `query($handle: ID!, $id: ID!, $after: String) {
 
 // followQuery asks for the completion that ends the work, and whether the first turn has one.
 var followQuery = strings.Replace(progressQuery, "completion(", "first: completion(handle: $handle, eventId: $id) { outcome } completion: lastCompletion(", 1)
+
+// resultOnly cuts one of those queries down to what a token with the role send may ask.
+func resultOnly(query string) string {
+	query, _, _ = strings.Cut(query, "  seat(")
+	return strings.Replace(query, ", $after: String", "", 1) + "}"
+}
+
+// forbidden reports whether the node refused a request for lack of rights.
+func forbidden(err error) bool {
+	told, ok := errors.AsType[*client.APIError](err)
+	return ok && told.Extensions.Code == string(model.Forbidden)
+}
 
 // turnProgress says how far a seat is with one mail.
 type turnProgress struct {
@@ -78,6 +91,10 @@ func (w *turnWait) run(ctx context.Context) error {
 	}
 	for pause, last := askSoon, false; ; pause = min(pause*5/4, askLate) {
 		now, _, err := client.AskPart[turnProgress](ctx, w.client, query, variables)
+		if forbidden(err) && strings.Contains(query, "  seat(") {
+			query = resultOnly(query)
+			now, _, err = client.AskPart[turnProgress](ctx, w.client, query, variables)
+		}
 		if w.sent.Completion = now.Completion; now.Completion != nil {
 			return nil
 		}

@@ -23,7 +23,7 @@ export async function accessible(page, screen) {
 export const go = (page, hash) => page.evaluate((to) => { location.hash = to }, hash)
 
 /** firstMatch resolves to the first group of a pattern in a stream. It goes on reading, as a full pipe would block the writer. */
-function firstMatch(stream, pattern) {
+export function firstMatch(stream, pattern) {
   return new Promise((resolve, reject) => {
     let text = ''
     stream.on('data', (chunk) => {
