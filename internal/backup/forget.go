@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/blob"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/session"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -15,12 +17,15 @@ import (
 type erasures struct {
 	subjects events.Subjects
 	below    map[string]uint64 // by subject: the versions below this position are erased
+	blobs    blob.Selection    // of erased turns
 }
 
 // allVersions erases every version of a row.
 const allVersions = math.MaxUint64
 
-func newErasures(s events.Subjects) erasures { return erasures{s, map[string]uint64{}} }
+func newErasures(s events.Subjects) erasures {
+	return erasures{s, map[string]uint64{}, blob.Selection{}}
+}
 
 // note erases the rows that m names, if it is a tombstone.
 func (e erasures) note(m events.Message, below uint64) {
@@ -32,8 +37,21 @@ func (e erasures) note(m events.Message, below uint64) {
 	}
 }
 
+// noteTurn erases the session and the attachments of a turn.
+func (e erasures) noteTurn(turn events.EpisodeRecorded) {
+	for _, g := range session.GroupsOf(turn) {
+		e.blobs.Add(g)
+	}
+	for _, id := range turn.EventIDs {
+		e.blobs.AddID(blob.Attachments, turn.Handle, id)
+	}
+}
+
 // filter passes m on, unless it is erased. A pack of vectors loses those of erased rows.
 func (e erasures) filter(m events.Message, next func(events.Message) error) error {
+	if m.Stream == events.StreamBlobs && e.blobs.Has(e.subjects, m.Subject) {
+		return nil
+	}
 	if m.Stream != events.StreamMemories || len(e.below) == 0 {
 		return next(m)
 	}
@@ -53,7 +71,7 @@ func (e erasures) filter(m events.Message, next func(events.Message) error) erro
 }
 
 // ForgetFrom makes a restore omit the rows that a later export or backup shows to have been forgotten since.
-// It reads the backup again, to find the jobs of forgotten turns.
+// It reads the backup again, to find what belongs to forgotten turns.
 func (f *File) ForgetFrom(export, backup io.Reader) error {
 	in, err := newReader(export)
 	if err != nil {
@@ -75,11 +93,11 @@ func (f *File) ForgetFrom(export, backup io.Reader) error {
 	}); err != nil || len(f.erased.below) == 0 {
 		return err
 	}
-	return f.forgetJobs(backup)
+	return f.forgetTurns(backup)
 }
 
-// forgetJobs erases the ended jobs of forgotten turns, as `memory forget` did.
-func (f *File) forgetJobs(backup io.Reader) error {
+// forgetTurns erases the ended jobs, sessions and attachments of forgotten turns, as `memory forget` did.
+func (f *File) forgetTurns(backup io.Reader) error {
 	in, err := newReader(backup)
 	if err != nil {
 		return err
@@ -93,6 +111,7 @@ func (f *File) forgetJobs(backup io.Reader) error {
 		case events.EpisodeRecorded:
 			if f.erased.below[m.Subject] > 0 {
 				mail[e.Handle] = append(mail[e.Handle], e.EventIDs...)
+				f.erased.noteTurn(e)
 			}
 		case job.Record:
 			if e.State == events.JobEnded && len(job.Owed(e)) == 0 {

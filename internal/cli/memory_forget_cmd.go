@@ -18,6 +18,9 @@ a forgotten fact again in the same words, but if somebody repeats the fact, the 
 remembers that turn. The output lists where copies may remain, such as backups and other
 rows of the same turn.
 
+Forgetting a turn also erases its attachments, and its conversation's session with all files
+in the agent's working folder.
+
 It also drops a row that nodes cannot read, even while that row keeps the seat from starting.`,
 		Example: "  tenure memory forget writer note-0a1b2c3d4e5f60718293a4b5c6d7e8f9 --reason 'asked for by its subject'\n  tenure memory forget writer note-0a1b2c3d4e5f60718293a4b5c6d7e8f9 --dry-run",
 		Args:    handleAndRow,

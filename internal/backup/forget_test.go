@@ -1,0 +1,49 @@
+package backup_test
+
+import (
+	"bytes"
+	"errors"
+	"testing"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/blob"
+	"github.com/seat-tenure/tenure/internal/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/session"
+)
+
+func TestForgottenTurnsReturnWithoutSessionsAndFiles(t *testing.T) {
+	bubble(t, func(f *fleet) {
+		ctx := f.t.Context()
+		f.start("a", twoSeats)
+		leveltest.Raise(f.t, f.Conn)
+		f.work("ping", "kept", "{}")
+		f.work("ping", "gone", "{}")
+		stays := map[blob.Group]bool{
+			{Kind: blob.Sessions, Seat: "ping", ID: session.Name("", "gone")}:                 false,
+			{Kind: blob.Attachments, Seat: "ping", Scope: "sender:a", ID: "gone"}:             false,
+			{Kind: blob.Sessions, Seat: "ping", ID: session.Name("", "kept")}:                 true,
+			{Kind: blob.Sessions, Seat: "ping", Scope: "other", ID: session.Name("", "gone")}: true,
+			{Kind: blob.Attachments, Seat: "ping", ID: "kept"}:                                true,
+			{Kind: blob.Attachments, Seat: "pong", ID: "gone"}:                                true,
+		}
+		for g := range stays {
+			f.check((&blob.Store{Broker: f.Conn}).Put(ctx, g, "small", []byte("x")))
+		}
+		// The newest messages of the stream are omitted.
+		last := blob.Group{Kind: blob.Attachments, Seat: "ping", ID: "gone"}
+		f.check((&blob.Store{Broker: f.Conn}).Put(ctx, last, "large", bytes.Repeat([]byte("x"), 300_000)))
+		file := f.backup()
+		f.operate(graph.ForgetMemory{Handle: "ping", Row: events.NewRowID(events.KindEpisode, f.await("ping", "gone").WorkKey)})
+
+		restored := blob.Store{Broker: f.restore(file, gunzip(f.backup())).Conn}
+		for g, want := range stays {
+			if _, err := restored.Get(ctx, g, "small"); want && err != nil || !want && !errors.Is(err, events.ErrNotFound) {
+				f.t.Errorf("%+v: got %v, want it restored: %t", g, err, want)
+			}
+		}
+		if info := must(restored.Broker.Stream(events.StreamBlobs).Info(ctx)); info.Bytes > 100_000 {
+			f.t.Errorf("%d bytes were restored", info.Bytes)
+		}
+	})
+}
