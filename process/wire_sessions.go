@@ -20,11 +20,11 @@ func (n *Node) wireSessions(worker *turn.Worker) module {
 		return role.Runner.SessionSize, c.Retention().Turns > 0
 	})
 	n.memories.ForgotTurn = append(n.memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
-		if n.shell.Level() < level.Three || len(e.EventIDs) == 0 {
+		if n.shell.Level() < level.Three {
 			return
 		}
-		for _, conversation := range []string{e.Conversation, ""} { // a turn that asks begins one, although its mail had none
-			_ = sessions.Drop(ctx, e.Handle, e.Origin.Scope, session.Name(conversation, e.EventIDs[0])) // else its next turn drops it
+		for _, g := range session.GroupsOf(e) {
+			_ = sessions.Drop(ctx, g.Seat, g.Scope, g.ID) // else its next turn drops it
 		}
 	})
 	m := module{retain: func(ctx context.Context) error {

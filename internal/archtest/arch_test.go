@@ -80,7 +80,7 @@ var folders = map[string]folderRule{
 	"internal/callback": {[]string{"events", "company", "internal/channel"}, "it makes one attempt; the outbox retries"},
 	"internal/attach":   {[]string{"events", "internal/blob"}, "every way in stores a mail's files alike, and knows no runner"},
 	"internal/spool":    {[]string{"events"}, "exports and backups collect messages in one way, within one limit"},
-	"internal/backup": {[]string{"events", "refusal", "aggregates", "audit", "broker", "internal/job", "internal/peer", "internal/channel", "internal/spool"},
+	"internal/backup": {[]string{"events", "refusal", "aggregates", "audit", "broker", "internal/job", "internal/peer", "internal/channel", "internal/spool", "internal/blob", "internal/session"},
 		"a backup is taken and restored from the log alone, with or without a node"},
 	"part": {[]string{"events", "aggregates", "commands"},
 		"the host calls it, and the packages of what a seat has implement it"},

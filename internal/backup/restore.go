@@ -116,6 +116,8 @@ func (p *Plan) fill(in *reader, s audit.StreamHeader, dir string, add func(event
 		return in.section(s, func(m events.Message) error {
 			return p.file.erased.filter(m, func(m events.Message) error { return p.disarm(m, add) })
 		})
+	case events.StreamBlobs:
+		return in.section(s, func(m events.Message) error { return p.file.erased.filter(m, add) })
 	case events.StreamEstate:
 		return in.section(s, func(m events.Message) error {
 			if r, _ := decode[events.EstateRecord](p.file.subjects, m); r.Kind == events.EstateNode {

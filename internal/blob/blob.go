@@ -71,7 +71,7 @@ func token(s string) string { return events.Digest(s)[:32] }
 
 func (s *Store) stream() broker.Stream { return s.Broker.Stream(events.StreamBlobs) }
 
-func (s *Store) root() string { return s.Broker.Subjects().Prefix() + ".blobs." }
+func (s *Store) root() string { return rootOf(s.Broker.Subjects()) }
 
 func (s *Store) subject(g Group) (string, error) {
 	if err := errors.Join(events.ValidHandle(string(g.Kind)), events.ValidHandle(g.Seat)); err != nil {

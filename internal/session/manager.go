@@ -49,6 +49,18 @@ func groupOf(seat, scope, name string) blob.Group {
 	return blob.Group{Kind: blob.Sessions, Seat: seat, Scope: scope, ID: name}
 }
 
+// GroupsOf returns the sessions in which a turn may have left something. A turn that asks begins one, although its mail
+// had no conversation.
+func GroupsOf(turn events.EpisodeRecorded) (groups []blob.Group) {
+	if len(turn.EventIDs) == 0 {
+		return nil
+	}
+	for _, conversation := range slices.Compact([]string{turn.Conversation, ""}) {
+		groups = append(groups, groupOf(turn.Handle, turn.Origin.Scope, Name(conversation, turn.EventIDs[0])))
+	}
+	return groups
+}
+
 // keyOf returns how the names of a group's folders begin.
 func keyOf(g blob.Group) string {
 	return blob.Digest(fmt.Appendf(nil, "%q %q %q", g.Seat, g.Scope, g.ID))[:32]

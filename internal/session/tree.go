@@ -162,10 +162,19 @@ func (t tree) read(e entry) (_ entry, data []byte, err error) {
 	case !e.mode.IsDir():
 		var target string
 		target, err = t.root.Readlink(e.name)
-		data = []byte(target)
+		data = []byte(t.portable(e.name, target))
 	}
 	e.size, e.sum = int64(len(data)), sha256.Sum256(data)
 	return e, data, err
+}
+
+// portable makes a link's target relative if it is in the working folder, whose path differs from node to node.
+func (t tree) portable(link, target string) string {
+	rest, inside := strings.CutPrefix(target, path.Join(t.root.Name(), workDir))
+	if !inside || rest != "" && rest[0] != '/' {
+		return target
+	}
+	return path.Clean(strings.Repeat("../", strings.Count(link, "/")-1)) + rest
 }
 
 // scan indexes the folders. It returns nil if they are larger than limit, or cannot be read.
