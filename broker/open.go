@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -250,6 +251,10 @@ func (j *JetStream) ask(ctx context.Context, subject string, request, answer any
 		return fmt.Errorf("%w: its answer cannot be read: %w", events.ErrUnavailable, err)
 	}
 	if failed.Error != nil {
+		if failed.Error.ErrCode == codeStreamNotFound && strings.HasSuffix(subject, "_"+string(events.StreamTurns)) {
+			// Of other streams, an empty one is no remedy.
+			return fmt.Errorf("%w; if the stream TURNS was deleted, restart one node, which creates it empty", readError(failed.Error))
+		}
 		return readError(failed.Error)
 	}
 	return nil
