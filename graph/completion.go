@@ -23,7 +23,7 @@ func (q queryResolver) Completion(ctx context.Context, handle, eventID string) (
 	if err != nil || !found {
 		return nil, err
 	}
-	return completionOf(c), nil
+	return completionOf(q.intake.WithReply(ctx, c)), nil
 }
 
 func completionOf(c projections.Completion) *model.Completion {

@@ -126,13 +126,13 @@ func (in *Intake) Read(ctx context.Context, who identity.Principal, ref Ref) (c 
 			c, found, err = r.Completion(ref.Handle, ref.ID)
 			return err
 		})
-		return c, found, err
+		return in.WithReply(ctx, c), found, err
 	}
 	w := ref.work()
 	if err = in.View(ctx, w.advance); err == nil {
 		c, found = in.result(ctx, &w)
 	}
-	return c, found, err
+	return in.WithReply(ctx, c), found, err
 }
 
 // Await is Read, but waits until there is a result or ctx ends.
@@ -141,7 +141,8 @@ func (in *Intake) Await(ctx context.Context, who identity.Principal, ref Ref) (p
 	if err != nil {
 		return projections.Completion{}, err
 	}
-	return in.await(ctx, ref, func(work) {})
+	c, err := in.await(ctx, ref, func(work) {})
+	return in.WithReply(ctx, c), err
 }
 
 // await calls progress whenever it has looked at work that goes on.

@@ -53,7 +53,7 @@ func (in *Intake) Watch(ctx context.Context, who identity.Principal, ref Ref, sh
 			case failed != nil:
 				return result, failed
 			default:
-				return result, v.finish(ctx, result)
+				return in.WithReply(ctx, result), v.finish(ctx, result)
 			}
 		}
 		if err != nil {
