@@ -19,6 +19,8 @@ const (
 	countTimeout = time.Second
 	// maxCounted is how many mails it reads for one answer, and minCounted how many of them an inbox may use at least.
 	maxCounted, minCounted = 500, 5
+	// maxChannelError bounds a text from an outside server, in bytes.
+	maxChannelError = 400
 
 	// concurrencyKey is the key of the company file behind turn.LimitConcurrency.
 	concurrencyKey = "roles[].concurrency"
@@ -78,6 +80,13 @@ func (o *Operator) loads(ctx context.Context, handles []string) map[string]*mode
 	}
 	if len(uncounted) > 0 {
 		o.countSerial(ctx, uncounted, loads)
+	}
+	if o.ChannelErrors != nil {
+		for handle, why := range o.ChannelErrors() {
+			if l := loads[handle]; l != nil {
+				l.ChannelError = new(events.Shorten(why, maxChannelError))
+			}
+		}
 	}
 	return loads
 }

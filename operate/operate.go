@@ -36,6 +36,9 @@ type Deps struct {
 	Self events.Incarnation
 	Bus  *broker.Bus // not running yet
 
+	// ChannelErrors says, by seat, why messages from or to outside do not arrive. It may be nil.
+	ChannelErrors func() map[string]string
+
 	Host     *seat.Host
 	Store    broker.Store
 	Shell    *commands.Shell

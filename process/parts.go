@@ -138,7 +138,7 @@ func (n *Node) newRoster() *roster.Keeper {
 func (n *Node) newOperator() *operate.Operator {
 	return operate.New(operate.Deps{
 		Self: n.self, Bus: n.bus, Host: n.host, Store: n.Store, Shell: n.shell, Views: n.Views, LogServers: n.logServers,
-		Inboxes: newInboxReader(n), Stored: n.mail.Waiting,
+		Inboxes: newInboxReader(n), Stored: n.mail.Waiting, ChannelErrors: n.channelErrors,
 		Copy: answers{n}.Copy, Company: n.roster.Current, Lapsed: answers{n}.lapsed, Unseen: n.logClock.UnseenFor, Retire: n.retire.Retire,
 		Progress: n.progress, Mail: answers{n}, Memories: n.memories, Pauses: n.pauses, Jobs: n.jobAccess(), Now: n.Now, Log: n.Log,
 	})

@@ -49,10 +49,11 @@ type Load struct {
 	OldestWait           *string `json:"oldestWait"`
 	OldestWaitSeat       *string `json:"oldestWaitSeat"`
 	WaitsFor             *string `json:"waitsFor"`
+	ChannelError         *string `json:"channelError,omitempty"`
 }
 
 // LoadFields asks for a Load.
-const LoadFields = `load { runningTurns concurrency heldConversations waitingConversations moreWaiting oldestWait oldestWaitSeat waitsFor }`
+const LoadFields = `load { runningTurns concurrency heldConversations waitingConversations moreWaiting oldestWait oldestWaitSeat waitsFor channelError }`
 
 // SeatFields asks for a Seat.
 const SeatFields = `handle agentId title state owner epoch since paused working startError ` + LastErrorFields + ` ` + SilenceFields

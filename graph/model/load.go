@@ -13,6 +13,7 @@ type Load struct {
 	OldestWait           *time.Duration `json:"oldest_ns,omitempty"`
 	OldestWaitSeat       *string        `json:"oldest_seat,omitempty"`
 	WaitsFor             *string        `json:"waits_for,omitempty"`
+	ChannelError         *string        `json:"channel_error,omitempty"` // names its seat
 }
 
 // SumLoads adds loads up. If the waiting conversations of some are not known, the sum is a lower bound, and not known
@@ -25,6 +26,9 @@ func SumLoads(loads ...*Load) *Load {
 		sum.MoreWaiting = sum.MoreWaiting || l.MoreWaiting || l.WaitingConversations == nil
 		if l.WaitingConversations != nil {
 			waiting += *l.WaitingConversations
+		}
+		if l.ChannelError != nil && (sum.ChannelError == nil || *l.ChannelError < *sum.ChannelError) {
+			sum.ChannelError = l.ChannelError
 		}
 		if l.OldestWait != nil && (sum.OldestWait == nil || *l.OldestWait > *sum.OldestWait) {
 			sum.OldestWait, sum.OldestWaitSeat, sum.WaitsFor = l.OldestWait, l.OldestWaitSeat, l.WaitsFor

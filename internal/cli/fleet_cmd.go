@@ -177,7 +177,7 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 		{"failing", failing},
 		{"unplaceable", unplaceable},
 		{"lease", ttl},
-	}, slices.Concat(replicaRows(f.LogReplicas), f.levelRows(), limitRows(f.LimitsReached))...))
+	}, slices.Concat(channelRows(f.Load), replicaRows(f.LogReplicas), f.levelRows(), limitRows(f.LimitsReached))...))
 	if err != nil || len(f.Nodes) == 0 {
 		return err
 	}

@@ -53,6 +53,14 @@ func waitingRow(l *client.Load) string {
 	return text
 }
 
+// channelRows shows what keeps customers' messages or their replies from arriving.
+func channelRows(l *client.Load) [][]string {
+	if l == nil || l.ChannelError == nil {
+		return nil
+	}
+	return [][]string{{"channel", plain.Line(*l.ChannelError)}}
+}
+
 // loadRows shows the load of a seat that has a holder.
 func loadRows(l *client.Load) [][]string {
 	if l == nil {
@@ -62,7 +70,7 @@ func loadRows(l *client.Load) [][]string {
 	if l.HeldConversations > 0 {
 		turns += fmt.Sprintf("; running sandboxes take the place of %d", l.HeldConversations)
 	}
-	rows := [][]string{{"turns", turns}, {"waiting", waitingRow(l)}}
+	rows := append([][]string{{"turns", turns}, {"waiting", waitingRow(l)}}, channelRows(l)...)
 	if l.WaitsFor == nil {
 		return rows
 	}
