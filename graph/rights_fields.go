@@ -38,7 +38,7 @@ var openFields = map[string]string{
 	"KnownPerson":   "person knownAs facts timesMet lastMet",
 	"LastError":     "state why at attempt nextAttempt mailSequence",
 	"Load": `runningTurns concurrency heldConversations waitingConversations moreWaiting oldestWait
-		oldestWaitSeat waitsFor`,
+		oldestWaitSeat waitsFor channelError`,
 	"Mailbox": `handle agentId state pending oldestAge parked absentSince retiresAt refused retirementId
 		retirementStep`,
 	"MemoryAsOf":       "holder epoch position",

@@ -69,6 +69,7 @@ type Node struct {
 	old           removal // of what those servers left
 	sandboxes     sandbox.Provider
 	channels      *channel.Router
+	unreadEmail   func() map[string]string
 	checkSlack    func(context.Context, company.Company) ([]events.PassFinding, error)
 	meter         *meter.Meter
 	memories      *memory.Memories

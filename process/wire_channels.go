@@ -2,6 +2,7 @@ package process
 
 import (
 	"context"
+	"maps"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
@@ -20,4 +21,11 @@ func (n *Node) wireChannels(w *turn.Worker) module {
 	w.Deliver, w.SecondKey, w.FromChannel = n.channels.Deliver, n.channels.SecondKey, n.channels.Received
 	tellOfDelays := func(ctx context.Context) error { return n.channels.TellOfDelays(ctx, n.inboxes) }
 	return module{loops: []task{n.channels.Outbox.Run, tellOfDelays}}
+}
+
+// channelErrors says, by seat, why its e-mail is not read, or else why its posts wait.
+func (n *Node) channelErrors() map[string]string {
+	why := n.channels.Outbox.Delayed()
+	maps.Copy(why, n.unreadEmail())
+	return why
 }

@@ -21,6 +21,7 @@ func (n *Node) wireEmail() module {
 		Access: access, Company: current, Fleet: n.shell, Files: n.attachments(), Notify: n.channels.Notify,
 		Source: string(n.self), Log: n.Log,
 	}
+	n.unreadEmail = readers.Unread
 	return module{
 		parts: []part.Part{readers}, preflight: n.checkEmailPassword,
 		retain: func(ctx context.Context) error {

@@ -403,6 +403,7 @@ type ComplexityRoot struct {
 	}
 
 	Load struct {
+		ChannelError         func(childComplexity int) int
 		Concurrency          func(childComplexity int) int
 		HeldConversations    func(childComplexity int) int
 		MoreWaiting          func(childComplexity int) int
@@ -2739,6 +2740,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.LimitReached.Why(childComplexity), true
 
+	case "Load.channelError":
+		if e.ComplexityRoot.Load.ChannelError == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Load.ChannelError(childComplexity), true
 	case "Load.concurrency":
 		if e.ComplexityRoot.Load.Concurrency == nil {
 			break
@@ -7436,6 +7443,8 @@ type Load {
   oldestWaitSeat: ID
   "What keeps that seat from running more turns: a key such as roles[].concurrency or seat.extra_programs. Null when its mail does not wait behind other conversations."
   waitsFor: String
+  "Why the seat cannot read its e-mail, or else why its oldest post to a channel is being retried; for several seats, that of one. Null when neither is so."
+  channelError: String
 }
 
 "What an act would do that would not be refused."
@@ -9870,6 +9879,8 @@ func (ec *executionContext) childFields_Load(ctx context.Context, field graphql.
 		return ec.fieldContext_Load_oldestWaitSeat(ctx, field)
 	case "waitsFor":
 		return ec.fieldContext_Load_waitsFor(ctx, field)
+	case "channelError":
+		return ec.fieldContext_Load_channelError(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Load", field.Name)
 }
@@ -19946,6 +19957,29 @@ func (ec *executionContext) _Load_waitsFor(ctx context.Context, field graphql.Co
 	)
 }
 func (ec *executionContext) fieldContext_Load_waitsFor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Load", field, false, false, "String")
+}
+
+func (ec *executionContext) _Load_channelError(ctx context.Context, field graphql.CollectedField, obj *model.Load) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Load_channelError(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ChannelError, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Load_channelError(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Load", field, false, false, "String")
 }
 
@@ -37413,6 +37447,11 @@ func (ec *executionContext) _Load(ctx context.Context, sel ast.SelectionSet, obj
 			}
 		case "waitsFor":
 			out.Values[i] = ec._Load_waitsFor(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "channelError":
+			out.Values[i] = ec._Load_channelError(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -42,6 +43,7 @@ type task struct {
 	began  time.Time
 	cancel context.CancelFunc
 	done   chan struct{}
+	delay  atomic.Pointer[string] // why the last attempt failed; nil if none has
 }
 
 type paceKey struct{ seat, scheme, key string }
@@ -85,6 +87,21 @@ func (o *Outbox) Deliver(ctx context.Context, c Channel, p Post) (again time.Tim
 		}
 	}
 	return time.Now().Add(min(max(time.Since(task.began)/8, quickPost), maxRecheck)), nil
+}
+
+// Delayed says, for each seat with a post that is being retried, why the oldest of them failed last.
+func (o *Outbox) Delayed() map[string]string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	why, since := map[string]string{}, map[string]time.Time{}
+	for _, t := range o.posting {
+		if delay := t.delay.Load(); delay != nil {
+			if seat := t.parts[0].Seat; why[seat] == "" || t.began.Before(since[seat]) {
+				why[seat], since[seat] = *delay, t.began
+			}
+		}
+	}
+	return why
 }
 
 // parts returns the posts that carry p.
@@ -139,9 +156,10 @@ func (o *Outbox) start(ctx context.Context, c Channel, p Post, parts []Post) (t 
 		defer close(t.done)
 		defer cancel()
 		for _, part := range parts {
-			if one := (posting{Post: part, outbox: o, channel: c, traits: c.Traits()}); !one.run(ctx) {
+			if one := (posting{Post: part, outbox: o, task: t, channel: c, traits: c.Traits()}); !one.run(ctx) {
 				break
 			}
+			t.delay.Store(nil)
 		}
 		o.mu.Lock()
 		defer o.mu.Unlock()

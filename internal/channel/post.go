@@ -92,3 +92,12 @@ func ReplyText(reply json.RawMessage) string {
 	}
 	return text
 }
+
+// unreadable reports whether a reply has a form that ReplyText cannot read. Null and empty text are silence on purpose.
+func unreadable(reply json.RawMessage) bool {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(reply, &fields) == nil && fields["text"] != nil {
+		reply = fields["text"]
+	}
+	return len(reply) > 0 && json.Unmarshal(reply, new(string)) != nil
+}

@@ -71,6 +71,7 @@ func (p progress) next(resend Resend, now time.Time) action {
 type posting struct {
 	Post
 	outbox  *Outbox
+	task    *task
 	channel Channel
 	traits  Traits
 
@@ -94,6 +95,7 @@ func (p *posting) run(ctx context.Context) bool {
 		default:
 			wait := min(max(pauses.NextBackOff(), failureOf(err).retryAfter), giveUpAfter)
 			p.lastErr = err
+			p.task.delay.Store(new(fmt.Sprintf("%s cannot post to %s, and keeps trying: %v", p.Seat, p.traits.Name, err)))
 			p.outbox.log.Warn("chat_reply_delayed", "seat", p.Seat, "event", p.ID, "err", err)
 			if p.next(p.traits.Resend, time.Now()) == actSettle {
 				wait -= p.traits.settleTime() // which follows

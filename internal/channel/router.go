@@ -82,7 +82,10 @@ func (r *Router) Deliver(ctx context.Context, d turn.Delivery) (again time.Time,
 		p.ID = threader.Waking(ids)
 	}
 	if p.Kind == KindReply {
-		p.Text = ReplyText(d.Completion.Reply)
+		if p.Text = ReplyText(d.Completion.Reply); p.Text == "" && !c.Traits().Machine && unreadable(d.Completion.Reply) {
+			r.Outbox.log.Warn("chat_reply_without_text", "seat", p.Seat, "event", p.ID,
+				"do", `have the agent reply with a string or {"text": "…"}; the completion has its reply`)
+		}
 	}
 	if _, madeUp := events.JobKey(d.Conversation); !madeUp {
 		p.Conversation = d.Conversation

@@ -1,6 +1,7 @@
 package email
 
 import (
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -36,8 +37,24 @@ type renderer struct {
 	hidden    bool
 	quotes    int
 	pre       int
+	lists     []list // those that are open, the innermost last
 	link      string
 	linkStart int
+}
+
+type list struct {
+	numbered bool
+	next     int
+}
+
+// marker returns what begins an item. People refer to an item by its number.
+func (r *renderer) marker() string {
+	if len(r.lists) == 0 || !r.lists[len(r.lists)-1].numbered {
+		return "- "
+	}
+	l := &r.lists[len(r.lists)-1]
+	l.next++
+	return strconv.Itoa(l.next-1) + ". "
 }
 
 func (r *renderer) open(t html.Token) {
@@ -50,8 +67,14 @@ func (r *renderer) open(t html.Token) {
 		r.quotes++
 	case atom.Pre:
 		r.pre++
+	case atom.Ul, atom.Ol:
+		start, err := strconv.ParseInt(attribute(t, "start"), 10, 16)
+		if err != nil {
+			start = 1
+		}
+		r.lists = append(r.lists, list{numbered: t.DataAtom == atom.Ol, next: int(start)})
 	case atom.Li:
-		r.text("- ")
+		r.text(r.marker())
 	case atom.Img:
 		if alt := attribute(t, "alt"); alt != "" {
 			r.text("[" + alt + "]")
@@ -70,6 +93,8 @@ func (r *renderer) end(tag atom.Atom) {
 		r.quotes = max(r.quotes-1, 0)
 	case atom.Pre:
 		r.pre = max(r.pre-1, 0)
+	case atom.Ul, atom.Ol:
+		r.lists = r.lists[:max(len(r.lists)-1, 0)]
 	case atom.A:
 		shown := r.out.String()[r.linkStart:]
 		if strings.HasPrefix(r.link, "http") && len(r.link) <= maxLink && !strings.Contains(shown, strings.TrimSuffix(r.link, "/")) {

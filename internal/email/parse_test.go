@@ -56,6 +56,7 @@ func TestTextIsDecoded(t *testing.T) {
 				"<table><tr><td>1<td>2</table><a href='https://a.example/x'>here</a> <a href=https://b.example/>https://b.example</a><pre>a\n  b</pre>",
 			"Café <b>\ntwo\n- a\n- b\n1 2\nhere (https://a.example/x) https://b.example\na\n  b",
 		},
+		"numbered lists":       {html + "</ol><ol><li>a<ul><li>b</ul><li>c</ol><ol start=7><li>d</ol><li>e", "1. a\n- b\n2. c\n7. d\n- e"},
 		"a meta charset":       {html + "<meta charset=windows-1251>\xcf\xf0", "Пр"},
 		"alternatives":         {multipart("alternative", "\nplain", html+"rich"), "plain"},
 		"an empty alternative": {multipart("alternative", "\n ", html+"rich"), "rich"},

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/emersion/go-imap/v2"
@@ -33,6 +34,7 @@ type reader struct {
 	*Readers
 	tenure  commands.Tenure
 	account *company.EmailAccount
+	unread  atomic.Pointer[string] // why the last session failed; nil once another has logged in
 
 	folder   *folder
 	at       position
@@ -57,6 +59,7 @@ func (r *reader) run(ctx context.Context) {
 			pauses.Reset()
 			r.Log.Info("email_reconnecting", "seat", r.seat(), "err", err)
 		} else {
+			r.unread.Store(new(fmt.Sprintf("%s cannot read its e-mail, and keeps trying: %v", r.seat(), err)))
 			r.Log.Warn("email_unread", "seat", r.seat(), "err", err,
 				"do", "if this lasts, check the seat's email_account and its password; messages wait on the server")
 		}
@@ -78,6 +81,7 @@ func (r *reader) session(ctx context.Context) (worked bool, err error) {
 		return false, err
 	}
 	defer r.folder.close()
+	r.unread.Store(nil)
 	r.unsaved = 0
 	for began, from := time.Now(), r.at.UID; err == nil; {
 		if err = r.catchUp(ctx); err == nil {

@@ -47,6 +47,7 @@ type Readers struct {
 type reading struct {
 	part.Held
 	account *company.EmailAccount
+	reader  *reader // of account; nil without one
 	start   func() (context.Context, context.CancelFunc)
 	stop    context.CancelFunc // nil until a reader has started
 	done    chan struct{}      // closed when the newest reader has ended
@@ -92,13 +93,13 @@ func (rs *Readers) follow(s *reading, c company.Company) {
 	if s.stop != nil {
 		s.stop()
 	}
-	if s.account = role.EmailAccount; s.account == nil {
+	if s.account, s.reader = role.EmailAccount, nil; s.account == nil {
 		return
 	}
 	r := &reader{Readers: rs, tenure: s.Tenure, account: s.account}
 	ctx, stop := s.start()
 	previous, done := s.done, make(chan struct{})
-	s.stop, s.done = stop, done
+	s.reader, s.stop, s.done = r, stop, done
 	go func() {
 		defer close(done)
 		if previous != nil {
@@ -132,6 +133,22 @@ func (rs *Readers) Down(ctx context.Context, handle string, _ part.Mode) error {
 	defer rs.mu.Unlock()
 	delete(rs.seats, handle)
 	return nil
+}
+
+// Unread says, for each seat here that cannot read its account, why not.
+func (rs *Readers) Unread() map[string]string {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	why := map[string]string{}
+	for handle, s := range rs.seats {
+		if s.reader == nil {
+			continue
+		}
+		if unread := s.reader.unread.Load(); unread != nil {
+			why[handle] = *unread
+		}
+	}
+	return why
 }
 
 // reserve waits until the node has room for a large message.
