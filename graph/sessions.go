@@ -141,9 +141,13 @@ func (a *api) signIn(w http.ResponseWriter, r *http.Request) {
 	a.answer(w, http.StatusOK, mediaJSON, map[string]string{"key": key})
 }
 
-// signOut makes the browser forget its session.
+// signOut makes the browser forget its session, and ends all sessions of a person.
 func (a *api) signOut(w http.ResponseWriter, r *http.Request) {
 	setCookie(w, r, "", -1)
+	if err := a.signOutPerson(r); err != nil {
+		a.fail(w, r, err)
+		return
+	}
 	w.WriteHeader(http.StatusNoContent)
 }
 

@@ -47,6 +47,9 @@ func CheckFiles(cfg config.Config) error {
 	if !slices.Contains(cfg.Node.Roles, "api") {
 		return nil
 	}
+	if _, err := clientSecret(cfg.API.OIDC, nil); err != nil {
+		return err
+	}
 	_, _, err := apiFiles(cfg.API, func(string, error) {})
 	return err
 }
@@ -76,6 +79,13 @@ func (m *machine) secure() error {
 	tokens, pair, err := apiFiles(api, m.readAgain)
 	if err != nil {
 		return err
+	}
+	secret, err := clientSecret(api.OIDC, m.readAgain)
+	if err != nil {
+		return err
+	}
+	if secret != nil {
+		m.API.ClientSecret, m.renew = secret.Get, append(m.renew, secret.Again)
 	}
 	if tokens == nil {
 		if err := m.ownToken(); err != nil {

@@ -47,6 +47,7 @@ api:
   listen: 127.0.0.1:8420              # beyond this machine, tokens are required
   # tokens: ./tokens                  # NAME:TOKEN ROLE, one a line; without it the node mints one
   # tls: {cert: ./cert.pem, key: ./key.pem}
+  # oidc: {issuer: "https://id.acme.example", client_id: tenure, client_secret_file: ./oidc-secret}
 
 # hooks:                              # webhooks and Slack's events; off without listen
 #   listen: 0.0.0.0:8430

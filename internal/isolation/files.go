@@ -41,7 +41,7 @@ func Hidden(c config.Config) []string {
 func namedFiles(c config.Config, dir string) []string {
 	paths := from(dir, append([]string{
 		c.DataDir, c.Secrets.Dir, c.API.Tokens, c.API.TLS.Key, c.Hooks.TLS.Key, c.Stream.TLS.Key, c.Stream.Credentials,
-		c.Embeddings.KeyFile, c.Chat.KeyFile, c.Tracing.HeadersFile, c.Logging.File,
+		c.Embeddings.KeyFile, c.Chat.KeyFile, c.Tracing.HeadersFile, c.API.OIDC.ClientSecretFile, c.Logging.File,
 	}, c.Confine.Hide...))
 	for _, log := range from(dir, []string{c.Logging.File}) {
 		entries, _ := os.ReadDir(parent(log))

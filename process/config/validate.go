@@ -53,6 +53,7 @@ func validate(c Config, sources Sources, bad map[string]bool) strictyaml.Problem
 	k.triggers()
 	k.embeddings()
 	k.tracing()
+	k.oidc()
 	k.endpoint("chat", k.c.Chat, "https://models.example.com/v1/chat/completions")
 	if k.c.Secrets.Dir != "" && len(k.c.Secrets.Command) > 0 {
 		k.refuse("secrets.command", "cannot be set together with secrets.dir", "keep one of them", "secrets.dir")

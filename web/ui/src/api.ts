@@ -21,6 +21,7 @@ export const patience = 10_000 // milliseconds for an answer
  */
 const keyName = new URL('session', location.href).pathname
 const key = () => localStorage.getItem(keyName) ?? 'none'
+export const keepKey = (value: string) => localStorage.setItem(keyName, value)
 
 /** Keyed names the key as a protocol, because a WebSocket takes no headers. */
 class Keyed extends WebSocket {
@@ -92,11 +93,12 @@ export async function signIn(code: string): Promise<string | null> {
   })
   const said = await answer.json()
   if (!answer.ok) return said.errors[0].message
-  localStorage.setItem(keyName, said.key)
+  keepKey(said.key)
   return null
 }
 
 export function signOut() {
+  const headers = { 'Tenure-Session': key() }
   localStorage.removeItem(keyName)
-  return fetch('session', { method: 'DELETE' })
+  return fetch('session', { method: 'DELETE', headers })
 }
