@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/attach"
 	"github.com/seat-tenure/tenure/internal/identity"
 	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/signin"
 	"github.com/seat-tenure/tenure/placement"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -55,6 +56,7 @@ type Deps struct {
 	Tokens func() *Tokens
 	// SignedIn returns the person whose session the request shows, with the rights that she has now. It may be nil.
 	SignedIn func(*http.Request) (identity.Principal, bool)
+	signIn   *signin.Service // see UseSignIn
 	// Level returns the fleet's feature level; nil stands for level 1.
 	Level func(context.Context) (int, error)
 	// Posture returns the config posture of this node. It and Integrations are nil if no node runs.

@@ -93,6 +93,7 @@ func (a *api) routes() http.Handler {
 	mux.HandleFunc("POST /session/code", a.authenticate(a.mintCode))
 	mux.HandleFunc("POST /session", a.signIn)
 	mux.HandleFunc("DELETE /session", a.signOut)
+	mux.HandleFunc("/sign-in", a.only(a.signInWithProvider, http.MethodGet, http.MethodPost, http.MethodPut))
 	mux.HandleFunc("/seats/{handle}/mail", a.only(a.authenticate(a.postMail), http.MethodPost))
 	mux.HandleFunc("/seats/{handle}/completions/{id...}", a.only(a.authenticate(a.getCompletion), http.MethodGet))
 	mux.HandleFunc("/query/fleet", a.only(a.authorize(a.queryFleet), http.MethodGet))

@@ -122,6 +122,9 @@ type API struct {
 	TLS      bool
 	Tokens   func() *graph.Tokens // those that are valid now
 	Log      broker.Store         // the node's log, over a connection of its own
+
+	ClientSecret    func() string     // of api.oidc; nil: people cannot sign in
+	IssuerTransport http.RoundTripper // nil: the network
 }
 
 // URL is the API's address, "" for a nil API.

@@ -126,6 +126,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wireEstate(worker),
 		n.wirePrograms(worker),
 		n.wireSessions(worker),
+		n.wireSignIn(),
 	}
 	n.modules.servePeers()
 	n.assembleSeats(worker)

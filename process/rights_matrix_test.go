@@ -50,6 +50,7 @@ var routeProbes = map[string][]string{
 	"GET /graphql":                        nil, // and for each subscription
 	"POST /session/code":                  {"POST /session/code"},
 	"POST /session":                       {"POST /session"},
+	"/sign-in":                            nil, // open to all; see TestSignInOnAnyNode
 	"DELETE /session":                     {"DELETE /session"},
 	"/seats/{handle}/mail":                {"POST /seats/{handle}/mail?wait=1s", "POST /seats/{handle}/mail?wait=1s&stream=true", "POST /seats/{handle}/mail?reply_to=callback:{eventId}"},
 	"/seats/{handle}/completions/{id...}": {"GET /seats/{handle}/completions/{eventId}", "GET /seats/{handle}/completions/{eventId}?wait=1s&follow=true&stream=true"},

@@ -110,6 +110,7 @@ type APISection struct {
 	Listen string // host:port
 	Tokens string // file
 	TLS    TLSSection
+	OIDC   OIDCSection
 }
 
 // TLSSection serves the API over TLS: both files, or neither.

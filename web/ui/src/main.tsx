@@ -14,6 +14,7 @@ import { MailScreen } from './mail-screen'
 import { NarrowScreen } from './narrow-screen'
 import { PagesScreen } from './pages-screen'
 import { link, place, type Screen } from './place'
+import { finishSignIn, SignInButton } from './provider'
 import { SeatScreen } from './seat-screen'
 import { TasksScreen } from './tasks-screen'
 import { ThreadScreen } from './thread-screen'
@@ -88,6 +89,7 @@ function Door() {
     <main class="door">
       <h1>Tenure</h1>
       {refused.value && <p class="warn">{refused.value}</p>}
+      <SignInButton onRefused={(why) => (refused.value = why)} />
       <p>To sign in, run this on a machine that has a token for the node:</p>
       <pre>tenure open --addr {location.origin + location.pathname.replace(/\/$/, '')}</pre>
     </main>
@@ -101,6 +103,7 @@ const codeHere = () => location.hash.match(/^#([A-Z2-7]{26})$/)?.[1]
 addEventListener('hashchange', () => codeHere() && location.reload())
 
 async function start() {
+  refused.value = await finishSignIn()
   const code = codeHere()
   if (code) {
     history.replaceState(null, '', location.pathname)

@@ -36,7 +36,7 @@ export function firstMatch(stream, pattern) {
 }
 
 /** terminate ends a child that may have exited already. Each further signal makes Tenure stop sooner. */
-async function terminate(child) {
+export async function terminate(child) {
   if (child.exitCode !== null || child.signalCode !== null) return
   const signals = ['SIGTERM', 'SIGTERM']
   const escalate = setInterval(() => child.kill(signals.shift() ?? 'SIGKILL'), 5000)
