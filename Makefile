@@ -184,11 +184,15 @@ mail: build ## real nodes against Dovecot and Mailpit (Debian: dovecot-imapd; mi
 	@tools/mail $(CURDIR)/.cache/mail $(CURDIR)/bin/tenure $(ARGS)
 
 # Each part is a target interop-NAME. They take too long for CI.
-INTEROP := agents frameworks acp webhooks
+INTEROP := adapters agents frameworks acp webhooks
 
 .PHONY: interop
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
 	@$(MAKE) --no-print-directory ONLY= $(addprefix interop-,$(or $(shell tr , ' ' <<<'$(ONLY)'),$(INTEROP)))
+
+.PHONY: interop-adapters
+interop-adapters:
+	@tools/adapters/run $(CURDIR)/.cache/adapters
 
 .PHONY: interop-acp
 interop-acp:

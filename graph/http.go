@@ -100,13 +100,15 @@ func (a *api) routes() http.Handler {
 	mux.HandleFunc("/events", a.only(a.authorize(a.events), http.MethodGet))
 	mux.HandleFunc("/backup", a.only(a.authorize(a.backup), http.MethodPost))
 	mux.HandleFunc("/transcript", a.only(a.authenticate(a.transcript), http.MethodGet))
+	mux.HandleFunc("/v1/", a.chatRoute())
+	mux.HandleFunc("/mcp", a.authenticate(a.mcpRoute()))
 	// Supervisors and load balancers have no token. These two tell them what they
 	// need, and say what runs here only to callers with a token.
 	mux.HandleFunc("/health", a.only(a.health, http.MethodGet, http.MethodHead))
 	mux.HandleFunc("/ready", a.only(a.ready, http.MethodGet, http.MethodHead))
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		a.refuse(w, http.StatusNotFound, &model.Error{
-			Code: model.NotFound, Message: "no such path; there are /graphql, /seats/HANDLE/mail, /seats/HANDLE/completions/ID, /query/fleet, /events, /backup, /transcript, /metrics, /health and /ready",
+			Code: model.NotFound, Message: "no such path; there are /graphql, /seats/HANDLE/mail, /seats/HANDLE/completions/ID, /query/fleet, /events, /backup, /transcript, /v1/models, /v1/chat/completions, /mcp, /metrics, /health and /ready",
 		})
 	})
 	return a.guard(a.recovering(a.withFiles(mux)))

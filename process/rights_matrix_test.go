@@ -62,6 +62,13 @@ var routeProbes = map[string][]string{
 	"/ready":                              {"GET /ready"},
 	"/metrics":                            {"GET /metrics"},
 	"/files/":                             {"GET /files/notes.txt", "PUT /files/new.txt"},
+
+	"/v1/": {"GET /v1/models", postChat + "\n" + chatBody("{handle}", "words", `,"stream":true`)},
+	"/mcp": { // the query only names the row
+		"POST /mcp?list_seats\n" + toolCall("list_seats", `{}`),
+		"POST /mcp?send_message\n" + toolCall("send_message", `{"seat":"{handle}","text":"words","id":"{eventId}","wait_seconds":1}`),
+		"POST /mcp?get_result\n" + toolCall("get_result", `{"seat":"{handle}","id":"{eventId}","wait_seconds":1}`),
+	},
 }
 
 // showsOthers are rows in which an admin is shown what is hidden. That proves that a leak there would be noticed.
@@ -161,6 +168,9 @@ func (m *rightsMatrix) row(name string, request func(aim) string, send func(call
 			if column.caller == "admin" && m.leak(r, got, "hidden") != "" {
 				m.shown[name] = true
 			}
+			if column.title == "send" && (name == "GET /v1/models" || name == "POST /mcp?list_seats") {
+				got = strings.ReplaceAll(got, "hiddenseat", "") // it may write to every seat
+			}
 			if found := m.leak(r, got, column.secret); column.secret != "" && found != "" {
 				m.t.Errorf("%s is shown …%s… by %.200s", column.title, found, r)
 			}
@@ -177,7 +187,7 @@ func (m *rightsMatrix) row(name string, request func(aim) string, send func(call
 }
 
 var (
-	rightsRefusal = regexp.MustCompile(`^40[13] |"path":\["it"\],[^{}]*({[^{}]*}],)?"extensions":{"code":"FORBIDDEN"|(?i:"code":"unknown_job")`)
+	rightsRefusal = regexp.MustCompile(`^40[13] |unknown tool|"text":"\S+ is limited to the seats|"path":\["it"\],[^{}]*({[^{}]*}],)?"extensions":{"code":"FORBIDDEN"|(?i:"code":"unknown_job")`)
 	rightsBroken  = regexp.MustCompile(`^400 .*"data":null|TOO_COMPLEX|"INTERNAL"|^[^0-9]`)
 	rightsWords   = regexp.MustCompile(`[\w:/-]*(hidden|private|shop|job-)[\w:/-]*`)
 )

@@ -26,7 +26,12 @@ type Ref struct {
 	Handle, ID string // of the mail
 	// Follow asks for the completion that ends the work, after questions and jobs, instead of the mail's own.
 	Follow bool
+	// UntilPerson ends a wait that follows work with ErrPersonDecides, once that work waits for a person.
+	UntilPerson bool
 }
+
+// ErrPersonDecides means that work waits until a person approves a call or answers a question.
+var ErrPersonDecides = errors.New("the work waits for a person")
 
 // TooLongError means that work has more turns than one request follows.
 type TooLongError struct{ Last string }
@@ -163,6 +168,9 @@ func (in *Intake) await(ctx context.Context, ref Ref, progress func(work)) (proj
 		}
 		if c, found := in.result(ctx, &w); found {
 			return c, nil
+		}
+		if ref.UntilPerson && w.job == events.JobWaiting {
+			return projections.Completion{}, ErrPersonDecides
 		}
 	}
 }
