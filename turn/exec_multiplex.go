@@ -134,7 +134,10 @@ func (t *sharedTurn) cancel(ctx context.Context, grace time.Duration) {
 // lost returns the error of a turn whose program has ended. It costs an attempt only if no other turn can be at fault.
 func (t *sharedTurn) lost() error {
 	m, exit := t.p.shared, t.p.child.Exit()
-	trace := Trace{Program: t.trace.Program, Stderr: t.p.child.LastWords()}
+	trace := t.trace
+	if t.req.Baggage.Scope == "" { // else the error, which a colleague may read, could quote another customer's turn
+		trace = Trace{Program: t.trace.Program, Stderr: t.p.child.LastWords()}
+	}
 	var err error
 	switch {
 	case m.notStarted != nil:

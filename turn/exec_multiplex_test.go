@@ -118,6 +118,7 @@ func holdTurn(t *testing.T, r turn.Runner, seat, mail string) *heldTurn {
 	h.release = sync.OnceFunc(func() { close(h.goOn) })
 	req := request()
 	req.Seat, req.Events[0].ID = seat, mail
+	_, req.Baggage.Scope, _ = strings.Cut(mail, " for ")
 	go func() {
 		defer close(h.over)
 		h.reply, h.err = r.Run(ctx, req, h)
@@ -179,6 +180,14 @@ func TestMultiplexRunsAllTurnsInOneProcess(t *testing.T) {
 		if h.succeeds(); !strings.Contains(string(h.reply.JSON), `"value":"`+h.mail+`"`) {
 			t.Fatalf("%s got %s", h.mail, h.reply.JSON)
 		}
+	}
+}
+
+func TestMultiplexedCrashQuotesNoOtherScope(t *testing.T) {
+	k := multiplexRunner(t)
+	holdTurn(t, k, "writer", "secret for ada").succeeds()
+	if err := holdTurn(t, k, "writer", "crash for bo").end(); err == nil || strings.Contains(err.Error(), "ada") || !strings.Contains(err.Error(), "seat logs") {
+		t.Errorf("the error is %v", err)
 	}
 }
 

@@ -103,6 +103,7 @@ export class Turn {
   readonly #link: Link;
   #calling: Promise<unknown> = Promise.resolve(); // the node makes one call at a time, and bounds those that wait
   #listed: Listed | undefined;
+  #half = ""; // of a surrogate pair that was streamed last; UTF-8 cannot carry it alone
 
   constructor(line: string, link: Link) {
     const raw = JSON.parse(line) as TurnLine;
@@ -164,11 +165,14 @@ export class Turn {
   /** Shows a piece of the reply to whoever waits. It is only a preview: return the whole reply too. */
   stream(text: string): void {
     if (typeof text !== "string") throw new TypeError(`stream takes a string, not ${typeof text}`);
-    for (const [piece] of text.matchAll(pieces)) this.#link.write({ type: "text", text: piece });
+    const whole = this.#half + text;
+    this.#half = /[\ud800-\udbff]$/.test(whole) ? whole.slice(-1) : "";
+    for (const [piece] of whole.slice(0, whole.length - this.#half.length).matchAll(pieces)) this.#link.write({ type: "text", text: piece });
   }
 
   /** Takes back the text that was streamed. */
   reset(): void {
+    this.#half = "";
     this.#link.write({ type: "reset" });
   }
 

@@ -42,3 +42,8 @@ test("throws what would fail the turn", async () => {
   await assert.rejects(run(() => 1n), /BigInt/);
   await assert.rejects(run(clerk, "ink", { signal: AbortSignal.abort() }), { name: "AbortError" });
 });
+
+test("streams no half of a character", async () => {
+  const { text } = await run(async (turn: Turn) => turn.stream("ok 😀".slice(0, -1)), "hi");
+  assert.equal(text, "ok ");
+});
