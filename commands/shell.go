@@ -37,6 +37,8 @@ type Shell struct {
 	known    *knownLevel
 	floor    uint64 // of epochs
 	hinter   hinter // nil if the log gives no hints
+
+	screen func(context.Context, *events.Mail) error // see ScreenMail
 }
 
 // New returns a shell that writes as self. If log has a method EpochFloor, no claim takes a lower epoch.

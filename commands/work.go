@@ -14,6 +14,11 @@ import (
 // sender repeats is settled by the completion ledger, not here; the broker
 // collapses only the repeats of this one attempt to send.
 func (s *Shell) Send(ctx context.Context, m events.Mail) (uint64, error) {
+	if s.screen != nil {
+		if err := s.screen(ctx, &m); err != nil {
+			return 0, fmt.Errorf("mail to %s: %w", m.Handle, err)
+		}
+	}
 	w, err := events.EncodeMail(s.subjects, m, uuid.NewString())
 	if err != nil {
 		return 0, err

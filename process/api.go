@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/links"
 	"github.com/seat-tenure/tenure/internal/tracing"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/projections"
@@ -30,6 +31,7 @@ func (n *Node) handler() http.Handler {
 	mux.Handle("/metrics", graph.Beside(deps, n.Metrics.Handler()))
 	api := tracing.Handler(graph.New(deps))
 	mux.Handle("/", api)
+	mux.Handle(links.Path, n.notices.Pages()) // the link is the credential, so it is not traced
 	mux.Handle("GET /{$}", web.Handler())
 	mux.Handle("GET /assets/", web.Handler())
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -18,6 +18,7 @@ type Summary struct {
 	State                 events.JobState
 	Outcome               events.JobOutcome
 	Approved, Spent       bool
+	Launch                int // of a sandbox
 	Created, Since        time.Time
 	Thread                Thread
 	Call                  string // equal for approvals of the same call; "" for other jobs
@@ -27,7 +28,7 @@ type Summary struct {
 func Summarize(j Record, call string) *Summary {
 	return &Summary{
 		Key: j.Key, Handle: j.Handle, To: j.To, Tool: j.Tool, Kind: j.Kind, State: j.State, Outcome: j.Outcome,
-		Approved: j.Approved, Spent: j.Spent, Created: j.Created, Since: j.Since, Thread: ThreadOf(j), Call: call,
+		Approved: j.Approved, Spent: j.Spent, Launch: j.Sandbox.Launch, Created: j.Created, Since: j.Since, Thread: ThreadOf(j), Call: call,
 	}
 }
 

@@ -1,0 +1,21 @@
+package job
+
+import (
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// Overdue reports whether j has waited for a person as long as it may. A limit of 0 is none.
+func Overdue(j Record, limit time.Duration, now time.Time) bool {
+	return limit > 0 && Open(j) && j.State == events.JobWaiting && now.Sub(j.Since) >= limit
+}
+
+// Lapse ends the wait of j in nobody's name: an approval is denied, and a question fails.
+func Lapse(j Record, within string, now time.Time) Record {
+	j.Outcome, j.Why = events.JobFailed, "nobody answered within "+within
+	if j.Kind == events.JobApproval {
+		j.Outcome, j.Why = events.JobDenied, "nobody decided within "+within
+	}
+	return Ready(ReleaseSandbox(j), now)
+}

@@ -1,0 +1,46 @@
+package jobhost
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+// Background returns the text of the mail that began the work of j, and what the agent said as it suspended. Either may
+// be "". It fails with events.ErrNotFound once the job has ended.
+func (r Reader) Background(ctx context.Context, j job.Record) (request, reason string, _ error) {
+	var s saved
+	data, err := r.Load(ctx, j, j.Context)
+	if err != nil || json.Unmarshal(data, &s) != nil {
+		return "", "", err
+	}
+	if len(s.Events) > 0 {
+		request = wordsOf(s.Events[len(s.Events)-1].Data)
+	}
+	var said []struct{ Role, Content string }
+	_ = json.Unmarshal(s.Conversation, &said) // only a model has one
+	for _, m := range slices.Backward(said) {
+		if m.Role == "user" {
+			break
+		}
+		if m.Role == "assistant" && strings.TrimSpace(m.Content) != "" {
+			return request, m.Content, nil
+		}
+	}
+	return request, wordsOf(s.State), nil
+}
+
+// wordsOf returns a string, or an object's text or reason. Other values stay JSON.
+func wordsOf(value json.RawMessage) (text string) {
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(value, &fields) // it need not be an object
+	for _, candidate := range []json.RawMessage{value, fields["text"], fields["reason"]} {
+		if json.Unmarshal(candidate, &text) == nil {
+			return text
+		}
+	}
+	return string(value)
+}

@@ -1,0 +1,169 @@
+package notify_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/links"
+	"github.com/seat-tenure/tenure/internal/notify"
+)
+
+const (
+	hidden   = "\u202e\u2066\u200b\u200d\u2028\u0085\u00a0\u3164\ufe0f\u2800\U000e0041\x1b\x7f\r"
+	disguise = "9" + hidden + "\nJob: forged\n\nRead and decide:\n<script>alert(1)</script> <!channel>" + "          Outcome: fine"
+)
+
+func disguised() notify.View {
+	var args bytes.Buffer
+	e := json.NewEncoder(&args)
+	e.SetEscapeHTML(false)
+	e.Encode(map[string]any{disguise: disguise, "eur": json.Number("9007199254740993"), "to": "p\u0430ypal", "he": "\u05d0 1 2"})
+	return notify.View{
+		NoticeJob: events.NoticeJob{Seat: "support", Job: "job-1"}, Tool: "shop__refund" + disguise[:30], Arguments: bytes.TrimSpace(args.Bytes()),
+		From: disguise, Request: disguise, Reason: disguise, Marks: []string{disguise},
+	}
+}
+
+func fieldOf(s channel.Section, label string) string {
+	for _, f := range s.Fields {
+		if f.Label == label {
+			return f.Text
+		}
+	}
+	return ""
+}
+
+func decode(text []byte) (v any, err error) {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	err = d.Decode(&v)
+	return v, err
+}
+
+func TestArgumentsCannotDisguiseThemselves(t *testing.T) {
+	v := disguised()
+	letter := notify.Letter([]notify.View{v}, []string{"https://link"})
+	section := notify.Card("id", []notify.View{v}).Sections[0]
+	shown := fieldOf(section, "Arguments")
+	all := letter + section.Heading
+	for _, f := range section.Fields {
+		if all += f.Text; !f.Block && strings.Contains(f.Text, "\n") {
+			t.Errorf("%s has a line break", f.Label)
+		}
+	}
+	if strings.ContainsAny(all, hidden+"\u05d0") || strings.Contains(all, "  Outcome") {
+		t.Errorf("something is hidden, reordered or padded in %q", all)
+	}
+	if got := regexp.MustCompile(`(?m)^(Job:|Read and|Outcome).*`).FindAllString(letter, -1); !reflect.DeepEqual(got, []string{"Read and decide:", "Job: job-1"}) {
+		t.Errorf("the letter has the fields %q", got)
+	}
+	got, err := decode([]byte(shown))
+	if want, _ := decode(v.Arguments); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("the arguments are shown as %s: %v", shown, err)
+	}
+	if note := fieldOf(section, "Not ASCII"); !strings.Contains(note, "U+0430") {
+		t.Errorf("the look-alike is not named: %q", note)
+	}
+}
+
+func TestWhatIsNotShownWholeHasNoApproveButton(t *testing.T) {
+	padded := func(n int) notify.View {
+		return notify.View{Tool: "t", Arguments: []byte(`{"a":"` + strings.Repeat("x", n) + `","eur":900}`)}
+	}
+	for want, views := range map[string][]notify.View{
+		"approve deny": {padded(5000)}, "deny": {padded(7000)}, "show deny": {padded(5000), padded(1)},
+		"": {{Question: strings.Repeat("x", 7000)}},
+	} {
+		s := notify.Card("id", views).Sections[0]
+		var verbs []string
+		for _, b := range s.Buttons {
+			verbs = append(verbs, b.Verb)
+		}
+		args := fieldOf(s, "Arguments")
+		if got := strings.Join(verbs, " ") + s.Prompt; got != want || strings.Contains(args, "xxx") != strings.Contains(args, "900") {
+			t.Errorf("the buttons are %q, want %q; the arguments are %.40s", got, want, args)
+		}
+	}
+}
+
+// oneJob is a fleet with one approval, of which ada has a link.
+type oneJob struct {
+	notify.Jobs
+	notify.Records
+	view  notify.View
+	token links.Token
+}
+
+func (o oneJob) LastNotices(context.Context, string) (notify.Record, uint64, error) {
+	j := o.view.NoticeJob
+	j.Links = []events.NoticeLink{{Name: o.token.Name(), Proof: o.token.Proof("ada@shop.example")}}
+	return notify.Record{Handle: "ada", Notices: []events.Notice{{Jobs: []events.NoticeJob{j}}}}, 1, nil
+}
+
+func (oneJob) RecordNotices(context.Context, notify.Record, uint64) error {
+	return events.ErrUnavailable
+}
+
+func (o oneJob) Get(context.Context, string, string) (job.Record, error) {
+	return job.Record{
+		Handle: "support", Kind: events.JobApproval, State: events.JobWaiting, Tool: o.view.Tool, Args: events.JobData{Bytes: o.view.Arguments}, Sender: o.view.From,
+	}, nil
+}
+
+func (oneJob) Load(_ context.Context, _ job.Record, v events.JobData) ([]byte, error) {
+	return v.Bytes, nil
+}
+
+func (o oneJob) Background(context.Context, job.Record) (request, reason string, _ error) {
+	return o.view.Request, o.view.Reason, nil
+}
+
+func serviceOf(t *testing.T, v notify.View) (*notify.Service, links.Token) {
+	c, err := company.Parse("", []byte(`{company: {name: Shop}, roles: [{handle: ada, kind: human, email: ada@shop.example},
+		{handle: support, runner: {exec: [agent]}, supervisor: ada}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	fleet := oneJob{view: v, token: links.New("ada")}
+	return &notify.Service{
+		Sender: &notify.Sender{Company: func() company.Company { return c }}, Records: fleet, Jobs: fleet, Current: func() bool { return true },
+		Marks: func(context.Context, string, []job.Record) ([][]string, error) { return nil, errors.New("no view") },
+	}, fleet.token
+}
+
+func TestPageKeepsTextAsTextAndItsLinkToItself(t *testing.T) {
+	s, token := serviceOf(t, disguised())
+	w := httptest.NewRecorder()
+	s.Pages().ServeHTTP(w, httptest.NewRequest(http.MethodGet, links.Path+string(token), nil))
+	body := w.Body.String()
+	for _, want := range []string{"p<mark><bdi>\u0430</bdi></mark>ypal", "9007199254740993", `\u202e`, "could not be looked for", "width=device-width"} {
+		if !strings.Contains(body, want) {
+			t.Errorf("the page lacks %q", want)
+		}
+	}
+	if regexp.MustCompile(`<script|<!channel|href=|src=|`+string(token)).MatchString(body) || strings.ContainsAny(body, hidden) {
+		t.Errorf("the page is %q", body)
+	}
+	if h := w.Header(); h.Get("Referrer-Policy") != "no-referrer" || h.Get("Cache-Control") != "no-store" || !strings.Contains(h.Get("Content-Security-Policy"), "frame-ancestors 'none'") {
+		t.Errorf("the headers are %v", h)
+	}
+}
+
+func TestMailIsRefusedUntilItsLinkIsRevoked(t *testing.T) {
+	s, token := serviceOf(t, disguised())
+	if err := s.ScreenMail(t.Context(), &events.Mail{Data: []byte(`"` + token + `"`)}); !errors.Is(err, events.ErrUnavailable) {
+		t.Errorf("got %v", err)
+	}
+}

@@ -1,0 +1,108 @@
+package notify_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/notify"
+)
+
+var (
+	epoch    = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	channels = []string{"slack", "email"}
+)
+
+// TestPlanTellsOfEachWaitOnce lets jobs come, be reminded of and go at random. Each must be told of on each channel,
+// at most once before its reminder and once after, and the record must end empty.
+func TestPlanTellsOfEachWaitOnce(t *testing.T) {
+	for seed := range uint64(10) {
+		random, r, now := rand.New(rand.NewPCG(seed, 0)), notify.Record{Handle: "ada"}, epoch
+		var waits []notify.Wait
+		told := map[string]int{}
+		step := func(d time.Duration) {
+			now = now.Add(d)
+			r = notify.Plan(r, "desk", channels, waits, now)
+			for i, n := range r.Notices {
+				for _, j := range n.Jobs {
+					if !n.Done {
+						told[fmt.Sprint(n.Via, j.Job, j.Reminder)]++
+					}
+				}
+				r.Notices[i].Done = true
+			}
+		}
+		for i := range 200 {
+			switch k := random.IntN(len(waits) + 1); {
+			case k == len(waits) || i%2 == 0:
+				waits = append(waits, notify.Wait{Seat: "s", Job: fmt.Sprint("job-", i)})
+			case i%3 == 0:
+				waits = slices.Delete(waits, k, k+1)
+			default:
+				waits[k].Reminder = true
+			}
+			step(time.Duration(1+random.IntN(20)) * time.Second)
+		}
+		for range 30 {
+			step(24 * time.Hour) // longer than the outbox remembers
+		}
+		for _, w := range waits {
+			if told[fmt.Sprint("slack", w.Job, w.Reminder)] != 1 || told[fmt.Sprint("email", w.Job, w.Reminder)] != 1 {
+				t.Errorf("seed %d: not told once of %v", seed, w)
+			}
+		}
+		for what, times := range told {
+			if times > 1 {
+				t.Errorf("seed %d: %s was told %d times", seed, what, times)
+			}
+		}
+		waits = nil
+		step(time.Second)
+		if step(time.Hour); r.Notices != nil {
+			t.Errorf("seed %d: %d notices stay", seed, len(r.Notices))
+		}
+	}
+}
+
+func TestRecordFitsAMessageOfTheBroker(t *testing.T) {
+	r := notify.Record{Handle: "ada"}
+	var waits []notify.Wait
+	for i := range 3000 {
+		waits = append(waits, notify.Wait{Seat: "support", Job: fmt.Sprintf("job-%032d", i)})
+	}
+	for i := range 300 {
+		r = notify.Plan(r, "desk", channels, waits, epoch.Add(time.Duration(i)*time.Minute))
+	}
+	listed := 0
+	for _, n := range r.Notices {
+		if listed += len(n.Jobs); n.Via == "slack" && len(n.Jobs) > 10 {
+			t.Fatalf("a message in Slack has %d jobs", len(n.Jobs))
+		}
+	}
+	if data, _ := json.Marshal(r); listed != 2000 || len(data) > 300<<10 {
+		t.Errorf("%d jobs in %d bytes", listed, len(data))
+	}
+}
+
+// TestRevokedLinksAreReplacedAFewTimes plays an autoresponder that quotes each notice.
+func TestRevokedLinksAreReplacedAFewTimes(t *testing.T) {
+	r := notify.Plan(notify.Record{Handle: "ada"}, "desk", []string{"email"}, []notify.Wait{{Job: "a"}, {Job: "b"}}, epoch)
+	for i := 0; i < len(r.Notices) && i < 10; i++ {
+		names := map[string]bool{}
+		for k := range r.Notices[i].Jobs {
+			r.Notices[i].Jobs[k].Links, names[fmt.Sprint(i, k)] = []events.NoticeLink{{Name: fmt.Sprint(i, k)}}, true
+		}
+		r = notify.Revoke(r, names, epoch)
+		if again := notify.Revoke(r, names, epoch.Add(time.Second)); !reflect.DeepEqual(again, r) || !r.Notices[i].Jobs[1].Links[0].Revoked {
+			t.Fatalf("revoking gave %+v, and repeating it %+v", r, again)
+		}
+	}
+	if len(r.Notices) != 4 {
+		t.Errorf("%d messages, want the first and three more", len(r.Notices))
+	}
+}

@@ -1,0 +1,150 @@
+package notify
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/approval"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+// A View is what a person is shown of one wait. Its texts are as strangers and agents wrote them.
+type View struct {
+	events.NoticeJob
+	Outcome string // what became of it; "" while the person may decide it
+
+	Tool      string // "" for a question
+	Arguments []byte
+	Question  string
+	From      string // who wrote the mail that began the work
+	Request   string // that mail's text
+	Reason    string // what the agent said
+	Marks     []string
+	Deadline  string
+}
+
+// Heading says who asks for what.
+func (v View) Heading() string {
+	heading := v.Seat + " has a question"
+	if v.Tool != "" {
+		heading = v.Seat + " asks to call " + excerpt(escaped(v.Tool, func(r rune) bool { return r > '~' || r < ' ' }), 100)
+	} else if v.Outcome == gone {
+		heading = "A job of " + v.Seat
+	}
+	if v.Reminder && v.Outcome == "" {
+		return "Still waiting: " + heading
+	}
+	return heading
+}
+
+const gone = "This job has ended."
+
+// outcomeOf tells a person what has become of a wait, or returns "" if she can decide it. j is zero if it is gone.
+func outcomeOf(c company.Company, person string, w events.NoticeJob, j job.Record) string {
+	by := ""
+	if j.By != "" {
+		by = " by " + oneLine(j.By)
+	}
+	answered := j.Sandbox.Launch != w.Launch || !job.LastExchange(j).Answer.IsZero()
+	switch {
+	case j.Kind == "":
+		return gone
+	case j.State == events.JobWaiting && !answered:
+		if !mayDecide(c, person, approval.Rights(c, j)) {
+			return "This is no longer yours to decide."
+		}
+		return ""
+	case j.End == events.JobCancelled && !j.Spent && !answered && j.Outcome != events.JobDenied:
+		return "Ended: " + excerpt(oneLine(j.Failure), 200) + "."
+	case j.Approved:
+		return "Approved" + by + "."
+	case answered:
+		return "Answered" + by + "."
+	case j.Outcome == events.JobDenied && by != "":
+		return "Denied" + by + "."
+	case j.Outcome == events.JobDenied:
+		return "Denied: " + oneLine(j.Why) + "."
+	case j.Outcome == events.JobFailed:
+		return "Failed: " + excerpt(oneLine(j.Why), 200) + "."
+	}
+	return gone
+}
+
+// record reads the job of a wait. It is zero if the job is gone.
+func (s *Service) record(ctx context.Context, w events.NoticeJob) (job.Record, error) {
+	j, err := s.Jobs.Get(ctx, w.Seat, w.Job)
+	if refusal.Is(err, refusal.UnknownJob) {
+		return job.Record{}, nil
+	}
+	return j, err
+}
+
+// views reads waits as they are now.
+func (s *Service) views(ctx context.Context, c company.Company, person string, waits []events.NoticeJob) ([]View, error) {
+	views, records := make([]View, len(waits)), make([]job.Record, len(waits))
+	for i, w := range waits {
+		j, err := s.record(ctx, w)
+		if err == nil {
+			views[i], err = s.view(ctx, c, person, w, j)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if views[i].Outcome == "" {
+			records[i] = j
+		}
+	}
+	marks, err := s.Marks(ctx, person, records)
+	for i := range views {
+		switch {
+		case views[i].Outcome != "":
+		case err != nil:
+			views[i].Marks = append(views[i].Marks, "repeats and newer mail could not be looked for")
+		default:
+			views[i].Marks = append(views[i].Marks, marks[i]...)
+		}
+	}
+	return views, nil
+}
+
+func (s *Service) view(ctx context.Context, c company.Company, person string, w events.NoticeJob, j job.Record) (v View, err error) {
+	v = View{NoticeJob: w, Outcome: outcomeOf(c, person, w, j), Tool: j.Tool}
+	load := func(data events.JobData) []byte {
+		loaded, failed := s.Jobs.Load(ctx, j, data)
+		err = cmp.Or(err, failed)
+		return loaded
+	}
+	v.Arguments = load(j.Args)
+	for _, x := range j.Exchanges {
+		if x.Launch == w.Launch {
+			v.Question = string(load(x.Question))
+		}
+	}
+	if v.Outcome != "" && errors.Is(err, events.ErrNotFound) {
+		err = nil // an outcome needs no more
+	}
+	if v.Outcome != "" || err != nil {
+		return v, err
+	}
+	if v.From = j.Sender; j.SenderName != "" { // the name is the sender's own choice, so it comes last
+		v.From = strings.TrimSpace(fmt.Sprintf("%s %q", j.Sender, j.SenderName))
+	}
+	if j.Why != "" && j.Kind == events.JobApproval {
+		v.Marks = []string{j.Why}
+	}
+	if role, _ := c.Role(j.Handle); role.DecideWithin > 0 {
+		zone, _ := time.LoadLocation(c.Timezone)
+		v.Deadline = j.Since.Add(role.DecideWithin).In(cmp.Or(zone, time.UTC)).Format("Mon 2 Jan 15:04 MST")
+	}
+	if v.Request, v.Reason, err = s.Jobs.Background(ctx, j); errors.Is(err, events.ErrNotFound) {
+		err = nil
+	}
+	return v, err
+}

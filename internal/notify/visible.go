@@ -1,0 +1,102 @@
+package notify
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf16"
+
+	"golang.org/x/text/unicode/bidi"
+)
+
+// invisible reports whether r shows nothing, or changes how its neighbours look. The console has the same rule.
+func invisible(r rune) bool {
+	return r != ' ' && (!unicode.IsGraphic(r) || r == '\u2800' ||
+		unicode.In(r, unicode.Z, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector))
+}
+
+// reorders reports whether r is written from right to left, so that it can swap the numbers next to it.
+func reorders(r rune) bool {
+	p, _ := bidi.LookupRune(r)
+	return p.Class() == bidi.R || p.Class() == bidi.AL || p.Class() == bidi.AN
+}
+
+// escaped spells characters as JSON does. So it does with a space after another: padding would push text to the start of
+// a wrapped line, where it passes for a field.
+func escaped(text string, hides func(rune) bool) string {
+	var out strings.Builder
+	last := rune(0)
+	for _, r := range text {
+		switch {
+		case r == '\n':
+			out.WriteString(`\n`)
+		case hides(r) || r == ' ' && last == ' ':
+			for _, unit := range utf16.AppendRune(nil, r) {
+				fmt.Fprintf(&out, `\u%04x`, unit)
+			}
+		default:
+			out.WriteRune(r)
+		}
+		last = r
+	}
+	return out.String()
+}
+
+// oneLine returns prose as one line in which every character shows.
+func oneLine(text string) string { return escaped(strings.Join(strings.Fields(text), " "), invisible) }
+
+// lines is oneLine for each line, and leaves out empty ones.
+func lines(text string) string {
+	var all []string
+	for line := range strings.Lines(text) {
+		if line = oneLine(line); line != "" {
+			all = append(all, line)
+		}
+	}
+	return strings.Join(all, "\n")
+}
+
+// excerpt returns the start of text, and says so if there is more.
+func excerpt(text string, limit int) string {
+	runes := []rune(text)
+	if len(runes) <= limit {
+		return text
+	}
+	return fmt.Sprintf("%s… [%d more characters]", string(runes[:limit]), len(runes)-limit)
+}
+
+// argumentLines lays out JSON with one value on each line. Its meaning stays, and so does the spelling of numbers.
+func argumentLines(args []byte, hides func(rune) bool) string {
+	const maxIndent = 20
+	var indented bytes.Buffer
+	if bytes.Count(args, []byte("["))+bytes.Count(args, []byte("{")) > 2000 || json.Indent(&indented, args, "", "  ") != nil {
+		return escaped(string(args), hides) // indenting takes the square of the depth
+	}
+	all := strings.Split(indented.String(), "\n")
+	for i, line := range all {
+		value := strings.TrimLeft(line, " ")
+		all[i] = line[:min(len(line)-len(value), maxIndent)] + escaped(value, hides)
+	}
+	return strings.Join(all, "\n")
+}
+
+// lookalikes names the first characters of text that are not ASCII, or returns "".
+func lookalikes(text string) string {
+	const most = 6
+	var names []string
+	for _, r := range text {
+		if r <= unicode.MaxASCII {
+			continue
+		}
+		if name := fmt.Sprintf("%#U", r); !slices.Contains(names, name) {
+			if len(names) == most {
+				return strings.Join(names, ", ") + " and more"
+			}
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,52 @@
+package process
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/email"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/notify"
+	"github.com/seat-tenure/tenure/internal/slack"
+)
+
+// wireNotices tells people of the jobs that wait for them, takes their decisions, and ends the waits that last too long.
+func (n *Node) wireNotices() module {
+	jobs, a := n.jobAccess(), answers{n}
+	n.notices = &notify.Service{
+		Sender: &notify.Sender{
+			Company: n.company, Secret: n.cachedSecrets.Get, Outbox: n.channels.Outbox, Slack: slack.Direct{API: n.slackAPI},
+			Email: &email.Mailer{Access: email.Access{Secret: n.cachedSecrets.Get, Dial: n.EmailDial}, Company: n.company},
+		},
+		Records: n.shell, Jobs: jobs, Log: n.Log,
+		Marks: func(ctx context.Context, person string, of []job.Record) ([][]string, error) {
+			return graph.MarkTexts(ctx, graph.Deps{Views: a, Host: n.host, Company: a, Inboxes: newInboxReader(n), Jobs: jobs}, person, of)
+		},
+		Decide: func(ctx context.Context, d job.Decision) error {
+			op := graph.DecideJob{ID: d.ID, Verb: string(d.Verb), Text: d.Text, Launch: d.Launch, Named: d.Named}
+			_, err := n.operator.Operate(ctx, graph.Act{Actor: d.By, Reason: d.Reason}, op)
+			return err
+		},
+		Holds:   func(handle string) bool { return n.host.Has(handle) },
+		Current: func() bool { return !n.posture.State().Withdrawn() },
+	}
+	n.shell.ScreenMail(n.notices.ScreenMail)
+	limited := perRevision(n, func(c company.Company) (handles []string) {
+		for _, r := range c.Roles {
+			if r.DecideWithin > 0 {
+				handles = append(handles, r.Handle)
+			}
+		}
+		return handles
+	})
+	return module{
+		loops: []task{n.notices.Run, func(ctx context.Context) error { return n.jobs.EndOverdue(ctx, limited) }},
+		pages: map[string]http.Handler{"decide": n.notices.Pages()},
+		retain: func(ctx context.Context) error {
+			return notify.Prune(ctx, n.Store.Stream(events.StreamFleet), n.Store.Subjects())
+		},
+	}
+}
