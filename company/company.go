@@ -27,6 +27,9 @@ type Company struct {
 	Name  string
 	Roles []Role // in the document's order
 
+	URL         string // under which people reach the nodes, without a final slash; "" if it is not known
+	NoticesFrom string // the seat through whose channels people get notices; "" for none
+
 	Timezone  string              // an IANA name; "" for UTC
 	Hooks     map[string]Hook     // by name
 	Callbacks map[string]Callback // by name
@@ -74,6 +77,12 @@ type Role struct {
 	// Access is what a human may do after signing in: decide, read, operate or admin; "" for nothing.
 	Access string
 	Seats  []string // to which Access is limited; nil for all
+	// Notify limits the channels of a human's notices; nil for all. See Company.ChannelsOf.
+	Notify []string
+	// Deputies are human roles that may decide the seat's jobs too. They are told of one after RemindAfter.
+	Deputies []string
+	// RemindAfter and DecideWithin count from when a job begins to wait for a person; 0 for never.
+	RemindAfter, DecideWithin time.Duration
 	// Schedules and Slack bring the seat work. Slack is nil if it has no app.
 	Schedules []Schedule
 	Slack     *SlackApp

@@ -76,12 +76,13 @@ func readCompany(root strictyaml.Place) Company {
 		c.Hooks = readHooks(n, c)
 	}
 	checkPostTo(root, c)
+	c.readNotices(root)
 	return c
 }
 
 // readSettings reads the map under the key company.
 func (c *Company) readSettings(n strictyaml.Place) {
-	fields, ok := n.Fields("name", "timezone", "budget", "loop_limit")
+	fields, ok := n.Fields("name", "url", "notices_from", "timezone", "budget", "loop_limit")
 	if !ok {
 		return
 	}
@@ -164,7 +165,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 // readRole reads one role. lines has the line of each handle so far.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency")
+	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency")
 	if !ok {
 		return role
 	}

@@ -50,6 +50,7 @@ var table = []row{
 	{"turn-trigger-skipped", 1, StreamFleet, atHost, TriggerSkipped{}},
 	{"schedule-fired", 1, StreamFleet, atSchedule, ScheduleFired{}},
 	{"email-read", 1, StreamFleet, atEmail, EmailRead{}},
+	{"notices-recorded", 1, StreamFleet, atNotices, NoticesRecorded{}},
 
 	{"handoff-requested", 1, StreamFleet, atHandoff, HandoffRequested{}},
 	{"handoff-warmed", 1, StreamFleet, atHandoff, HandoffWarmed{}},

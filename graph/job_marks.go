@@ -11,7 +11,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/approval"
-	"github.com/seat-tenure/tenure/internal/identity"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -50,7 +49,7 @@ func (q queryResolver) newJobReading() *jobReading {
 // sees reports whether the caller may see j, of which it needs the seat, the kind, the state and the addressee.
 func (r *jobReading) sees(ctx context.Context, j job.Record) bool {
 	who := principalOf(ctx)
-	return !who.Narrow() || who.MaySee(identity.Job{Seat: j.Handle, Decider: approval.Decider(r.company, j)})
+	return !who.Narrow() || who.MaySee(approval.Rights(r.company, j))
 }
 
 // marks returns what whoever decides j should know. Nothing of it is stored, so it cannot be out of date.

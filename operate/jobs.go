@@ -50,7 +50,7 @@ func (o *Operator) decideJobOnce(ctx context.Context, by graph.Act, op graph.Dec
 	}
 	// Refusals and repeats need no holder.
 	c, _ := o.Company()
-	j.To = approval.Decider(c, j)
+	j.To, d.Deputies = approval.Decider(c, j), approval.Rights(c, j).Deputies
 	_, changes, err := job.Decide(j, d, false, time.Now())
 	if err != nil {
 		return graph.Done{}, err

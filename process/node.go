@@ -18,9 +18,11 @@ import (
 	"github.com/seat-tenure/tenure/internal/hook"
 	"github.com/seat-tenure/tenure/internal/jobhost"
 	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/internal/notify"
 	"github.com/seat-tenure/tenure/internal/posture"
 	"github.com/seat-tenure/tenure/internal/provider"
 	"github.com/seat-tenure/tenure/internal/sandbox"
+	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/internal/upgrade"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
@@ -75,6 +77,8 @@ type Node struct {
 	memories      *memory.Memories
 	asker         *memory.Asker
 	jobs          *jobhost.Host
+	slackAPI      *slack.WebAPI
+	notices       *notify.Service
 	retire        *duty.Mailboxes
 	estate        *estate.Service
 }
@@ -117,6 +121,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wireMemory(lasting, worker),
 		n.wireRecords(worker),
 		n.wireJobs(worker),
+		n.wireNotices(),
 		n.wireAttachments(worker),
 		n.wireLearning(),
 		n.wireRetirement(retirer),

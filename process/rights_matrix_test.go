@@ -61,6 +61,7 @@ var routeProbes = map[string][]string{
 	"/health":                             {"GET /health"},
 	"/ready":                              {"GET /ready"},
 	"/metrics":                            {"GET /metrics"},
+	"links.Path":                          nil, // takes no token; see TestNoticeLeavesAtOnceAndItsLinkDecides
 	"/files/":                             {"GET /files/notes.txt", "PUT /files/new.txt"},
 
 	"/v1/": {"GET /v1/models", postChat + "\n" + chatBody("{handle}", "words", `,"stream":true`)},

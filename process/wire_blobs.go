@@ -22,6 +22,7 @@ func (n *Node) blobs() *blob.Store {
 func (n *Node) attachments() *attach.Store {
 	return &attach.Store{
 		Blobs: n.blobs(), Level: n.fleetLevel,
+		Screen: func(ctx context.Context, data []byte) ([]byte, error) { return n.notices.Screen(ctx, data) },
 		Mode: func(handle string) events.ScopeMode {
 			mode, _ := agents{n}.scopeMode(handle)
 			return mode

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -17,6 +18,7 @@ func (n *Node) wireSlack(w *turn.Worker) module {
 	}
 	connector := slack.NewConnector(api, n.roster.Current, n.Log)
 	incoming := &slack.Events{API: api, Files: n.attachments(), Notify: n.channels.Notify}
+	incoming.Pressed = func(ctx context.Context, p channel.Press) error { return n.notices.Press(ctx, p) }
 	sockets := &slack.Sockets{
 		Events: incoming, Self: n.self, Company: n.roster.Current, Nodes: n.unlapsedNodes, Send: n.shell.Send, Log: n.Log,
 		Held:  func() []string { return n.host.Held() },
@@ -24,7 +26,7 @@ func (n *Node) wireSlack(w *turn.Worker) module {
 	}
 	w.Around = append(w.Around, connector.ShowThread)
 	n.channels.Add(api)
-	n.checkSlack = api.Check
+	n.slackAPI, n.checkSlack = api, api.Check
 	return module{loops: []task{connector.Run, sockets.Run}, preflight: n.checkSlackTokens, routes: map[string]hookRoute{"slack": incoming.Route}}
 }
 

@@ -85,7 +85,7 @@ func applyFleetEvent(rows Rows, r events.Recorded) error {
 		return beginHandoff(rows, r, e)
 	case events.HandoffEvent:
 		return stepHandoff(rows, r, e)
-	case events.BackupTaken, events.ScheduleFired, events.EmailRead:
+	case events.BackupTaken, events.ScheduleFired, events.EmailRead, events.NoticesRecorded:
 		return nil // read from the log
 	case events.TriggerSkipped:
 		return skip(rows, r, e)

@@ -40,6 +40,8 @@ type Store struct {
 	Level func(context.Context) (int, error)
 	// Mode returns how a seat's memory is divided into scopes.
 	Mode func(handle string) events.ScopeMode
+	// Screen, if not nil, returns what may be stored of a file.
+	Screen func(context.Context, []byte) ([]byte, error)
 }
 
 // Add stores a file and lists it on a mail that is yet to be sent, and has its handle, id, sender, conversation
@@ -59,6 +61,11 @@ func (s *Store) Add(ctx context.Context, mail *events.Mail, name, mediaType stri
 	if len(data) > MaxBytes {
 		LeaveOut(mail, name, mediaType, -1, TooLarge)
 		return nil
+	}
+	if s.Screen != nil {
+		if data, err = s.Screen(ctx, data); err != nil {
+			return err
+		}
 	}
 	a := events.Attachment{
 		Name: CleanName(name), Type: typeOf(mediaType, name, data), Bytes: int64(len(data)), Mail: mail.ID, Digest: blob.Digest(data),

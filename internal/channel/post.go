@@ -46,6 +46,7 @@ type Post struct {
 	Part int    // from 0; set by the outbox for a Splitter
 	To   string // the reply address, with its scheme
 	Text string // the agent's words in Markdown, or the Notice of Kind
+	Card *Card  // of a direct post, for a channel with buttons
 
 	Role         company.Role         // the seat's when this node began; a removed seat has its last
 	For          string               // the id of the mail that named a callback as To

@@ -180,6 +180,7 @@ func (p *posting) post(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, p.traits.timeout())
 	defer cancel()
 	p.message, err = p.channel.Send(ctx, p.Post)
+	err = withoutLinks(err)
 	p.outbox.hold(p.channel, p.Post, failureOf(err).retryAfter)
 	switch {
 	case err == nil:

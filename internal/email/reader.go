@@ -252,7 +252,7 @@ func (r *reader) accept(ctx context.Context, m fetched, h Heading) error {
 	ctx, cancel := context.WithTimeout(ctx, logTimeout*time.Duration(1+len(c.Files)))
 	defer cancel()
 	for _, f := range c.Files {
-		if err := r.Files.Add(ctx, &mail, f.Name, f.Type, bytes.NewReader(f.Data)); err != nil {
+		if err := r.Files.Add(ctx, &mail, f.Name, f.Type, bytes.NewReader(exposed(f))); err != nil {
 			return err
 		}
 	}

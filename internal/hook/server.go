@@ -22,6 +22,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/links"
 	"github.com/seat-tenure/tenure/internal/retry"
 )
 
@@ -141,7 +142,7 @@ func (s *Receiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Method == http.MethodPost && s.deps.Withdrawn():
 		refused = unavailable(errors.New("this node cannot apply the newest revision"))
 	case !found:
-		refused = &refusal{http.StatusNotFound, fmt.Errorf("no hook at %.100q", r.URL.Path)}
+		refused = &refusal{http.StatusNotFound, fmt.Errorf("no hook at %.100q", links.Without(r.URL.Path))}
 	case r.Method != http.MethodPost:
 		refused = wrongMethod(w, http.MethodPost)
 	default:

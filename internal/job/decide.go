@@ -46,6 +46,8 @@ type Decision struct {
 	Named  bool   `json:"named,omitempty"` // By may decide only the jobs that name it, and not those for any operator
 	Reason string `json:"reason,omitempty"`
 	DryRun bool   `json:"dry_run,omitempty"`
+	// Deputies are those of the job's seat. Each node that checks the decision sets them from its own revision.
+	Deputies []string `json:"-"`
 }
 
 // Decide applies d to j. The first decision wins, and repeating it changes nothing. inFlight says whether an
@@ -57,7 +59,7 @@ func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, chang
 	} else if d.Named {
 		who.Role = identity.Decide
 	}
-	if !who.MayDecide(d.Verb.act(), identity.Job{Seat: j.Handle, Decider: j.To}) {
+	if !who.MayDecide(d.Verb.act(), identity.Job{Seat: j.Handle, Decider: j.To, Deputies: d.Deputies}) {
 		if j.To == "" {
 			return j, false, refusal.New(refusal.NotYours, "%s is for an operator to decide", j.ID())
 		}
@@ -127,6 +129,8 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 		return j, false, nil
 	case j.Approved:
 		return j, false, refusal.New(refusal.AlreadyDecided, "%s has already approved %s", j.By, j.ID())
+	case denied && j.By == "":
+		return j, false, refusal.New(refusal.AlreadyDecided, "%s is denied: %s", j.ID(), j.Why)
 	case denied:
 		return j, false, refusal.New(refusal.AlreadyDecided, "%s has already denied %s", j.By, j.ID())
 	case j.Kind != events.JobApproval || j.State != events.JobWaiting:
@@ -157,9 +161,9 @@ func cancel(j Record, d Decision, inFlight bool, now time.Time) (Record, bool, e
 }
 
 // AnsweredBy reports whether the mail at seq, written by a human role, can answer j.
-func AnsweredBy(j Record, m events.Mail, seq uint64, human string) bool {
+func AnsweredBy(j Record, m events.Mail, seq uint64, human string, deputies ...string) bool {
 	return j.State == events.JobWaiting && len(j.Exchanges) > 0 && seq > j.AnswerAfter &&
-		m.Conversation == j.Conversation && identity.OfHuman(human).MayDecide(identity.Answer, identity.Job{Seat: j.Handle, Decider: j.To})
+		m.Conversation == j.Conversation && identity.OfHuman(human).MayDecide(identity.Answer, identity.Job{Seat: j.Handle, Decider: j.To, Deputies: deputies})
 }
 
 // AnswerByMail answers j with the mail's text, or else its JSON, and consumes the mail. If a token sent the mail, the

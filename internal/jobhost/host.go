@@ -211,11 +211,15 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 		return 0, changingHands(handle) // its jobs are not recovered yet
 	}
 	key, _ := events.JobKey(d.ID)
+	if !d.DryRun && !commands.DryRuns(ctx) && s.lapse(ctx, key) != nil { // the deadline may have passed while no node held the seat
+		return 0, changingHands(handle)
+	}
 	position, err = s.update(ctx, key, func(j job.Record) (_ job.Record, changed bool, err error) {
 		if j.ID() != d.ID || j.Kind == "" || j.Kind == events.JobContinuation {
 			return j, false, refusal.New(refusal.UnknownJob, "seat %q has no job %.80q; `tenure job ls --all` lists the jobs", handle, d.ID)
 		}
 		c := s.Company()
+		d.Deputies = approval.Rights(c, j).Deputies
 		if j.To = approval.Decider(c, j); j.Server == "" && j.State == events.JobWaiting { // earlier builds stored none
 			j.Server = approval.ServerOf(c, j)
 		}

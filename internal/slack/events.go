@@ -29,6 +29,8 @@ type Events struct {
 	API    *WebAPI
 	Files  FileStore
 	Notify func(context.Context, channel.Post)
+	// Pressed, if not nil, carries out what a person did with a card.
+	Pressed func(context.Context, channel.Press) error
 
 	fetching  singleflight.Group // by seat and mail id: Slack repeats an event whose files take long
 	once      sync.Once
@@ -74,6 +76,9 @@ type mailData struct {
 var userPattern = regexp.MustCompile(`^\w{1,64}$`)
 
 func (e *Events) parse(handle string, app *company.SlackApp, body []byte) (hook.Accepted, error) {
+	if payload, ok := interaction(body); ok {
+		return e.press(handle, payload)
+	}
 	var envelope object
 	err := json.Unmarshal(body, &envelope)
 	event := envelope.child("event")

@@ -21,8 +21,9 @@ func RequestURL(handle, base string) (string, error) {
 // Manifest returns the manifest of a seat's app, to be encoded as JSON. Without a request URL it uses Socket Mode.
 func Manifest(handle, requestURL string) any {
 	subscriptions := object{"bot_events": []string{"app_mention", "message.im"}}
+	interactivity := object{"is_enabled": true}
 	if requestURL != "" {
-		subscriptions["request_url"] = requestURL
+		subscriptions["request_url"], interactivity["request_url"] = requestURL, requestURL
 	}
 	return object{
 		"display_information": object{"name": handle[:min(len(handle), maxAppName)]},
@@ -31,8 +32,8 @@ func Manifest(handle, requestURL string) any {
 			"app_home": object{"messages_tab_enabled": true, "messages_tab_read_only_enabled": false},
 		},
 		"oauth_config": object{"scopes": object{"bot": []string{
-			"app_mentions:read", "chat:write", "channels:history", "groups:history", "im:history", "mpim:history", "files:read", "reactions:write",
+			"app_mentions:read", "chat:write", "channels:history", "groups:history", "im:history", "im:write", "mpim:history", "files:read", "reactions:write",
 		}}},
-		"settings": object{"event_subscriptions": subscriptions, "socket_mode_enabled": requestURL == "", "token_rotation_enabled": false},
+		"settings": object{"event_subscriptions": subscriptions, "interactivity": interactivity, "socket_mode_enabled": requestURL == "", "token_rotation_enabled": false},
 	}
 }

@@ -157,11 +157,15 @@ func (s *socket) receive(ctx context.Context, conn *websocket.Conn, e envelope) 
 		return // the connection is about to be closed
 	}
 	var accepted hook.Accepted
-	if e.Type == "events_api" {
-		var err error
-		if accepted, err = s.Events.parse(s.seat, role.Slack, e.Payload); err != nil { // a retry would be no better
-			s.Log.Warn("chat_event_refused", "seat", s.seat, "err", err)
-		}
+	var err error
+	switch e.Type {
+	case "events_api":
+		accepted, err = s.Events.parse(s.seat, role.Slack, e.Payload)
+	case "interactive":
+		accepted, err = s.Events.press(s.seat, e.Payload)
+	}
+	if err != nil { // a retry would be no better
+		s.Log.Warn("chat_event_refused", "seat", s.seat, "err", err)
 	}
 	finish := func() {
 		if err := s.store(ctx, accepted); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/hook"
+	"github.com/seat-tenure/tenure/internal/links"
 )
 
 const (
@@ -63,7 +64,10 @@ func (w *WebAPI) Thread(ctx context.Context, tokenName string, at Address, wakin
 }
 
 func (t *Thread) add(m object, own bool) {
-	shown := ThreadMessage{TS: m.text("ts"), Sender: "slack:" + cmp.Or(m.text("user"), m.text("bot_id")), Text: words(m), Own: own}
+	if _, kind := postOf(m); own && kind == channel.KindDirect {
+		return // a notice tells of other conversations
+	}
+	shown := ThreadMessage{TS: m.text("ts"), Sender: "slack:" + cmp.Or(m.text("user"), m.text("bot_id")), Text: links.Without(words(m)), Own: own}
 	for _, f := range m.list("files") {
 		shown.Files = append(shown.Files, fileName(f))
 	}

@@ -80,10 +80,17 @@ func (l *Link) Send(ctx context.Context, message string) {
 }
 
 // Push sends the body of an event, and reports whether it was acknowledged within Slack's 3 seconds.
-func (l *Link) Push(ctx context.Context, body string) bool {
+func (l *Link) Push(ctx context.Context, body string) bool { return l.push(ctx, "events_api", body) }
+
+// Interact is Push for the use of a block.
+func (l *Link) Interact(ctx context.Context, payload string) bool {
+	return l.push(ctx, "interactive", payload)
+}
+
+func (l *Link) push(ctx context.Context, kind, body string) bool {
 	l.sent++
 	id := fmt.Sprint("envelope-", l.sent)
-	l.Send(ctx, fmt.Sprintf(`{"type":"events_api","envelope_id":%q,"accepts_response_payload":false,"payload":%s}`, id, body))
+	l.Send(ctx, fmt.Sprintf(`{"type":%q,"envelope_id":%q,"accepts_response_payload":false,"payload":%s}`, kind, id, body))
 	for late := time.After(3 * time.Second); ; {
 		select {
 		case acked := <-l.acks:

@@ -48,6 +48,14 @@ func (s *Workspace) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 				s.channels[channel][i].Reaction = map[bool]string{true: r.FormValue("name")}[strings.HasSuffix(r.URL.Path, "add")]
 			}
 		}
+	case "conversations.open":
+		response["channel"] = map[string]string{"id": "D" + r.FormValue("users")}
+	case "chat.update":
+		for i, m := range s.channels[channel] {
+			if m.TS == r.FormValue("ts") {
+				s.channels[channel][i].Text, s.channels[channel][i].Blocks = r.FormValue("text"), []byte(r.FormValue("blocks"))
+			}
+		}
 	case "chat.postMessage":
 		m := Message{
 			TS: fmt.Sprintf("%d.%06d", time.Now().Unix(), len(s.channels[channel])), ThreadTS: r.FormValue("thread_ts"), User: user,
