@@ -108,8 +108,9 @@ func (a *api) authenticate(next http.HandlerFunc) http.HandlerFunc {
 // whether the request shows one that may read everything.
 func (a *api) admits(r *http.Request) bool { return a.admitsAs(r, callerOf(r.Context())) }
 
-// admitsAs reports whether the request's token or session is valid now, and has not become narrower than it was.
+// admitsAs reports whether the request's token or session is valid now, and has not become narrower than it was. A
+// person must have exactly the rights that she had.
 func (a *api) admitsAs(r *http.Request, was caller) bool {
 	now, known := a.identify(r)
-	return known && (now == was || !now.narrow())
+	return known && (now == was || !now.narrow() && !was.person)
 }

@@ -118,6 +118,9 @@ func (s *socketConn) keepAlive(ctx context.Context) *websocket.CloseError {
 				return closeInitTimeout
 			}
 		case <-ping:
+			if s.acked.Load() && s.who.person && !s.admitsAs(s.request, s.who) { // also if no event comes
+				return closeForbidden
+			}
 			s.write(ctx, socketMessage{Type: "ping"})
 		}
 	}

@@ -44,6 +44,21 @@ func TestSendTokenHasANamespace(t *testing.T) {
 			w.want(w.mail("web", handle, "5", "x", ""), `^400 .*no seat \\"`+handle+`\\"","extensions":{"code":"REFUSED","refusal":"unknown_seat"}`)
 		}
 
+		// It is not shown what the agent asks a colleague.
+		w.want(w.mail("web", "store", "7", "ask shop", "stream=true"), `"reply":{"asked":{}}`)
+		w.want(w.mail("web", "store", "8", "ask shop", ""), `"reply":{"asked":{}}`)
+		w.want(w.call("web", "GET /seats/store/completions/8", ""), `"reply":{"asked":{}}`)
+		w.want(w.call("web", "GET /seats/store/completions/8?follow=true&wait=2s", ""), `"reply":"re: "`)
+
+		// Nor why a turn failed.
+		const failed = `"outcome":"failed".*"why":"the work did not succeed`
+		w.want(w.mail("web", "shop", "9", "panic private", "stream=true"), failed)
+		w.want(w.mail("web", "shop", "10", "panic private", "follow=true"), failed)
+		for _, query := range []string{"", "?follow=true"} {
+			w.want(w.call("web", "GET /seats/shop/completions/9"+query, ""), failed)
+		}
+		w.want(w.call("reader", "GET /seats/shop/completions/token:web/9", ""), `"why":"[^"]*private`)
+
 		form := "--b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.txt\"\r\n\r\nwords\r\n--b--\r\n"
 		w.want(w.call("web", "POST /seats/shop/mail?wait=2s", form, "Idempotency-Key", "6", "Content-Type", "multipart/form-data; boundary=b"), `^200 {"id":"token:web/6".*"done"`)
 		if e := w.lastTrigger(); len(e.Attachments) != 1 {
@@ -71,6 +86,7 @@ func TestNarrowCallersDecideOnlyTheirJobs(t *testing.T) {
 				w.t.Errorf("%s can tell %s from %s", caller, got, unknown)
 			}
 		}
+		w.want(w.graphql("ada", fmt.Sprintf(`{job(id: %q) {marks {kind job text}}}`, first)), `"SAME_CALL_WAITS","job":null,"text":"a job that you may not see waits`)
 		w.want(decide("@bob", "approve", first), "is for ada")
 		w.want(decide("ada", "cancel", first), "^403")
 		w.want(w.graphql("ada", `{jobs {totalCount edges {node {id}}}}`), `"totalCount":1,.*`+first)

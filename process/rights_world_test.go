@@ -112,6 +112,8 @@ func (w *rightsWorld) Run(ctx context.Context, req turn.Request, calls turn.Call
 		calls.Call(ctx, "1", "remember", fmt.Appendf(nil, `{"text":%q}`, rest))
 	case "ask":
 		calls.Call(ctx, "1", "ask", fmt.Appendf(nil, `{"to":%q,"question":"Well, %s?"}`, rest, rest))
+	case "panic":
+		panic(rest)
 	case "send":
 		calls.Call(ctx, "1", "send", []byte(`{"to":"store","data":1}`))
 	}

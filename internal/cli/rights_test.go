@@ -42,7 +42,7 @@ func TestCommandsWithNarrowTokens(t *testing.T) {
 		{"bob seat show clerk", 0, "HELD"},
 		{"bob seat logs clerk", 0, ""},
 		{"bob inbox ls clerk", 0, ""},
-		{"bob turn ls --seat clerk", 0, "token:web/1"},
+		{"bob turn ls clerk", 0, "token:web/1"},
 		{"bob memory ls clerk", 0, ""},
 		{"bob usage", 0, "clerk"},
 		{"bob seat pause clerk --reason r", 0, "accepted"},

@@ -124,6 +124,12 @@ after the dollars shows.`,
 
 func askUsage(ctx context.Context, cl *client.Client, variables map[string]any) (usageAnswer, error) {
 	got, err := client.Ask[usageAnswer](ctx, cl, usageQuery, variables)
+	if forbidden(err) { // a caller who is limited to some seats does not see the fleet
+		query, _, _ := strings.Cut(usageQuery, "  fleet {")
+		if got, err = client.Ask[usageAnswer](ctx, cl, query+"}", variables); err == nil && len(got.Usage) == 0 {
+			err = errors.New("none of your seats has used anything in that window")
+		}
+	}
 	if told, is := errors.AsType[*client.APIError](err); is && told.Extensions.Code == "BEFORE_HISTORY" {
 		err = fmt.Errorf("%w (BEFORE_HISTORY); choose a later --at", err)
 	}

@@ -7,6 +7,8 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/identity"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/projections"
 )
 
 // forbiddenError is ErrForbidden with a reason.
@@ -69,6 +71,22 @@ func Readable(who identity.Principal, ref Ref) (Ref, error) {
 		return ref, ErrForbidden
 	}
 	return ref, nil
+}
+
+// shownTo returns c as who may see it. A send token gets neither a question that the agent asked another seat, nor
+// the cause of a failure, which can quote a program's stderr.
+func shownTo(who identity.Principal, c projections.Completion) projections.Completion {
+	if who.Role != identity.Send {
+		return c
+	}
+	if c.Why != "" {
+		c.Why = "the work did not succeed; an operator can see why"
+	}
+	if c.Next != "" && !strings.HasSuffix(c.Next, job.FinishedID("")) {
+		c.Reply = []byte(`{"asked":{}}`)
+		c.ReplyBytes = len(c.Reply)
+	}
+	return c
 }
 
 // Seats returns the seats to which who may send mail.
