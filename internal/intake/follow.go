@@ -131,13 +131,13 @@ func (in *Intake) Read(ctx context.Context, who identity.Principal, ref Ref) (c 
 			c, found, err = r.Completion(ref.Handle, ref.ID)
 			return err
 		})
-		return in.WithReply(ctx, c), found, err
+		return shownTo(who, in.WithReply(ctx, c)), found, err
 	}
 	w := ref.work()
 	if err = in.View(ctx, w.advance); err == nil {
 		c, found = in.result(ctx, &w)
 	}
-	return in.WithReply(ctx, c), found, err
+	return shownTo(who, in.WithReply(ctx, c)), found, err
 }
 
 // Await is Read, but waits until there is a result or ctx ends.
@@ -147,7 +147,7 @@ func (in *Intake) Await(ctx context.Context, who identity.Principal, ref Ref) (p
 		return projections.Completion{}, err
 	}
 	c, err := in.await(ctx, ref, func(work) {})
-	return in.WithReply(ctx, c), err
+	return shownTo(who, in.WithReply(ctx, c)), err
 }
 
 // await calls progress whenever it has looked at work that goes on.

@@ -53,7 +53,7 @@ func (in *Intake) Watch(ctx context.Context, who identity.Principal, ref Ref, sh
 			case failed != nil:
 				return result, failed
 			default:
-				return in.WithReply(ctx, result), v.finish(ctx, result)
+				return shownTo(who, in.WithReply(ctx, result)), v.finish(ctx, result)
 			}
 		}
 		if err != nil {
