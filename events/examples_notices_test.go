@@ -16,6 +16,6 @@ func addNotices(all map[string]example) {
 				Links: []events.NoticeLink{{Name: "fd61a03af4f77d87", Proof: "a4e624d686e03ed2767c0abd85c14426", Revoked: true}},
 			}},
 		}}},
-		events.NoticesRecorded{Handle: "a"},
+		events.NoticesRecorded{Handle: "a", Notices: []events.Notice{{ID: "0", From: "b", Via: "slack", At: at, Jobs: []events.NoticeJob{{Seat: "b", Job: "job-0"}}}}},
 	})
 }

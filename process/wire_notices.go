@@ -10,7 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/email"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/notify"
-	"github.com/seat-tenure/tenure/internal/slack"
 )
 
 // wireNotices tells people of the jobs that wait for them, takes their decisions, and ends the waits that last too long.
@@ -18,7 +17,7 @@ func (n *Node) wireNotices() module {
 	jobs, a := n.jobAccess(), answers{n}
 	n.notices = &notify.Service{
 		Sender: &notify.Sender{
-			Company: n.company, Secret: n.cachedSecrets.Get, Outbox: n.channels.Outbox, Slack: slack.Direct{API: n.slackAPI},
+			Company: n.company, Secret: n.cachedSecrets.Get, Outbox: n.channels.Outbox, Slack: n.slackDirect,
 			Email: &email.Mailer{Access: email.Access{Secret: n.cachedSecrets.Get, Dial: n.EmailDial}, Company: n.company},
 		},
 		Records: n.shell, Jobs: jobs, Log: n.Log,
