@@ -112,7 +112,7 @@ func TestEdgesLeaveOutRenewals(t *testing.T) {
 		if !strings.HasPrefix(subject, "crewlet.fleet.") {
 			continue
 		}
-		if got, want := followed(subject), !strings.HasSuffix(name, "-renewed") && name != "schedule-fired" && name != "email-read" && name != "backup-taken" && name != "objects-collected"; got != want {
+		if got, want := followed(subject), !strings.HasSuffix(name, "-renewed") && name != "schedule-fired" && name != "email-read" && name != "notices-recorded" && name != "backup-taken" && name != "objects-collected"; got != want {
 			t.Errorf("%s under %s is followed: %t, want %t", name, subject, got, want)
 		}
 	}

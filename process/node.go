@@ -22,7 +22,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/posture"
 	"github.com/seat-tenure/tenure/internal/provider"
 	"github.com/seat-tenure/tenure/internal/sandbox"
-	"github.com/seat-tenure/tenure/internal/slack"
 	"github.com/seat-tenure/tenure/internal/upgrade"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
@@ -77,7 +76,7 @@ type Node struct {
 	memories      *memory.Memories
 	asker         *memory.Asker
 	jobs          *jobhost.Host
-	slackAPI      *slack.WebAPI
+	slackDirect   notify.Editor
 	notices       *notify.Service
 	retire        *duty.Mailboxes
 	estate        *estate.Service

@@ -26,7 +26,7 @@ func (n *Node) wireSlack(w *turn.Worker) module {
 	}
 	w.Around = append(w.Around, connector.ShowThread)
 	n.channels.Add(api)
-	n.slackAPI, n.checkSlack = api, api.Check
+	n.slackDirect, n.checkSlack = slack.Direct{API: api}, api.Check
 	return module{loops: []task{connector.Run, sockets.Run}, preflight: n.checkSlackTokens, routes: map[string]hookRoute{"slack": incoming.Route}}
 }
 
