@@ -152,7 +152,7 @@ func (deafStore) Subscribe(context.Context, string, func(events.Wake)) (func(), 
 }
 
 func (n *node) Submit(ctx context.Context, who identity.Principal, m events.Mail) (uint64, error) {
-	if err := intake.Validate(m); err != nil || !who.MaySend(m.ID) {
+	if err := intake.Validate(m); err != nil || !who.MaySend(m.Handle, m.ID) {
 		n.rig.t.Errorf("intake would refuse %+v: %v", m, err)
 	}
 	return n.store(ctx, m)
