@@ -176,11 +176,12 @@ func (d adapted) Stream(w http.ResponseWriter, r *http.Request) (send func(strin
 	w.Header().Set("Content-Type", mediaStream)
 	w.Header().Set("X-Accel-Buffering", "no") // a proxy is to pass on each event at once
 	writing := make(chan struct{}, 1)         // a lock for which tests in virtual time can wait
+	name := actorOf(r.Context())
 	send = func(text string) error {
 		writing <- struct{}{}
 		defer func() { <-writing }()
-		d.a.unread.count(actorOf(r.Context()), len(text))
-		defer d.a.unread.count(actorOf(r.Context()), -len(text))
+		d.a.unread.count(name, len(text))
+		defer d.a.unread.count(name, -len(text))
 		return sender{patient{w, http.NewResponseController(w)}}.send(text)
 	}
 	return send, keepAlive(r.Context(), func() error { return send(": ping\n\n") })

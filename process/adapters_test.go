@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"slices"
 	"strings"
@@ -64,7 +66,7 @@ func withAdapters(t *testing.T, test func(*testing.T, *adapterRig)) {
 		t.Fatal(err)
 	}
 	r := &adapterRig{}
-	whileWatched(t, narratorDoc+"estate: {}\n", func(g *process.Given) {
+	whileWatched(t, strings.Replace(narratorDoc, "approve:", "memory: {scope: conversation}, approve:", 1)+"estate: {}\n", func(g *process.Given) {
 		g.Runner = func(company.Role) turn.Runner { return r }
 	}, func(t *testing.T, w *watched) {
 		r.watched, r.t = w, t
@@ -146,8 +148,8 @@ func TestChatProtocol(t *testing.T) {
 		if got := streamedText(stream); got != "HmOneTwo\n\n---\n\nOneTwo #2" {
 			t.Errorf("the stream says %q", got)
 		}
-		r.begin(r.front, "ann", postChat, `{"model":"support","messages":[{"role":"user","content":[{"type":"image_url","image_url":{"url":"data:image/png;base64,aGk="}}]}]}`)(`200 .*#3`)
-		if m := r.mail()[2]; len(m.Attachments) != 1 || m.Attachments[0].Bytes != 2 {
+		r.begin(r.front, "ann", postChat, `{"model":"support","messages":[{"role":"user","content":[{"type":"image_url","image_url":{"url":"data:image/png;base64,aGk="}}]}]}`, "Tenure-Conversation", "c")(`200 .*#3`)
+		if m := r.mail()[2]; len(m.Attachments) != 1 || m.Attachments[0].Bytes != 2 || m.Attachments[0].Scope != events.ScopeMode("conversation").Scope("", "token:ann/c", m.ID) {
 			t.Errorf("the mail %s has the files %+v", m.ID, m.Attachments)
 		}
 
@@ -195,6 +197,31 @@ func TestChatRetriesJoinTheirFirstAttempt(t *testing.T) {
 		if r.Advance(time.Minute); len(r.mail()) != 7 {
 			t.Errorf("%d turns have ended", len(r.mail()))
 		}
+	})
+}
+
+func TestAdaptersRefusePastTheirLimits(t *testing.T) {
+	withAdapters(t, func(t *testing.T, r *adapterRig) {
+		api := graph.New(r.front.Deps())
+		serve := func(path string, body io.Reader, length int64) *httptest.ResponseRecorder {
+			w, request := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, path, body)
+			request.Header.Set("Authorization", "Bearer "+memoryToken)
+			request.ContentLength = length
+			api.ServeHTTP(w, request)
+			return w
+		}
+		for _, w := range []*httptest.ResponseRecorder{
+			serve("/v1/chat/completions", strings.NewReader(""), 31<<20), serve("/mcp", strings.NewReader(strings.Repeat(" ", 5<<20)), -1),
+		} {
+			if w.Code != http.StatusRequestEntityTooLarge || !strings.Contains(w.Body.String(), `"error":{`) {
+				t.Errorf("a large request gets %d %s", w.Code, w.Body)
+			}
+		}
+		r.holder.twin.Kill()
+		for range 1001 {
+			serve("/seats/support/mail", strings.NewReader("{}"), 2)
+		}
+		r.chat("ann", "Yes", retryCount, "1")(`409 .*retry_undecided`)
 	})
 }
 

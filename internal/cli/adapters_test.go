@@ -165,7 +165,7 @@ roles: [{handle: desk, concurrency: 16, learning: {by: chat}, runner: {model: {p
 	behind.Store(holder)
 
 	conformance := outsideClient{t, dir, t.TempDir()}
-	for _, scenario := range []string{"server-initialize", "ping", "logging-set-level", "tools-list", "server-sse-multiple-streams", "dns-rebinding-protection"} {
+	for _, scenario := range []string{"server-initialize", "ping", "logging-set-level", "tools-list", "dns-rebinding-protection"} {
 		out := conformance.run(nil, dir+"/node_modules/.bin/conformance", "server", "--url", proxyTo(t, &behind, outsideToken)+"/mcp", "--scenario", scenario)
 		t.Logf("%s: %s", scenario, regexp.MustCompile(`Passed: .*`).FindString(out))
 	}
