@@ -257,7 +257,7 @@ func (m mutationResolver) decideJob(ctx context.Context, op DecideJob, reason *s
 	who := callerOf(ctx)
 	op.Admin, op.Named = who.role >= RoleAdmin, who.role == RoleDecide
 	if who.narrow() {
-		if _, found, err := (queryResolver{m.resolver}).findJob(ctx, op.ID); err != nil {
+		if _, found, err := queryResolver(m).findJob(ctx, op.ID); err != nil {
 			return nil, err
 		} else if !found {
 			return model.Refusal{Code: string(refusal.UnknownJob), Message: who.name + " has no such job; `tenure job ls --all` lists its jobs"}, nil

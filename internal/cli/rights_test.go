@@ -16,9 +16,7 @@ func TestCommandsWithNarrowTokens(t *testing.T) {
 		writeFile(t, filepath.Join(dir, name), strings.Repeat(name, 12))
 		tokens += fmt.Sprintf("%s:%s %s\n", name, strings.Repeat(name, 12), rights)
 	}
-	url := externalBroker(t)
-	startNode(t, fleetNode(t, "a", url, company)...).awaitHeld(0, 1, fleetLimit)
-	api := startNode(t, fleetNode(t, "api", url, company, "--node-roles", "api", "--api-tokens", fileOf(t, "tokens", tokens))...)
+	api := startNode(t, fleetNode(t, "a", externalBroker(t), company, "--api-tokens", fileOf(t, "tokens", tokens))...)
 	api.awaitReady()
 	job := ""
 	for _, c := range []struct {
