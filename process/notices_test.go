@@ -283,3 +283,21 @@ func TestLinkFollowsTheCompany(t *testing.T) {
 		s.expect(fmt.Sprint(s.cards("UEVE")), "Approve")
 	})
 }
+
+func TestDeadlinePassesWhileNoNodeHoldsTheSeat(t *testing.T) {
+	inNoticeShop(t, func(t *testing.T, s *noticeShop) {
+		s.customerWrites("c", "Refund A-17")
+		_, letter := s.await("ada", 1)
+		s.nodes["b"].twin.Kill()
+		s.expect(s.open("a", "POST", letter, "verb=approve"), "503 ", "not confirmed", "Approve</button>")
+		s.Advance(4 * time.Minute)
+		var late sync.WaitGroup
+		a, link := s.nodes["a"].Hooks.(*memoryListener), s.find(noticeLink, letter)
+		late.Go(func() {
+			s.expect(a.request("POST "+link, "verb=approve", map[string][]string{"Content-Type": {"application/x-www-form-urlencoded"}}), "!Approved")
+		})
+		s.restart("b")
+		late.Wait()
+		s.expect(s.expectWork(0, 1), "nobody decided")
+	})
+}

@@ -93,7 +93,8 @@ func match(text []byte) (_ Token, n int) {
 		if 'A' <= c && c <= 'Z' {
 			c += 'a' - 'A'
 		}
-		if have < len(prefix) && c != prefix[have] || have >= len(prefix) && !('0' <= c && c <= '9' || 'a' <= c && c <= 'f') {
+		digit := '0' <= c && c <= '9' || 'a' <= c && c <= 'f'
+		if have < len(prefix) && c != prefix[have] || have >= len(prefix) && !digit {
 			break
 		}
 		token[have], have, n = c, have+1, at+1
