@@ -7,7 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
+	"net/http"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
@@ -62,7 +62,6 @@ const (
 	ForPerson State = "waiting_for_person"
 	Failed    State = "failed"
 	Stopped   State = "stopped"
-	TooLong   State = "reply_too_long" // it is done, but the API does not show replies of that size
 )
 
 // Progress is what a caller is told about work.
@@ -81,6 +80,8 @@ func Follow(ctx context.Context, api API, handle, id string, wait time.Duration,
 		return Progress{}, err
 	case !found:
 		return Progress{Running, "The work has not ended yet."}, nil
+	case c.Outcome == events.OutcomeDone && len(c.Reply) == 0 && c.ReplyBytes > projections.MaxReply:
+		return Progress{}, &Problem{Status: http.StatusServiceUnavailable, Code: "unavailable", Message: "the work is done, but its long reply cannot be read now; ask again"}
 	}
 	return Ended(c), nil
 }
@@ -92,8 +93,6 @@ func Ended(c projections.Completion) Progress {
 		return Progress{Stopped, "A person stopped this work."}
 	case c.Outcome != events.OutcomeDone:
 		return Progress{Failed, "The work failed, and may have had effects before: " + c.Why}
-	case c.Reply == nil && c.ReplyBytes > 0:
-		return Progress{TooLong, fmt.Sprintf("The work is done, but its reply has %d bytes, and only %d can be shown.", c.ReplyBytes, projections.MaxReply)}
 	}
 	return Progress{Done, replyText(c.Reply)}
 }

@@ -1,10 +1,14 @@
 package adapter_test
 
 import (
+	"context"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/adapter"
+	"github.com/seat-tenure/tenure/internal/intake"
+	"github.com/seat-tenure/tenure/internal/preview"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -20,10 +24,22 @@ func TestEnded(t *testing.T) {
 	for want, c := range map[adapter.State]projections.Completion{
 		adapter.Stopped: {Outcome: events.OutcomeStopped},
 		adapter.Failed:  {Outcome: events.OutcomeFailed},
-		adapter.TooLong: {Outcome: events.OutcomeDone, ReplyBytes: projections.MaxReply + 1},
 	} {
 		if got := adapter.Ended(c); got.State != want || got.Text == "" {
 			t.Errorf("got %+v, want %s", got, want)
 		}
+	}
+}
+
+// unreadable is an API that cannot read a long reply from the broker.
+type unreadable struct{ adapter.API }
+
+func (unreadable) Wait(context.Context, intake.Ref, time.Duration, func(preview.Event) error) (projections.Completion, bool, error) {
+	return projections.Completion{Outcome: events.OutcomeDone, ReplyBytes: projections.MaxReply + 1}, true, nil
+}
+
+func TestAMissingReplyIsNotAnEmptyOne(t *testing.T) {
+	if got, err := adapter.Follow(t.Context(), unreadable{}, "desk", "m", time.Second, nil); err == nil {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -187,7 +187,7 @@ func (h Handler) mailID(r *http.Request, who identity.Principal, mail events.Mai
 // interrupted explains an error that has ended the wait, but not the work.
 func (h Handler) interrupted(ctx context.Context, c completion, err error) *adapter.Problem {
 	p := *h.Node.Explain(ctx, err)
-	p.Message += ". The work goes on. " + c.where()
+	p.Message += ". The seat has the message. " + c.where()
 	return &p
 }
 
