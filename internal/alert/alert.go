@@ -40,7 +40,7 @@ const (
 // A Finding is a condition that holds, or may hold.
 type Finding struct {
 	Detail string // for people; may be ""
-	Unsure bool   // it neither begins nor ends
+	Unsure bool   // it leaves the condition as it was last seen
 }
 
 // Findings has the conditions by kind and subject. Of a kind without an entry, nothing is known.
@@ -85,7 +85,7 @@ func Decide(s State, found Findings, to []string, now time.Time) State {
 			switch f, holds := findings[subject]; {
 			case holds && !f.Unsure && !c.Told && now.Sub(c.Since) >= kind.delay():
 				began[kind] = append(began[kind], subject)
-			case c.over(now):
+			case c.Told && c.over(now):
 				ended[kind] = append(ended[kind], subject)
 			}
 		}
@@ -94,7 +94,9 @@ func Decide(s State, found Findings, to []string, now time.Time) State {
 	s.Outbox = slices.DeleteFunc(slices.Clone(s.Outbox), func(m Digest) bool { return now.Sub(m.At) > outboxFor })
 	switch {
 	case len(began)+len(ended) == 0:
-		s.Gathering = time.Time{}
+		if now.Sub(s.Gathering) > 4*gatherFor { // not at once, or a source that often fails could put the message off for ever
+			s.Gathering = time.Time{}
+		}
 	case s.Gathering.IsZero():
 		s.Gathering = now
 	case now.Sub(s.Gathering) >= gatherFor:
@@ -127,14 +129,15 @@ func (s *State) settle(began, ended changes) {
 func track(before map[string]Condition, findings map[string]Finding, now time.Time) map[string]Condition {
 	after := map[string]Condition{}
 	for subject, c := range before {
-		if _, holds := findings[subject]; holds {
+		if !c.Told && c.over(now) { // even if it is back, as after a gap between holders: its delay starts again
+			continue
+		}
+		if f, holds := findings[subject]; holds && !f.Unsure {
 			c.Gone = time.Time{}
-		} else if c.Gone.IsZero() {
+		} else if !holds && c.Gone.IsZero() {
 			c.Gone = now
 		}
-		if c.Told || !c.over(now) {
-			after[subject] = c
-		}
+		after[subject] = c
 	}
 	for _, subject := range slices.Sorted(maps.Keys(findings)) {
 		if _, tracked := after[subject]; !tracked && !findings[subject].Unsure && len(after) < maxTracked {

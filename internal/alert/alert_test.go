@@ -59,11 +59,14 @@ func TestDecide(t *testing.T) {
 	reset := alert.Findings{alert.CapLow: {}, alert.CapReached: {}}
 	const began, ended = "[Alert: failing seat]", "[Resolved: failing seat]"
 	for name, steps := range map[string][]step{
-		"once each":           {{5, failing, ""}, {1, failing, began}, {60, failing, ""}, {60, fine, ended}, {6, failing, began}},
-		"too short":           {{4.5, failing, ""}, {2, fine, ""}, {4.5, failing, ""}, {60, fine, ""}},
-		"flapping":            {{6, failing, began}, {0.75, fine, ""}, {1, failing, ""}, {0.75, fine, ""}, {9, failing, ""}},
-		"unsure begins never": {{60, unsure, ""}, {1, failing, ""}, {60, unsure, ""}},
-		"unknown ends never":  {{6, failing, began}, {60, unsure, ""}, {60, alert.Findings{}, ""}, {2, fine, ended}},
+		"once each":             {{5, failing, ""}, {1, failing, began}, {60, failing, ""}, {60, fine, ended}, {6, failing, began}},
+		"too short":             {{4.5, failing, ""}, {2, fine, ""}, {4.5, failing, ""}, {60, fine, ""}},
+		"flapping":              {{6, failing, began}, {0.75, fine, ""}, {1, failing, ""}, {0.75, fine, ""}, {9, failing, ""}},
+		"unsure begins never":   {{60, unsure, ""}, {1, failing, ""}, {60, unsure, ""}},
+		"unknown ends never":    {{6, failing, began}, {60, unsure, ""}, {60, alert.Findings{}, ""}, {2, fine, ended}},
+		"a gap between holders": {{1, failing, ""}, {0.25, fine, ""}, {9, nil, ""}, {5, failing, ""}, {1, failing, began}},
+		"a source often fails":  {{0.25, low, ""}, {0.25, nil, ""}, {0.25, low, "[Alert: cap at 80%]"}},
+		"unsure for a moment":   {{6, failing, began}, {0.75, fine, ""}, {0.25, unsure, ""}, {0.75, fine, ended}},
 		"a cap fills": {
 			{1, low, "[Alert: cap at 80%]"}, {1, reached, "[Alert: cap reached]"}, {2, low, "[Resolved: cap reached]"}, {2, reset, "[Resolved: cap at 80%]"},
 		},

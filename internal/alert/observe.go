@@ -13,10 +13,12 @@ import (
 	"github.com/seat-tenure/tenure/projections"
 )
 
+const maxLag = 10_000 // events
+
 // Sources are what a node knows of the fleet.
 type Sources struct {
 	View     func(func(projections.Reader) error) error
-	Current  func(events.Stream) bool // whether the view is level with that stream
+	Copy     func(events.Stream) projections.Copy
 	Liveness func(events.Incarnation) events.Liveness
 	Usage    func() (_ budget.Overview, known bool)
 	Jobs     func(context.Context) ([]*job.Summary, error)
@@ -34,7 +36,7 @@ func (s Sources) Observe(ctx context.Context) (Findings, error) {
 	if jobsErr == nil {
 		found[JobStuck] = stuck(jobs)
 	}
-	if !s.Current(events.StreamFleet) {
+	if !s.fresh(events.StreamFleet) {
 		return found, jobsErr
 	}
 	cursors, cursorsErr := s.Cursors(ctx)
@@ -51,7 +53,7 @@ func (s Sources) Observe(ctx context.Context) (Findings, error) {
 		if cursorsErr == nil {
 			found[Failing] = failing(seats, cursors)
 		}
-		if !s.Current(events.StreamDead) {
+		if !s.fresh(events.StreamDead) {
 			return nil
 		}
 		mail, err := parked(r, seats)
@@ -61,6 +63,12 @@ func (s Sources) Observe(ctx context.Context) (Findings, error) {
 		return err
 	})
 	return found, errors.Join(jobsErr, cursorsErr, viewErr)
+}
+
+// fresh reports whether the view of a stream can be believed. In a busy fleet it is always a little behind.
+func (s Sources) fresh(st events.Stream) bool {
+	c := s.Copy(st)
+	return c.State == projections.CopyCurrent || c.State == projections.CopyBehind && c.LagKnown && c.Lag <= maxLag
 }
 
 func caps(gauges []budget.Gauge) (low, reached map[string]Finding) {

@@ -40,8 +40,10 @@ func TestObserve(t *testing.T) {
 	stuck := &job.Summary{Key: "k", Handle: "dev", State: events.JobStuck}
 	var away error
 	s := alert.Sources{
-		View:     func(fn func(projections.Reader) error) error { return fn(view{}) },
-		Current:  func(events.Stream) bool { return away == nil },
+		View: func(fn func(projections.Reader) error) error { return fn(view{}) },
+		Copy: func(events.Stream) projections.Copy {
+			return projections.Copy{State: projections.CopyBehind, Lag: 3, LagKnown: away == nil}
+		},
 		Liveness: func(owner events.Incarnation) events.Liveness { return lives[owner] },
 		Usage:    func() (budget.Overview, bool) { return budget.Overview{}, away == nil },
 		Jobs: func(context.Context) ([]*job.Summary, error) {
