@@ -27,8 +27,9 @@ type Company struct {
 	Name  string
 	Roles []Role // in the document's order
 
-	URL         string // under which people reach the nodes, without a final slash; "" if it is not known
-	NoticesFrom string // the seat through whose channels people get notices; "" for none
+	URL         string   // under which people reach the nodes, without a final slash; "" if it is not known
+	NoticesFrom string   // the seat through whose channels people get notices; "" for none
+	Alerts      []string // the human roles who get alerts
 
 	Timezone  string              // an IANA name; "" for UTC
 	Hooks     map[string]Hook     // by name

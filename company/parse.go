@@ -77,12 +77,13 @@ func readCompany(root strictyaml.Place) Company {
 	}
 	checkPostTo(root, c)
 	c.readNotices(root)
+	c.readAlerts(fields)
 	return c
 }
 
 // readSettings reads the map under the key company.
 func (c *Company) readSettings(n strictyaml.Place) {
-	fields, ok := n.Fields("name", "url", "notices_from", "timezone", "budget", "loop_limit")
+	fields, ok := n.Fields("name", "url", "notices_from", "alerts", "timezone", "budget", "loop_limit")
 	if !ok {
 		return
 	}

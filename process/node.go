@@ -131,6 +131,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wirePrograms(worker),
 		n.wireSessions(worker),
 		n.wireSignIn(),
+		n.wireAlerts(),
 	}
 	n.modules.servePeers()
 	n.assembleSeats(worker)

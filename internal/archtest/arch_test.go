@@ -269,6 +269,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/modelcontextprotocol/", []string{"internal/mcpapi", "gateway", "servers", "cmd", "internal/cli"}, []string{"turn", "internal/realmodel"}, "gateway/ speaks MCP with agents, and servers/ with servers; the demo company in cmd/ has one"},
 	{"golang.org/x/oauth2", []string{"internal/mcpclient", "internal/signin"}, nil, "only MCP servers and the sign-in take access tokens"},
 	{"golang.org/x/oauth2", []string{"internal/mcpclient"}, nil, "only MCP servers take access tokens"},
+	{"golang.org/x/oauth2", []string{"internal/mcpclient", "internal/signin"}, nil, "only MCP servers and sign-in take access tokens"},
 	{"go.opentelemetry.io/", []string{"internal/tracing"}, []string{"turn", "process", "internal/cli"}, "what a span records is decided in one place"},
 	{"google.golang.org/protobuf", nil, []string{"internal/cli"}, "tests read the spans that nodes export"},
 	{"github.com/google/jsonschema-go", []string{"tool"}, nil, "what a tool's arguments may be is read off their type, once"},
