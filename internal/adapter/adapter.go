@@ -72,14 +72,14 @@ type Progress struct {
 
 // Follow waits for the work on a mail, through its questions and jobs. show may be nil.
 func Follow(ctx context.Context, api API, handle, id string, wait time.Duration, show func(preview.Event) error) (Progress, error) {
-	c, found, err := api.Wait(ctx, intake.Ref{Handle: handle, ID: id, Follow: true, UntilPerson: true}, wait, show)
+	c, found, waitsFor, err := await(ctx, api, intake.Ref{Handle: handle, ID: id, Follow: true, UntilPerson: true}, wait, show)
 	switch {
 	case errors.Is(err, intake.ErrPersonDecides):
 		return Progress{ForPerson, "This work waits for a person to decide, and goes on afterwards. There is no need to send it again."}, nil
 	case err != nil:
 		return Progress{}, err
 	case !found:
-		return Progress{Running, "The work has not ended yet."}, nil
+		return Progress{Running, "The work has not ended yet." + delays[waitsFor]}, nil
 	case c.Outcome == events.OutcomeDone && len(c.Reply) == 0 && c.ReplyBytes > projections.MaxReply:
 		return Progress{}, &Problem{Status: http.StatusServiceUnavailable, Code: "unavailable", Message: "the work is done, but its long reply cannot be read now; ask again"}
 	}
