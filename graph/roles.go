@@ -115,9 +115,15 @@ func (c caller) lacks(action string, need TokenRole) *model.Error {
 	if c.role >= need {
 		return nil
 	}
+	enough := need.String()
+	for root := range rootRules { // so that nobody widens a narrow token more than it takes
+		if also := rules[fieldName{root, action}].also; also != 0 && c.role < 0 {
+			enough = also.String() + " or " + enough
+		}
+	}
 	return &model.Error{
 		Code:    model.Forbidden,
-		Message: fmt.Sprintf("%s needs a token with the role %s; the role of %s is %s", action, need, c.name, c.role),
+		Message: fmt.Sprintf("%s needs a token with the role %s; the role of %s is %s", action, enough, c.name, c.role),
 		More:    map[string]any{"needed": need.String(), "role": c.role.String()},
 	}
 }

@@ -38,6 +38,7 @@ func TestNoticeLeavesAtOnceAndItsLinkDecides(t *testing.T) {
 		s.expect(s.nodes["a"].Hooks.(*memoryListener).request("POST "+link+"?verb=approve", "", map[string][]string{}), "400 ")
 		s.expect(s.open("a", "POST", strings.Replace(letter, link, link[:len(link)-8]+"00000000", 1), "verb=approve"), "404 ")
 		s.nodes["a"].Hooks.(*memoryListener).request("GET /wrong/prefix"+link, "", map[string][]string{})
+		s.expect(s.open("a", "POST", letter, "verb=approve&text=only+half"), "400 ", "takes no note", "only half</textarea>")
 		s.expectWork(0, 0)
 
 		s.customerWrites("c", "Never mind")
@@ -244,7 +245,10 @@ func TestLinkThatComesInIsRevoked(t *testing.T) {
 		if letters := s.letters("ada"); len(letters) != 3 {
 			t.Fatalf("%d letters, want one more for each revoked link", len(letters))
 		}
-		s.expect(s.open("b", "POST", s.letters("ada")[2], "verb=approve"), "Approved by ada.")
+		s.expect(s.letters("ada")[0], "!decided nothing")
+		s.expect(s.letters("ada")[2], "New link: refunds asks to call", "That decided nothing")
+		s.expect(string(s.provider.Sent()[0].Raw), "Subject: refunds asks to call")
+		s.expect(s.open("b", "POST", s.letters("ada")[2], "verb=approve&text=%0D%0A"), "Approved by ada.")
 		s.expectWork(1, 1)
 	})
 }

@@ -61,6 +61,9 @@ func (m *Mailer) Send(ctx context.Context, p channel.Post) (string, error) {
 	r, ok := parseRoute(p.To)
 	if !ok {
 		r = reportRoute(m.person(p.To), p.Seat, text, p.Key())
+		if p.Kind == channel.KindDirect { // it is the fleet's, and may be about any seat
+			r.subject = strings.TrimPrefix(r.subject, p.Seat+": ")
+		}
 	}
 	if account == nil || r.to == "" {
 		return "", channel.Permanent(channel.NotSent(errors.New("the seat or the recipient has no address any more")))

@@ -92,7 +92,12 @@ func Card(id string, views []View) channel.Card {
 // Only our own words begin a line, and a link comes before what others wrote.
 func Letter(views []View, urls []string) string {
 	var out strings.Builder
-	out.WriteString(title(views) + "\n")
+	if views[0].Renewed { // her reply has got the agent's answer, so she may think that she has decided
+		out.WriteString("New link: " + title(views) + "\n\nYour link was quoted in a message to an agent, as in a reply. " +
+			"That decided nothing, and the link no longer works.\n")
+	} else {
+		out.WriteString(title(views) + "\n")
+	}
 	for i, v := range views {
 		if out.WriteString("\n"); len(views) > 1 {
 			fmt.Fprintf(&out, "%d. %s\n\n", i+1, v.Heading())

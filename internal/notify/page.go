@@ -179,6 +179,10 @@ func (s *Service) submit(ctx context.Context, g grant, name, text string) (statu
 	if !known {
 		return http.StatusBadRequest, "Nothing was decided. Use one of the buttons."
 	}
+	if verb == job.Approve && strings.TrimSpace(text) != "" { // it may be a condition, such as "only half"
+		return http.StatusBadRequest, "Nothing was decided: an approval takes no note, and the call is made exactly as shown. " +
+			"Clear your text to approve, or deny to send it to the agent."
+	}
 	switch err := s.decide(ctx, g.person, g.wait, verb, text); {
 	case err == nil:
 		return http.StatusConflict, "Nothing was decided. Use one of the buttons."

@@ -222,7 +222,8 @@ func (x *courier) compose(ctx context.Context, c company.Company, n events.Notic
 	person, _ := c.Role(x.person)
 	var urls []string
 	var made []events.NoticeLink
-	for range views {
+	for i := range views {
+		views[i].Renewed = n.Again
 		t := links.New(x.person)
 		urls, made = append(urls, c.URL+links.Path+string(t)), append(made, events.NoticeLink{Name: t.Name(), Proof: t.Proof(person.Email)})
 	}

@@ -19,6 +19,7 @@ import (
 type View struct {
 	events.NoticeJob
 	Outcome string // what became of it; "" while the person may decide it
+	Renewed bool   // the person's earlier link was revoked
 
 	Tool      string // "" for a question
 	Arguments []byte
