@@ -5,12 +5,14 @@ import (
 	"testing/synctest"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/level/leveltest"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
 func TestAFormerHolderCannotMoveTheEmailPosition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)
+		leveltest.Raise(t, f.Conn)
 		a, b := boot(t, f, "a"), boot(t, f, "b")
 		held := a.claim("dev")
 		if err := a.RecordEmailRead(t.Context(), held, events.EmailRead{Account: "a", Server: "s", UID: 1}); err != nil {

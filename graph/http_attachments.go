@@ -141,7 +141,7 @@ type sentPart struct{ io.Reader }
 
 func (p sentPart) Read(b []byte) (int, error) {
 	n, err := p.Reader.Read(b)
-	if err != nil && err != io.EOF { //nolint:errorlint // as io.Reader has it
+	if err != nil && err != io.EOF {
 		return n, model.Badf("body", "it did not arrive whole, and nothing was sent: %v", err)
 	}
 	return n, err

@@ -36,11 +36,11 @@ func (a *api) streamWork(w http.ResponseWriter, r *http.Request, ref intake.Ref,
 	w.Header().Set("Content-Type", mediaStream)
 	w.Header().Set("X-Accel-Buffering", "no") // a proxy is to pass on each event at once
 	writing := make(chan struct{}, 1)         // a lock for which tests in virtual time can wait
+	name := callerOf(r.Context()).name
 	send := func(text string) error {
 		writing <- struct{}{}
 		defer func() { <-writing }()
 		if len(text) > small { // a caller who does not read it costs memory
-			name := callerOf(r.Context()).name
 			a.unread.count(name, len(text))
 			defer a.unread.count(name, -len(text))
 		}

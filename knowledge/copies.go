@@ -35,11 +35,30 @@ func (s *Seat) Copies(id events.RowID) []string {
 	}
 	return append(copies,
 		"the completions of these turns, for 7 days, and parked mail, for 90",
-		"the records of these turns, for as long as retention.turns says",
+		"the records of other turns that told, recalled or repeated it, for as long as retention.turns says",
 		"the memories of other seats that were told of it",
 		"the brokers' files, until the brokers write over mail, calls and old versions of rows that were removed",
 		"the brokers' raft logs, until their next snapshot",
 		"exports and backups that were made before")
+}
+
+// WrittenIn lists the work keys of the turns that wrote the row.
+func (r Row) WrittenIn() (workKeys []string) {
+	if r.Event == nil || r.Forgotten() {
+		return nil
+	}
+	origins := []events.Origin{r.Event.Row().Origin}
+	if e, is := r.Event.(events.PersonLearned); is {
+		for _, fact := range e.Known {
+			origins = append(origins, fact.Origin)
+		}
+	}
+	for _, o := range origins {
+		if o.By == events.ByTurn && o.WorkKey != "" && !slices.Contains(workKeys, o.WorkKey) {
+			workKeys = append(workKeys, o.WorkKey)
+		}
+	}
+	return workKeys
 }
 
 // sources lists the row, the turns that it comes from, and the rows that it was derived from. A summary

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
@@ -47,7 +49,22 @@ func (m *Memories) Forget(ctx context.Context, w Wish, id events.RowID) (positio
 			forgot(ctx, e)
 		}
 	}
+	if err == nil && !m.eraseRecords(ctx, w.Handle, row) {
+		copies = append(copies, "the record of the turn that it comes from, which could not be erased")
+	}
 	return position, copies, err
+}
+
+const eraseRecordsFor = 5 * time.Second
+
+// eraseRecords erases the records of the turns that wrote a row, which have its text, and reports whether it could.
+func (m *Memories) eraseRecords(ctx context.Context, handle string, row knowledge.Row) (erased bool) {
+	if m.EraseRecord == nil {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, eraseRecordsFor)
+	defer cancel()
+	return !slices.ContainsFunc(row.WrittenIn(), func(workKey string) bool { return m.EraseRecord(ctx, handle, workKey) != nil })
 }
 
 // PinSkill pins a skill, so that it is never archived, or takes the pin away.

@@ -76,8 +76,10 @@ type Memories struct {
 	// ForgotTurn are called after a person has had one turn forgotten, to erase copies early. They may miss a turn,
 	// so turn.Recollection decides what is shown. Set them before the node runs.
 	ForgotTurn []func(context.Context, events.EpisodeRecorded)
-	openings   openings
-	meanings   meanings
+	// EraseRecord, if not nil, erases the steps of a turn that a forgotten row comes from.
+	EraseRecord func(ctx context.Context, handle, workKey string) error
+	openings    openings
+	meanings    meanings
 
 	preloaded sync.Map // *takeover by commands.Tenure
 

@@ -42,6 +42,7 @@ func TestPeopleHearOfACapOnce(t *testing.T) {
 func TestPeopleHearOfALongPause(t *testing.T) {
 	atBothDesks(t, func(_ *testing.T, d *frontDesk) {
 		d.graphql(`mutation {pauseSeat(handle: "support", reason: "a test") {__typename}}`, "")
+		d.Advance(time.Second) // until the holder has heard of it
 		thread := d.mention("U1", "C1", "", "hi")
 		d.Advance(30 * time.Second)
 		d.expectPosts("C1", thread)

@@ -14,7 +14,7 @@ func TestOrderOfSeatParts(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		got := boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), nil).PartNames()
-		if want := []string{"agent", "servers", "memory", "jobs", "inbox"}; !slices.Equal(got, want) {
+		if want := []string{"agent", "servers", "email", "memory", "jobs", "inbox"}; !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})

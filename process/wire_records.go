@@ -32,11 +32,13 @@ func (n *Node) wireRecords(worker *turn.Worker) module {
 		c, revision := n.roster.InForce()
 		return revision, c.Retention().Turns > 0 && n.shell.Level() >= level.Three
 	}}
-	n.memories.ForgotTurn = append(n.memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
-		if n.shell.Level() >= level.Three {
-			_ = reader.Forget(ctx, e.Handle, e.Origin.Scope, e.Conversation, e.Work()) // no history shows it either way
+	n.memories.EraseRecord = func(ctx context.Context, handle, workKey string) error {
+		if n.shell.Level() < level.Three {
+			return nil
 		}
-	})
+		writer.Sync(ctx)
+		return reader.Erase(ctx, handle, workKey)
+	}
 	return module{loops: []task{writer.Run, trimmer.Run}, retain: trimmer.Trim, api: func(d *graph.Deps) { d.Records = reader }}
 }
 

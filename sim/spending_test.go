@@ -109,7 +109,7 @@ func TestCapsFollowTheBrokersClock(t *testing.T) {
 func TestMailThatNoBudgetFitsIsParked(t *testing.T) {
 	var knew []bool
 	model := func(r modelRequest) string {
-		knew = append(knew, len(r.Before) > 0)
+		knew = append(knew, len(r.Before)+len(r.results) > 0)
 		return modelCalls("send", `{"to":"sink"}`)
 	}
 	document := "company: {name: Acme}\nroles: [{handle: sink, runner: {echo: {}}}, {handle: s0, budget: {tokens: {day: 1}}, " + modelRunner + "}]"

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/steps"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -23,8 +24,9 @@ var errAsked = errors.New("the turn ended with a question")
 // asking does a turn's calls until one asks another seat, or for a job: that ends the turn.
 type asking struct {
 	Calls
-	tools *tool.Kit
-	jobs  JobAttempt // nil: no call asks for a job
+	tools    *tool.Kit
+	jobs     JobAttempt // nil: no call asks for a job
+	recorder *steps.Recorder
 
 	over atomic.Bool // it has asked, so no other call begins
 
@@ -34,8 +36,8 @@ type asking struct {
 	reply json.RawMessage // of the turn
 }
 
-// Call implements Calls. A turn asks once: the answer is for a turn of its own.
-func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
+// call makes one call. A turn asks once: the answer is for a turn of its own.
+func (a *asking) call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
 	t, _ := a.tools.Find(name)
 	ctx, suspends := t.Decide(ctx, args)
 	suspends = suspends && a.jobs != nil

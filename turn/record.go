@@ -129,20 +129,14 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 	}
 }
 
-// recordedCalls adds each call of an agent to the record.
-type recordedCalls struct {
-	*asking
-	recorder *steps.Recorder
-}
-
-// Call implements Calls.
-func (c recordedCalls) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
+// Call implements Calls, and adds the call to the record.
+func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
 	began := time.Now()
-	value, err := c.asking.Call(ctx, id, name, args)
+	value, err := a.call(ctx, id, name, args)
 	s := callStep(began, id, name, args, value, err)
-	t, _ := c.tools.Find(name)
-	s.Local, s.Final = t.Here, c.over.Load() || errors.Is(err, ErrFenced) || ctx.Err() != nil
-	c.recorder.Add(s)
+	t, _ := a.tools.Find(name)
+	s.Local, s.Final = t.Here, a.over.Load() || errors.Is(err, ErrFenced) || ctx.Err() != nil
+	a.recorder.Add(s)
 	return value, err
 }
 

@@ -242,10 +242,10 @@ func (w *Worker) invoke(ctx context.Context, a *attempt) (reply Reply, err error
 	}
 	countCalls(fenced.tools, taken)
 	defer func() { a.reached, a.calls, t.Called = fenced.tools.Reached(), fenced.made(), fenced.tools.Called() }()
-	calls := &asking{Calls: fenced, tools: fenced.tools, jobs: a.jobs}
+	calls := &asking{Calls: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx)}
 	if !calls.askedBefore(t.Before) {
 		a.ran = true // also if it panics
-		a.reply, err = a.agent.Runner.Run(ctx, req, recordedCalls{calls, steps.From(ctx)})
+		a.reply, err = a.agent.Runner.Run(ctx, req, calls)
 		a.ran = !errors.Is(err, errNotStarted)
 	}
 	reply = a.reply

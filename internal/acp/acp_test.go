@@ -69,7 +69,7 @@ func dial(t *testing.T, a *acptest.Agent, o acp.Observer, config acp.Config) (_ 
 		c.Close()
 		cancel()
 		toAgent.Close()
-		for range lines { //nolint:revive // drained so that the agent can end
+		for range lines { // drained so that the agent can end
 		}
 		running.Wait()
 	})

@@ -127,7 +127,7 @@ func (s *snapshot) findRenewals(ctx context.Context) error {
 
 // keepsNewest reports whether a stream keeps one message per subject and overwrites it.
 func keepsNewest(st events.Stream) bool {
-	return streams.Of(st).Compacted && st != events.StreamMemories
+	return streams.Of(st).Compacted && st != events.StreamMemories && st != streams.Chats
 }
 
 // index finds what had been overwritten or forgotten at the instant, and which files existed.

@@ -10,21 +10,23 @@ import (
 	"github.com/seat-tenure/tenure/internal/blob"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/session"
+	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
 // erasures are the memory rows that tombstones erase.
 type erasures struct {
 	subjects events.Subjects
-	below    map[string]uint64 // by subject: the versions below this position are erased
-	blobs    blob.Selection    // of erased turns
+	below    map[string]uint64  // by subject: the versions below this position are erased
+	blobs    blob.Selection     // of erased turns
+	records  map[[2]string]bool // of the turns that wrote erased rows, by seat and events.TurnToken
 }
 
 // allVersions erases every version of a row.
 const allVersions = math.MaxUint64
 
 func newErasures(s events.Subjects) erasures {
-	return erasures{s, map[string]uint64{}, blob.Selection{}}
+	return erasures{s, map[string]uint64{}, blob.Selection{}, map[[2]string]bool{}}
 }
 
 // note erases the rows that m names, if it is a tombstone.
@@ -51,6 +53,11 @@ func (e erasures) noteTurn(turn events.EpisodeRecorded) {
 func (e erasures) filter(m events.Message, next func(events.Message) error) error {
 	if m.Stream == events.StreamBlobs && e.blobs.Has(e.subjects, m.Subject) {
 		return nil
+	}
+	if m.Stream == events.StreamTurns && len(e.records) > 0 {
+		if t := strings.Split(m.Subject, "."); len(t) == 6 && e.records[[2]string{t[2], t[4]}] {
+			return nil
+		}
 	}
 	if m.Stream != events.StreamMemories || len(e.below) == 0 {
 		return next(m)
@@ -96,7 +103,7 @@ func (f *File) ForgetFrom(export, backup io.Reader) error {
 	return f.forgetTurns(backup)
 }
 
-// forgetTurns erases the ended jobs, sessions and attachments of forgotten turns, as `memory forget` did.
+// forgetTurns erases the records, ended jobs, sessions and attachments of forgotten turns, as `memory forget` did.
 func (f *File) forgetTurns(backup io.Reader) error {
 	in, err := newReader(backup)
 	if err != nil {
@@ -107,7 +114,13 @@ func (f *File) forgetTurns(backup io.Reader) error {
 		if m.Stream != events.StreamMemories {
 			return nil
 		}
-		switch r, _ := events.Decode(f.subjects, m); e := r.Event.(type) {
+		r, _ := events.Decode(f.subjects, m)
+		if e, is := r.Event.(events.MemoryEvent); is && f.erased.below[m.Subject] > 0 {
+			for _, workKey := range (knowledge.Row{Event: e}).WrittenIn() {
+				f.erased.records[[2]string{e.Row().Handle, events.TurnToken(workKey)}] = true
+			}
+		}
+		switch e := r.Event.(type) {
 		case events.EpisodeRecorded:
 			if f.erased.below[m.Subject] > 0 {
 				mail[e.Handle] = append(mail[e.Handle], e.EventIDs...)

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/blob"
 	"github.com/seat-tenure/tenure/internal/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/session"
+	"github.com/seat-tenure/tenure/internal/steps"
 )
 
 func TestForgottenTurnsReturnWithoutSessionsAndFiles(t *testing.T) {
@@ -17,6 +19,7 @@ func TestForgottenTurnsReturnWithoutSessionsAndFiles(t *testing.T) {
 		ctx := f.t.Context()
 		f.start("a", twoSeats)
 		leveltest.Raise(f.t, f.Conn)
+		f.Advance(time.Second)
 		f.work("ping", "kept", "{}")
 		f.work("ping", "gone", "{}")
 		stays := map[blob.Group]bool{
@@ -33,6 +36,7 @@ func TestForgottenTurnsReturnWithoutSessionsAndFiles(t *testing.T) {
 		// The newest messages of the stream are omitted.
 		last := blob.Group{Kind: blob.Attachments, Seat: "ping", ID: "gone"}
 		f.check((&blob.Store{Broker: f.Conn}).Put(ctx, last, "large", bytes.Repeat([]byte("x"), 300_000)))
+		f.Advance(time.Second) // until their steps are stored
 		file := f.backup()
 		f.operate(graph.ForgetMemory{Handle: "ping", Row: events.NewRowID(events.KindEpisode, f.await("ping", "gone").WorkKey)})
 
@@ -41,6 +45,10 @@ func TestForgottenTurnsReturnWithoutSessionsAndFiles(t *testing.T) {
 			if _, err := restored.Get(ctx, g, "small"); want && err != nil || !want && !errors.Is(err, events.ErrNotFound) {
 				f.t.Errorf("%+v: got %v, want it restored: %t", g, err, want)
 			}
+		}
+		records := steps.Reader{Stream: restored.Broker.Stream(events.StreamTurns), Subjects: f.Subjects, Keep: func() time.Duration { return time.Hour }}
+		if kept, gone := must(records.Mail(ctx, "ping", "kept")), must(records.Mail(ctx, "ping", "gone")); len(kept) != 1 || len(gone) != 0 {
+			f.t.Errorf("restored %d records of the turn that is kept, and %d of the forgotten one", len(kept), len(gone))
 		}
 		if info := must(restored.Broker.Stream(events.StreamBlobs).Info(ctx)); info.Bytes > 100_000 {
 			f.t.Errorf("%d bytes were restored", info.Bytes)

@@ -116,7 +116,7 @@ func (p *Plan) fill(in *reader, s audit.StreamHeader, dir string, add func(event
 		return in.section(s, func(m events.Message) error {
 			return p.file.erased.filter(m, func(m events.Message) error { return p.disarm(m, add) })
 		})
-	case events.StreamBlobs:
+	case events.StreamBlobs, events.StreamTurns:
 		return in.section(s, func(m events.Message) error { return p.file.erased.filter(m, add) })
 	case events.StreamEstate:
 		return in.section(s, func(m events.Message) error {

@@ -68,7 +68,7 @@ func (rs *Readers) Up(ctx context.Context, held part.Held) error {
 	}
 	s := &reading{Held: held, start: func() (context.Context, context.CancelFunc) { return context.WithCancel(context.WithoutCancel(ctx)) }}
 	rs.seats[held.Tenure.Lease.ID] = s
-	rs.follow(s, rs.Company())
+	rs.follow(s, rs.Company()) //nolint:contextcheck // s.start derives from ctx, also for later revisions
 	return nil
 }
 

@@ -38,7 +38,7 @@ func (o *postOffice) RecordReplyStep(_ context.Context, step events.Event) error
 func (*postOffice) Traits() channel.Traits { return channel.Traits{} }
 
 func (o *postOffice) Send(_ context.Context, p channel.Post) (string, error) {
-	time.Sleep(time.Second)
+	<-time.After(time.Second) // in the bubble
 	o.sent <- p
 	return "id", nil
 }

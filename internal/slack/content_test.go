@@ -260,7 +260,7 @@ func TestSignOfWork(t *testing.T) {
 			t.Error("the sign is not shown while the turn runs, and only then")
 		}
 		d.Inject("reactions.add", "C1", slacktest.Hang, slacktest.Refuse("missing_scope"), slacktest.Refuse("missing_scope"))
-		if work() || work() || work() || logs.Count("chat_sign_failed") != 1 {
+		if slices.Contains([]bool{work(), work(), work()}, true) || logs.Count("chat_sign_failed") != 1 {
 			t.Errorf("%d warnings, want 1", logs.Count("chat_sign_failed"))
 		}
 	})

@@ -98,6 +98,6 @@ func historyToken(scope, conversation string) string {
 // Sync waits until the steps so far are stored, but only briefly, and not at all while the stream does not answer.
 func (r *Recorder) Sync(ctx context.Context) {
 	if r != nil {
-		r.w.sync(ctx)
+		r.w.Sync(ctx)
 	}
 }

@@ -3,7 +3,6 @@ package steps
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -47,16 +46,4 @@ func (r Reader) DropExchanges(ctx context.Context, handle, scope, conversation, 
 		return ignoreNotFound(err)
 	}
 	return r.Stream.Purge(ctx, r.Subjects.Exchanges(handle, thread, ""), m.Seq)
-}
-
-// Forget purges one stored turn of a conversation.
-func (r Reader) Forget(ctx context.Context, handle, scope, conversation, workKey string) error {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	subject := r.Subjects.Exchanges(handle, historyToken(scope, conversation), events.TurnToken(workKey))
-	m, err := r.Stream.Last(ctx, subject)
-	if err != nil {
-		return ignoreNotFound(err)
-	}
-	return r.Stream.Purge(ctx, subject, m.Seq+1)
 }

@@ -18,6 +18,7 @@ type Stream interface {
 	LastPerSubject(ctx context.Context, filter string) ([]events.Message, error)
 	Subjects(ctx context.Context, filter string) (map[string]uint64, error)
 	Purge(ctx context.Context, filter string, below uint64) error
+	Erase(ctx context.Context, seq uint64) error
 }
 
 // Reader reads records from the broker, on any node. It keeps nothing.

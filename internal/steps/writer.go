@@ -120,7 +120,8 @@ func poke(c chan struct{}) {
 	}
 }
 
-func (w *Writer) sync(ctx context.Context) {
+// Sync is Recorder.Sync for all attempts.
+func (w *Writer) Sync(ctx context.Context) {
 	w.mu.Lock()
 	written, stalled := w.written, w.stalled
 	w.mu.Unlock()

@@ -119,7 +119,7 @@ func (m *message) readText() error {
 		}
 		m.text = string(text)
 	}
-	if m.file = part; err == io.EOF { //nolint:errorlint // a wrapped EOF is a form that was cut off
+	if m.file = part; err == io.EOF { // a wrapped EOF is a form that was cut off
 		return nil
 	}
 	return err
@@ -193,7 +193,7 @@ func (s *Server) attach(ctx context.Context, r *request, mail *events.Mail, m me
 			return &refusal{status: http.StatusRequestEntityTooLarge, message: "Sorry, I cannot take files right now.", cause: left}
 		}
 	}
-	if err != io.EOF { //nolint:errorlint // a wrapped EOF is a form that was cut off
+	if err != io.EOF { // a wrapped EOF is a form that was cut off
 		return unavailable(err)
 	}
 	return nil

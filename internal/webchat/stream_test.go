@@ -124,7 +124,8 @@ func TestFewChatsKeepWatchingWorkThatWaits(t *testing.T) {
 			t.Error("a 101st chat watches")
 		}
 		r.work(r.stored()[0].ID) <- preview.Event{Kind: preview.Text, Text: "Now"} // makes room
-		if r.advance(15 * time.Second); !watched() || !watched() {
+		r.advance(15 * time.Second)
+		if first, second := watched(), watched(); !first || !second {
 			t.Error("the chat does not watch again")
 		}
 		r.same(last.news(), status("queued"), status("queued"))

@@ -44,8 +44,9 @@ func (p *Proxy) link(r *http.Request) (*http.Response, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.links = append(p.links, l)
+	ctx := context.WithoutCancel(r.Context())
 	go func() { // until the node closes its end
-		l.serve(context.WithoutCancel(r.Context()))
+		l.serve(ctx)
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.links = slices.DeleteFunc(p.links, func(other *Link) bool { return other == l })
