@@ -25,4 +25,4 @@ func (s *Shell) RecordNotices(ctx context.Context, e events.NoticesRecorded, las
 
 // ScreenMail has Send pass each mail to screen first, which may change or refuse it. It must be called before the shell
 // is used.
-func (s *Shell) ScreenMail(screen func(context.Context, *events.Mail) error) { s.screen = screen }
+func (s *Shell) ScreenMail(screen func(context.Context, *events.Mail) error) { s.screen = &screen }

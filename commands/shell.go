@@ -38,7 +38,7 @@ type Shell struct {
 	floor    uint64 // of epochs
 	hinter   hinter // nil if the log gives no hints
 
-	screen func(context.Context, *events.Mail) error // see ScreenMail
+	screen *func(context.Context, *events.Mail) error // see ScreenMail; a pointer, so that a Shell stays comparable
 }
 
 // New returns a shell that writes as self. If log has a method EpochFloor, no claim takes a lower epoch.

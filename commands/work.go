@@ -15,7 +15,7 @@ import (
 // collapses only the repeats of this one attempt to send.
 func (s *Shell) Send(ctx context.Context, m events.Mail) (uint64, error) {
 	if s.screen != nil {
-		if err := s.screen(ctx, &m); err != nil {
+		if err := (*s.screen)(ctx, &m); err != nil {
 			return 0, fmt.Errorf("mail to %s: %w", m.Handle, err)
 		}
 	}

@@ -53,9 +53,15 @@ func actorOf(ctx context.Context) string { return callerOf(ctx).name }
 // Caller answers who asks.
 func (q queryResolver) Caller(ctx context.Context) (*model.Caller, error) {
 	who := callerOf(ctx)
-	out := &model.Caller{Name: who.name, Role: model.Role(strings.ToUpper(who.role.String()))}
-	if who.seats.Limited() {
-		out.Seats = who.seats.List()
+	return &model.Caller{Name: who.name, Role: model.Role(strings.ToUpper(who.role.String()))}, nil
+}
+
+type callerResolver struct{}
+
+// Seats lists the seats to which the caller is limited, or nil.
+func (callerResolver) Seats(ctx context.Context, _ *model.Caller) ([]string, error) {
+	if seats := callerOf(ctx).seats; seats.Limited() {
+		return seats.List(), nil
 	}
-	return out, nil
+	return nil, nil
 }

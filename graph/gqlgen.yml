@@ -56,6 +56,8 @@ models:
     model: github.com/seat-tenure/tenure/internal/records.Result
   TaskNote:
     model: github.com/seat-tenure/tenure/events.TaskNote
+  Caller:
+    model: github.com/seat-tenure/tenure/graph/model.Caller
   CompanyRevision:
     fields:
       document: {resolver: true}

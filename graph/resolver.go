@@ -28,6 +28,7 @@ type (
 
 var _ generated.ResolverRoot = (*resolver)(nil)
 
+func (r *resolver) Caller() generated.CallerResolver { return callerResolver{} }
 func (r *resolver) CompanyRevision() generated.CompanyRevisionResolver {
 	return revisionResolver{r}
 }

@@ -67,6 +67,26 @@ func BenchmarkMail(b *testing.B) {
 	}
 }
 
+// BenchmarkRecordedTurns has one node of kept programs work with and without the record of turns, in rounds that take
+// turns, and reports the ratio of their rates.
+func BenchmarkRecordedTurns(b *testing.B) {
+	const seats, round = 50, 2000
+	node, send := mailLoad(b, seats, keptSed)
+	doc := bytes.ReplaceAll(fleettest.Echoes(seats, ""), []byte("echo: {}"), []byte(keptSed))
+	send(round)
+	took := map[string]time.Duration{}
+	for b.Loop() {
+		for _, keep := range []string{"720h", "0", "0", "720h"} { // memories grow meanwhile
+			node.apply(b, fmt.Appendf(nil, "retention: {turns: %s}\n%s", keep, doc))
+			send(round / 10)
+			began := time.Now()
+			send(round)
+			took[keep] += time.Since(began)
+		}
+	}
+	b.ReportMetric(float64(took["0"])/float64(took["720h"]), "rate-with/without")
+}
+
 // BenchmarkSoak runs 100,000 turns of kept programs, and logs the most that the whole node, with its broker, holds
 // during each fifth of them. Its two seats soon remember as many turns as a seat may. From then on their memories
 // shrink and grow, about once in each fifth.

@@ -47,7 +47,7 @@ func (w *worker) on(id string) []turn.Request {
 }
 
 // apply makes the document the newest revision, as an operator's tool does.
-func (h *hosted) apply(t *testing.T, doc []byte) {
+func (h *hosted) apply(t testing.TB, doc []byte) {
 	t.Helper()
 	_, next, err := roster.Pack("company.yaml", doc)
 	if err != nil {

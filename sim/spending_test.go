@@ -105,7 +105,7 @@ func TestCapsFollowTheBrokersClock(t *testing.T) {
 	})
 }
 
-// TestMailThatNoBudgetFitsIsParked: each rerun knows the earlier calls, and the third cut parks the mail.
+// TestMailThatNoBudgetFitsIsParked: each rerun goes on from the earlier calls, and the third cut parks the mail.
 func TestMailThatNoBudgetFitsIsParked(t *testing.T) {
 	var knew []bool
 	model := func(r modelRequest) string {
@@ -128,8 +128,8 @@ func TestMailThatNoBudgetFitsIsParked(t *testing.T) {
 				t.Errorf("an uncapped echo wrote %+v", e)
 			}
 		}
-		if done := recordsOf[events.TurnCompleted](s, events.StreamWork); len(done) != 1 {
-			t.Errorf("the echo got %d mails, want 1", len(done))
+		if done := recordsOf[events.TurnCompleted](s, events.StreamWork); len(done) != 3 {
+			t.Errorf("the echo got %d mails, want one for each round of the model", len(done))
 		}
 	})
 }

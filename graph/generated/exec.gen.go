@@ -31,6 +31,7 @@ func NewExecutableSchema(cfg Config) graphql.ExecutableSchema {
 type Config = graphql.Config[ResolverRoot, DirectiveRoot, ComplexityRoot]
 
 type ResolverRoot interface {
+	Caller() CallerResolver
 	CompanyRevision() CompanyRevisionResolver
 	Fleet() FleetResolver
 	Mutation() MutationResolver
@@ -1124,6 +1125,9 @@ type ComplexityRoot struct {
 
 // region    ************************** generated!.gotpl **************************
 
+type CallerResolver interface {
+	Seats(ctx context.Context, obj *model.Caller) ([]string, error)
+}
 type CompanyRevisionResolver interface {
 	Document(ctx context.Context, obj *model.CompanyRevision) (string, error)
 }
@@ -15613,7 +15617,7 @@ func (ec *executionContext) _Caller_seats(ctx context.Context, field graphql.Col
 			return ec.fieldContext_Caller_seats(ctx, field)
 		},
 		func(ctx context.Context) (any, error) {
-			return obj.Seats, nil
+			return ec.Resolvers.Caller().Seats(ctx, obj)
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
@@ -15624,7 +15628,7 @@ func (ec *executionContext) _Caller_seats(ctx context.Context, field graphql.Col
 	)
 }
 func (ec *executionContext) fieldContext_Caller_seats(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
-	return graphql.NewScalarFieldContext("Caller", field, false, false, "ID")
+	return graphql.NewScalarFieldContext("Caller", field, true, true, "ID")
 }
 
 func (ec *executionContext) _CompanyRevision_revision(ctx context.Context, field graphql.CollectedField, obj *model.CompanyRevision) (ret graphql.Marshaler) {
@@ -35725,18 +35729,19 @@ func (ec *executionContext) _Caller(ctx context.Context, sel ast.SelectionSet, o
 		case "name":
 			out.Values[i] = ec._Caller_name(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
-				out.Invalids++
+				atomic.AddUint32(&out.Invalids, 1)
 			}
 		case "role":
 			out.Values[i] = ec._Caller_role(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
-				out.Invalids++
+				atomic.AddUint32(&out.Invalids, 1)
 			}
 		case "seats":
-			out.Values[i] = ec._Caller_seats(ctx, field, obj)
-			if out.Values[i] == graphql.RequiredNull {
-				out.Invalids++
-			}
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Caller_seats(ctx, field, obj)
+				})
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}

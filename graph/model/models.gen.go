@@ -196,16 +196,6 @@ type CallEdge struct {
 	Node *Call `json:"node"`
 }
 
-// Who asks.
-type Caller struct {
-	// Name of the token, or handle of the person, as the log keeps it with each act.
-	Name string `json:"name"`
-	// What it allows.
-	Role Role `json:"role"`
-	// The seats to which it is limited; null if it has all.
-	Seats []string `json:"seats,omitempty"`
-}
-
 // One revision of the company.
 type CompanyRevision struct {
 	// Its number; the first one is 1.

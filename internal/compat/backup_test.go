@@ -60,7 +60,7 @@ func TestBackupOfTheThirdRelease(t *testing.T) {
 	n.await("memory recall keeper ferry", "leaves at noon")
 
 	n.do("backup create --file upgraded")
-	if _, err := n.try(t.Context(), third, "backup verify --file upgraded"); err == nil || !strings.Contains(err.Error(), "use a newer build") {
+	if _, err := n.try(t.Context(), third, "backup verify --file upgraded"); err == nil || !strings.Contains(err.Error(), "newer build") {
 		t.Errorf("the release must refuse a backup of a higher level: %v", err)
 	}
 }

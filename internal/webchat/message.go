@@ -119,7 +119,7 @@ func (m *message) readText() error {
 		}
 		m.text = string(text)
 	}
-	if m.file = part; err == io.EOF { // a wrapped EOF is a form that was cut off
+	if m.file = part; err == io.EOF { //nolint:errorlint // a wrapped EOF is a form that was cut off
 		return nil
 	}
 	return err
