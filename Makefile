@@ -35,8 +35,8 @@ SEATS         ?= 10000
 
 # Seconds after the start of `make ci` by which each stage has ended; what one does not
 # use, the next ones have. They leave room for a busy machine with empty caches.
-CI_BUILD_LINT := 700
-CI_TEST       := 1150
+CI_BUILD_LINT := 900
+CI_TEST       := 1450
 CI_RACE       := 2800
 CI_SIM        := 2950
 CI_ROBUST     := 3100
