@@ -94,6 +94,7 @@ func TestFirstUploadWhileAServerIsAbsent(t *testing.T) {
 	t.Parallel()
 	b := natstest.R3(t)
 	_ = b.Store(0).Close()
+	b.AwaitReplicas(t)
 	for i := range 3 {
 		b.Stop(i)
 	}

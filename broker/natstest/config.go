@@ -2,7 +2,9 @@ package natstest
 
 import (
 	"context"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -27,4 +29,28 @@ func (b *Brokers) HasStream(tb testing.TB, name string) (has bool) {
 		return nil
 	})
 	return has
+}
+
+// AwaitReplicas returns once every server has joined every stream. A stream answers as soon as a majority has, and may
+// find no leader if another majority is left.
+func (b *Brokers) AwaitReplicas(tb testing.TB) {
+	tb.Helper()
+	b.admin(tb, func(ctx context.Context, js jetstream.JetStream) error {
+		for {
+			all, joined := js.ListStreams(ctx), true
+			for info := range all.Info() {
+				c := info.Cluster
+				joined = joined && c != nil && c.Leader != "" && len(c.Replicas) == len(b.servers)-1 &&
+					!slices.ContainsFunc(c.Replicas, func(p *jetstream.PeerInfo) bool { return !p.Current })
+			}
+			if joined && all.Err() == nil {
+				return nil
+			}
+			select {
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			case <-time.After(50 * time.Millisecond):
+			}
+		}
+	})
 }
