@@ -1,7 +1,6 @@
 package company
 
 import (
-	"slices"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/identity"
@@ -63,25 +62,5 @@ func (h *humans) readAccess(role *Role, fields strictyaml.Map) {
 
 // checkSeats refuses entries of seats that are not agents' seats.
 func (h *humans) checkSeats(roles []Role) {
-	if len(h.seats) == 0 {
-		return
-	}
-	var handles []string
-	for _, r := range roles {
-		if r.Kind == Agent {
-			handles = append(handles, r.Handle)
-		}
-	}
-	slices.Sort(handles)
-	for _, n := range h.seats {
-		name, _ := n.Text()
-		if _, ok := slices.BinarySearch(handles, name); ok {
-			continue
-		}
-		fix := "name an agent's role; write several as [support, sales]"
-		if near := strictyaml.Nearest(name, handles[:min(len(handles), 100)], 1); len(near) == 1 {
-			fix = "write " + near[0]
-		}
-		n.Refuse("the company has no seat "+strictyaml.Quote(name), fix)
-	}
+	checkNames(h.seats, roles, Agent, "seat", "name an agent's role; write several as [support, sales]")
 }

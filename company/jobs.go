@@ -100,23 +100,31 @@ func (h *humans) readSlackUser(n strictyaml.Place, handle string) string {
 
 // check refuses supervisors that are not human roles.
 func (h *humans) check(roles []Role) {
+	checkNames(h.supervisors, roles, Human, "human role", "name a role with kind: human, or remove supervisor to let any operator decide")
+}
+
+// checkNames refuses the names that are no role of that kind. otherwise is the advice if no handle is near.
+func checkNames(names []strictyaml.Place, roles []Role, kind Kind, what, otherwise string) {
+	if len(names) == 0 {
+		return
+	}
 	var handles []string
 	for _, r := range roles {
-		if r.Kind == Human {
+		if r.Kind == kind {
 			handles = append(handles, r.Handle)
 		}
 	}
 	slices.Sort(handles)
-	for _, n := range h.supervisors {
+	for _, n := range names {
 		name, _ := n.Text()
 		if _, ok := slices.BinarySearch(handles, name); ok {
 			continue
 		}
-		fix := "name a role with kind: human, or remove supervisor to let any operator decide"
+		fix := otherwise
 		if near := strictyaml.Nearest(name, handles[:min(len(handles), 100)], 1); len(near) == 1 {
 			fix = "write " + near[0]
 		}
-		n.Refuse("the company has no human role "+strictyaml.Quote(name), fix)
+		n.Refuse("the company has no "+what+" "+strictyaml.Quote(name), fix)
 	}
 }
 

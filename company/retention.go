@@ -11,7 +11,7 @@ import (
 type RetentionSpec struct {
 	Turns     time.Duration // of records, sessions and attachments; 0 keeps no records
 	TurnsSize int64         // bytes of records
-	FilesSize int64         // bytes of attachments
+	FilesSize int64         // bytes of attachments and sessions
 }
 
 // Retention returns the company's retention, with the defaults for what its document leaves out.
@@ -56,27 +56,4 @@ func readKeep(n strictyaml.Place) time.Duration {
 		n.Refuse("is less than 1s", "write one such as 720h, or 0 to keep no records")
 	}
 	return keep
-}
-
-// DefaultHistory is how many tokens of its conversation's earlier turns a model reads.
-const DefaultHistory = 32_000
-
-const (
-	minHistory = 500
-	maxHistory = 2_000_000
-)
-
-// HistoryTokens returns how many tokens of earlier turns the model reads as messages; 0 for none.
-func (m ModelSpec) HistoryTokens() int { return max(0, cmp.Or(m.history, DefaultHistory)) }
-
-func (m *ModelSpec) readHistory(n strictyaml.Place) {
-	switch tokens, ok := n.Int(); {
-	case !ok:
-	case tokens == 0:
-		m.history = -1
-	case tokens < minHistory || tokens > maxHistory:
-		n.Refuse("is not between 500 and 2000000; it counts tokens, not turns", "write one such as 32000, or 0 for no history")
-	default:
-		m.history = tokens
-	}
 }
