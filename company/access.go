@@ -1,7 +1,6 @@
 package company
 
 import (
-
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/identity"
 )
