@@ -4,6 +4,7 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ask } from './api'
 import { caller, ended, pause, turned } from './fleet'
+import { may } from './rights'
 import type { Role } from './schema'
 
 export interface Act {
@@ -16,6 +17,7 @@ export interface Act {
   look?: 'do' | 'danger'
   details?: ComponentChildren // what is being decided
   optionalReason?: boolean
+  needs?: Role // OPERATE unless it says so
   done?: () => void
 }
 
@@ -24,7 +26,6 @@ const chosen = signal<Act | null>(null)
 export const accepted = signal<Act | null>(null)
 addEventListener('hashchange', () => (accepted.value = null))
 const roles: Role[] = ['READ', 'OPERATE', 'ADMIN']
-const decisions = ['answerJob', 'approveJob', 'denyJob']
 
 /** refusal says why the caller cannot do what needs that role; null when they can. */
 export function refusal(needs: Role = 'OPERATE'): string | null {
@@ -41,10 +42,11 @@ export function Refusal({ needs }: { needs?: Role }) {
   return why ? <p class="why">{why}</p> : null
 }
 
+/** Button is there only for those who may use it. */
 export function Button({ act, quiet, off }: { act: Act; quiet?: boolean; off?: boolean }) {
-  const why = refusal(decisions.includes(act.mutation) ? 'DECIDE' : 'OPERATE')
+  if (!may(act.needs ?? 'OPERATE')) return null
   return (
-    <button type="button" class={quiet ? 'small' : act.look} disabled={!!why || off} title={why ?? undefined} aria-label={quiet ? `${act.name} ${act.on}` : undefined} onClick={() => (chosen.value = act)}>
+    <button type="button" class={quiet ? 'small' : act.look} disabled={off} aria-label={quiet ? `${act.name} ${act.on}` : undefined} onClick={() => (chosen.value = act)}>
       {act.name}
     </button>
   )

@@ -116,6 +116,7 @@ function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; 
   const answers = job.state === 'WAITING' && !approves
   const act = (name: string, mutation: string, more?: Partial<Act>): Act => ({
     name, mutation, on: approves ? `${job.tool} for ${job.handle}` : `of ${job.handle}`, args: { id: job.id }, optionalReason: true, done: refresh,
+    needs: ['cancelJob', 'retryJob'].includes(mutation) ? 'OPERATE' : 'DECIDE',
     details: <>{job.argumentsText && <Arguments json={job.argumentsText} />}<Marks job={job} /></>, ...more,
   })
   const answer = { on: job.handle, args: { id: job.id, text, launch: job.launch }, details: <blockquote class="verbatim">{text}</blockquote> }

@@ -1,0 +1,20 @@
+// What the caller may do. The node enforces that; the console only leaves out what would be refused.
+import { caller, ended, narrow } from './fleet'
+import type { Role } from './schema'
+
+const includes: Record<Role, Role[]> = {
+  SEND: ['SEND'],
+  DECIDE: ['DECIDE'],
+  READ: ['READ'],
+  OPERATE: ['READ', 'SEND', 'DECIDE', 'OPERATE'],
+  ADMIN: ['READ', 'SEND', 'DECIDE', 'OPERATE', 'ADMIN'],
+}
+
+/** may reports whether the caller's role includes another. In a replay everybody may only read. */
+export const may = (role: Role): boolean => !!caller.value && includes[caller.value.role].includes(role) && (role === 'READ' || !ended.value)
+
+/** wholeCompany reports whether the caller sees more than some seats or some jobs. */
+export const wholeCompany = (): boolean => !!caller.value && !narrow.value
+
+/** maySee reports whether the caller may open a seat's page. */
+export const maySee = (handle: string): boolean => may('READ') && (caller.value?.seats?.includes(handle) ?? true)
