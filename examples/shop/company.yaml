@@ -2,6 +2,9 @@
 company:
   name: Shop
   timezone: Europe/Berlin
+  url: https://tenure.shop.example # where the links in ada's e-mails lead
+  notices_from: support # whose mailbox and Slack app write to her
+  alerts: [ada]
   budget:
     usd: {month: 300}
     turns: {month: 10000} # also bounds work that reports no cost
@@ -27,7 +30,7 @@ hooks:
     conversation: "{body.repository.full_name}#{body.issue.number}"
 
 roles:
-  - {handle: ada, title: Owner, kind: human, slack_user: U0OWNER}
+  - {handle: ada, title: Owner, kind: human, email: ada@shop.example, slack_user: U0OWNER}
 
   - handle: support
     title: Customer support
@@ -45,13 +48,27 @@ roles:
     concurrency: 50 # conversations at once
     price: &price {input: 2, cached: 0.2, output: 10} # your model's dollars per million tokens
     budget: {turns: {day: 300}}
-    memory: {scope: conversation}
+    memory: {scope: conversation} # no customer's words reach another
+    web:
+      origins: [https://www.shop.example]
+      title: Print shop
+      greeting: Hello! Which order is it about?
+    email_account:
+      address: Print shop <support@shop.example>
+      imap: imaps://imap.shop.example
+      smtp: smtps://smtp.shop.example
+      password: support-mailbox
+      allow: ["*"]
     slack: {token: support-bot, signing_secret: support-signing, allow: [C0SUPPORT]}
+    # Strangers talk to this model. It runs no program, and has only these tools.
+    seat_tools: [ask, remember, recall]
     servers: [shop]
     tools: {shop: [get_order, refund]}
     secrets: {shop: shop-token}
     supervisor: ada
     approve: [shop__refund]
+    remind_after: 4h
+    decide_within: 72h
 
   - handle: dev
     title: Developer
@@ -85,6 +102,7 @@ roles:
           You write the owner's morning report, in ten lines at most. List the tasks, and say
           what was finished since your last report, what is under way, and what waits for ada.
     price: *price
+    seat_tools: [list_tasks]
     slack: {token: reporter-bot, signing_secret: reporter-signing, allow: []} # it only posts
     schedules:
       - name: report

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/slack/slacktest"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
@@ -51,7 +52,9 @@ func TestInteropShop(t *testing.T) {
 	s.start(0, 1, 2)
 	// The scripts are inlined, because a confined program cannot see a test's temporary files.
 	programs := fmt.Sprintf("sh, -c, %q, on-branch.sh, sh, -c, %q, claude", read(t, "../../examples/coding/on-branch.sh"), shopCoder)
+	down := natstest.FreePorts(t, 1)[0] // the mail server, without which the rest must work
 	company := strings.NewReplacer("https://shop.example", s.url, "on-branch.sh, claude", programs,
+		"imap.shop.example", down, "smtp.shop.example", down,
 		`cron: "0 8 * * *"`, onceIn(20*time.Second)).Replace(read(t, shopFile))
 	s.nodes[0].must(nil, "company", "apply", fileOf(t, "company.yaml", company), "--reason", "we open")
 	s.settle()
