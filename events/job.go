@@ -111,6 +111,8 @@ type JobRecorded struct {
 	Server   string  `json:"server,omitempty"` // digest of where the tool's server was when the call was requested
 	Approved bool    `json:"approved,omitempty"`
 	Spent    bool    `json:"spent,omitempty"` // an attempt may have made the call, so no other will
+	// Authority is set with an approval or a denial, from feature level 3.
+	Authority JobAuthority `json:"authority,omitzero"`
 
 	// The resume.
 	Round    int     `json:"round,omitempty"`    // how often the job has become ready
@@ -124,6 +126,12 @@ type JobRecorded struct {
 	Post     string  `json:"post,omitempty"`   // id of a message that is owed to Baggage.ReplyTo
 	Closed   bool    `json:"closed,omitempty"` // the ledger and the seats that asked know of the end
 	Kept
+}
+
+// JobAuthority is what a decision was checked against. Tokens are not in the event log, so an audit needs it.
+type JobAuthority struct {
+	Revision uint64 `json:"revision"` // of the company, as the seat's holder had it
+	Access   string `json:"access"`   // of who decided: "decide", "operate" or "admin"
 }
 
 // JobMail is mail that a job consumed. It never starts a turn again.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/jobhost"
@@ -20,6 +21,7 @@ func (n *Node) wireJobs(worker *turn.Worker) module {
 	n.jobs = jobhost.New(jobhost.Deps{
 		Store: n.Store, Shell: n.shell, Records: n.memories, Sandboxes: n.sandboxes, Worker: worker, CanRun: n.canRunSandbox, Log: n.Log,
 		Company:     n.company,
+		InForce:     func() (company.Company, uint64) { return n.roster.InForce() },
 		Changed:     func(handle string) { n.inboxes.JobsChanged(handle) },
 		Undelivered: func(handle string, failed error) { n.inboxes.Undelivered(handle, failed) },
 		Launched: func(ctx context.Context, t commands.Tenure, j job.Record) {

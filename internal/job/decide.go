@@ -48,17 +48,25 @@ type Decision struct {
 	DryRun bool   `json:"dry_run,omitempty"`
 	// Deputies are those of the job's seat. Each node that checks the decision sets them from its own revision.
 	Deputies []string `json:"-"`
+	// Revision is that revision, if the job's record is to name it.
+	Revision uint64 `json:"-"`
+}
+
+// Access returns the role with which d is made.
+func (d Decision) Access() identity.Access {
+	switch {
+	case d.Admin:
+		return identity.Admin
+	case d.Named:
+		return identity.Decide
+	}
+	return identity.Operate // the API has refused lesser roles
 }
 
 // Decide applies d to j. The first decision wins, and repeating it changes nothing. inFlight says whether an
 // attempt at resuming j is under way. Every error is a refusal.
 func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, changed bool, err error) {
-	who := identity.OfToken(d.By, identity.Operate) // the API has refused lesser roles
-	if d.Admin {
-		who.Role = identity.Admin
-	} else if d.Named {
-		who.Role = identity.Decide
-	}
+	who := identity.OfToken(d.By, d.Access())
 	if !who.MayDecide(d.Verb.act(), identity.Job{Seat: j.Handle, Decider: j.To, Deputies: d.Deputies}) {
 		if j.To == "" {
 			return j, false, refusal.New(refusal.NotYours, "%s is for an operator to decide", j.ID())
@@ -137,6 +145,9 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 		return j, false, wrongState(j, "it does not wait for an approval")
 	}
 	j.By, j.Approved = d.By, d.Verb == Approve
+	if d.Revision > 0 {
+		j.Authority = events.JobAuthority{Revision: d.Revision, Access: d.Access().String()}
+	}
 	if !j.Approved {
 		j.Outcome, j.Why = events.JobDenied, events.Shorten(d.Reason, maxWhy)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/approval"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/internal/sandbox"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/refusal"
@@ -46,6 +47,8 @@ type Deps struct {
 	Changed func(handle string)
 	Log     *slog.Logger
 
+	// InForce, if not nil, returns Company with its revision, which decisions then record.
+	InForce func() (company.Company, uint64)
 	// Undelivered, if not nil, is told of a post that was given up. It must not block.
 	Undelivered func(handle string, failed error)
 	// Launched, if not nil, is called before a launch starts.
@@ -219,6 +222,9 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 			return j, false, refusal.New(refusal.UnknownJob, "seat %q has no job %.80q; `tenure job ls --all` lists the jobs", handle, d.ID)
 		}
 		c := s.Company()
+		if s.InForce != nil && s.Shell.Level() >= level.Three {
+			c, d.Revision = s.InForce()
+		}
 		d.Deputies = approval.Rights(c, j).Deputies
 		if j.To = approval.Decider(c, j); j.Server == "" && j.State == events.JobWaiting { // earlier builds stored none
 			j.Server = approval.ServerOf(c, j)
