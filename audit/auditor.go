@@ -151,6 +151,7 @@ func (a *Auditor) judge(rec events.Recorded) {
 		a.completed(rec, e)
 	case events.ScheduleFired, events.ReplyAttempted, events.ReplyPosted: // ordered by their own subjects, on no tenure
 	case events.NoticesRecorded: // ordered by its own subject, and only the newest is kept
+	case events.ErasureRequested, events.ErasureFound, events.ErasureCompleted: // ordered by their own subject
 	case events.EmailRead: // the broker checked its tenure, and only the newest is kept
 	case events.MailParked:
 		a.parked(rec, e)

@@ -136,6 +136,7 @@ func makeExamples() map[string]example {
 	addTriggers(all)
 	addEmail(all)
 	addNotices(all)
+	addErasure(all)
 	addBackups(all)
 	addRetirements(all)
 	for _, l := range []events.Lease{events.SeatLease("dev-2"), events.NodeLease("node-1"), {Kind: events.KindWorker, ID: "retention"}} {

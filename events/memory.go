@@ -237,6 +237,8 @@ type EpisodeRecorded struct {
 	Summary *EpisodeSummary `json:"summary,omitempty"`
 	// Calls are those that reached outside, of all attempts at the work.
 	Calls []CallDone `json:"calls,omitempty"`
+	// Chains are those of the turn's mail. They let an erasure follow a customer's work to colleagues.
+	Chains []string `json:"chains,omitempty"`
 }
 
 // EpisodeSummary counts the turns that a summary stands for. Origin.From lists the episodes, its

@@ -51,6 +51,9 @@ var table = []row{
 	{"schedule-fired", 1, StreamFleet, atSchedule, ScheduleFired{}},
 	{"email-read", 1, StreamFleet, atEmail, EmailRead{}},
 	{"notices-recorded", 1, StreamFleet, atNotices, NoticesRecorded{}},
+	{"erasure-requested", 1, StreamFleet, atErasure, ErasureRequested{}},
+	{"erasure-found", 1, StreamFleet, atErasure, ErasureFound{}},
+	{"erasure-completed", 1, StreamFleet, atErasure, ErasureCompleted{}},
 
 	{"handoff-requested", 1, StreamFleet, atHandoff, HandoffRequested{}},
 	{"handoff-warmed", 1, StreamFleet, atHandoff, HandoffWarmed{}},

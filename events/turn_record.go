@@ -50,6 +50,9 @@ type TurnAttempt struct {
 	Conversation string      `json:"conversation,omitempty"`
 	Sender       string      `json:"sender,omitempty"` // of its first mail
 	Scope        string      `json:"scope,omitempty"`
+	// Others and Chains let an erasure find the record once the completion has expired.
+	Others []string `json:"others,omitempty"` // further senders
+	Chains []string `json:"chains,omitempty"`
 }
 
 // TurnRecorded has consecutive steps of one attempt. It is not fenced: a former holder's steps stay apart by their run.

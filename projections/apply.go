@@ -87,6 +87,8 @@ func applyFleetEvent(rows Rows, r events.Recorded) error {
 		return stepHandoff(rows, r, e)
 	case events.BackupTaken, events.ScheduleFired, events.EmailRead, events.NoticesRecorded:
 		return nil // read from the log
+	case events.ErasureRequested, events.ErasureFound, events.ErasureCompleted:
+		return erase(rows, r)
 	case events.TriggerSkipped:
 		return skip(rows, r, e)
 	case events.EstateAnchored, events.ObjectsCollected, events.IntegrationJudged:

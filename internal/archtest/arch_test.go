@@ -76,6 +76,7 @@ var folders = map[string]folderRule{
 	"internal/provider": {[]string{"internal/budget", "company", "openai", "secret"},
 		"turns, learning and the command line reach a role's models in one way"},
 	"internal/steps":   {[]string{"events"}, "runners add steps and the API reads them, so the record takes its stream as an interface"},
+	"internal/erasure": {[]string{"events"}, "what belongs to a customer follows from the stored messages alone"},
 	"internal/streams": {[]string{"events"}, "the streams are listed once"},
 	"internal/upgrade": {[]string{"events", "refusal", "aggregates", "projections", "commands", "broker"},
 		"raising the level needs the log and the views, and nothing that runs a seat"},

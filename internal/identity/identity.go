@@ -3,6 +3,8 @@
 package identity
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"slices"
 	"strings"
 )
@@ -109,8 +111,10 @@ func (p Principal) namespace() string {
 	switch {
 	case p.ID == "":
 		return ""
-	case p.Kind == Visitor:
-		return p.ID
+	case p.Kind == Visitor: // the ids of mail outlive an erasure, so they must not name a customer
+		scheme, _, _ := strings.Cut(p.ID, ":")
+		digest := sha256.Sum256([]byte(p.ID))
+		return scheme + ":" + hex.EncodeToString(digest[:16])
 	case p.Role == Send:
 		return "token:" + p.ID
 	}
@@ -121,7 +125,7 @@ func (p Principal) namespace() string {
 // namespace of its own, so that it can neither read nor suppress another's mail.
 func (p Principal) MailID(name string) string {
 	if p.Kind == Visitor {
-		return p.ID + "/" + name
+		return p.namespace() + "/" + name
 	}
 	return p.Qualify(name)
 }
