@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"strconv"
+
+	"github.com/99designs/gqlgen/graphql"
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/company"
@@ -67,7 +70,11 @@ func (m mutationResolver) ApplyCompany(ctx context.Context, document string, exp
 	case err != nil:
 		return nil, err
 	}
-	return applyResult(done), nil
+	out := applyResult(done)
+	if slices.Contains(graphql.CollectAllFields(ctx), "warnings") { // they take another pass over the document
+		out.Warnings = shownProblems(company.Warnings("", []byte(document)))
+	}
+	return out, nil
 }
 
 func applyResult(done Applied) *model.ApplyResult {
@@ -75,7 +82,7 @@ func applyResult(done Applied) *model.ApplyResult {
 	out := &model.ApplyResult{
 		Unchanged: done.Unchanged, Renamed: c.Renamed,
 		Added: orEmpty(c.Added), Removed: orEmpty(c.Removed), Moved: orEmpty(c.Moved), Changed: orEmpty(c.Changed),
-		Problems: []*model.Problem{},
+		Problems: shownProblems(done.Problems),
 	}
 	if done.Revision > 0 {
 		out.Revision = number(done.Revision)
@@ -83,12 +90,17 @@ func applyResult(done Applied) *model.ApplyResult {
 	if done.Before > 0 {
 		out.Before = number(done.Before)
 	}
-	for _, p := range done.Problems {
+	return out
+}
+
+func shownProblems(problems company.Problems) []*model.Problem {
+	out := []*model.Problem{}
+	for _, p := range problems {
 		shown := &model.Problem{Path: p.Path, Message: p.Message, Fix: text(p.Fix)}
 		if p.Line > 0 {
 			shown.Line, shown.Column = &p.Line, &p.Column
 		}
-		out.Problems = append(out.Problems, shown)
+		out = append(out, shown)
 	}
 	return out
 }
