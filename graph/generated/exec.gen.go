@@ -63,6 +63,7 @@ type ComplexityRoot struct {
 		Renamed   func(childComplexity int) int
 		Revision  func(childComplexity int) int
 		Unchanged func(childComplexity int) int
+		Warnings  func(childComplexity int) int
 	}
 
 	AsOf struct {
@@ -1361,6 +1362,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ApplyResult.Unchanged(childComplexity), true
+	case "ApplyResult.warnings":
+		if e.ComplexityRoot.ApplyResult.Warnings == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ApplyResult.Warnings(childComplexity), true
 
 	case "AsOf.answeredBy":
 		if e.ComplexityRoot.AsOf.AnsweredBy == nil {
@@ -7290,6 +7297,8 @@ type ApplyResult {
   renamed: Boolean!
   "Everything that is wrong with the document; nothing has changed unless this is empty."
   problems: [Problem!]!
+  "What the document may say but probably does not mean, as tenure company validate reports it. Warnings never keep it from being applied."
+  warnings: [Problem!]!
 }
 
 "One thing that is wrong with a document."
@@ -9247,6 +9256,8 @@ func (ec *executionContext) childFields_ApplyResult(ctx context.Context, field g
 		return ec.fieldContext_ApplyResult_renamed(ctx, field)
 	case "problems":
 		return ec.fieldContext_ApplyResult_problems(ctx, field)
+	case "warnings":
+		return ec.fieldContext_ApplyResult_warnings(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type ApplyResult", field.Name)
 }
@@ -14310,6 +14321,38 @@ func (ec *executionContext) _ApplyResult_problems(ctx context.Context, field gra
 	)
 }
 func (ec *executionContext) fieldContext_ApplyResult_problems(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ApplyResult",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Problem(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ApplyResult_warnings(ctx context.Context, field graphql.CollectedField, obj *model.ApplyResult) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ApplyResult_warnings(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Warnings, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Problem) graphql.Marshaler {
+			return ec.marshalNProblem2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐProblemᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ApplyResult_warnings(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	fc = &graphql.FieldContext{
 		Object:     "ApplyResult",
 		Field:      field,
@@ -35193,6 +35236,11 @@ func (ec *executionContext) _ApplyResult(ctx context.Context, sel ast.SelectionS
 			}
 		case "problems":
 			out.Values[i] = ec._ApplyResult_problems(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "warnings":
+			out.Values[i] = ec._ApplyResult_warnings(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}

@@ -58,6 +58,8 @@ type ApplyResult struct {
 	Renamed bool `json:"renamed"`
 	// Everything that is wrong with the document; nothing has changed unless this is empty.
 	Problems []*Problem `json:"problems"`
+	// What the document may say but probably does not mean, as tenure company validate reports it. Warnings never keep it from being applied.
+	Warnings []*Problem `json:"warnings"`
 }
 
 // What an answer is as of, in the order of the log.
