@@ -27,8 +27,9 @@ const (
 )
 
 // formatVersion numbers the rows and how this package keeps them. Stores of version 1 may lack events that
-// their reader skipped; those of version 2 lack the fields of feature level 2.
-const formatVersion = 3
+// their reader skipped; those of version 2 lack the fields of feature level 2, and those of
+// version 3 the counts of turns by hour.
+const formatVersion = 4
 
 // openingFile exists while a store is opened and checked, and counts the
 // starts that have not come through.

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/approval"
+	"github.com/seat-tenure/tenure/internal/identity"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -185,6 +186,7 @@ func (r *jobReading) load(ctx context.Context, j job.Record, path string) (_ *mo
 		Reply: load("reply", j.Reply), Next: text(j.Next), Node: text(j.Sandbox.Node), Owner: string(j.Owner), Epoch: model.Epoch(j.Epoch),
 		Conversation: j.Conversation, Chain: text(j.Baggage.Chain), EventIds: []string{}, Created: j.Created,
 		ArgumentsText: text(string(load("argumentsText", j.Args))),
+		MayDecide:     principalOf(ctx).MayDecide(identity.Judge, approval.Rights(r.company, j)),
 	}
 	if j.ExitCode != nil && out.Result == nil {
 		out.Result = new("") // the command printed nothing
@@ -203,6 +205,11 @@ func (r *jobReading) load(ctx context.Context, j job.Record, path string) (_ *mo
 	}
 	if err == nil && selects(ctx, path+"marks") {
 		out.Marks, err = r.marks(ctx, j)
+	}
+	if err == nil && selects(ctx, path+"background") && job.Summarize(j, "").Waits() {
+		var b job.Background
+		b, err = r.deps.background(ctx, j)
+		out.Background = backgroundOf(b)
 	}
 	return out, size, err
 }
@@ -274,6 +281,7 @@ func jobCosts(c *generated.ComplexityRoot) {
 		return listCost(child+costLogRead, first, 50) + 2*costMail // the first one reads every record
 	}
 	c.Query.Job = func(child int, _ string) int { return child + costReply }
+	c.Job.Background = func(child int) int { return child + costReply }
 	c.Job.Reply = func(int) int { return 5 * costLogRead }
 	c.Query.JobLog = func(int, string) int { return 3 * costReply } // it may run a provider
 	c.Mutation.AnswerJob = func(int, string, string, *int, *string, *bool) int { return costMail }

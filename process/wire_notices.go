@@ -24,6 +24,9 @@ func (n *Node) wireNotices() module {
 		Marks: func(ctx context.Context, person string, of []job.Record) ([][]string, error) {
 			return graph.MarkTexts(ctx, graph.Deps{Views: a, Host: n.host, Company: a, Inboxes: newInboxReader(n), Jobs: jobs}, person, of)
 		},
+		Background: func(ctx context.Context, person string, j job.Record) (job.Background, error) {
+			return graph.JobBackground(ctx, graph.Deps{Views: a, Host: n.host, Jobs: jobs, Records: n.turnRecords()}, person, j)
+		},
 		Decide: func(ctx context.Context, d job.Decision) error {
 			op := graph.DecideJob{ID: d.ID, Verb: string(d.Verb), Text: d.Text, Launch: d.Launch, Named: d.Named}
 			_, err := n.operator.Operate(ctx, graph.Act{Actor: d.By, Reason: d.Reason}, op)

@@ -48,6 +48,9 @@ func complete(rows Rows, r events.Recorded, e events.TurnCompleted) error {
 			return err
 		}
 	}
+	if err := countTurn(rows, c, 1); err != nil {
+		return err
+	}
 	return putNew(rows, keyDoneBySeq+ascending(r.Seq), id)
 }
 
@@ -62,6 +65,9 @@ func forget(rows Rows, id string) error {
 		if err := rows.Delete(key); err != nil {
 			return err
 		}
+	}
+	if err := countTurn(rows, old, -1); err != nil {
+		return err
 	}
 	return rows.Delete(keyDoneBySeq + ascending(old.Position))
 }

@@ -18,7 +18,7 @@ func (r Reader) Background(ctx context.Context, j job.Record) (request, reason s
 		return "", "", err
 	}
 	if len(s.Events) > 0 {
-		request = wordsOf(s.Events[len(s.Events)-1].Data)
+		request = job.Words(s.Events[len(s.Events)-1].Data)
 	}
 	var said []struct{ Role, Content string }
 	_ = json.Unmarshal(s.Conversation, &said) // only a model has one
@@ -30,17 +30,5 @@ func (r Reader) Background(ctx context.Context, j job.Record) (request, reason s
 			return request, m.Content, nil
 		}
 	}
-	return request, wordsOf(s.State), nil
-}
-
-// wordsOf returns a string, or an object's text or reason. Other values stay JSON.
-func wordsOf(value json.RawMessage) (text string) {
-	var fields map[string]json.RawMessage
-	_ = json.Unmarshal(value, &fields) // it need not be an object
-	for _, candidate := range []json.RawMessage{value, fields["text"], fields["reason"]} {
-		if json.Unmarshal(candidate, &text) == nil {
-			return text
-		}
-	}
-	return string(value)
+	return request, job.Words(s.State), nil
 }

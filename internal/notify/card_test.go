@@ -126,8 +126,8 @@ func (oneJob) Load(_ context.Context, _ job.Record, v events.JobData) ([]byte, e
 	return v.Bytes, nil
 }
 
-func (o oneJob) Background(context.Context, job.Record) (request, reason string, _ error) {
-	return o.view.Request, o.view.Reason, nil
+func (o oneJob) Background(context.Context, string, job.Record) (job.Background, error) {
+	return job.Background{Message: o.view.Request, Reason: o.view.Reason, Lookups: o.view.Lookups}, nil
 }
 
 func serviceOf(t *testing.T, v notify.View) (*notify.Service, links.Token) {
@@ -139,7 +139,8 @@ func serviceOf(t *testing.T, v notify.View) (*notify.Service, links.Token) {
 	fleet := oneJob{view: v, token: links.New("ada")}
 	return &notify.Service{
 		Sender: &notify.Sender{Company: func() company.Company { return c }}, Records: fleet, Jobs: fleet, Current: func() bool { return true },
-		Marks: func(context.Context, string, []job.Record) ([][]string, error) { return nil, errors.New("no view") },
+		Background: fleet.Background,
+		Marks:      func(context.Context, string, []job.Record) ([][]string, error) { return nil, errors.New("no view") },
 	}, fleet.token
 }
 

@@ -29,7 +29,6 @@ type Jobs interface {
 	Summaries(ctx context.Context) ([]*job.Summary, error)
 	Get(ctx context.Context, handle, id string) (job.Record, error)
 	Load(ctx context.Context, j job.Record, v events.JobData) ([]byte, error)
-	Background(ctx context.Context, j job.Record) (request, reason string, _ error)
 }
 
 // Service is a node's part in notices about jobs.
@@ -39,6 +38,8 @@ type Service struct {
 	Jobs    Jobs
 	// Marks returns the texts of each job's marks, as the person may see them. A zero record has none.
 	Marks func(ctx context.Context, person string, jobs []job.Record) ([][]string, error)
+	// Background returns what led to a job, as the person may see it.
+	Background func(ctx context.Context, person string, j job.Record) (job.Background, error)
 	// Decide takes a decision to the holder of its job's seat.
 	Decide func(context.Context, job.Decision) error
 	// Holds reports whether this node holds a seat.

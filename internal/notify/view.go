@@ -29,6 +29,10 @@ type View struct {
 	Reason    string // what the agent said
 	Marks     []string
 	Deadline  string
+
+	// Lookups are only for the page, since Slack and mailboxes keep what they are sent. Nil: not recorded.
+	Lookups        []job.Lookup
+	EarlierLookups int
 }
 
 // Heading says who asks for what.
@@ -134,9 +138,6 @@ func (s *Service) view(ctx context.Context, c company.Company, person string, w 
 	if v.Outcome != "" || err != nil {
 		return v, err
 	}
-	if v.From = j.Sender; j.SenderName != "" { // the name is the sender's own choice, so it comes last
-		v.From = strings.TrimSpace(fmt.Sprintf("%s %q", j.Sender, j.SenderName))
-	}
 	if j.Why != "" && j.Kind == events.JobApproval {
 		v.Marks = []string{j.Why}
 	}
@@ -144,8 +145,10 @@ func (s *Service) view(ctx context.Context, c company.Company, person string, w 
 		zone, _ := time.LoadLocation(c.Timezone)
 		v.Deadline = j.Since.Add(role.DecideWithin).In(cmp.Or(zone, time.UTC)).Format("Mon 2 Jan 15:04 MST")
 	}
-	if v.Request, v.Reason, err = s.Jobs.Background(ctx, j); errors.Is(err, events.ErrNotFound) {
-		err = nil
+	b, err := s.Background(ctx, person, j)
+	if v.From = b.Sender; b.SenderName != "" { // the name is the sender's own choice, so it comes last
+		v.From = strings.TrimSpace(fmt.Sprintf("%s %q", b.Sender, b.SenderName))
 	}
+	v.Request, v.Reason, v.Lookups, v.EarlierLookups = b.Message, b.Reason, b.Lookups, b.EarlierLookups
 	return v, err
 }

@@ -1,0 +1,177 @@
+package graph
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/identity"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+// Bounds of a job's background.
+const (
+	maxChainTurns   = 50 // among which the turns that led to the job are looked for
+	maxLeadingTurns = 5
+	maxLookups      = 20
+	maxLookupText   = 2000     // bytes of arguments, and of a result
+	maxProse        = 16 << 10 // bytes of the message, and of the reason
+)
+
+// backgroundReader is not part of Jobs, which cannot gain methods.
+type backgroundReader interface {
+	Background(ctx context.Context, j job.Record) (request, reason string, _ error)
+}
+
+// JobBackground returns what led to a job that waits, as a person with the access decide may see it. Of d it uses Views,
+// Host, Jobs and Records.
+func JobBackground(ctx context.Context, d Deps, person string, j events.JobRecorded) (b job.Background, failed error) {
+	ctx = context.WithValue(ctx, callerKey{}, caller{name: person, role: RoleDecide, person: true})
+	err := d.withReading(ctx, func(ctx context.Context, _ *reading) { b, failed = d.background(ctx, j) })
+	return b, cmp.Or(err, failed)
+}
+
+// background takes from the record of turns what the job does not have itself.
+func (d *Deps) background(ctx context.Context, j job.Record) (b job.Background, err error) {
+	b.Sender, b.SenderName = j.Sender, j.SenderName
+	if saved, ok := d.Jobs.(backgroundReader); ok {
+		if b.Message, b.Reason, err = saved.Background(ctx, j); err != nil && !errors.Is(err, events.ErrNotFound) {
+			return b, err
+		}
+	}
+	if turns := d.leadingTurns(ctx, j); len(turns) > 0 {
+		if mail := mailIn(turns[0]); len(mail) > 0 {
+			b.Message = wordsOfMail(mail)
+			if len(turns) > 1 {
+				b.Sender, b.SenderName = mail[0].Sender, mail[0].SenderName
+			}
+		}
+		all := lookupsIn(turns, principalOf(ctx).Has(identity.Read))
+		b.EarlierLookups = max(0, len(all)-maxLookups)
+		b.Lookups = all[b.EarlierLookups:]
+	}
+	b.Message, b.Reason = events.Shorten(b.Message, maxProse), events.Shorten(b.Reason, maxProse)
+	return b, nil
+}
+
+// leadingTurns returns the attempts of the turn that suspended on j, after those of the turns that it continues, as when
+// the agent first asked a colleague. It returns none unless that turn is recorded to its end.
+func (d *Deps) leadingTurns(ctx context.Context, j job.Record) (turns [][]steps.Attempt) {
+	if d.Records == nil || len(j.Mail) == 0 || len(j.Mail[0].EventIDs) == 0 {
+		return nil
+	}
+	var (
+		c     projections.Completion
+		found bool
+		chain projections.Page[projections.Completion]
+	)
+	_ = readingOf(ctx).read(ctx, func(r projections.Reader) (err error) { // without a view the calls are not known
+		c, found, err = r.Completion(j.Handle, j.Mail[0].EventIDs[0])
+		if list, ok := r.(turnReader); ok && found && j.Baggage.Chain != "" {
+			chain, err = list.Turns(projections.TurnFilter{Chain: j.Baggage.Chain}, c.Position, maxChainTurns)
+		}
+		return err
+	})
+	for found && len(turns) < maxLeadingTurns {
+		attempts, err := d.Records.Work(ctx, c.Handle, cmp.Or(c.Detail, &events.TurnDetail{}).Conversation, c.WorkKey)
+		if err != nil || len(attempts) == 0 {
+			break
+		}
+		if _, over := attempts[len(attempts)-1].End(); !over {
+			break
+		}
+		turns = slices.Insert(turns, 0, attempts)
+		i := slices.IndexFunc(chain.Items, func(p projections.Completion) bool {
+			return p.Handle == c.Handle && p.Position < c.Position && slices.Contains(c.EventIDs, p.Next)
+		})
+		if found = i >= 0; found {
+			c = chain.Items[i]
+		}
+	}
+	return turns
+}
+
+// recordedMail is the input of a mail step.
+type recordedMail struct {
+	Data       json.RawMessage `json:"data"`
+	Sender     string          `json:"sender"`
+	SenderName string          `json:"sender_name"`
+}
+
+// mailIn returns the mail of a turn, or nil if the record lacks some of it.
+func mailIn(attempts []steps.Attempt) (all []recordedMail) {
+	for _, s := range attempts[len(attempts)-1].Steps {
+		if s.Kind != events.StepMail {
+			continue
+		}
+		var m recordedMail
+		if json.Unmarshal(s.Input, &m) != nil {
+			return nil
+		}
+		all = append(all, m)
+	}
+	return all
+}
+
+func wordsOfMail(mail []recordedMail) string {
+	texts := make([]string, len(mail))
+	for i, m := range mail {
+		texts[i] = job.Words(m.Data)
+	}
+	return strings.Join(texts, "\n\n")
+}
+
+// lookupsIn lists the calls of turns, each once. A call that ended its turn has the next turn's mail as its result.
+// Whoever may not read the seat sees only what tool servers and colleagues said: other tools return memory, pages and files.
+func lookupsIn(turns [][]steps.Attempt, readsSeat bool) []job.Lookup {
+	all := []job.Lookup{}
+	for i, attempts := range turns {
+		for n, a := range attempts {
+			for _, s := range a.Steps {
+				answered := s.Final && s.Error == "" && n == len(attempts)-1 && i < len(turns)-1
+				if s.Kind != events.StepCall && s.Kind != events.StepOwnTool || s.Tool == "charge" || s.Final && !answered {
+					continue
+				}
+				l := job.Lookup{Tool: s.Tool, Arguments: string(s.Input), Result: cmp.Or(s.Error, resultText(s.Output)), Failed: s.Error != ""}
+				if answered {
+					l.Result = wordsOfMail(mailIn(turns[i+1]))
+				}
+				l.Cut = s.Cut || max(len(l.Arguments), len(l.Result)) > maxLookupText
+				l.Arguments, l.Result = events.Shorten(l.Arguments, maxLookupText), events.Shorten(l.Result, maxLookupText)
+				if !readsSeat && (s.Kind != events.StepCall || s.Tool != "ask" && !strings.Contains(s.Tool, "__")) {
+					l = job.Lookup{Tool: s.Tool, Failed: l.Failed, Withheld: true}
+				}
+				all = append(slices.DeleteFunc(all, func(o job.Lookup) bool { return o == l }), l)
+			}
+		}
+	}
+	return all
+}
+
+// resultText returns a string as text, and other values whole, as JSON.
+func resultText(value json.RawMessage) (text string) {
+	if json.Unmarshal(value, &text) == nil {
+		return text
+	}
+	return string(value)
+}
+
+func backgroundOf(b job.Background) *model.JobBackground {
+	out := &model.JobBackground{
+		Sender: text(b.Sender), SenderName: text(b.SenderName), Message: text(b.Message), Reason: text(b.Reason), EarlierLookups: b.EarlierLookups,
+	}
+	if b.Lookups != nil {
+		out.Lookups = make([]*model.JobLookup, len(b.Lookups))
+	}
+	for i, l := range b.Lookups {
+		out.Lookups[i] = &model.JobLookup{Tool: l.Tool, Arguments: text(l.Arguments), Result: text(l.Result), Failed: l.Failed, Cut: l.Cut, Withheld: l.Withheld}
+	}
+	return out
+}
