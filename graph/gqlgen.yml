@@ -82,4 +82,6 @@ models:
       lastError: {resolver: true}
       unknownCalls: {resolver: true}
       budgetWait: {resolver: true}
+      turnsByHour: {resolver: true}
+      prompt: {resolver: true}
       silence: {resolver: true}

@@ -30,10 +30,13 @@ var openFields = map[string]string{
 	"EventConnection": "asOf edges pageInfo totalCount",
 	"EventEdge":       "cursor node",
 	"Forgotten":       "by why",
+	"HourTurns":       "from turns",
 	"Job": `id handle kind state outcome end why to by brief question answer tool arguments argumentsText result
-		exitCode reply next launch node owner epoch conversation chain eventIds created ended marks`,
+		exitCode reply next launch node owner epoch conversation chain eventIds created ended marks background mayDecide`,
+	"JobBackground": "sender senderName message reason lookups earlierLookups",
 	"JobConnection": "edges pageInfo totalCount",
 	"JobEdge":       "cursor node",
+	"JobLookup":     "tool arguments result failed cut withheld",
 	"JobMark":       "kind job text",
 	"KnownPerson":   "person knownAs facts timesMet lastMet",
 	"LastError":     "state why at attempt nextAttempt mailSequence",
@@ -65,7 +68,7 @@ var openFields = map[string]string{
 	"SagaConnection": "asOf edges pageInfo totalCount",
 	"SagaEdge":       "cursor node",
 	"Seat": `handle agentId title state owner epoch since expiresAt preferred paused pause unprovenSeconds
-		silence working load lastError startError unprovenWhy unknownCalls budgetWait handoff tenures`,
+		silence working load lastError startError unprovenWhy unknownCalls budgetWait handoff tenures turnsByHour prompt`,
 	"SeatConnection":   "asOf edges pageInfo totalCount",
 	"SeatEdge":         "cursor node",
 	"SendResult":       "id mailSequence completion",

@@ -314,6 +314,11 @@ type ComplexityRoot struct {
 		Why func(childComplexity int) int
 	}
 
+	HourTurns struct {
+		From  func(childComplexity int) int
+		Turns func(childComplexity int) int
+	}
+
 	Integration struct {
 		Findings func(childComplexity int) int
 		Kind     func(childComplexity int) int
@@ -332,6 +337,7 @@ type ComplexityRoot struct {
 		Answer        func(childComplexity int) int
 		Arguments     func(childComplexity int) int
 		ArgumentsText func(childComplexity int) int
+		Background    func(childComplexity int) int
 		Brief         func(childComplexity int) int
 		By            func(childComplexity int) int
 		Chain         func(childComplexity int) int
@@ -347,6 +353,7 @@ type ComplexityRoot struct {
 		Kind          func(childComplexity int) int
 		Launch        func(childComplexity int) int
 		Marks         func(childComplexity int) int
+		MayDecide     func(childComplexity int) int
 		Next          func(childComplexity int) int
 		Node          func(childComplexity int) int
 		Outcome       func(childComplexity int) int
@@ -360,6 +367,15 @@ type ComplexityRoot struct {
 		Why           func(childComplexity int) int
 	}
 
+	JobBackground struct {
+		EarlierLookups func(childComplexity int) int
+		Lookups        func(childComplexity int) int
+		Message        func(childComplexity int) int
+		Reason         func(childComplexity int) int
+		Sender         func(childComplexity int) int
+		SenderName     func(childComplexity int) int
+	}
+
 	JobConnection struct {
 		Edges      func(childComplexity int) int
 		PageInfo   func(childComplexity int) int
@@ -369,6 +385,15 @@ type ComplexityRoot struct {
 	JobEdge struct {
 		Cursor func(childComplexity int) int
 		Node   func(childComplexity int) int
+	}
+
+	JobLookup struct {
+		Arguments func(childComplexity int) int
+		Cut       func(childComplexity int) int
+		Failed    func(childComplexity int) int
+		Result    func(childComplexity int) int
+		Tool      func(childComplexity int) int
+		Withheld  func(childComplexity int) int
 	}
 
 	JobMark struct {
@@ -852,12 +877,14 @@ type ComplexityRoot struct {
 		Pause           func(childComplexity int) int
 		Paused          func(childComplexity int) int
 		Preferred       func(childComplexity int) int
+		Prompt          func(childComplexity int) int
 		Silence         func(childComplexity int) int
 		Since           func(childComplexity int) int
 		StartError      func(childComplexity int) int
 		State           func(childComplexity int) int
 		Tenures         func(childComplexity int, first *int, after *string) int
 		Title           func(childComplexity int) int
+		TurnsByHour     func(childComplexity int) int
 		UnknownCalls    func(childComplexity int) int
 		UnprovenSeconds func(childComplexity int) int
 		UnprovenWhy     func(childComplexity int) int
@@ -1247,6 +1274,8 @@ type SeatResolver interface {
 	UnprovenSeconds(ctx context.Context, obj *model.Seat) (*int, error)
 	Silence(ctx context.Context, obj *model.Seat) (*model.Silence, error)
 
+	TurnsByHour(ctx context.Context, obj *model.Seat) ([]*model.HourTurns, error)
+	Prompt(ctx context.Context, obj *model.Seat) (*string, error)
 	LastError(ctx context.Context, obj *model.Seat) (*model.LastError, error)
 
 	UnknownCalls(ctx context.Context, obj *model.Seat) (*int, error)
@@ -2381,6 +2410,19 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.Forgotten.Why(childComplexity), true
 
+	case "HourTurns.from":
+		if e.ComplexityRoot.HourTurns.From == nil {
+			break
+		}
+
+		return e.ComplexityRoot.HourTurns.From(childComplexity), true
+	case "HourTurns.turns":
+		if e.ComplexityRoot.HourTurns.Turns == nil {
+			break
+		}
+
+		return e.ComplexityRoot.HourTurns.Turns(childComplexity), true
+
 	case "Integration.findings":
 		if e.ComplexityRoot.Integration.Findings == nil {
 			break
@@ -2449,6 +2491,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.ArgumentsText(childComplexity), true
+	case "Job.background":
+		if e.ComplexityRoot.Job.Background == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Background(childComplexity), true
 	case "Job.brief":
 		if e.ComplexityRoot.Job.Brief == nil {
 			break
@@ -2539,6 +2587,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.Marks(childComplexity), true
+	case "Job.mayDecide":
+		if e.ComplexityRoot.Job.MayDecide == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.MayDecide(childComplexity), true
 	case "Job.next":
 		if e.ComplexityRoot.Job.Next == nil {
 			break
@@ -2606,6 +2660,43 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.Job.Why(childComplexity), true
 
+	case "JobBackground.earlierLookups":
+		if e.ComplexityRoot.JobBackground.EarlierLookups == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobBackground.EarlierLookups(childComplexity), true
+	case "JobBackground.lookups":
+		if e.ComplexityRoot.JobBackground.Lookups == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobBackground.Lookups(childComplexity), true
+	case "JobBackground.message":
+		if e.ComplexityRoot.JobBackground.Message == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobBackground.Message(childComplexity), true
+	case "JobBackground.reason":
+		if e.ComplexityRoot.JobBackground.Reason == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobBackground.Reason(childComplexity), true
+	case "JobBackground.sender":
+		if e.ComplexityRoot.JobBackground.Sender == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobBackground.Sender(childComplexity), true
+	case "JobBackground.senderName":
+		if e.ComplexityRoot.JobBackground.SenderName == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobBackground.SenderName(childComplexity), true
+
 	case "JobConnection.edges":
 		if e.ComplexityRoot.JobConnection.Edges == nil {
 			break
@@ -2637,6 +2728,43 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.JobEdge.Node(childComplexity), true
+
+	case "JobLookup.arguments":
+		if e.ComplexityRoot.JobLookup.Arguments == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobLookup.Arguments(childComplexity), true
+	case "JobLookup.cut":
+		if e.ComplexityRoot.JobLookup.Cut == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobLookup.Cut(childComplexity), true
+	case "JobLookup.failed":
+		if e.ComplexityRoot.JobLookup.Failed == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobLookup.Failed(childComplexity), true
+	case "JobLookup.result":
+		if e.ComplexityRoot.JobLookup.Result == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobLookup.Result(childComplexity), true
+	case "JobLookup.tool":
+		if e.ComplexityRoot.JobLookup.Tool == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobLookup.Tool(childComplexity), true
+	case "JobLookup.withheld":
+		if e.ComplexityRoot.JobLookup.Withheld == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobLookup.Withheld(childComplexity), true
 
 	case "JobMark.job":
 		if e.ComplexityRoot.JobMark.Job == nil {
@@ -5096,6 +5224,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Seat.Preferred(childComplexity), true
+	case "Seat.prompt":
+		if e.ComplexityRoot.Seat.Prompt == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Seat.Prompt(childComplexity), true
 	case "Seat.silence":
 		if e.ComplexityRoot.Seat.Silence == nil {
 			break
@@ -5137,6 +5271,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Seat.Title(childComplexity), true
+	case "Seat.turnsByHour":
+		if e.ComplexityRoot.Seat.TurnsByHour == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Seat.TurnsByHour(childComplexity), true
 	case "Seat.unknownCalls":
 		if e.ComplexityRoot.Seat.UnknownCalls == nil {
 			break
@@ -7460,6 +7600,14 @@ type Load {
   channelError: String
 }
 
+"The turns of one hour."
+type HourTurns {
+  "When the hour begins."
+  from: Time!
+  "How many turns completed in it."
+  turns: Int!
+}
+
 "What an act would do that would not be refused."
 type DryRun {
   "What it would do, in a sentence without its end."
@@ -7719,6 +7867,10 @@ type Seat {
   working: Boolean
   "Its running turns and waiting conversations, as its holder says now. Null when no node runs the seat, or its holder does not answer or runs an older build."
   load: Load
+  "Its completed turns in each of the last 24 hours, oldest first; null if that is not known."
+  turnsByHour: [HourTurns!]
+  "What the company in force tells its model or agent to do; null for other runners."
+  prompt: String
   "The newest failure on its mail, and when the seat tries that mail again."
   lastError: LastError!
   "Why the last attempt to start the seat failed. It stays during retries, and is null once a node has started the seat."
@@ -8905,6 +9057,42 @@ type Job {
   ended: Time
   "What whoever decides should know, as of this request. Empty unless the job is WAITING, or its approved call is not made yet."
   marks: [JobMark!]
+  "What led to it. Null unless the job is WAITING, or its approved call is not made yet."
+  background: JobBackground
+  "Whether the caller may answer, approve or deny it, if it waits for that."
+  mayDecide: Boolean!
+}
+
+"What led to a job. Its texts are as strangers, agents and tools wrote them."
+type JobBackground {
+  "Who wrote the mail that began the work."
+  sender: String
+  "The name that this sender gave."
+  senderName: String
+  "The text of that mail, up to 16 KiB."
+  message: String
+  "What the agent said as it suspended, up to 16 KiB."
+  reason: String
+  "The agent's last 20 calls since that mail, oldest first, from the record of up to five turns. Null if they are not recorded, or not yet."
+  lookups: [JobLookup!]
+  "How many calls before those were left out."
+  earlierLookups: Int!
+}
+
+"A call that an agent made before it suspended."
+type JobLookup {
+  "The tool."
+  tool: String!
+  "Its arguments, as JSON text."
+  arguments: String
+  "What it returned, or why it failed."
+  result: String
+  "The call failed or was refused."
+  failed: Boolean!
+  "The arguments or the result were shortened."
+  cut: Boolean!
+  "Both are left out: a caller who may only decide sees those of tool servers and of questions, and no others."
+  withheld: Boolean!
 }
 
 "A reason to look twice before deciding a job."
@@ -9712,6 +9900,16 @@ func (ec *executionContext) childFields_Fleet(ctx context.Context, field graphql
 	return nil, fmt.Errorf("no field named %q was found under type Fleet", field.Name)
 }
 
+func (ec *executionContext) childFields_HourTurns(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "from":
+		return ec.fieldContext_HourTurns_from(ctx, field)
+	case "turns":
+		return ec.fieldContext_HourTurns_turns(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type HourTurns", field.Name)
+}
+
 func (ec *executionContext) childFields_Integration(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "kind":
@@ -9800,8 +9998,30 @@ func (ec *executionContext) childFields_Job(ctx context.Context, field graphql.C
 		return ec.fieldContext_Job_ended(ctx, field)
 	case "marks":
 		return ec.fieldContext_Job_marks(ctx, field)
+	case "background":
+		return ec.fieldContext_Job_background(ctx, field)
+	case "mayDecide":
+		return ec.fieldContext_Job_mayDecide(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Job", field.Name)
+}
+
+func (ec *executionContext) childFields_JobBackground(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "sender":
+		return ec.fieldContext_JobBackground_sender(ctx, field)
+	case "senderName":
+		return ec.fieldContext_JobBackground_senderName(ctx, field)
+	case "message":
+		return ec.fieldContext_JobBackground_message(ctx, field)
+	case "reason":
+		return ec.fieldContext_JobBackground_reason(ctx, field)
+	case "lookups":
+		return ec.fieldContext_JobBackground_lookups(ctx, field)
+	case "earlierLookups":
+		return ec.fieldContext_JobBackground_earlierLookups(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type JobBackground", field.Name)
 }
 
 func (ec *executionContext) childFields_JobConnection(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -9824,6 +10044,24 @@ func (ec *executionContext) childFields_JobEdge(ctx context.Context, field graph
 		return ec.fieldContext_JobEdge_node(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type JobEdge", field.Name)
+}
+
+func (ec *executionContext) childFields_JobLookup(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "tool":
+		return ec.fieldContext_JobLookup_tool(ctx, field)
+	case "arguments":
+		return ec.fieldContext_JobLookup_arguments(ctx, field)
+	case "result":
+		return ec.fieldContext_JobLookup_result(ctx, field)
+	case "failed":
+		return ec.fieldContext_JobLookup_failed(ctx, field)
+	case "cut":
+		return ec.fieldContext_JobLookup_cut(ctx, field)
+	case "withheld":
+		return ec.fieldContext_JobLookup_withheld(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type JobLookup", field.Name)
 }
 
 func (ec *executionContext) childFields_JobMark(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -10568,6 +10806,10 @@ func (ec *executionContext) childFields_Seat(ctx context.Context, field graphql.
 		return ec.fieldContext_Seat_working(ctx, field)
 	case "load":
 		return ec.fieldContext_Seat_load(ctx, field)
+	case "turnsByHour":
+		return ec.fieldContext_Seat_turnsByHour(ctx, field)
+	case "prompt":
+		return ec.fieldContext_Seat_prompt(ctx, field)
 	case "lastError":
 		return ec.fieldContext_Seat_lastError(ctx, field)
 	case "startError":
@@ -18398,6 +18640,52 @@ func (ec *executionContext) fieldContext_Forgotten_why(_ context.Context, field 
 	return graphql.NewScalarFieldContext("Forgotten", field, false, false, "String")
 }
 
+func (ec *executionContext) _HourTurns_from(ctx context.Context, field graphql.CollectedField, obj *model.HourTurns) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_HourTurns_from(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.From, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_HourTurns_from(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("HourTurns", field, false, false, "Time")
+}
+
+func (ec *executionContext) _HourTurns_turns(ctx context.Context, field graphql.CollectedField, obj *model.HourTurns) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_HourTurns_turns(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Turns, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_HourTurns_turns(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("HourTurns", field, false, false, "Int")
+}
+
 func (ec *executionContext) _Integration_kind(ctx context.Context, field graphql.CollectedField, obj *model.Integration) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -19267,6 +19555,208 @@ func (ec *executionContext) fieldContext_Job_marks(_ context.Context, field grap
 	return fc, nil
 }
 
+func (ec *executionContext) _Job_background(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_background(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Background, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.JobBackground) graphql.Marshaler {
+			return ec.marshalOJobBackground2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobBackground(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_background(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Job",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobBackground(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Job_mayDecide(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_mayDecide(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.MayDecide, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Job_mayDecide(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _JobBackground_sender(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobBackground_sender(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Sender, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobBackground_sender(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobBackground", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobBackground_senderName(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobBackground_senderName(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.SenderName, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobBackground_senderName(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobBackground", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobBackground_message(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobBackground_message(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Message, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobBackground_message(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobBackground", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobBackground_reason(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobBackground_reason(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Reason, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobBackground_reason(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobBackground", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobBackground_lookups(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobBackground_lookups(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Lookups, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.JobLookup) graphql.Marshaler {
+			return ec.marshalOJobLookup2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobLookupᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobBackground_lookups(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "JobBackground",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobLookup(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _JobBackground_earlierLookups(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobBackground_earlierLookups(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.EarlierLookups, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobBackground_earlierLookups(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobBackground", field, false, false, "Int")
+}
+
 func (ec *executionContext) _JobConnection_edges(ctx context.Context, field graphql.CollectedField, obj *model.JobConnection) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -19407,6 +19897,144 @@ func (ec *executionContext) fieldContext_JobEdge_node(_ context.Context, field g
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _JobLookup_tool(ctx context.Context, field graphql.CollectedField, obj *model.JobLookup) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobLookup_tool(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tool, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobLookup_tool(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobLookup", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobLookup_arguments(ctx context.Context, field graphql.CollectedField, obj *model.JobLookup) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobLookup_arguments(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Arguments, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobLookup_arguments(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobLookup", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobLookup_result(ctx context.Context, field graphql.CollectedField, obj *model.JobLookup) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobLookup_result(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Result, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobLookup_result(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobLookup", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobLookup_failed(ctx context.Context, field graphql.CollectedField, obj *model.JobLookup) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobLookup_failed(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Failed, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobLookup_failed(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobLookup", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _JobLookup_cut(ctx context.Context, field graphql.CollectedField, obj *model.JobLookup) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobLookup_cut(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Cut, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobLookup_cut(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobLookup", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _JobLookup_withheld(ctx context.Context, field graphql.CollectedField, obj *model.JobLookup) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobLookup_withheld(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Withheld, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobLookup_withheld(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobLookup", field, false, false, "Boolean")
 }
 
 func (ec *executionContext) _JobMark_kind(ctx context.Context, field graphql.CollectedField, obj *model.JobMark) (ret graphql.Marshaler) {
@@ -29376,6 +30004,61 @@ func (ec *executionContext) fieldContext_Seat_load(_ context.Context, field grap
 	return fc, nil
 }
 
+func (ec *executionContext) _Seat_turnsByHour(ctx context.Context, field graphql.CollectedField, obj *model.Seat) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Seat_turnsByHour(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Seat().TurnsByHour(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.HourTurns) graphql.Marshaler {
+			return ec.marshalOHourTurns2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHourTurnsᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Seat_turnsByHour(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Seat",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_HourTurns(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Seat_prompt(ctx context.Context, field graphql.CollectedField, obj *model.Seat) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Seat_prompt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Seat().Prompt(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Seat_prompt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Seat", field, true, true, "String")
+}
+
 func (ec *executionContext) _Seat_lastError(ctx context.Context, field graphql.CollectedField, obj *model.Seat) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -36872,6 +37555,44 @@ func (ec *executionContext) _Forgotten(ctx context.Context, sel ast.SelectionSet
 	return out
 }
 
+var hourTurnsImplementors = []string{"HourTurns"}
+
+func (ec *executionContext) _HourTurns(ctx context.Context, sel ast.SelectionSet, obj *model.HourTurns) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, hourTurnsImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("HourTurns")
+		case "from":
+			out.Values[i] = ec._HourTurns_from(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "turns":
+			out.Values[i] = ec._HourTurns_turns(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var integrationImplementors = []string{"Integration"}
 
 func (ec *executionContext) _Integration(ctx context.Context, sel ast.SelectionSet, obj *model.Integration) graphql.Marshaler {
@@ -37124,6 +37845,74 @@ func (ec *executionContext) _Job(ctx context.Context, sel ast.SelectionSet, obj 
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "background":
+			out.Values[i] = ec._Job_background(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "mayDecide":
+			out.Values[i] = ec._Job_mayDecide(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var jobBackgroundImplementors = []string{"JobBackground"}
+
+func (ec *executionContext) _JobBackground(ctx context.Context, sel ast.SelectionSet, obj *model.JobBackground) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, jobBackgroundImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("JobBackground")
+		case "sender":
+			out.Values[i] = ec._JobBackground_sender(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "senderName":
+			out.Values[i] = ec._JobBackground_senderName(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "message":
+			out.Values[i] = ec._JobBackground_message(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "reason":
+			out.Values[i] = ec._JobBackground_reason(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "lookups":
+			out.Values[i] = ec._JobBackground_lookups(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "earlierLookups":
+			out.Values[i] = ec._JobBackground_earlierLookups(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -37202,6 +37991,64 @@ func (ec *executionContext) _JobEdge(ctx context.Context, sel ast.SelectionSet, 
 			}
 		case "node":
 			out.Values[i] = ec._JobEdge_node(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var jobLookupImplementors = []string{"JobLookup"}
+
+func (ec *executionContext) _JobLookup(ctx context.Context, sel ast.SelectionSet, obj *model.JobLookup) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, jobLookupImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("JobLookup")
+		case "tool":
+			out.Values[i] = ec._JobLookup_tool(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "arguments":
+			out.Values[i] = ec._JobLookup_arguments(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "result":
+			out.Values[i] = ec._JobLookup_result(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "failed":
+			out.Values[i] = ec._JobLookup_failed(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "cut":
+			out.Values[i] = ec._JobLookup_cut(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "withheld":
+			out.Values[i] = ec._JobLookup_withheld(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -40447,6 +41294,18 @@ func (ec *executionContext) _Seat(ctx context.Context, sel ast.SelectionSet, obj
 			if out.Values[i] == graphql.RequiredNull {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
+		case "turnsByHour":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Seat_turnsByHour(ctx, field, obj)
+				})
+		case "prompt":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Seat_prompt(ctx, field, obj)
+				})
 		case "lastError":
 			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
 				true, true,
@@ -42959,6 +43818,14 @@ func (ec *executionContext) marshalNFloat2float64(ctx context.Context, sel ast.S
 	return graphql.WrapContextMarshaler(ctx, res)
 }
 
+func (ec *executionContext) marshalNHourTurns2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHourTurns(ctx context.Context, sel ast.SelectionSet, v *model.HourTurns) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "HourTurns!")
+		return graphql.Null
+	}
+	return ec._HourTurns(ctx, sel, v)
+}
+
 func (ec *executionContext) unmarshalNID2string(ctx context.Context, v any) (string, error) {
 	res, err := graphql.UnmarshalString(v)
 	return res, graphql.ErrorOnPath(ctx, err)
@@ -43110,6 +43977,14 @@ func (ec *executionContext) unmarshalNJobKind2githubᚗcomᚋseatᚑtenureᚋten
 
 func (ec *executionContext) marshalNJobKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobKind(ctx context.Context, sel ast.SelectionSet, v model.JobKind) graphql.Marshaler {
 	return v
+}
+
+func (ec *executionContext) marshalNJobLookup2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobLookup(ctx context.Context, sel ast.SelectionSet, v *model.JobLookup) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "JobLookup!")
+		return graphql.Null
+	}
+	return ec._JobLookup(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNJobMark2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobMark(ctx context.Context, sel ast.SelectionSet, v *model.JobMark) graphql.Marshaler {
@@ -44558,6 +45433,25 @@ func (ec *executionContext) marshalOFloat2ᚖfloat64(ctx context.Context, sel as
 	return graphql.WrapContextMarshaler(ctx, res)
 }
 
+func (ec *executionContext) marshalOHourTurns2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHourTurnsᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.HourTurns) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNHourTurns2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHourTurns(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
 func (ec *executionContext) unmarshalOID2ᚕstringᚄ(ctx context.Context, v any) ([]string, error) {
 	if v == nil {
 		return nil, nil
@@ -44671,6 +45565,13 @@ func (ec *executionContext) marshalOJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenure
 	return ec._Job(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalOJobBackground2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobBackground(ctx context.Context, sel ast.SelectionSet, v *model.JobBackground) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._JobBackground(ctx, sel, v)
+}
+
 func (ec *executionContext) unmarshalOJobEnd2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobEnd(ctx context.Context, v any) (*model.JobEnd, error) {
 	if v == nil {
 		return nil, nil
@@ -44701,6 +45602,25 @@ func (ec *executionContext) marshalOJobKind2ᚖgithubᚗcomᚋseatᚑtenureᚋte
 		return graphql.Null
 	}
 	return v
+}
+
+func (ec *executionContext) marshalOJobLookup2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobLookupᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.JobLookup) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNJobLookup2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobLookup(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
 }
 
 func (ec *executionContext) marshalOJobMark2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobMarkᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.JobMark) graphql.Marshaler {

@@ -452,6 +452,14 @@ type Forgotten struct {
 
 func (Forgotten) IsMemoryContent() {}
 
+// The turns of one hour.
+type HourTurns struct {
+	// When the hour begins.
+	From time.Time `json:"from"`
+	// How many turns completed in it.
+	Turns int `json:"turns"`
+}
+
 // Work on which a turn has suspended. Fields that do not apply are null.
 type Job struct {
 	// Its id.
@@ -512,6 +520,26 @@ type Job struct {
 	Ended *time.Time `json:"ended,omitempty"`
 	// What whoever decides should know, as of this request. Empty unless the job is WAITING, or its approved call is not made yet.
 	Marks []*JobMark `json:"marks,omitempty"`
+	// What led to it. Null unless the job is WAITING, or its approved call is not made yet.
+	Background *JobBackground `json:"background,omitempty"`
+	// Whether the caller may answer, approve or deny it, if it waits for that.
+	MayDecide bool `json:"mayDecide"`
+}
+
+// What led to a job. Its texts are as strangers, agents and tools wrote them.
+type JobBackground struct {
+	// Who wrote the mail that began the work.
+	Sender *string `json:"sender,omitempty"`
+	// The name that this sender gave.
+	SenderName *string `json:"senderName,omitempty"`
+	// The text of that mail, up to 16 KiB.
+	Message *string `json:"message,omitempty"`
+	// What the agent said as it suspended, up to 16 KiB.
+	Reason *string `json:"reason,omitempty"`
+	// The agent's last 20 calls since that mail, oldest first, from the record of up to five turns. Null if they are not recorded, or not yet.
+	Lookups []*JobLookup `json:"lookups,omitempty"`
+	// How many calls before those were left out.
+	EarlierLookups int `json:"earlierLookups"`
 }
 
 // A page of jobs.
@@ -530,6 +558,22 @@ type JobEdge struct {
 	Cursor string `json:"cursor"`
 	// The job.
 	Node *Job `json:"node"`
+}
+
+// A call that an agent made before it suspended.
+type JobLookup struct {
+	// The tool.
+	Tool string `json:"tool"`
+	// Its arguments, as JSON text.
+	Arguments *string `json:"arguments,omitempty"`
+	// What it returned, or why it failed.
+	Result *string `json:"result,omitempty"`
+	// The call failed or was refused.
+	Failed bool `json:"failed"`
+	// The arguments or the result were shortened.
+	Cut bool `json:"cut"`
+	// Both are left out: a caller who may only decide sees those of tool servers and of questions, and no others.
+	Withheld bool `json:"withheld"`
 }
 
 // A reason to look twice before deciding a job.
