@@ -15,6 +15,7 @@ type TurnDetail struct {
 	Conversation string    `json:"conversation,omitempty"`
 	Type         string    `json:"type,omitempty"` // of its first message
 	From         []string  `json:"from,omitempty"` // see Mail.Author
+	Name         string    `json:"name,omitempty"` // that the first of From gave; only while turns are recorded
 	Began        time.Time `json:"began,omitzero"`
 	Usage        Usage     `json:"usage,omitzero"` // of the last attempt
 	Retries      []Tried   `json:"retries,omitempty"`

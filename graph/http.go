@@ -96,6 +96,7 @@ func (a *api) routes() http.Handler {
 	mux.HandleFunc("/sign-in", a.only(a.signInWithProvider, http.MethodGet, http.MethodPost, http.MethodPut))
 	mux.HandleFunc("/seats/{handle}/mail", a.only(a.authenticate(a.postMail), http.MethodPost))
 	mux.HandleFunc("/seats/{handle}/completions/{id...}", a.only(a.authenticate(a.getCompletion), http.MethodGet))
+	mux.HandleFunc("/seats/{handle}/attachments/{digest}", a.only(a.authenticate(a.attachmentRoute()), http.MethodGet))
 	mux.HandleFunc("/query/fleet", a.only(a.authorize(a.queryFleet), http.MethodGet))
 	mux.HandleFunc("/events", a.only(a.authorize(a.events), http.MethodGet))
 	mux.HandleFunc("/backup", a.only(a.authorize(a.backup), http.MethodPost))

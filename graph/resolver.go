@@ -15,6 +15,8 @@ type resolver struct {
 	documents *documents
 	shown     shownEvents
 
+	conversations conversationIndex
+
 	waiters     *quota // for a completion
 	operators   *quota
 	subscribers *quota

@@ -48,6 +48,11 @@ func (q queryResolver) Turns(ctx context.Context, handle, conversation, chain *s
 	if err != nil {
 		return nil, err
 	}
+	return q.turnPage(ctx, page, after)
+}
+
+// turnPage adds to turns what the query selects of their records and episodes.
+func (q queryResolver) turnPage(ctx context.Context, page projections.Page[projections.Completion], after *string) (*model.TurnConnection, error) {
 	out := &model.TurnConnection{Edges: []*model.TurnEdge{}}
 	var cursors []string
 	for _, c := range page.Items {
@@ -57,6 +62,11 @@ func (q queryResolver) Turns(ctx context.Context, handle, conversation, chain *s
 	out.PageInfo = pageInfo(cursors, page.More, after)
 	if selects(ctx, "edges.node.steps") {
 		if err := q.addSteps(ctx, out.Edges); err != nil {
+			return nil, err
+		}
+	}
+	if selects(ctx, "edges.node.messages") {
+		if err := q.addMessages(ctx, out.Edges, page.Items); err != nil {
 			return nil, err
 		}
 	}
@@ -141,6 +151,7 @@ func turnCosts(c *generated.ComplexityRoot) {
 	}
 	c.Turn.Memory = func(child int) int { return child + costReply/4 }
 	c.Turn.Steps = func(child int) int { return child + costReply/2 }
+	conversationCosts(c)
 	c.Query.Attempts = func(child int, _, _ *string, _ *bool, first *int, _ *string) int {
 		return listCost(child+costLogRead, first, 20) + costMail // it may read many records for few
 	}

@@ -43,26 +43,27 @@ func (a aim) with(pairs ...string) aim {
 
 // routeProbes has requests for each route of the API's listener. {NAME} stands for a value of the aim.
 var routeProbes = map[string][]string{
-	"/":                                   {"GET /nowhere"},
-	"GET /{$}":                            nil, // the console's files hold no data
-	"GET /assets/":                        nil,
-	"/graphql":                            nil, // has a row for each field
-	"GET /graphql":                        nil, // and for each subscription
-	"POST /session/code":                  {"POST /session/code"},
-	"POST /session":                       {"POST /session"},
-	"/sign-in":                            nil, // open to all; see TestSignInOnAnyNode
-	"DELETE /session":                     {"DELETE /session"},
-	"/seats/{handle}/mail":                {"POST /seats/{handle}/mail?wait=1s", "POST /seats/{handle}/mail?wait=1s&stream=true", "POST /seats/{handle}/mail?reply_to=callback:{eventId}"},
-	"/seats/{handle}/completions/{id...}": {"GET /seats/{handle}/completions/{eventId}", "GET /seats/{handle}/completions/{eventId}?wait=1s&follow=true&stream=true"},
-	"/query/fleet":                        {"GET /query/fleet"},
-	"/events":                             {"GET /events", "GET /events?follow=true"},
-	"/backup":                             {"POST /backup"},
-	"/transcript":                         {"GET /transcript?seat={handle}"},
-	"/health":                             {"GET /health"},
-	"/ready":                              {"GET /ready"},
-	"/metrics":                            {"GET /metrics"},
-	"links.Path":                          nil, // takes no token; see TestNoticeLeavesAtOnceAndItsLinkDecides
-	"/files/":                             {"GET /files/notes.txt", "PUT /files/new.txt"},
+	"/":                                    {"GET /nowhere"},
+	"GET /{$}":                             nil, // the console's files hold no data
+	"GET /assets/":                         nil,
+	"/graphql":                             nil, // has a row for each field
+	"GET /graphql":                         nil, // and for each subscription
+	"POST /session/code":                   {"POST /session/code"},
+	"POST /session":                        {"POST /session"},
+	"/sign-in":                             nil, // open to all; see TestSignInOnAnyNode
+	"DELETE /session":                      {"DELETE /session"},
+	"/seats/{handle}/mail":                 {"POST /seats/{handle}/mail?wait=1s", "POST /seats/{handle}/mail?wait=1s&stream=true", "POST /seats/{handle}/mail?reply_to=callback:{eventId}"},
+	"/seats/{handle}/completions/{id...}":  {"GET /seats/{handle}/completions/{eventId}", "GET /seats/{handle}/completions/{eventId}?wait=1s&follow=true&stream=true"},
+	"/query/fleet":                         {"GET /query/fleet"},
+	"/events":                              {"GET /events", "GET /events?follow=true"},
+	"/backup":                              {"POST /backup"},
+	"/seats/{handle}/attachments/{digest}": {"GET /seats/{handle}/attachments/0?mail=m"},
+	"/transcript":                          {"GET /transcript?seat={handle}"},
+	"/health":                              {"GET /health"},
+	"/ready":                               {"GET /ready"},
+	"/metrics":                             {"GET /metrics"},
+	"links.Path":                           nil, // takes no token; see TestNoticeLeavesAtOnceAndItsLinkDecides
+	"/files/":                              {"GET /files/notes.txt", "PUT /files/new.txt"},
 
 	"/v1/": {"GET /v1/models", postChat + "\n" + chatBody("{handle}", "words", `,"stream":true`)},
 	"/mcp": { // the query only names the row

@@ -19,6 +19,9 @@ func (a *attempt) detail() *events.TurnDetail {
 	if a.due == nil { // the mail that resumes a job is only a wake-up
 		for _, m := range a.todo {
 			d.Chains, d.From = appendNew(d.Chains, m.mail.Baggage.Chain), appendNew(d.From, m.mail.Author())
+			if t.recording != nil && m.mail.Sender != "" && m.mail.Sender == d.From[0] {
+				d.Name = m.mail.SenderName
+			}
 			d.Root = d.Root || m.mail.Baggage.Hops == 0
 		}
 	}

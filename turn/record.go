@@ -90,7 +90,8 @@ func (a *attempt) recordInput() {
 	if r == nil {
 		return
 	}
-	for _, e := range a.turn.shown().Events {
+	// Unlike agents, readers of the record need a file's digest, to ask for its bytes.
+	for _, e := range a.turn.editFiles(func(f *events.Attachment) { f.Scope, f.Mail = "", "" }).Events {
 		mail, _ := json.Marshal(e) // its data was checked when the mail was read
 		r.Add(events.TurnStep{Kind: events.StepMail, Input: mail})
 	}

@@ -1,0 +1,224 @@
+package graph
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/generated"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/conversation"
+	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+const (
+	cursorConversation = "conversations:"
+	maxConversations   = 100 // of one page
+	maxSearch          = 256 // bytes
+)
+
+// conversationIndex is the node's index of conversations. Its zero value is empty.
+type conversationIndex struct {
+	once  sync.Once
+	lock  chan struct{} // unlike a mutex, a request can give up on it
+	index conversation.Index
+}
+
+// find takes a snapshot of its own: that of the request may be older than what the index has read.
+func (x *conversationIndex) find(ctx context.Context, d *Deps, open conversation.Open, q conversation.Query) (found conversation.Found, err error) {
+	x.once.Do(func() { x.lock = make(chan struct{}, 1) })
+	if !push(ctx, x.lock) {
+		return found, context.Cause(ctx)
+	}
+	defer func() { <-x.lock }()
+	err = d.viewTurns(ctx, func(v conversation.View) (err error) {
+		found, err = x.index.Find(v, open, q)
+		return err
+	})
+	return found, err
+}
+
+// viewTurns calls fn with a new snapshot. Taken after the inboxes were read, it has the turns of mail that has left them.
+func (d *Deps) viewTurns(ctx context.Context, fn func(conversation.View) error) error {
+	return d.Views.View(ctx, func(r projections.Reader) error {
+		v, ok := r.(conversation.View)
+		if !ok {
+			return model.Unavailablef("this read model does not list turns")
+		}
+		return fn(v)
+	})
+}
+
+// FindConversations lists the conversations of the caller's seats.
+func (q queryResolver) FindConversations(ctx context.Context, handle *string, state *model.ConversationState, channel, search *string, first *int, after *string) (*model.ConversationStatusConnection, error) {
+	query, err := conversationQuery(ctx, handle, state, channel, search, first, after)
+	if err != nil {
+		return nil, err
+	}
+	open, known, err := q.openWork(ctx, query.Seats, nil)
+	if err != nil {
+		return nil, err
+	}
+	found, err := q.conversations.find(ctx, q.deps, open, query)
+	if err == nil && len(found.Items) == 0 && found.Next == "" && handle != nil && after == nil { // a removed seat may have some
+		err = q.addressed(ctx, *handle)
+	}
+	if err != nil {
+		return nil, err
+	}
+	out := &model.ConversationStatusConnection{
+		Edges: []*model.ConversationStatusEdge{}, OpenKnown: known,
+		Working: found.Open[conversation.Working], Waiting: found.Open[conversation.Waiting], Queued: found.Open[conversation.Queued],
+	}
+	var cursors []string
+	for _, item := range found.Items {
+		node, err := q.conversationOf(ctx, item.Status, known)
+		if err != nil {
+			return nil, err
+		}
+		if node != nil {
+			cursors = append(cursors, cursorOf(cursorConversation, string(item.Cursor)))
+			out.Edges = append(out.Edges, &model.ConversationStatusEdge{Cursor: cursors[len(cursors)-1], Node: node})
+		}
+	}
+	if out.PageInfo = pageInfo(cursors, found.Next != "", after); found.Next != "" {
+		out.PageInfo.EndCursor = new(cursorOf(cursorConversation, string(found.Next)))
+	}
+	return out, nil
+}
+
+func conversationQuery(ctx context.Context, handle *string, state *model.ConversationState, channel, search *string, first *int, after *string) (conversation.Query, error) {
+	seats := callerOf(ctx).seats
+	q := conversation.Query{Seats: func(h string) bool { return seats.Has(h) && (handle == nil || *handle == h) }}
+	var badHandle, badChannel, badSearch, badSize error
+	if handle != nil {
+		badHandle = token("handle", *handle)
+	}
+	if state != nil {
+		q.State = conversation.State(strings.ToLower(string(*state)))
+	}
+	if channel != nil {
+		if q.Channel = strings.ToLower(*channel); !slices.Contains(conversation.Channels, q.Channel) {
+			badChannel = model.Badf("channel", "write one of %s", strings.Join(conversation.Channels, ", "))
+		}
+	}
+	if search != nil {
+		if q.Search = *search; len(q.Search) > maxSearch {
+			badSearch = model.Badf("search", "it has %d bytes; write at most %d", len(q.Search), maxSearch)
+		}
+	}
+	q.Limit, badSize = pageUpTo(maxConversations, first, 30)
+	key, err := keyOf(cursorConversation, after)
+	if q.After = conversation.Cursor(key); !q.After.Valid() {
+		err = badCursor()
+	}
+	return q, cmp.Or(badHandle, badChannel, badSearch, badSize, err)
+}
+
+// Conversation describes one conversation.
+func (q queryResolver) Conversation(ctx context.Context, handle string, key, eventID *string) (*model.ConversationStatus, error) {
+	id, err := conversation.ID{Handle: handle}, token("handle", handle)
+	switch {
+	case key == nil && eventID == nil:
+		return nil, model.Badf("conversation", "write its key, or the eventId of mail that has none")
+	case key != nil:
+		id.Key, err = *key, cmp.Or(err, line("conversation", *key, events.MaxMailText))
+	default:
+		id.Mail, err = *eventID, cmp.Or(err, line("eventId", *eventID, events.MaxMailID))
+	}
+	if err != nil {
+		return nil, err
+	}
+	open, known, err := q.openWork(ctx, func(h string) bool { return h == handle }, &id)
+	if err != nil {
+		return nil, err
+	}
+	var s conversation.Status
+	var found bool
+	err = q.deps.viewTurns(ctx, func(v conversation.View) (err error) {
+		s, found, err = conversation.Get(v, open, id)
+		return err
+	})
+	if err != nil || !found {
+		return nil, err
+	}
+	return q.conversationOf(ctx, s, known)
+}
+
+// conversationOf returns nil for a conversation that is known only by a job that has just been erased.
+func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status, openKnown bool) (*model.ConversationStatus, error) {
+	if s.Job != "" {
+		j, err := q.deps.Jobs.Get(ctx, s.Handle, s.Job)
+		switch gone := refusal.Is(err, refusal.UnknownJob); {
+		case gone && s.LastTurn == 0 && len(s.Unanswered) == 0:
+			return nil, nil
+		case gone:
+			s.Job = ""
+		case err != nil:
+			return nil, err
+		case s.Customer == "": // a job may outlast the turns
+			s.Customer, s.Name = j.Sender, j.SenderName
+		}
+		if s.State == conversation.Waiting && j.Tool != "" {
+			s.Summary = "Needs approval: " + j.Tool
+		}
+	}
+	out := &model.ConversationStatus{
+		Handle: s.Handle, Conversation: text(s.Key), EventID: text(s.Mail), Customer: text(s.Customer), CustomerName: text(s.Name), Channel: s.Channel,
+		State: upperCase[model.ConversationState](s.State), At: s.At, Summary: s.Summary, Job: text(s.Job), OpenKnown: openKnown,
+		Unanswered: []*model.Message{},
+	}
+	if s.LastTurn > 0 {
+		out.LastTurn = new(model.Position(s.LastTurn))
+	}
+	for _, m := range s.Unanswered {
+		out.Unanswered = append(out.Unanswered, messageOf(m))
+	}
+	return out, nil
+}
+
+type conversationResolver struct{ *resolver }
+
+func (r *resolver) ConversationStatus() generated.ConversationStatusResolver {
+	return conversationResolver{r}
+}
+
+// Turns reads a snapshot of its own, which has the turn that lastTurn names.
+func (r conversationResolver) Turns(ctx context.Context, c *model.ConversationStatus, first *int, after *string) (*model.TurnConnection, error) {
+	size, badSize := pageUpTo(maxTurns, first, 20)
+	before, badCursor := positionBefore(cursorTurn, after)
+	if err := cmp.Or(badSize, badCursor); err != nil {
+		return nil, err
+	}
+	var page projections.Page[projections.Completion]
+	err := r.deps.viewTurns(ctx, func(v conversation.View) (err error) {
+		switch {
+		case c.Conversation != nil:
+			page, err = v.Turns(projections.TurnFilter{Handle: c.Handle, Conversation: *c.Conversation}, before, size)
+		case c.LastTurn != nil && after == nil:
+			only, found, err := v.Completion(c.Handle, *c.EventID)
+			if found {
+				page.Items = append(page.Items, only)
+			}
+			return err
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return queryResolver(r).turnPage(ctx, page, after)
+}
+
+func conversationCosts(c *generated.ComplexityRoot) {
+	c.Query.FindConversations = func(child int, _ *string, _ *model.ConversationState, _, _ *string, first *int, _ *string) int {
+		return listCost(child+costLogRead, first, 30) + costDocument // it reads the open mail
+	}
+	c.Query.Conversation = func(child int, _ string, _, _ *string) int { return child + costDocument }
+	c.ConversationStatus.Turns = func(child int, first *int, _ *string) int { return listCost(child+costLogRead, first, 20) }
+	c.Turn.Messages = func(child int) int { return child + costReply/2 }
+}

@@ -1,0 +1,155 @@
+package graph
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/conversation"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+// What one request reads of open mail, at most. Each message is a read of the log's leader.
+const (
+	maxOpenWaiting = 1000
+	maxOpenParked  = 200
+	maxOpenBytes   = 16 << 20
+)
+
+// openReader collects the open work of some seats.
+type openReader struct {
+	deps    *Deps
+	only    *conversation.ID // nil for all conversations
+	open    conversation.Open
+	bytes   int
+	partial bool
+}
+
+// openWork reads waiting mail, parked mail and jobs. known is false if it had to leave out mail.
+func (q queryResolver) openWork(ctx context.Context, seats func(string) bool, only *conversation.ID) (_ conversation.Open, known bool, _ error) {
+	c, _ := q.deps.Company.Company()
+	var handles []string
+	for _, role := range c.Roles {
+		if role.Kind == company.Agent && seats(role.Handle) {
+			handles = append(handles, role.Handle)
+		}
+	}
+	r := &openReader{deps: q.deps, only: only}
+	if err := r.readWaiting(ctx, handles); err != nil {
+		return r.open, false, err
+	}
+	if err := r.readParked(ctx, handles); err != nil || q.deps.Jobs == nil {
+		return r.open, !r.partial, err
+	}
+	jobs, err := q.deps.jobSummaries(ctx)
+	for _, j := range jobs {
+		if j.State != events.JobEnded && seats(j.Handle) && r.wants(j.Handle, j.Thread.Conversation, "") {
+			r.open.AddJob(j)
+		}
+	}
+	return r.open, !r.partial, err
+}
+
+func (r *openReader) wants(handle, key, mail string) bool {
+	return r.only == nil || *r.only == conversation.IDOf(handle, key, mail)
+}
+
+func (r *openReader) add(m conversation.Message) {
+	if !r.wants(m.Handle, m.Conversation, m.ID) {
+		return
+	}
+	if r.bytes += len(m.Data); r.bytes > maxOpenBytes {
+		r.partial = true
+		return
+	}
+	r.open.AddMail(m)
+}
+
+func (r *openReader) readWaiting(ctx context.Context, handles []string) error {
+	if !r.deps.Ended.IsZero() { // an export has no MAIL
+		r.partial = true
+		return nil
+	}
+	if len(handles) > 1 {
+		kept, err := r.deps.Mailboxes.Kept(ctx, handles)
+		if err != nil {
+			return err
+		}
+		handles = slices.DeleteFunc(slices.Clone(handles), func(h string) bool { return kept[h].Oldest.IsZero() })
+		slices.SortStableFunc(handles, func(a, b string) int { return kept[a].Mails - kept[b].Mails })
+	}
+	left := maxOpenWaiting
+	for i, handle := range handles { // the shortest inbox first, so that a long one gets what the others leave
+		n, err := r.readInbox(ctx, handle, left/(len(handles)-i))
+		if err != nil {
+			return err
+		}
+		left -= n
+	}
+	return nil
+}
+
+// readInbox reads up to limit messages, and returns how many.
+func (r *openReader) readInbox(ctx context.Context, handle string, limit int) (n int, _ error) {
+	for after := uint64(0); n < limit && r.bytes <= maxOpenBytes; {
+		mail, cursor, more, _, err := r.deps.Inboxes.Waiting(ctx, handle, after, min(limit-n, maxWaiting))
+		if err != nil {
+			return n, err
+		}
+		for _, w := range mail {
+			after = w.Message.Seq
+			m := conversation.Message{Mail: w.Mail, At: w.Message.At, State: conversation.Queued}
+			if why := lastErrorOf(cursor, after, nil).Why; why != nil {
+				m.State, m.Why = conversation.Failed, *why
+			}
+			if w.Open.Running && w.Open.Run == "" {
+				m.State = conversation.Working
+			}
+			r.add(m)
+		}
+		if n += len(mail); !more || len(mail) == 0 {
+			return n, nil
+		}
+	}
+	r.partial = true
+	return n, nil
+}
+
+func (r *openReader) readParked(ctx context.Context, handles []string) error {
+	var all []projections.Parked
+	err := readingOf(ctx).read(ctx, func(reader projections.Reader) error {
+		for _, handle := range handles {
+			if n, err := reader.ParkedCount(handle); err != nil {
+				return err
+			} else if n == 0 {
+				continue
+			}
+			page, err := reader.Parked(handle, false, 0, maxOpenParked)
+			if err != nil {
+				return err
+			}
+			all, r.partial = append(all, page.Items...), r.partial || page.More
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	all = slices.DeleteFunc(all, func(p projections.Parked) bool { return !r.wants(p.Handle, p.Conversation, p.EventID) })
+	slices.SortFunc(all, func(a, b projections.Parked) int { return b.At.Compare(a.At) })
+	r.partial = r.partial || len(all) > maxOpenParked
+	for _, p := range all[:min(len(all), maxOpenParked)] {
+		record, err := r.deps.Inboxes.Parked(ctx, p.Position)
+		if err != nil && !errors.Is(err, events.ErrNotFound) { // else it was erased
+			return err
+		}
+		if e, is := record.Event.(events.MailParked); is {
+			// Mail that cannot be decoded has no type, and so no conversation.
+			mail, _ := events.DecodeMail(r.deps.Subjects, events.Message{Subject: r.deps.Subjects.Mail(e.Handle, e.Mailbox), Header: e.Header, Data: e.Data})
+			r.add(conversation.Message{Mail: mail, At: p.At, State: conversation.Failed, Why: p.Reason, Parked: p.Position})
+		}
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+package graph
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/conversation"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/retry"
+	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+func messageOf(m conversation.Message) *model.Message {
+	out := &model.Message{
+		ID: m.ID, Type: m.Type, From: text(m.Author()), FromName: text(m.SenderName), At: m.At, Data: model.JSON(m.Data),
+		State: upperCase[model.ConversationState](m.State), Why: text(m.Why), Attachments: []*model.Attachment{},
+	}
+	if m.Parked > 0 {
+		out.Parked = new(model.Position(m.Parked))
+	}
+	for _, a := range m.Attachments {
+		file := &model.Attachment{Name: a.Name, Type: a.Type, LeftOut: text(a.LeftOut)}
+		if a.Bytes >= 0 {
+			file.Bytes = &a.Bytes
+		}
+		if a.LeftOut == "" && isDigest(a.Digest) { // a sender on NATS can write any list
+			file.Path = new("seats/" + m.Handle + "/attachments/" + a.Digest + "?mail=" + url.QueryEscape(m.ID))
+		}
+		out.Attachments = append(out.Attachments, file)
+	}
+	return out
+}
+
+var isDigest = regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString
+
+// addMessages gives turns their mail, as far as that is recorded.
+func (q queryResolver) addMessages(ctx context.Context, turns []*model.TurnEdge, completions []projections.Completion) error {
+	if err := q.deps.recorded(ctx); errors.Is(err, errNoRecords) || refusal.Is(err, refusal.NeedsUpgrade) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	var size atomic.Int64
+	reads, ctx := errgroup.WithContext(ctx)
+	reads.SetLimit(maxRecordReads)
+	for i, c := range completions {
+		reads.Go(func() error {
+			mail, err := q.recordedMail(ctx, c)
+			for _, m := range mail {
+				turns[i].Node.Messages = append(turns[i].Node.Messages, messageOf(m))
+				if size.Add(int64(len(m.Data))) > maxStepBytes {
+					return &model.Error{Code: model.TooComplex, Message: "the messages of these turns are over 16 MiB; ask for fewer turns"}
+				}
+			}
+			return err
+		})
+	}
+	return reads.Wait()
+}
+
+// recordedMail returns the mail of a turn's last attempt. It waits briefly for the record of a turn that has just ended.
+func (q queryResolver) recordedMail(ctx context.Context, c projections.Completion) ([]conversation.Message, error) {
+	key := cmp.Or(c.Detail, &events.TurnDetail{}).Conversation
+	if c.Next == job.FinishedID(key) { // the job began the conversation
+		key = ""
+	}
+	for deadline := time.Now().Add(min(recordLag, recordLag-time.Since(c.At))); ; { // the clocks may differ
+		attempts, err := q.deps.Records.Work(ctx, c.Handle, key, c.WorkKey)
+		if errors.Is(err, steps.ErrTooLarge) {
+			return nil, nil
+		}
+		for _, a := range slices.Backward(attempts) {
+			if mail := mailOf(a); len(mail) > 0 {
+				return mail, err
+			}
+		}
+		if company, _ := q.deps.Company.Company(); err != nil || company.Retention().Turns == 0 || time.Now().After(deadline) || !retry.Sleep(ctx, recordLag/40) {
+			return nil, err
+		}
+	}
+}
+
+func mailOf(a steps.Attempt) (mail []conversation.Message) {
+	for _, s := range a.Steps {
+		var e struct {
+			ID, Type, Sender, Actor, Source string
+			SenderName                      string `json:"sender_name"`
+			Time                            time.Time
+			Data                            json.RawMessage
+			Attachments                     []events.Attachment
+		}
+		if s.Kind == events.StepMail && json.Unmarshal(s.Input, &e) == nil {
+			mail = append(mail, conversation.Message{At: e.Time, State: conversation.Done, Mail: events.Mail{
+				Handle: a.Handle, ID: e.ID, Type: e.Type, Sender: e.Sender, SenderName: e.SenderName, Actor: e.Actor, Source: e.Source,
+				Data: e.Data, Attachments: e.Attachments,
+			}})
+		}
+	}
+	return mail
+}
+
+// attachmentRoute serves a file of a seat's mail. It never lets a browser render it: a stranger sent it, and the console
+// has the same origin.
+func (a *api) attachmentRoute() http.HandlerFunc {
+	downloads := newGate(maxTransfers)
+	return func(w http.ResponseWriter, r *http.Request) {
+		who, handle, mail := callerOf(r.Context()), r.PathValue("handle"), r.URL.Query().Get("mail")
+		forbidden := who.lacks("an attachment", RoleRead)
+		if forbidden == nil && !who.seats.Has(handle) {
+			forbidden = who.otherSeat("an attachment")
+		}
+		if forbidden != nil {
+			a.fail(w, r, forbidden)
+			return
+		}
+		if err := cmp.Or(token("handle", handle), line("mail", mail, events.MaxMailID)); err != nil {
+			a.fail(w, r, err)
+			return
+		}
+		ctx, cancel := context.WithTimeout(r.Context(), queryTimeout)
+		defer cancel()
+		leave := downloads.enter(ctx)
+		if leave == nil {
+			a.fail(w, r, model.Unavailablef("too many files are being fetched: a node serves %d at once, and half to one token; try again", maxTransfers))
+			return
+		}
+		defer leave()
+		data, err := a.deps.Attachments.Find(ctx, handle, mail, r.PathValue("digest"))
+		if errors.Is(err, events.ErrNotFound) {
+			a.refuse(w, http.StatusNotFound, refused("unknown_file", "this file is not kept here: it has expired or was erased, or this is a replay", nil))
+			return
+		} else if err != nil {
+			a.fail(w, r, err)
+			return
+		}
+		h := w.Header()
+		h.Set("Content-Type", "application/octet-stream")
+		h.Set("Content-Disposition", "attachment")
+		h.Set("Content-Security-Policy", "sandbox; default-src 'none'")
+		h.Set("Cache-Control", "no-store")
+		h.Set("Content-Length", strconv.Itoa(len(data)))
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(partTimeout))
+		_, _ = w.Write(data) // the caller notices a short body
+	}
+}

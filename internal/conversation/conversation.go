@@ -1,0 +1,187 @@
+// Package conversation says who is talking to which seat, and how far that is. It joins completed turns, which a node's
+// views have, with the work that is still open. See ADR 0101.
+package conversation
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+// ID names a conversation of a seat. Mail that has no conversation counts as one of its own.
+type ID struct {
+	Handle string
+	Key    string
+	Mail   string // the event id, if Key is empty
+}
+
+// IDOf returns the conversation of a seat's mail.
+func IDOf(handle, key, mail string) ID {
+	if key != "" {
+		mail = ""
+	}
+	return ID{handle, key, mail}
+}
+
+// State says how far a conversation is.
+type State string
+
+// The states of a conversation.
+const (
+	Working State = "working"
+	Waiting State = "waiting" // for a person
+	Queued  State = "queued"
+	Failed  State = "failed"
+	Done    State = "done"
+)
+
+// Party is whom a seat talks to.
+type Party struct {
+	Customer string // see events.Mail.Author
+	Name     string
+	Channel  string // one of Channels
+}
+
+// Status describes a conversation.
+type Status struct {
+	ID
+	Party
+	State      State
+	At         time.Time // of its newest turn, mail or job
+	Summary    string    // the beginning of what was said last
+	LastTurn   uint64    // position in WORK; 0 if no completed turn is kept
+	Job        string    // the id of its newest open job
+	Unanswered []Message // oldest first
+}
+
+// View is what this package reads of a snapshot of a node's views.
+type View interface {
+	Turns(f projections.TurnFilter, before uint64, limit int) (projections.Page[projections.Completion], error)
+	Completion(handle, eventID string) (projections.Completion, bool, error)
+}
+
+// Channels lists the ways by which conversations reach a seat.
+var Channels = []string{"web", "email", "slack", "webhook", "schedule", "seat", "api"}
+
+// channelOf goes by the names that channels give to conversations and mail. It is for display: a caller of the API can
+// choose such names too.
+func channelOf(id ID, mailID, mailType string) string {
+	scheme, _, found := strings.Cut(id.Key, ":")
+	switch {
+	case mailType == events.A2ARequest: // a question keeps the conversation of the asker
+		return "seat"
+	case found && (scheme == "web" || scheme == "email" || scheme == "slack"):
+		return scheme
+	case strings.HasPrefix(mailID, "hook:"):
+		return "webhook"
+	case events.ScheduleOf(mailID) != "":
+		return "schedule"
+	}
+	return "api"
+}
+
+// fromCustomer reports whether the party began the conversation, and is no operator who wrote into it.
+func (p Party) fromCustomer() bool {
+	stranger := slices.Contains([]string{"web", "email", "slack"}, p.Channel)
+	return p.Customer != "" && (!stranger || strings.HasPrefix(p.Customer, p.Channel+":"))
+}
+
+func detailOf(c projections.Completion) events.TurnDetail {
+	return *cmp.Or(c.Detail, &events.TurnDetail{})
+}
+
+func idOf(c projections.Completion) ID { return IDOf(c.Handle, detailOf(c).Conversation, c.EventID) }
+
+// erased reports whether nothing may be shown of a turn.
+func erased(projections.Completion) bool { return false }
+
+// lookBack is how many turns are searched for the customer of a conversation.
+const lookBack = 10
+
+// partyOf returns the party of the conversation whose newest turn is c. That turn may have read the result of a job,
+// a colleague's answer or an operator's message.
+func partyOf(v View, c projections.Completion) (Party, error) {
+	id := idOf(c)
+	of := func(c projections.Completion) (Party, bool) {
+		d := detailOf(c)
+		p := Party{Customer: cmp.Or(d.From...), Name: d.Name, Channel: channelOf(id, c.EventID, d.Type)}
+		return p, p.fromCustomer() && d.Type != events.A2AMessage && !erased(c)
+	}
+	newest, ok := of(c)
+	if ok || id.Key == "" {
+		return newest, nil
+	}
+	earlier, err := v.Turns(projections.TurnFilter{Handle: id.Handle, Conversation: id.Key}, c.Position, lookBack)
+	for _, c := range earlier.Items {
+		if p, ok := of(c); ok {
+			return p, nil
+		}
+	}
+	return newest, err
+}
+
+// lastTurn returns the newest turn of a conversation.
+func lastTurn(v View, id ID) (c projections.Completion, found bool, err error) {
+	if id.Key == "" {
+		c, found, err = v.Completion(id.Handle, id.Mail)
+		return c, found && !erased(c) && detailOf(c).Conversation == "", err
+	}
+	page, err := v.Turns(projections.TurnFilter{Handle: id.Handle, Conversation: id.Key}, 0, 1)
+	if err != nil || len(page.Items) == 0 {
+		return c, false, err
+	}
+	return page.Items[0], !erased(page.Items[0]), nil
+}
+
+// stateAfter returns the state in which a turn left its conversation. An open job tells of itself.
+func stateAfter(c projections.Completion) State {
+	switch {
+	case c.Outcome == events.OutcomeFailed:
+		return Failed
+	case c.Next != "" && !strings.HasPrefix(c.Next, "job-"): // it has asked a colleague
+		return Working
+	}
+	return Done
+}
+
+// after describes a conversation by its newest turn.
+func after(v View, c projections.Completion) (Status, error) {
+	party, err := partyOf(v, c)
+	s := Status{ID: idOf(c), Party: party, State: stateAfter(c), At: c.At, LastTurn: c.Position}
+	if c.Next == "" {
+		s.Summary = summary(cmp.Or(textOf(c.Reply), c.Why))
+	}
+	if err != nil || s.State != Working {
+		return s, err
+	}
+	_, answered, err := v.Completion(c.Handle, c.Next) // in a conversation of its own, if this mail had none
+	if answered {
+		s.State = Done
+	}
+	return s, err
+}
+
+// textOf returns the words of a reply or a mail, or else its JSON.
+func textOf(data json.RawMessage) string {
+	var text string
+	if json.Unmarshal(data, &text) == nil {
+		return text
+	}
+	var fields struct{ Text, Question, Subject string }
+	_ = json.Unmarshal(data, &fields) // data may have any shape
+	return cmp.Or(fields.Text, fields.Question, fields.Subject, string(data))
+}
+
+func summary(text string) string {
+	const maxSummary = 160 // characters
+	line := []rune(strings.Join(strings.Fields(text[:min(len(text), 8*maxSummary)]), " "))
+	if len(line) > maxSummary {
+		return string(line[:maxSummary]) + "…"
+	}
+	return string(line)
+}

@@ -1,0 +1,137 @@
+package conversation
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+// Message is mail that no completed turn has read.
+type Message struct {
+	events.Mail
+	At     time.Time // when it was stored, or parked
+	State  State     // Working, Queued or Failed
+	Why    string    // its last attempt failed
+	Parked uint64    // its position in DEAD; 0 while it is in the inbox
+}
+
+// Open is the work that has not ended, by conversation. Its zero value is empty.
+type Open struct {
+	work map[ID]*work
+}
+
+type work struct {
+	mail []Message
+	jobs []*job.Summary
+}
+
+func (o *Open) of(id ID) *work {
+	if o.work == nil {
+		o.work = map[ID]*work{}
+	}
+	if o.work[id] == nil {
+		o.work[id] = &work{}
+	}
+	return o.work[id]
+}
+
+// AddMail adds waiting or parked mail, if it is of a type that runs a turn.
+func (o *Open) AddMail(m Message) {
+	if events.Ledgered(m.Type) {
+		w := o.of(IDOf(m.Handle, m.Conversation, m.ID))
+		w.mail = append(w.mail, m)
+	}
+}
+
+// AddJob adds a job, unless it has ended. Jobs must be added oldest first.
+func (o *Open) AddJob(j *job.Summary) {
+	if j.State != events.JobEnded && j.Thread.Conversation != "" {
+		w := o.of(ID{Handle: j.Handle, Key: j.Thread.Conversation})
+		w.jobs = append(w.jobs, j)
+	}
+}
+
+// precedence says which state a conversation with several kinds of open work has: the last.
+var precedence = []State{"", Queued, Failed, Waiting, Working}
+
+func (s *Status) note(state State, at time.Time) {
+	if slices.Index(precedence, state) > slices.Index(precedence, s.State) {
+		s.State = state
+	}
+	if at.After(s.At) {
+		s.At = at
+	}
+}
+
+// status describes a conversation by its open work alone. Its State is empty if that leaves the conversation as its
+// newest turn did.
+func (w *work) status(v View, id ID) (Status, error) {
+	s := Status{ID: id}
+	var parked time.Time
+	for _, m := range w.mail {
+		if _, done, err := v.Completion(m.Handle, m.ID); err != nil {
+			return s, err
+		} else if done { // and not settled yet
+			continue
+		}
+		if s.Unanswered = append(s.Unanswered, m); m.Parked == 0 {
+			s.note(m.State, m.At)
+		} else if m.At.After(parked) {
+			parked = m.At
+		}
+	}
+	slices.SortStableFunc(s.Unanswered, func(a, b Message) int { return a.At.Compare(b.At) })
+	for _, j := range w.jobs {
+		s.Job = j.ID()
+		s.note(cmp.Or(map[events.JobState]State{events.JobWaiting: Waiting, events.JobStuck: Failed}[j.State], Working), j.Created)
+	}
+	if s.State != "" || parked.IsZero() {
+		return s, nil
+	}
+	c, found, err := lastTurn(v, id)
+	if !found || c.At.Before(parked) {
+		s.note(Failed, parked)
+	}
+	return s, err
+}
+
+// complete adds what a conversation's turns and mail say to the status of its open work.
+func complete(v View, s Status) (Status, error) {
+	c, found, err := lastTurn(v, s.ID)
+	if err != nil {
+		return s, err
+	}
+	s.Channel = channelOf(s.ID, s.Mail, "")
+	if found {
+		last, err := after(v, c)
+		if err != nil || s.State == "" {
+			last.Unanswered = s.Unanswered
+			return last, err
+		}
+		s.Party, s.LastTurn, s.Summary = last.Party, last.LastTurn, last.Summary
+	}
+	for _, m := range s.Unanswered {
+		if m.Type == events.A2AMessage && s.Customer != "" {
+			continue
+		}
+		if p := (Party{m.Author(), m.SenderName, channelOf(s.ID, m.ID, m.Type)}); p.fromCustomer() || s.Customer == "" {
+			s.Party = p
+		}
+	}
+	if n := len(s.Unanswered); n > 0 {
+		s.Summary = summary(textOf(s.Unanswered[n-1].Data))
+	}
+	return s, nil
+}
+
+// Get describes one conversation. It reports false if nothing is kept of it.
+func Get(v View, open Open, id ID) (Status, bool, error) {
+	s, err := cmp.Or(open.work[id], &work{}).status(v, id)
+	if err == nil {
+		s, err = complete(v, s)
+	}
+	return s, s.State != "", err
+}
