@@ -61,6 +61,9 @@ models:
   CompanyRevision:
     fields:
       document: {resolver: true}
+  ConversationStatus:
+    fields:
+      turns: {resolver: true}
   Fleet:
     fields:
       nodes: {resolver: true}

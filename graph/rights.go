@@ -35,9 +35,9 @@ var rootRules = map[string][]rule{
 		{ofNobody, 0, "asOf caller __schema __type"},
 		{filtered, RoleSend, "completion lastCompletion"},
 		{filtered, RoleDecide, "jobs job jobLog"},
-		{filtered, 0, "seats usage"},
+		{filtered, 0, "seats usage findConversations"},
 		{ofSeat, 0, `seat holderAt tenures events turns attempts turnRecord mailbox sagas waitingMail parkedMail parkedContent
-			pausedTurn memory memoryRow recall conversations recurringWork usageByDay calls`},
+			pausedTurn memory memoryRow recall conversation conversations recurringWork usageByDay calls`},
 		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers companyRevisions
 			explainPlacement topUsage memoryOverview sharedSkills task tasks page file paths search estate retention`},
 	},

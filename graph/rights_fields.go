@@ -23,7 +23,15 @@ var openFields = map[string]string{
 	"Conversation":           "key turns people began ended asked",
 	"ConversationConnection": "asOf edges pageInfo totalCount",
 	"ConversationEdge":       "cursor node",
-	"DryRun":                 "would asOf",
+
+	"ConversationStatus": `handle conversation eventId customer customerName channel state at summary lastTurn job
+		unanswered openKnown turns`,
+	"ConversationStatusConnection": "edges pageInfo working waiting queued openKnown",
+	"ConversationStatusEdge":       "cursor node",
+	"Attachment":                   "name type bytes leftOut path",
+	"Message":                      "id type from fromName at data attachments state why parked",
+
+	"DryRun": "would asOf",
 	"Episode": `asked answered account people tools skills outcome why conversation began ended eventIds shown knew
 		turns`,
 	"Event":           "position id type subject handle at source epoch correlation causation actor reason data",
@@ -78,7 +86,7 @@ var openFields = map[string]string{
 	"Tenure":           "handle epoch owner nodeId claimedAt claimedPosition endedAt endedPosition end reason",
 	"TenureConnection": "asOf edges pageInfo totalCount",
 	"TenureEdge":       "cursor node",
-	"Turn":             "position completion chains root conversation type from began tokens usd retries next memory steps",
+	"Turn":             "position completion chains root conversation type from began tokens usd retries next memory steps messages",
 	"TurnConnection":   "edges pageInfo",
 	"TurnEdge":         "cursor node",
 	"TurnMemory":       "expired mail tools calls",

@@ -33,6 +33,7 @@ type Config = graphql.Config[ResolverRoot, DirectiveRoot, ComplexityRoot]
 type ResolverRoot interface {
 	Caller() CallerResolver
 	CompanyRevision() CompanyRevisionResolver
+	ConversationStatus() ConversationStatusResolver
 	Fleet() FleetResolver
 	Mutation() MutationResolver
 	Node() NodeResolver
@@ -73,6 +74,14 @@ type ComplexityRoot struct {
 		Cursor     func(childComplexity int) int
 		Lag        func(childComplexity int) int
 		Position   func(childComplexity int) int
+	}
+
+	Attachment struct {
+		Bytes   func(childComplexity int) int
+		LeftOut func(childComplexity int) int
+		Name    func(childComplexity int) int
+		Path    func(childComplexity int) int
+		Type    func(childComplexity int) int
 	}
 
 	Attempt struct {
@@ -205,6 +214,37 @@ type ComplexityRoot struct {
 	}
 
 	ConversationEdge struct {
+		Cursor func(childComplexity int) int
+		Node   func(childComplexity int) int
+	}
+
+	ConversationStatus struct {
+		At           func(childComplexity int) int
+		Channel      func(childComplexity int) int
+		Conversation func(childComplexity int) int
+		Customer     func(childComplexity int) int
+		CustomerName func(childComplexity int) int
+		EventID      func(childComplexity int) int
+		Handle       func(childComplexity int) int
+		Job          func(childComplexity int) int
+		LastTurn     func(childComplexity int) int
+		OpenKnown    func(childComplexity int) int
+		State        func(childComplexity int) int
+		Summary      func(childComplexity int) int
+		Turns        func(childComplexity int, first *int, after *string) int
+		Unanswered   func(childComplexity int) int
+	}
+
+	ConversationStatusConnection struct {
+		Edges     func(childComplexity int) int
+		OpenKnown func(childComplexity int) int
+		PageInfo  func(childComplexity int) int
+		Queued    func(childComplexity int) int
+		Waiting   func(childComplexity int) int
+		Working   func(childComplexity int) int
+	}
+
+	ConversationStatusEdge struct {
 		Cursor func(childComplexity int) int
 		Node   func(childComplexity int) int
 	}
@@ -540,6 +580,19 @@ type ComplexityRoot struct {
 		Rows   func(childComplexity int) int
 	}
 
+	Message struct {
+		At          func(childComplexity int) int
+		Attachments func(childComplexity int) int
+		Data        func(childComplexity int) int
+		From        func(childComplexity int) int
+		FromName    func(childComplexity int) int
+		ID          func(childComplexity int) int
+		Parked      func(childComplexity int) int
+		State       func(childComplexity int) int
+		Type        func(childComplexity int) int
+		Why         func(childComplexity int) int
+	}
+
 	Mutation struct {
 		AddTask          func(childComplexity int, title string, text *string, owner *string, priority *int, labels []string, needs []string, op *string) int
 		AnswerJob        func(childComplexity int, id string, text string, launch *int, reason *string, dryRun *bool) int
@@ -730,57 +783,59 @@ type ComplexityRoot struct {
 	}
 
 	Query struct {
-		AsOf             func(childComplexity int) int
-		Attempts         func(childComplexity int, handle *string, conversation *string, failed *bool, first *int, after *string) int
-		Caller           func(childComplexity int) int
-		Calls            func(childComplexity int, handle string, outcomes []model.CallOutcome, first *int, after *string) int
-		Company          func(childComplexity int, revision *int) int
-		CompanyRevisions func(childComplexity int, first *int, after *string) int
-		Completion       func(childComplexity int, handle string, eventID string) int
-		Conversations    func(childComplexity int, handle string, first *int, after *string) int
-		Duties           func(childComplexity int) int
-		Estate           func(childComplexity int) int
-		Events           func(childComplexity int, filter *model.EventFilter, first *int, after *string, last *int, before *string) int
-		ExplainPlacement func(childComplexity int, handle string, without []string) int
-		File             func(childComplexity int, path string) int
-		Fleet            func(childComplexity int, at *model.PointInTime) int
-		HolderAt         func(childComplexity int, handle string, at model.PointInTime) int
-		Integrations     func(childComplexity int) int
-		Job              func(childComplexity int, id string) int
-		JobLog           func(childComplexity int, id string) int
-		Jobs             func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
-		LastCompletion   func(childComplexity int, handle string, eventID string) int
-		LogServers       func(childComplexity int) int
-		Mailbox          func(childComplexity int, handle string) int
-		Mailboxes        func(childComplexity int, filter *model.MailboxFilter, first *int, after *string) int
-		Memory           func(childComplexity int, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) int
-		MemoryOverview   func(childComplexity int, first *int, after *string) int
-		MemoryRow        func(childComplexity int, handle string, id string, at *model.PointInTime) int
-		NextSchedules    func(childComplexity int, first *int) int
-		Node             func(childComplexity int, id string) int
-		Page             func(childComplexity int, path string, version *int) int
-		ParkedContent    func(childComplexity int, handle string, position model.Position) int
-		ParkedMail       func(childComplexity int, handle string, decided *bool, first *int, after *string) int
-		Paths            func(childComplexity int, prefix *string, kind *string, first *int, after *string) int
-		PausedTurn       func(childComplexity int, handle string, position model.Position) int
-		Recall           func(childComplexity int, handle string, query string, kinds []model.MemoryKind, since *time.Time, outcome *string, first *int) int
-		RecurringWork    func(childComplexity int, handle string) int
-		Retention        func(childComplexity int) int
-		Sagas            func(childComplexity int, kind *model.SagaKind, open *bool, handle *string, first *int, after *string) int
-		Schedules        func(childComplexity int, first *int, after *string) int
-		Search           func(childComplexity int, query string, kind *string, limit *int) int
-		Seat             func(childComplexity int, handle string) int
-		Seats            func(childComplexity int, filter *model.SeatFilter, first *int, after *string) int
-		SharedSkills     func(childComplexity int, first *int) int
-		Task             func(childComplexity int, id string) int
-		Tasks            func(childComplexity int, state *string, owner *string, label *string, ready *bool, first *int, after *string) int
-		Tenures          func(childComplexity int, handle *string, node *string, first *int, after *string) int
-		TopUsage         func(childComplexity int, window *model.UsageWindow, at *time.Time, first *int) int
-		TurnRecord       func(childComplexity int, handle string, eventID string) int
-		Turns            func(childComplexity int, handle *string, conversation *string, chain *string, first *int, after *string) int
-		Usage            func(childComplexity int, handle *string, window *model.UsageWindow, at *time.Time) int
-		UsageByDay       func(childComplexity int, handle *string, days *int) int
-		WaitingMail      func(childComplexity int, handle string, first *int, after *string) int
+		AsOf              func(childComplexity int) int
+		Attempts          func(childComplexity int, handle *string, conversation *string, failed *bool, first *int, after *string) int
+		Caller            func(childComplexity int) int
+		Calls             func(childComplexity int, handle string, outcomes []model.CallOutcome, first *int, after *string) int
+		Company           func(childComplexity int, revision *int) int
+		CompanyRevisions  func(childComplexity int, first *int, after *string) int
+		Completion        func(childComplexity int, handle string, eventID string) int
+		Conversation      func(childComplexity int, handle string, conversation *string, eventID *string) int
+		Conversations     func(childComplexity int, handle string, first *int, after *string) int
+		Duties            func(childComplexity int) int
+		Estate            func(childComplexity int) int
+		Events            func(childComplexity int, filter *model.EventFilter, first *int, after *string, last *int, before *string) int
+		ExplainPlacement  func(childComplexity int, handle string, without []string) int
+		File              func(childComplexity int, path string) int
+		FindConversations func(childComplexity int, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
+		Fleet             func(childComplexity int, at *model.PointInTime) int
+		HolderAt          func(childComplexity int, handle string, at model.PointInTime) int
+		Integrations      func(childComplexity int) int
+		Job               func(childComplexity int, id string) int
+		JobLog            func(childComplexity int, id string) int
+		Jobs              func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
+		LastCompletion    func(childComplexity int, handle string, eventID string) int
+		LogServers        func(childComplexity int) int
+		Mailbox           func(childComplexity int, handle string) int
+		Mailboxes         func(childComplexity int, filter *model.MailboxFilter, first *int, after *string) int
+		Memory            func(childComplexity int, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) int
+		MemoryOverview    func(childComplexity int, first *int, after *string) int
+		MemoryRow         func(childComplexity int, handle string, id string, at *model.PointInTime) int
+		NextSchedules     func(childComplexity int, first *int) int
+		Node              func(childComplexity int, id string) int
+		Page              func(childComplexity int, path string, version *int) int
+		ParkedContent     func(childComplexity int, handle string, position model.Position) int
+		ParkedMail        func(childComplexity int, handle string, decided *bool, first *int, after *string) int
+		Paths             func(childComplexity int, prefix *string, kind *string, first *int, after *string) int
+		PausedTurn        func(childComplexity int, handle string, position model.Position) int
+		Recall            func(childComplexity int, handle string, query string, kinds []model.MemoryKind, since *time.Time, outcome *string, first *int) int
+		RecurringWork     func(childComplexity int, handle string) int
+		Retention         func(childComplexity int) int
+		Sagas             func(childComplexity int, kind *model.SagaKind, open *bool, handle *string, first *int, after *string) int
+		Schedules         func(childComplexity int, first *int, after *string) int
+		Search            func(childComplexity int, query string, kind *string, limit *int) int
+		Seat              func(childComplexity int, handle string) int
+		Seats             func(childComplexity int, filter *model.SeatFilter, first *int, after *string) int
+		SharedSkills      func(childComplexity int, first *int) int
+		Task              func(childComplexity int, id string) int
+		Tasks             func(childComplexity int, state *string, owner *string, label *string, ready *bool, first *int, after *string) int
+		Tenures           func(childComplexity int, handle *string, node *string, first *int, after *string) int
+		TopUsage          func(childComplexity int, window *model.UsageWindow, at *time.Time, first *int) int
+		TurnRecord        func(childComplexity int, handle string, eventID string) int
+		Turns             func(childComplexity int, handle *string, conversation *string, chain *string, first *int, after *string) int
+		Usage             func(childComplexity int, handle *string, window *model.UsageWindow, at *time.Time) int
+		UsageByDay        func(childComplexity int, handle *string, days *int) int
+		WaitingMail       func(childComplexity int, handle string, first *int, after *string) int
 	}
 
 	Recalled struct {
@@ -1041,6 +1096,7 @@ type ComplexityRoot struct {
 		Conversation func(childComplexity int) int
 		From         func(childComplexity int) int
 		Memory       func(childComplexity int) int
+		Messages     func(childComplexity int) int
 		Next         func(childComplexity int) int
 		Position     func(childComplexity int) int
 		Retries      func(childComplexity int) int
@@ -1159,6 +1215,9 @@ type CallerResolver interface {
 type CompanyRevisionResolver interface {
 	Document(ctx context.Context, obj *model.CompanyRevision) (string, error)
 }
+type ConversationStatusResolver interface {
+	Turns(ctx context.Context, obj *model.ConversationStatus, first *int, after *string) (*model.TurnConnection, error)
+}
 type FleetResolver interface {
 	Nodes(ctx context.Context, obj *model.Fleet) ([]*model.Node, error)
 
@@ -1226,6 +1285,8 @@ type QueryResolver interface {
 	Completion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
 	LastCompletion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
 	Turns(ctx context.Context, handle *string, conversation *string, chain *string, first *int, after *string) (*model.TurnConnection, error)
+	FindConversations(ctx context.Context, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) (*model.ConversationStatusConnection, error)
+	Conversation(ctx context.Context, handle string, conversation *string, eventID *string) (*model.ConversationStatus, error)
 	Attempts(ctx context.Context, handle *string, conversation *string, failed *bool, first *int, after *string) (*model.AttemptConnection, error)
 	TurnRecord(ctx context.Context, handle string, eventID string) ([]*model.AttemptRecord, error)
 	NextSchedules(ctx context.Context, first *int) ([]*model.SeatSchedule, error)
@@ -1434,6 +1495,37 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.AsOf.Position(childComplexity), true
+
+	case "Attachment.bytes":
+		if e.ComplexityRoot.Attachment.Bytes == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attachment.Bytes(childComplexity), true
+	case "Attachment.leftOut":
+		if e.ComplexityRoot.Attachment.LeftOut == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attachment.LeftOut(childComplexity), true
+	case "Attachment.name":
+		if e.ComplexityRoot.Attachment.Name == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attachment.Name(childComplexity), true
+	case "Attachment.path":
+		if e.ComplexityRoot.Attachment.Path == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attachment.Path(childComplexity), true
+	case "Attachment.type":
+		if e.ComplexityRoot.Attachment.Type == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Attachment.Type(childComplexity), true
 
 	case "Attempt.began":
 		if e.ComplexityRoot.Attempt.Began == nil {
@@ -1966,6 +2058,146 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationEdge.Node(childComplexity), true
+
+	case "ConversationStatus.at":
+		if e.ComplexityRoot.ConversationStatus.At == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.At(childComplexity), true
+	case "ConversationStatus.channel":
+		if e.ComplexityRoot.ConversationStatus.Channel == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Channel(childComplexity), true
+	case "ConversationStatus.conversation":
+		if e.ComplexityRoot.ConversationStatus.Conversation == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Conversation(childComplexity), true
+	case "ConversationStatus.customer":
+		if e.ComplexityRoot.ConversationStatus.Customer == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Customer(childComplexity), true
+	case "ConversationStatus.customerName":
+		if e.ComplexityRoot.ConversationStatus.CustomerName == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.CustomerName(childComplexity), true
+	case "ConversationStatus.eventId":
+		if e.ComplexityRoot.ConversationStatus.EventID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.EventID(childComplexity), true
+	case "ConversationStatus.handle":
+		if e.ComplexityRoot.ConversationStatus.Handle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Handle(childComplexity), true
+	case "ConversationStatus.job":
+		if e.ComplexityRoot.ConversationStatus.Job == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Job(childComplexity), true
+	case "ConversationStatus.lastTurn":
+		if e.ComplexityRoot.ConversationStatus.LastTurn == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.LastTurn(childComplexity), true
+	case "ConversationStatus.openKnown":
+		if e.ComplexityRoot.ConversationStatus.OpenKnown == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.OpenKnown(childComplexity), true
+	case "ConversationStatus.state":
+		if e.ComplexityRoot.ConversationStatus.State == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.State(childComplexity), true
+	case "ConversationStatus.summary":
+		if e.ComplexityRoot.ConversationStatus.Summary == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Summary(childComplexity), true
+	case "ConversationStatus.turns":
+		if e.ComplexityRoot.ConversationStatus.Turns == nil {
+			break
+		}
+
+		args, err := ec.field_ConversationStatus_turns_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Turns(childComplexity, args["first"].(*int), args["after"].(*string)), true
+	case "ConversationStatus.unanswered":
+		if e.ComplexityRoot.ConversationStatus.Unanswered == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Unanswered(childComplexity), true
+
+	case "ConversationStatusConnection.edges":
+		if e.ComplexityRoot.ConversationStatusConnection.Edges == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatusConnection.Edges(childComplexity), true
+	case "ConversationStatusConnection.openKnown":
+		if e.ComplexityRoot.ConversationStatusConnection.OpenKnown == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatusConnection.OpenKnown(childComplexity), true
+	case "ConversationStatusConnection.pageInfo":
+		if e.ComplexityRoot.ConversationStatusConnection.PageInfo == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatusConnection.PageInfo(childComplexity), true
+	case "ConversationStatusConnection.queued":
+		if e.ComplexityRoot.ConversationStatusConnection.Queued == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatusConnection.Queued(childComplexity), true
+	case "ConversationStatusConnection.waiting":
+		if e.ComplexityRoot.ConversationStatusConnection.Waiting == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatusConnection.Waiting(childComplexity), true
+	case "ConversationStatusConnection.working":
+		if e.ComplexityRoot.ConversationStatusConnection.Working == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatusConnection.Working(childComplexity), true
+
+	case "ConversationStatusEdge.cursor":
+		if e.ComplexityRoot.ConversationStatusEdge.Cursor == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatusEdge.Cursor(childComplexity), true
+	case "ConversationStatusEdge.node":
+		if e.ComplexityRoot.ConversationStatusEdge.Node == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatusEdge.Node(childComplexity), true
 
 	case "DryRun.asOf":
 		if e.ComplexityRoot.DryRun.AsOf == nil {
@@ -3307,6 +3539,67 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.MemorySize.Rows(childComplexity), true
 
+	case "Message.at":
+		if e.ComplexityRoot.Message.At == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Message.At(childComplexity), true
+	case "Message.attachments":
+		if e.ComplexityRoot.Message.Attachments == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Message.Attachments(childComplexity), true
+	case "Message.data":
+		if e.ComplexityRoot.Message.Data == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Message.Data(childComplexity), true
+	case "Message.from":
+		if e.ComplexityRoot.Message.From == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Message.From(childComplexity), true
+	case "Message.fromName":
+		if e.ComplexityRoot.Message.FromName == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Message.FromName(childComplexity), true
+	case "Message.id":
+		if e.ComplexityRoot.Message.ID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Message.ID(childComplexity), true
+	case "Message.parked":
+		if e.ComplexityRoot.Message.Parked == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Message.Parked(childComplexity), true
+	case "Message.state":
+		if e.ComplexityRoot.Message.State == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Message.State(childComplexity), true
+	case "Message.type":
+		if e.ComplexityRoot.Message.Type == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Message.Type(childComplexity), true
+	case "Message.why":
+		if e.ComplexityRoot.Message.Why == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Message.Why(childComplexity), true
+
 	case "Mutation.addTask":
 		if e.ComplexityRoot.Mutation.AddTask == nil {
 			break
@@ -4392,6 +4685,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Completion(childComplexity, args["handle"].(string), args["eventId"].(string)), true
+	case "Query.conversation":
+		if e.ComplexityRoot.Query.Conversation == nil {
+			break
+		}
+
+		args, err := ec.field_Query_conversation_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.Conversation(childComplexity, args["handle"].(string), args["conversation"].(*string), args["eventId"].(*string)), true
 	case "Query.conversations":
 		if e.ComplexityRoot.Query.Conversations == nil {
 			break
@@ -4448,6 +4752,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.File(childComplexity, args["path"].(string)), true
+	case "Query.findConversations":
+		if e.ComplexityRoot.Query.FindConversations == nil {
+			break
+		}
+
+		args, err := ec.field_Query_findConversations_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.FindConversations(childComplexity, args["handle"].(*string), args["state"].(*model.ConversationState), args["channel"].(*string), args["search"].(*string), args["first"].(*int), args["after"].(*string)), true
 	case "Query.fleet":
 		if e.ComplexityRoot.Query.Fleet == nil {
 			break
@@ -5866,6 +6181,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Turn.Memory(childComplexity), true
+	case "Turn.messages":
+		if e.ComplexityRoot.Turn.Messages == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Turn.Messages(childComplexity), true
 	case "Turn.next":
 		if e.ComplexityRoot.Turn.Next == nil {
 			break
@@ -6548,6 +6869,30 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): TurnConnection!
+  "The conversations of all seats that the caller may see: first those with open work, then the others, each the newest first. They are kept as long as turns, and need no holder."
+  findConversations(
+    "Only those of this seat."
+    handle: ID
+    "Only those in this state."
+    state: ConversationState
+    "Only those of this channel; see ConversationStatus."
+    channel: String
+    "Words that must all occur in the customer's id or name, or in the conversation's key; case and accents are ignored. At most 256 bytes."
+    search: String
+    "How many at most, 1 to 100."
+    first: Int = 30
+    "A cursor: the list goes on after it."
+    after: String
+  ): ConversationStatusConnection!
+  "One conversation; null when nothing is kept of it."
+  conversation(
+    "Handle of the seat."
+    handle: ID!
+    "Its key."
+    conversation: String
+    "Without a key, the id of mail that has no conversation."
+    eventId: ID
+  ): ConversationStatus
   "Recorded attempts at turns, also those that failed or still run; the one that was last heard of first. They are kept for retention.turns, and need no holder. REFUSED below feature level 3."
   attempts(
     "Only the attempts of this seat."
@@ -8110,6 +8455,121 @@ type Turn {
   memory: TurnMemory
   "The steps of all its attempts, in order; null if no record is kept. TOO_COMPLEX if those of a page are over 16 MiB."
   steps: [TurnStep!]
+  "The mail that it read, from the same record; null if that is not kept. Its size counts as that of steps."
+  messages: [Message!]
+}
+
+"How far a conversation is. With several kinds of open work, it has the first state that applies."
+enum ConversationState {
+  "A turn or a job runs, or a colleague was asked."
+  WORKING
+  "A job waits for a person."
+  WAITING
+  "Its newest turn failed, its mail is being retried or was parked, or its job is stuck."
+  FAILED
+  "Its mail waits for a turn."
+  QUEUED
+  "Nothing is left to do."
+  DONE
+}
+
+"A conversation of a seat. Mail that has no conversation counts as one of its own."
+type ConversationStatus {
+  "The seat."
+  handle: ID!
+  "Its key, as mail carries it; null for mail that has none."
+  conversation: String
+  "The id of that mail; null if there is a key."
+  eventId: ID
+  "Whom the seat talks to: a sender, a seat, or the name of an API token. Null when that is not known."
+  customer: String
+  "The name that the sender gave; nothing has verified it."
+  customerName: String
+  "web, email, slack, webhook, schedule, seat or api. More may be added."
+  channel: String!
+  "How far it is."
+  state: ConversationState!
+  "When its open work came, or else when its newest turn completed."
+  at: Time!
+  "The beginning of what was said last."
+  summary: String!
+  "Position of its newest completed turn; null when none is kept."
+  lastTurn: Position
+  "Its newest job that has not ended."
+  job: ID
+  "Its waiting and parked mail, oldest first."
+  unanswered: [Message!]!
+  "False if not all waiting and parked mail was read, so that state and unanswered may lack some. A request reads 1,000 waiting and 200 parked messages, and a replay has no waiting mail."
+  openKnown: Boolean!
+  "Its completed turns, newest first."
+  turns(
+    "How many at most, 1 to 100."
+    first: Int = 20
+    "A cursor: the list goes on after it."
+    after: String
+  ): TurnConnection!
+}
+
+"One mail of a conversation."
+type Message {
+  "Its event id."
+  id: ID!
+  "Its type."
+  type: String!
+  "Who wrote it, as in Turn; null when that is not known."
+  from: String
+  "The name that the sender gave."
+  fromName: String
+  "When it was sent, or parked."
+  at: Time!
+  "What it says."
+  data: JSON
+  "Its files."
+  attachments: [Attachment!]!
+  "WORKING, FAILED or QUEUED; DONE once a completed turn has read it."
+  state: ConversationState!
+  "Why the last attempt on it failed, or why it was parked."
+  why: String
+  "Position of its record if it is parked, as replayParked takes it."
+  parked: Position
+}
+
+"A file that came with mail."
+type Attachment {
+  "Its name, as the sender gave it."
+  name: String!
+  "Its media type, as the sender gave it."
+  type: String!
+  "Its size; null when that is not known."
+  bytes: Count
+  "Why it was not stored."
+  leftOut: String
+  "Where GET finds its bytes, relative to the API's address; null if it was not stored."
+  path: String
+}
+
+"A conversation in a list."
+type ConversationStatusEdge {
+  "Where the list goes on after it."
+  cursor: String!
+  "The conversation."
+  node: ConversationStatus!
+}
+
+"A page of conversations. It may be short or empty although the list goes on."
+type ConversationStatusConnection {
+  "Its conversations."
+  edges: [ConversationStatusEdge!]!
+  "Whether the list goes on, and from where."
+  pageInfo: PageInfo!
+  "How many conversations of these seats have a running turn or job, whatever the other filters."
+  working: Int!
+  "How many wait for a person."
+  waiting: Int!
+  "How many wait for a turn."
+  queued: Int!
+  "As in ConversationStatus. If it is false, the counts may be too low."
+  openKnown: Boolean!
 }
 
 "One attempt at a turn, as the stream TURNS has it."
@@ -9468,6 +9928,22 @@ func (ec *executionContext) childFields_AsOf(ctx context.Context, field graphql.
 	return nil, fmt.Errorf("no field named %q was found under type AsOf", field.Name)
 }
 
+func (ec *executionContext) childFields_Attachment(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "name":
+		return ec.fieldContext_Attachment_name(ctx, field)
+	case "type":
+		return ec.fieldContext_Attachment_type(ctx, field)
+	case "bytes":
+		return ec.fieldContext_Attachment_bytes(ctx, field)
+	case "leftOut":
+		return ec.fieldContext_Attachment_leftOut(ctx, field)
+	case "path":
+		return ec.fieldContext_Attachment_path(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Attachment", field.Name)
+}
+
 func (ec *executionContext) childFields_Attempt(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "run":
@@ -9734,6 +10210,68 @@ func (ec *executionContext) childFields_ConversationEdge(ctx context.Context, fi
 		return ec.fieldContext_ConversationEdge_node(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type ConversationEdge", field.Name)
+}
+
+func (ec *executionContext) childFields_ConversationStatus(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "handle":
+		return ec.fieldContext_ConversationStatus_handle(ctx, field)
+	case "conversation":
+		return ec.fieldContext_ConversationStatus_conversation(ctx, field)
+	case "eventId":
+		return ec.fieldContext_ConversationStatus_eventId(ctx, field)
+	case "customer":
+		return ec.fieldContext_ConversationStatus_customer(ctx, field)
+	case "customerName":
+		return ec.fieldContext_ConversationStatus_customerName(ctx, field)
+	case "channel":
+		return ec.fieldContext_ConversationStatus_channel(ctx, field)
+	case "state":
+		return ec.fieldContext_ConversationStatus_state(ctx, field)
+	case "at":
+		return ec.fieldContext_ConversationStatus_at(ctx, field)
+	case "summary":
+		return ec.fieldContext_ConversationStatus_summary(ctx, field)
+	case "lastTurn":
+		return ec.fieldContext_ConversationStatus_lastTurn(ctx, field)
+	case "job":
+		return ec.fieldContext_ConversationStatus_job(ctx, field)
+	case "unanswered":
+		return ec.fieldContext_ConversationStatus_unanswered(ctx, field)
+	case "openKnown":
+		return ec.fieldContext_ConversationStatus_openKnown(ctx, field)
+	case "turns":
+		return ec.fieldContext_ConversationStatus_turns(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ConversationStatus", field.Name)
+}
+
+func (ec *executionContext) childFields_ConversationStatusConnection(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "edges":
+		return ec.fieldContext_ConversationStatusConnection_edges(ctx, field)
+	case "pageInfo":
+		return ec.fieldContext_ConversationStatusConnection_pageInfo(ctx, field)
+	case "working":
+		return ec.fieldContext_ConversationStatusConnection_working(ctx, field)
+	case "waiting":
+		return ec.fieldContext_ConversationStatusConnection_waiting(ctx, field)
+	case "queued":
+		return ec.fieldContext_ConversationStatusConnection_queued(ctx, field)
+	case "openKnown":
+		return ec.fieldContext_ConversationStatusConnection_openKnown(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ConversationStatusConnection", field.Name)
+}
+
+func (ec *executionContext) childFields_ConversationStatusEdge(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "cursor":
+		return ec.fieldContext_ConversationStatusEdge_cursor(ctx, field)
+	case "node":
+		return ec.fieldContext_ConversationStatusEdge_node(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ConversationStatusEdge", field.Name)
 }
 
 func (ec *executionContext) childFields_DryRun(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -10334,6 +10872,32 @@ func (ec *executionContext) childFields_MemorySize(ctx context.Context, field gr
 		return ec.fieldContext_MemorySize_rows(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type MemorySize", field.Name)
+}
+
+func (ec *executionContext) childFields_Message(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "id":
+		return ec.fieldContext_Message_id(ctx, field)
+	case "type":
+		return ec.fieldContext_Message_type(ctx, field)
+	case "from":
+		return ec.fieldContext_Message_from(ctx, field)
+	case "fromName":
+		return ec.fieldContext_Message_fromName(ctx, field)
+	case "at":
+		return ec.fieldContext_Message_at(ctx, field)
+	case "data":
+		return ec.fieldContext_Message_data(ctx, field)
+	case "attachments":
+		return ec.fieldContext_Message_attachments(ctx, field)
+	case "state":
+		return ec.fieldContext_Message_state(ctx, field)
+	case "why":
+		return ec.fieldContext_Message_why(ctx, field)
+	case "parked":
+		return ec.fieldContext_Message_parked(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Message", field.Name)
 }
 
 func (ec *executionContext) childFields_Node(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -11114,6 +11678,8 @@ func (ec *executionContext) childFields_Turn(ctx context.Context, field graphql.
 		return ec.fieldContext_Turn_memory(ctx, field)
 	case "steps":
 		return ec.fieldContext_Turn_steps(ctx, field)
+	case "messages":
+		return ec.fieldContext_Turn_messages(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Turn", field.Name)
 }
@@ -11427,6 +11993,28 @@ func (ec *executionContext) childFields___Type(ctx context.Context, field graphq
 // endregion ************************** internal!.gotpl ***************************
 
 // region    ***************************** args.gotpl *****************************
+
+func (ec *executionContext) field_ConversationStatus_turns_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg1
+	return args, nil
+}
 
 func (ec *executionContext) field_Mutation_addTask_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
@@ -12996,6 +13584,36 @@ func (ec *executionContext) field_Query_completion_args(ctx context.Context, raw
 	return args, nil
 }
 
+func (ec *executionContext) field_Query_conversation_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "conversation",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["conversation"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "eventId",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["eventId"] = arg2
+	return args, nil
+}
+
 func (ec *executionContext) field_Query_conversations_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -13105,6 +13723,60 @@ func (ec *executionContext) field_Query_file_args(ctx context.Context, rawArgs m
 		return nil, err
 	}
 	args["path"] = arg0
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_findConversations_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "state",
+		func(ctx context.Context, v any) (*model.ConversationState, error) {
+			return ec.unmarshalOConversationState2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationState(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["state"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "channel",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["channel"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "search",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["search"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg4
+	arg5, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg5
 	return args, nil
 }
 
@@ -14743,6 +15415,121 @@ func (ec *executionContext) _AsOf_copy(ctx context.Context, field graphql.Collec
 }
 func (ec *executionContext) fieldContext_AsOf_copy(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("AsOf", field, false, false, "CopyState")
+}
+
+func (ec *executionContext) _Attachment_name(ctx context.Context, field graphql.CollectedField, obj *model.Attachment) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attachment_name(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Name, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Attachment_name(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attachment", field, false, false, "String")
+}
+
+func (ec *executionContext) _Attachment_type(ctx context.Context, field graphql.CollectedField, obj *model.Attachment) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attachment_type(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Type, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Attachment_type(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attachment", field, false, false, "String")
+}
+
+func (ec *executionContext) _Attachment_bytes(ctx context.Context, field graphql.CollectedField, obj *model.Attachment) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attachment_bytes(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Bytes, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int64) graphql.Marshaler {
+			return ec.marshalOCount2ᚖint64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Attachment_bytes(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attachment", field, false, false, "Count")
+}
+
+func (ec *executionContext) _Attachment_leftOut(ctx context.Context, field graphql.CollectedField, obj *model.Attachment) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attachment_leftOut(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.LeftOut, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Attachment_leftOut(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attachment", field, false, false, "String")
+}
+
+func (ec *executionContext) _Attachment_path(ctx context.Context, field graphql.CollectedField, obj *model.Attachment) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Attachment_path(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Path, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Attachment_path(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Attachment", field, false, false, "String")
 }
 
 func (ec *executionContext) _Attempt_run(ctx context.Context, field graphql.CollectedField, obj *model.Attempt) (ret graphql.Marshaler) {
@@ -16880,6 +17667,569 @@ func (ec *executionContext) fieldContext_ConversationEdge_node(_ context.Context
 		IsResolver: false,
 		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 			return ec.childFields_Conversation(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ConversationStatus_handle(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_handle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Handle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_handle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ConversationStatus_conversation(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_conversation(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Conversation, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_conversation(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationStatus_eventId(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_eventId(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.EventID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_eventId(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ConversationStatus_customer(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_customer(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Customer, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_customer(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationStatus_customerName(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_customerName(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.CustomerName, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_customerName(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationStatus_channel(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_channel(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Channel, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_channel(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationStatus_state(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_state(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.State, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.ConversationState) graphql.Marshaler {
+			return ec.marshalNConversationState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationState(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_state(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "ConversationState")
+}
+
+func (ec *executionContext) _ConversationStatus_at(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_at(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.At, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_at(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "Time")
+}
+
+func (ec *executionContext) _ConversationStatus_summary(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_summary(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Summary, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_summary(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationStatus_lastTurn(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_lastTurn(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.LastTurn, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Position) graphql.Marshaler {
+			return ec.marshalOPosition2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPosition(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_lastTurn(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "Position")
+}
+
+func (ec *executionContext) _ConversationStatus_job(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_job(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Job, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_job(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ConversationStatus_unanswered(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_unanswered(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Unanswered, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Message) graphql.Marshaler {
+			return ec.marshalNMessage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMessageᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_unanswered(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ConversationStatus",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Message(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ConversationStatus_openKnown(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_openKnown(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.OpenKnown, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_openKnown(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _ConversationStatus_turns(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_turns(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.ConversationStatus().Turns(ctx, obj, fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.TurnConnection) graphql.Marshaler {
+			return ec.marshalNTurnConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnConnection(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_turns(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ConversationStatus",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_TurnConnection(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_ConversationStatus_turns_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ConversationStatusConnection_edges(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatusConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatusConnection_edges(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Edges, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.ConversationStatusEdge) graphql.Marshaler {
+			return ec.marshalNConversationStatusEdge2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationStatusEdgeᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatusConnection_edges(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ConversationStatusConnection",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ConversationStatusEdge(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ConversationStatusConnection_pageInfo(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatusConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatusConnection_pageInfo(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.PageInfo, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.PageInfo) graphql.Marshaler {
+			return ec.marshalNPageInfo2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPageInfo(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatusConnection_pageInfo(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ConversationStatusConnection",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_PageInfo(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ConversationStatusConnection_working(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatusConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatusConnection_working(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Working, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatusConnection_working(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatusConnection", field, false, false, "Int")
+}
+
+func (ec *executionContext) _ConversationStatusConnection_waiting(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatusConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatusConnection_waiting(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Waiting, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatusConnection_waiting(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatusConnection", field, false, false, "Int")
+}
+
+func (ec *executionContext) _ConversationStatusConnection_queued(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatusConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatusConnection_queued(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Queued, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatusConnection_queued(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatusConnection", field, false, false, "Int")
+}
+
+func (ec *executionContext) _ConversationStatusConnection_openKnown(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatusConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatusConnection_openKnown(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.OpenKnown, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatusConnection_openKnown(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatusConnection", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _ConversationStatusEdge_cursor(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatusEdge) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatusEdge_cursor(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Cursor, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatusEdge_cursor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatusEdge", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationStatusEdge_node(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatusEdge) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatusEdge_node(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Node, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.ConversationStatus) graphql.Marshaler {
+			return ec.marshalNConversationStatus2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationStatus(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatusEdge_node(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ConversationStatusEdge",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ConversationStatus(ctx, field)
 		},
 	}
 	return fc, nil
@@ -22164,6 +23514,245 @@ func (ec *executionContext) fieldContext_MemorySize_rows(_ context.Context, fiel
 	return fc, nil
 }
 
+func (ec *executionContext) _Message_id(ctx context.Context, field graphql.CollectedField, obj *model.Message) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Message_id(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Message_id(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Message", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Message_type(ctx context.Context, field graphql.CollectedField, obj *model.Message) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Message_type(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Type, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Message_type(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Message", field, false, false, "String")
+}
+
+func (ec *executionContext) _Message_from(ctx context.Context, field graphql.CollectedField, obj *model.Message) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Message_from(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.From, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Message_from(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Message", field, false, false, "String")
+}
+
+func (ec *executionContext) _Message_fromName(ctx context.Context, field graphql.CollectedField, obj *model.Message) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Message_fromName(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.FromName, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Message_fromName(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Message", field, false, false, "String")
+}
+
+func (ec *executionContext) _Message_at(ctx context.Context, field graphql.CollectedField, obj *model.Message) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Message_at(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.At, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Message_at(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Message", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Message_data(ctx context.Context, field graphql.CollectedField, obj *model.Message) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Message_data(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Data, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.JSON) graphql.Marshaler {
+			return ec.marshalOJSON2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJSON(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Message_data(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Message", field, false, false, "JSON")
+}
+
+func (ec *executionContext) _Message_attachments(ctx context.Context, field graphql.CollectedField, obj *model.Message) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Message_attachments(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Attachments, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Attachment) graphql.Marshaler {
+			return ec.marshalNAttachment2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttachmentᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Message_attachments(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Message",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Attachment(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Message_state(ctx context.Context, field graphql.CollectedField, obj *model.Message) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Message_state(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.State, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.ConversationState) graphql.Marshaler {
+			return ec.marshalNConversationState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationState(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Message_state(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Message", field, false, false, "ConversationState")
+}
+
+func (ec *executionContext) _Message_why(ctx context.Context, field graphql.CollectedField, obj *model.Message) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Message_why(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Why, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Message_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Message", field, false, false, "String")
+}
+
+func (ec *executionContext) _Message_parked(ctx context.Context, field graphql.CollectedField, obj *model.Message) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Message_parked(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Parked, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Position) graphql.Marshaler {
+			return ec.marshalOPosition2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPosition(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Message_parked(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Message", field, false, false, "Position")
+}
+
 func (ec *executionContext) _Mutation_runIntegration(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -26682,6 +28271,94 @@ func (ec *executionContext) fieldContext_Query_turns(ctx context.Context, field 
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Query_turns_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_findConversations(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_findConversations(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().FindConversations(ctx, fc.Args["handle"].(*string), fc.Args["state"].(*model.ConversationState), fc.Args["channel"].(*string), fc.Args["search"].(*string), fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.ConversationStatusConnection) graphql.Marshaler {
+			return ec.marshalNConversationStatusConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationStatusConnection(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_findConversations(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ConversationStatusConnection(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_findConversations_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_conversation(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_conversation(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().Conversation(ctx, fc.Args["handle"].(string), fc.Args["conversation"].(*string), fc.Args["eventId"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.ConversationStatus) graphql.Marshaler {
+			return ec.marshalOConversationStatus2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationStatus(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Query_conversation(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ConversationStatus(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_conversation_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -32739,6 +34416,38 @@ func (ec *executionContext) fieldContext_Turn_steps(_ context.Context, field gra
 	return fc, nil
 }
 
+func (ec *executionContext) _Turn_messages(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Turn_messages(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Messages, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Message) graphql.Marshaler {
+			return ec.marshalOMessage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMessageᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Turn_messages(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Turn",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Message(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _TurnConnection_edges(ctx context.Context, field graphql.CollectedField, obj *model.TurnConnection) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -36002,6 +37711,59 @@ func (ec *executionContext) _AsOf(ctx context.Context, sel ast.SelectionSet, obj
 	return out
 }
 
+var attachmentImplementors = []string{"Attachment"}
+
+func (ec *executionContext) _Attachment(ctx context.Context, sel ast.SelectionSet, obj *model.Attachment) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, attachmentImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Attachment")
+		case "name":
+			out.Values[i] = ec._Attachment_name(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "type":
+			out.Values[i] = ec._Attachment_type(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "bytes":
+			out.Values[i] = ec._Attachment_bytes(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "leftOut":
+			out.Values[i] = ec._Attachment_leftOut(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "path":
+			out.Values[i] = ec._Attachment_path(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var attemptImplementors = []string{"Attempt"}
 
 func (ec *executionContext) _Attempt(ctx context.Context, sel ast.SelectionSet, obj *model.Attempt) graphql.Marshaler {
@@ -36862,6 +38624,201 @@ func (ec *executionContext) _ConversationEdge(ctx context.Context, sel ast.Selec
 			}
 		case "node":
 			out.Values[i] = ec._ConversationEdge_node(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var conversationStatusImplementors = []string{"ConversationStatus"}
+
+func (ec *executionContext) _ConversationStatus(ctx context.Context, sel ast.SelectionSet, obj *model.ConversationStatus) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, conversationStatusImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ConversationStatus")
+		case "handle":
+			out.Values[i] = ec._ConversationStatus_handle(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "conversation":
+			out.Values[i] = ec._ConversationStatus_conversation(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "eventId":
+			out.Values[i] = ec._ConversationStatus_eventId(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "customer":
+			out.Values[i] = ec._ConversationStatus_customer(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "customerName":
+			out.Values[i] = ec._ConversationStatus_customerName(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "channel":
+			out.Values[i] = ec._ConversationStatus_channel(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "state":
+			out.Values[i] = ec._ConversationStatus_state(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "at":
+			out.Values[i] = ec._ConversationStatus_at(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "summary":
+			out.Values[i] = ec._ConversationStatus_summary(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "lastTurn":
+			out.Values[i] = ec._ConversationStatus_lastTurn(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "job":
+			out.Values[i] = ec._ConversationStatus_job(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "unanswered":
+			out.Values[i] = ec._ConversationStatus_unanswered(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "openKnown":
+			out.Values[i] = ec._ConversationStatus_openKnown(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "turns":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._ConversationStatus_turns(ctx, field, obj)
+				})
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var conversationStatusConnectionImplementors = []string{"ConversationStatusConnection"}
+
+func (ec *executionContext) _ConversationStatusConnection(ctx context.Context, sel ast.SelectionSet, obj *model.ConversationStatusConnection) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, conversationStatusConnectionImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ConversationStatusConnection")
+		case "edges":
+			out.Values[i] = ec._ConversationStatusConnection_edges(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "pageInfo":
+			out.Values[i] = ec._ConversationStatusConnection_pageInfo(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "working":
+			out.Values[i] = ec._ConversationStatusConnection_working(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "waiting":
+			out.Values[i] = ec._ConversationStatusConnection_waiting(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "queued":
+			out.Values[i] = ec._ConversationStatusConnection_queued(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "openKnown":
+			out.Values[i] = ec._ConversationStatusConnection_openKnown(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var conversationStatusEdgeImplementors = []string{"ConversationStatusEdge"}
+
+func (ec *executionContext) _ConversationStatusEdge(ctx context.Context, sel ast.SelectionSet, obj *model.ConversationStatusEdge) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, conversationStatusEdgeImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ConversationStatusEdge")
+		case "cursor":
+			out.Values[i] = ec._ConversationStatusEdge_cursor(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "node":
+			out.Values[i] = ec._ConversationStatusEdge_node(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -39036,6 +40993,84 @@ func (ec *executionContext) _MemorySize(ctx context.Context, sel ast.SelectionSe
 	return out
 }
 
+var messageImplementors = []string{"Message"}
+
+func (ec *executionContext) _Message(ctx context.Context, sel ast.SelectionSet, obj *model.Message) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, messageImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Message")
+		case "id":
+			out.Values[i] = ec._Message_id(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "type":
+			out.Values[i] = ec._Message_type(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "from":
+			out.Values[i] = ec._Message_from(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "fromName":
+			out.Values[i] = ec._Message_fromName(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "at":
+			out.Values[i] = ec._Message_at(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "data":
+			out.Values[i] = ec._Message_data(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "attachments":
+			out.Values[i] = ec._Message_attachments(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "state":
+			out.Values[i] = ec._Message_state(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "why":
+			out.Values[i] = ec._Message_why(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "parked":
+			out.Values[i] = ec._Message_parked(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var mutationImplementors = []string{"Mutation"}
 
 func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet) graphql.Marshaler {
@@ -40390,6 +42425,18 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, true,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_turns(ctx, field)
+				})
+		case "findConversations":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_findConversations(ctx, field)
+				})
+		case "conversation":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_conversation(ctx, field)
 				})
 		case "attempts":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
@@ -42402,6 +44449,11 @@ func (ec *executionContext) _Turn(ctx context.Context, sel ast.SelectionSet, obj
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "messages":
+			out.Values[i] = ec._Turn_messages(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -43412,6 +45464,30 @@ func (ec *executionContext) marshalNAsOf2ᚖgithubᚗcomᚋseatᚑtenureᚋtenur
 	return ec._AsOf(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNAttachment2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttachmentᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Attachment) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNAttachment2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttachment(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNAttachment2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttachment(ctx context.Context, sel ast.SelectionSet, v *model.Attachment) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Attachment!")
+		return graphql.Null
+	}
+	return ec._Attachment(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNAttempt2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttempt(ctx context.Context, sel ast.SelectionSet, v *model.Attempt) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "Attempt!")
@@ -43674,6 +45750,56 @@ func (ec *executionContext) marshalNConversationEdge2ᚖgithubᚗcomᚋseatᚑte
 		return graphql.Null
 	}
 	return ec._ConversationEdge(ctx, sel, v)
+}
+
+func (ec *executionContext) unmarshalNConversationState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationState(ctx context.Context, v any) (model.ConversationState, error) {
+	var res model.ConversationState
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNConversationState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationState(ctx context.Context, sel ast.SelectionSet, v model.ConversationState) graphql.Marshaler {
+	return v
+}
+
+func (ec *executionContext) marshalNConversationStatus2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationStatus(ctx context.Context, sel ast.SelectionSet, v *model.ConversationStatus) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "ConversationStatus!")
+		return graphql.Null
+	}
+	return ec._ConversationStatus(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNConversationStatusConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationStatusConnection(ctx context.Context, sel ast.SelectionSet, v *model.ConversationStatusConnection) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "ConversationStatusConnection!")
+		return graphql.Null
+	}
+	return ec._ConversationStatusConnection(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNConversationStatusEdge2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationStatusEdgeᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.ConversationStatusEdge) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNConversationStatusEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationStatusEdge(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNConversationStatusEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationStatusEdge(ctx context.Context, sel ast.SelectionSet, v *model.ConversationStatusEdge) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "ConversationStatusEdge!")
+		return graphql.Null
+	}
+	return ec._ConversationStatusEdge(ctx, sel, v)
 }
 
 func (ec *executionContext) unmarshalNCopyState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCopyState(ctx context.Context, v any) (model.CopyState, error) {
@@ -44247,6 +46373,30 @@ func (ec *executionContext) unmarshalNMemoryTrust2githubᚗcomᚋseatᚑtenure�
 
 func (ec *executionContext) marshalNMemoryTrust2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMemoryTrust(ctx context.Context, sel ast.SelectionSet, v model.MemoryTrust) graphql.Marshaler {
 	return v
+}
+
+func (ec *executionContext) marshalNMessage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMessageᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Message) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNMessage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMessage(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNMessage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMessage(ctx context.Context, sel ast.SelectionSet, v *model.Message) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Message!")
+		return graphql.Null
+	}
+	return ec._Message(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNNode2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐNodeᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Node) graphql.Marshaler {
@@ -45316,6 +47466,29 @@ func (ec *executionContext) marshalOCompletion2ᚖgithubᚗcomᚋseatᚑtenure�
 	return ec._Completion(ctx, sel, v)
 }
 
+func (ec *executionContext) unmarshalOConversationState2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationState(ctx context.Context, v any) (*model.ConversationState, error) {
+	if v == nil {
+		return nil, nil
+	}
+	var res = new(model.ConversationState)
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalOConversationState2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationState(ctx context.Context, sel ast.SelectionSet, v *model.ConversationState) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return v
+}
+
+func (ec *executionContext) marshalOConversationStatus2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationStatus(ctx context.Context, sel ast.SelectionSet, v *model.ConversationStatus) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._ConversationStatus(ctx, sel, v)
+}
+
 func (ec *executionContext) unmarshalOCount2ᚖint64(ctx context.Context, v any) (*int64, error) {
 	if v == nil {
 		return nil, nil
@@ -45825,6 +47998,25 @@ func (ec *executionContext) marshalOMemoryRow2ᚖgithubᚗcomᚋseatᚑtenureᚋ
 		return graphql.Null
 	}
 	return ec._MemoryRow(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalOMessage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMessageᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Message) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNMessage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMessage(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
 }
 
 func (ec *executionContext) unmarshalOMessageSender2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMessageSender(ctx context.Context, v any) (*model.MessageSender, error) {

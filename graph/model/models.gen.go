@@ -78,6 +78,20 @@ type AsOf struct {
 	Copy CopyState `json:"copy"`
 }
 
+// A file that came with mail.
+type Attachment struct {
+	// Its name, as the sender gave it.
+	Name string `json:"name"`
+	// Its media type, as the sender gave it.
+	Type string `json:"type"`
+	// Its size; null when that is not known.
+	Bytes *int64 `json:"bytes,omitempty"`
+	// Why it was not stored.
+	LeftOut *string `json:"leftOut,omitempty"`
+	// Where GET finds its bytes, relative to the API's address; null if it was not stored.
+	Path *string `json:"path,omitempty"`
+}
+
 // One attempt at a turn, as the stream TURNS has it.
 type Attempt struct {
 	// Names this attempt alone.
@@ -302,6 +316,62 @@ type ConversationEdge struct {
 	Cursor string `json:"cursor"`
 	// The conversation.
 	Node *Conversation `json:"node"`
+}
+
+// A conversation of a seat. Mail that has no conversation counts as one of its own.
+type ConversationStatus struct {
+	// The seat.
+	Handle string `json:"handle"`
+	// Its key, as mail carries it; null for mail that has none.
+	Conversation *string `json:"conversation,omitempty"`
+	// The id of that mail; null if there is a key.
+	EventID *string `json:"eventId,omitempty"`
+	// Whom the seat talks to: a sender, a seat, or the name of an API token. Null when that is not known.
+	Customer *string `json:"customer,omitempty"`
+	// The name that the sender gave; nothing has verified it.
+	CustomerName *string `json:"customerName,omitempty"`
+	// web, email, slack, webhook, schedule, seat or api. More may be added.
+	Channel string `json:"channel"`
+	// How far it is.
+	State ConversationState `json:"state"`
+	// When its open work came, or else when its newest turn completed.
+	At time.Time `json:"at"`
+	// The beginning of what was said last.
+	Summary string `json:"summary"`
+	// Position of its newest completed turn; null when none is kept.
+	LastTurn *Position `json:"lastTurn,omitempty"`
+	// Its newest job that has not ended.
+	Job *string `json:"job,omitempty"`
+	// Its waiting and parked mail, oldest first.
+	Unanswered []*Message `json:"unanswered"`
+	// False if not all waiting and parked mail was read, so that state and unanswered may lack some. A request reads 1,000 waiting and 200 parked messages, and a replay has no waiting mail.
+	OpenKnown bool `json:"openKnown"`
+	// Its completed turns, newest first.
+	Turns *TurnConnection `json:"turns"`
+}
+
+// A page of conversations. It may be short or empty although the list goes on.
+type ConversationStatusConnection struct {
+	// Its conversations.
+	Edges []*ConversationStatusEdge `json:"edges"`
+	// Whether the list goes on, and from where.
+	PageInfo *PageInfo `json:"pageInfo"`
+	// How many conversations of these seats have a running turn or job, whatever the other filters.
+	Working int `json:"working"`
+	// How many wait for a person.
+	Waiting int `json:"waiting"`
+	// How many wait for a turn.
+	Queued int `json:"queued"`
+	// As in ConversationStatus. If it is false, the counts may be too low.
+	OpenKnown bool `json:"openKnown"`
+}
+
+// A conversation in a list.
+type ConversationStatusEdge struct {
+	// Where the list goes on after it.
+	Cursor string `json:"cursor"`
+	// The conversation.
+	Node *ConversationStatus `json:"node"`
 }
 
 // What an act would do that would not be refused.
@@ -766,6 +836,30 @@ type MemorySize struct {
 	Holder *string `json:"holder,omitempty"`
 	// What the holder says; null when there is none, when it did not answer, and while it reads the memory.
 	Rows *MemoryCounts `json:"rows,omitempty"`
+}
+
+// One mail of a conversation.
+type Message struct {
+	// Its event id.
+	ID string `json:"id"`
+	// Its type.
+	Type string `json:"type"`
+	// Who wrote it, as in Turn; null when that is not known.
+	From *string `json:"from,omitempty"`
+	// The name that the sender gave.
+	FromName *string `json:"fromName,omitempty"`
+	// When it was sent, or parked.
+	At time.Time `json:"at"`
+	// What it says.
+	Data JSON `json:"data,omitempty"`
+	// Its files.
+	Attachments []*Attachment `json:"attachments"`
+	// WORKING, FAILED or QUEUED; DONE once a completed turn has read it.
+	State ConversationState `json:"state"`
+	// Why the last attempt on it failed, or why it was parked.
+	Why *string `json:"why,omitempty"`
+	// Position of its record if it is parked, as replayParked takes it.
+	Parked *Position `json:"parked,omitempty"`
 }
 
 // Whose words mail has: somebody with a place in the company, or somebody on another platform.
@@ -1336,6 +1430,8 @@ type Turn struct {
 	Memory *TurnMemory `json:"memory,omitempty"`
 	// The steps of all its attempts, in order; null if no record is kept. TOO_COMPLEX if those of a page are over 16 MiB.
 	Steps []*TurnStep `json:"steps,omitempty"`
+	// The mail that it read, from the same record; null if that is not kept. Its size counts as that of steps.
+	Messages []*Message `json:"messages,omitempty"`
 }
 
 // A page of turns.
@@ -1574,6 +1670,73 @@ func (e *CallOutcome) UnmarshalJSON(b []byte) error {
 }
 
 func (e CallOutcome) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// How far a conversation is. With several kinds of open work, it has the first state that applies.
+type ConversationState string
+
+const (
+	// A turn or a job runs, or a colleague was asked.
+	ConversationStateWorking ConversationState = "WORKING"
+	// A job waits for a person.
+	ConversationStateWaiting ConversationState = "WAITING"
+	// Its newest turn failed, its mail is being retried or was parked, or its job is stuck.
+	ConversationStateFailed ConversationState = "FAILED"
+	// Its mail waits for a turn.
+	ConversationStateQueued ConversationState = "QUEUED"
+	// Nothing is left to do.
+	ConversationStateDone ConversationState = "DONE"
+)
+
+var AllConversationState = []ConversationState{
+	ConversationStateWorking,
+	ConversationStateWaiting,
+	ConversationStateFailed,
+	ConversationStateQueued,
+	ConversationStateDone,
+}
+
+func (e ConversationState) IsValid() bool {
+	switch e {
+	case ConversationStateWorking, ConversationStateWaiting, ConversationStateFailed, ConversationStateQueued, ConversationStateDone:
+		return true
+	}
+	return false
+}
+
+func (e ConversationState) String() string {
+	return string(e)
+}
+
+func (e *ConversationState) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = ConversationState(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid ConversationState", str)
+	}
+	return nil
+}
+
+func (e ConversationState) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *ConversationState) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e ConversationState) MarshalJSON() ([]byte, error) {
 	var buf bytes.Buffer
 	e.MarshalGQL(&buf)
 	return buf.Bytes(), nil
