@@ -10,7 +10,7 @@
 #
 #   tenure --addr http://127.0.0.1:8431 node ls
 #
-# On three machines: docs/howto/fleet.md says what to change. A fourth node carries
+# On three machines: docs/howto/three-servers.md says what to change. A fourth node carries
 # no log: examples/fleet/node-4.yaml.
 
 node:

@@ -1,5 +1,5 @@
 # Two printers, one for each framework. Nothing is printed until Ada approves it.
-# docs/howto/agent-in-any-framework.md says how to run them. In production, also isolate them: see isolate-agents.md.
+# docs/howto/agent-sdks.md says how to run them. In production, also isolate them: see isolate-agents.md.
 company: {name: Acme}
 servers:
   press: {command: [tenure, demo-press]}

@@ -96,7 +96,7 @@ func TestMultiplexPageIsTrue(t *testing.T) {
 		t.Skip("needs Python 3.9")
 	}
 	t.Parallel()
-	blocks, _ := docsBlocks(read(t, "../../docs/howto/concurrent-programs.md"))
+	blocks, _ := docsBlocks(read(t, "../../docs/howto/exec-runner.md"))
 	r := newDocsRun(t)
 	for _, b := range blocks {
 		switch b.language {

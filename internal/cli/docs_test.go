@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -119,13 +118,10 @@ func newDocsRun(t *testing.T) *docsRun {
 	return r
 }
 
-// save makes a file of a program, which finds the packages that it imports.
+// save makes a file of a program.
 func (r *docsRun) save(b docsBlock) {
 	r.t.Helper()
-	packages := filepath.Join(needsAgents(r.t), "node_modules")
-	if err := os.Symlink(packages, filepath.Join(r.dir, "node_modules")); err != nil && !errors.Is(err, os.ErrExist) {
-		r.t.Fatal(err)
-	}
+	needsAgents(r.t)
 	if err := os.WriteFile(filepath.Join(r.dir, b.file), []byte(b.text), 0o600); err != nil {
 		r.t.Fatalf("line %d: %v; write \"Save it as `NAME`:\" above the program", b.line, err)
 	}
