@@ -53,12 +53,15 @@ func TestCompanyFileReference(t *testing.T) {
 		t.Fatal(err)
 	}
 	var rows []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `([^`]+)` \\| .+ \\| .* \\| .+ \\|$").FindAllStringSubmatch(string(page), -1) {
+	table := regexp.MustCompile("(?m)^\\| `([^`]+)` \\| .+ \\| .* \\| .+ \\|$").FindAllStringSubmatch(string(page), -1)
+	for _, row := range table {
 		rows = append(rows, row[1])
+	}
+	for _, row := range table {
 		if _, like, ok := strings.Cut(row[0], "with the keys of `"); ok {
 			like, _, _ = strings.Cut(like, "`")
-			for _, earlier := range rows {
-				if key, ok := strings.CutPrefix(earlier, like+"."); ok {
+			for _, other := range rows {
+				if key, ok := strings.CutPrefix(other, like+"."); ok {
 					rows = append(rows, row[1]+"."+key)
 				}
 			}

@@ -152,21 +152,9 @@ const reference = "../docs/reference/metrics.md"
 
 const referenceHead = `# Metrics
 
-A node with the role ` + "`api`" + ` answers ` + "`GET /metrics`" + ` on its API listener, in the
-Prometheus text format. It asks for a [token](node-file.md#tokens): give Prometheus one with
-the role ` + "`read`" + `, as ` + "`authorization: {credentials_file: FILE}`" + `. A scrape asks that process
-alone; it waits for no broker and no disk.
-
-` + "[`examples/monitoring/`](../../examples/monitoring/)" + ` has a configuration for Prometheus, a
-dashboard for Grafana and alert rules. [Alarms](../howto/alarms.md#from-prometheus) says how to use
-them, and what to do about each alarm.
-
-A node has series by seat for 50 seats at most: those whose turns failed last, then those that
-worked longest. Who holds a seat is in the log, and the API tells it.
-
-This page is made from the program itself by ` + "`make golden`" + `; a test fails when the
-two differ. The Go runtime's (` + "`go_`" + `) and the process's (` + "`process_`" + `) metrics are
-served as well.
+` + "`GET /metrics`" + ` on the API's listener serves these in the Prometheus text format, with the Go runtime's and the process's.
+[Alarms](../howto/alarms.md#from-prometheus) says how to scrape them. A node has series by seat for 50 seats at most: those
+whose turns failed last, then those that worked longest. ` + "`make golden`" + ` generates this page.
 
 | name | type | labels | |
 |---|---|---|---|

@@ -35,7 +35,7 @@ func newSeats(r prometheus.Registerer) *seats {
 			seat.SweepDone, seat.SweepIdle, seat.SweepWithheld, seat.SweepFailed),
 		steps: map[seat.Step]*prometheus.HistogramVec{
 			seat.StepClaim: step("tenure_claim_seconds",
-				"How long the claim of a seat took to be answered. Refused is everyday where nodes compete.", quick),
+				"How long the claim of a seat took to be answered. Refusals are normal when nodes compete.", quick),
 			seat.StepEstablish: step("tenure_establish_seconds",
 				"How long a claimed seat took to be up, from before the claim was sent.", quick),
 			seat.StepRenew: step("tenure_renew_seconds",

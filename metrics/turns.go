@@ -41,7 +41,7 @@ func newTurns(r prometheus.Registerer) *turns {
 		skipped: counters(r, "tenure_triggers_skipped_total",
 			"Triggers that will not run, by why.", "reason",
 			events.SkipCompleted, events.SkipBrokeOutside, events.SkipPanicked, events.SkipParked, events.SkipAnsweredInThread, events.SkipOutdated),
-		parked: counter(r, "tenure_mail_parked_total", "Mail that was set aside in the DEAD stream."),
+		parked: counter(r, "tenure_mail_parked_total", "Mail that was parked in the DEAD stream."),
 		calls:  newCalls(r),
 		bySeat: newBySeat(),
 	}

@@ -89,7 +89,7 @@ func TestContractOnR3(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	named := regexp.MustCompile("`turn: TestMailboxContract/R3/([^`]+)`").FindAllStringSubmatch(string(page), -1)
+	named := regexp.MustCompile("`(?:turn: )?TestMailboxContract/R3/([^`]+)`").FindAllStringSubmatch(string(page), -1)
 	if len(named) == 0 {
 		t.Error("the page names no test on three brokers")
 	}

@@ -16,8 +16,11 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 )
 
-// tableRows reads the rows of a page whose first cell is one code span: what
-// stands in it, and the other cells.
+// nameList is a cell of one or more code spans.
+var nameList = regexp.MustCompile("^`[^`]+`(, `[^`]+`)*$")
+
+// tableRows reads the rows of a page whose first cell is a list of code spans: for
+// each name in it, the other cells.
 func tableRows(page string) map[string][]string {
 	rows := map[string][]string{}
 	for line := range strings.Lines(page) {
@@ -25,8 +28,10 @@ func tableRows(page string) map[string][]string {
 		for i := range cells {
 			cells[i] = strings.TrimSpace(cells[i])
 		}
-		if name := strings.Trim(cells[0], "`"); len(cells) > 1 && cells[0] == "`"+name+"`" {
-			rows[name] = cells[1:]
+		if len(cells) > 1 && nameList.MatchString(cells[0]) {
+			for name := range strings.SplitSeq(strings.Trim(cells[0], "`"), "`, `") {
+				rows[name] = cells[1:]
+			}
 		}
 	}
 	return rows
@@ -132,9 +137,9 @@ func payloadFields(of reflect.Type) (fields []string) {
 func expandPayloads(page string) string {
 	lines, previous := strings.Split(page, "\n"), ""
 	for i, line := range lines {
-		if cells := strings.Split(line, " | "); len(cells) == 5 {
-			cells[3] = strings.Replace(cells[3], "as above", previous, 1)
-			lines[i], previous = strings.Join(cells, " | "), cells[3]
+		if cells := strings.Split(line, " | "); len(cells) == 4 {
+			cells[2] = strings.Replace(cells[2], "as above", previous, 1)
+			lines[i], previous = strings.Join(cells, " | "), cells[2]
 		}
 	}
 	return strings.Join(lines, "\n")
@@ -144,14 +149,8 @@ func expandPayloads(page string) string {
 // fixture of, with its version, the subject it stands under and its fields, and
 // no other. Each name has fixtures (events: TestFixturesOfEveryName).
 func TestEventsReference(t *testing.T) {
-	rows := tableRows(expandPayloads(read(t, "../../docs/reference/events.md")))
-	for name := range rows {
-		if strings.Contains(name, "`") || strings.HasPrefix(name, "ce-") || slices.Contains([]string{
-			events.HeaderVersion, events.HeaderCommand, events.HeaderEpoch, events.HeaderFleetSeq, events.HeaderForeign,
-		}, name) {
-			delete(rows, name) // the envelope's
-		}
-	}
+	_, page, _ := strings.Cut(read(t, "../../docs/reference/events.md"), "\n## ") // after the envelope's headers
+	rows := tableRows(expandPayloads(page))
 	subjects, err := events.NewSubjects(eventstest.Prefix)
 	if err != nil {
 		t.Fatal(err)
@@ -163,14 +162,14 @@ func TestEventsReference(t *testing.T) {
 		}
 		fields := strings.Join(payloadFields(reflect.TypeOf(r.Event)), ", ")
 		row := rows[name]
-		if len(row) != 4 || row[0] != m.Header.Get(events.HeaderVersion) || row[2] != fields {
-			t.Errorf("events.md has for %s %q, want version %s and the payload\n%s", name, row, m.Header.Get(events.HeaderVersion), fields)
+		if len(row) != 3 || m.Header.Get(events.HeaderVersion) != "1" || row[1] != fields {
+			t.Errorf("events.md has for %s version 1 and %q, want version %s and the payload\n%s", name, row, m.Header.Get(events.HeaderVersion), fields)
 			delete(rows, name)
 			continue
 		}
-		pattern := regexp.MustCompile(`\\\{[^}]+\\\}`).ReplaceAllString(regexp.QuoteMeta(strings.Trim(row[1], "`")), `[^.]+`)
+		pattern := regexp.MustCompile(`\\\{[^}]+\\\}`).ReplaceAllString(regexp.QuoteMeta(strings.Trim(row[0], "`")), `[^.]+`)
 		if subject := strings.TrimPrefix(m.Subject, eventstest.Prefix+"."); !regexp.MustCompile(`^` + pattern + `$`).MatchString(subject) {
-			t.Errorf("events.md has %s under %s, and it stands under %s", name, row[1], subject)
+			t.Errorf("events.md has %s under %s, and it stands under %s", name, row[0], subject)
 		}
 		delete(rows, name)
 	}

@@ -262,7 +262,10 @@ func (n *node) logged(pattern string) []string {
 func (n *node) wantNoAlarm(expected ...string) {
 	n.t.Helper()
 	page, err := os.ReadFile(root + "/docs/howto/alarms.md")
-	alarms := regexp.MustCompile("(?m)^\\| `(\\w+)`").FindAllSubmatch(page, -1)
+	var alarms [][][]byte
+	for _, cell := range regexp.MustCompile("(?m)^\\| `[^|]+").FindAll(page, -1) {
+		alarms = append(alarms, regexp.MustCompile("`(\\w+)`").FindAllSubmatch(cell, -1)...)
+	}
 	if len(alarms) == 0 {
 		n.t.Fatalf("found no alarms: %v", err)
 	}
