@@ -1,4 +1,5 @@
-// Package mcpclient sends requests to an MCP server, each at most once, and reports what became of each:
+// Package mcpclient sends requests to an MCP server, each at most once, and reports what became of each.
+// That is one of:
 //
 //   - a result, or an *RPCError: the server answered;
 //   - a *RefusedError: this very request is known not to have been executed;
