@@ -21,6 +21,8 @@ var (
 	idRange = regexp.MustCompile(`\b([A-Z][a-z]*)(\d+)(?:–([A-Z][a-z]*)(\d+))?`)
 	// `aggregates: TestLapsedLeaseCannotBeRenewed`, a subtest after a slash.
 	testReference = regexp.MustCompile("`([a-z][a-z0-9_/]*|\\.): ((?:Test|Fuzz|Benchmark|Example)[A-Za-z0-9_]*)(?:/(?:[^`/]*/)*([^`/]*))?`")
+	// The same, with a further test of that folder behind it.
+	sameFolder = regexp.MustCompile("`([a-z][a-z0-9_/]*): ([^`]+)`, `(Test|Fuzz)")
 	// What a test's name may claim to prove.
 	claimedID = regexp.MustCompile(`(?:Case|Schedule)\d+`)
 )
@@ -74,6 +76,9 @@ func (page *conformance) addRow(id, tests string) {
 		page.bad = append(page.bad, id+" has two rows")
 	}
 	page.rows[id] = []string{}
+	for sameFolder.MatchString(tests) {
+		tests = sameFolder.ReplaceAllString(tests, "`$1: $2`, `$1: $3")
+	}
 	for _, match := range testReference.FindAllStringSubmatch(tests, -1) {
 		page.rows[id] = append(page.rows[id], match[1]+": "+match[2])
 		if match[3] != "" {
@@ -197,6 +202,7 @@ func TestConformanceCheckCanFail(t *testing.T) {
 		"names `turn: TestA`, which does not":  {"seat: TestA", "turn: TestA"},
 		`names a subtest cmd/node: "gone"`:     {"TestC/sub", "TestC/R3/gone"},
 		"claims Case1 by its name":             {"`seat: TestCase1Lost`", "not built"},
+		"names `seat: TestD`, which does not":  {"`seat: TestA`", "`seat: TestA`, `TestA`, `TestD`"},
 		"L1 has two rows":                      {"| L2 |", "| L1 |"},
 		"L2 names no test and does not say":    {"| b | not built", "| b | soon"},
 		"is not written as `folder: TestName`": {"`seat: TestA`", "seat: TestA"},
