@@ -23,7 +23,8 @@ func (c *cli) companyCommand() *cobra.Command {
 what the seat's agent is. Each document that you apply becomes a revision in the log, from
 which every node reads it.`,
 		Example: "  tenure company validate company.yaml\n  tenure company diff company.yaml\n  tenure company apply company.yaml --reason 'a second writer'",
-	}, c.companyValidateCommand(), c.companyDiffCommand(), c.companyApplyCommand(), c.companyShowCommand(), c.companyRevisionsCommand())
+	}, c.companyValidateCommand(), c.companyDiffCommand(), c.companyApplyCommand(), c.companyShowCommand(), c.companyRevisionsCommand(),
+		companySchemaCommand())
 }
 
 // oneFile takes exactly one argument, a company file.
