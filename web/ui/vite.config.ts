@@ -9,5 +9,6 @@ export default defineConfig({
     target: 'es2022',
     assetsInlineLimit: 0, // the content security policy allows no data: addresses
     modulePreload: false,
+    license: { fileName: 'assets/licenses.txt' }, // of the bundled libraries
   },
 })

@@ -12,6 +12,11 @@ export interface Answer<T> {
   again: () => void
 }
 
+const refreshes = new EventTarget()
+
+/** refreshAnswers asks all repeated questions again now, so that a write shows at once. */
+export const refreshAnswers = (): void => void refreshes.dispatchEvent(new Event('refresh'))
+
 const longest = 60_000 // milliseconds until a question that failed is asked again
 
 /** pauseAfter is how long to wait after a failure: ever longer, unless the node is away, which costs it nothing. */
@@ -52,6 +57,7 @@ export function useAnswer<T>(query: string, variables: object, every = 0, about?
     }
     void look()
     document.addEventListener('visibilitychange', look, { signal: stop.signal })
+    refreshes.addEventListener('refresh', look, { signal: stop.signal })
     const deaf = about ? onChange((handles) => void (handles.includes(about) && look())) : undefined
     return () => {
       stop.abort()

@@ -1,13 +1,14 @@
 import type { JSX } from 'preact'
-import { useMemo, useState } from 'preact/hooks'
-import { refusal, Refusal } from './act'
+import { useMemo } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Changes } from './changes'
-import { Editor } from './editor'
+import { useDraft } from './draft'
+import { type Edit, Editor } from './editor'
 import { revision as newest } from './fleet'
 import { Entry, List, Unseen } from './list'
 import { link, place } from './place'
+import { may } from './rights'
 import type { CompanyRevision } from './schema'
 import { clock, count } from './words'
 
@@ -21,10 +22,12 @@ type Listed = Pick<CompanyRevision, 'revision' | 'seatCount' | 'appliedAt' | 'ac
 export function CompanyScreen() {
   const inForce = newest.value
   const chosen = Number(place.value.query.get('revision')) || inForce
+  const [edit, keep] = useDraft<Edit>('company')
+  if (edit && inForce && may('ADMIN')) return <Editor edit={edit} inForce={inForce} keep={keep} />
   if (!chosen) return <p class="calm">No company was applied yet. Apply one with <code>tenure company apply</code>.</p>
   return (
     <div class="halves">
-      <Document revision={chosen} inForce={inForce} />
+      <Document revision={chosen} inForce={inForce} edit={keep} />
       <section>
         <h2>Revisions</h2>
         <List<Listed> key={inForce} title="Revisions" none="There is none." query={revisions} variables={{}}>
@@ -42,26 +45,23 @@ export function CompanyScreen() {
 
 type Seen = { company: Pick<CompanyRevision, 'name' | 'document'> | null }
 
-function Document({ revision, inForce }: { revision: number; inForce: number | null }) {
+function Document({ revision, inForce, edit }: { revision: number; inForce: number | null; edit: (edit: Edit) => void }) {
   const { got, why } = useAnswer<Seen>(documents, { revision })
-  const [edited, edit] = useState<{ text: string; against: number } | null>(null)
   const compared = place.value.query.get('show') === 'changes'
   const company = got?.company
-  if (edited && inForce) return <Editor {...edited} close={() => edit(null)} />
   return (
     <section class="document">
       <header class="title">
         <h2>{company?.name ?? 'Company'}</h2>
         <span class="soft">revision {revision}{revision === inForce ? ', in force' : ''}</span>
-        {company && inForce && (
+        {company && inForce && may('ADMIN') && (
           <div class="acts">
-            <button disabled={!!refusal('ADMIN')} title={refusal('ADMIN') ?? undefined} onClick={() => edit({ text: company.document, against: inForce })}>
+            <button onClick={() => edit({ text: company.document, against: inForce })}>
               {revision === inForce ? 'Edit' : 'Go back to this'}
             </button>
           </div>
         )}
       </header>
-      <Refusal needs="ADMIN" />
       <Unseen why={why} old={!!got} />
       {!got && !why && <p class="soft">Loading</p>}
       {got && !company && <p>There is no revision {revision}.</p>}

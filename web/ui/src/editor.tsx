@@ -1,25 +1,38 @@
+import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { useAnswer } from './answer'
 import { ask, gql } from './api'
 import { Changes } from './changes'
+import { Code, Findings, findingsOf } from './code'
+import { Unseen } from './list'
 import { note } from './place'
-import type { ApplyResult } from './schema'
+import type { ApplyResult, CompanyRevision } from './schema'
 import { count } from './words'
 
+const problem = `path line column message fix`
 const applying = gql`mutation($document: String!, $expected: Int!, $dryRun: Boolean!, $reason: String!) {
   applyCompany(document: $document, expectedRevision: $expected, dryRun: $dryRun, reason: $reason) {
-    revision unchanged added removed moved changed renamed problems { path line column message fix }
+    revision unchanged added removed moved changed renamed problems { ${problem} } warnings { ${problem} }
   }
 }`
-const applied = gql`query($revision: Int!) { company(revision: $revision) { document } }`
+const applied = gql`query($revision: Int!) { company(revision: $revision) { document actor reason } }`
+
+type Applied = { company: Pick<CompanyRevision, 'document' | 'actor' | 'reason'> }
+
+/** An Edit is a text that is to replace the revision against. */
+export interface Edit { text: string; against: number; typed?: boolean }
+
+interface Props { edit: Edit; inForce: number; keep: (edit: Edit | null) => void }
 
 /** Editor changes the company: first it shows what an edit would do, then it asks why and applies it. */
-export function Editor({ text, against, close }: { text: string; against: number; close: () => void }) {
-  const [document, write] = useState(text)
-  const [preview, show] = useState<{ result: ApplyResult; before: string } | null>(null)
+export function Editor({ edit, inForce, keep }: Props): JSX.Element {
+  const { text, against } = edit
+  const [previewed, show] = useState<{ of: Edit; result: ApplyResult; before: string } | null>(null)
+  const preview = previewed?.of === edit ? previewed : null // only what was shown can be applied
   const [failed, fail] = useState('')
   const [busy, work] = useState(false)
   const apply = (dryRun: boolean, reason: string) =>
-    ask<{ applyCompany: ApplyResult }>(applying, { document, expected: against, dryRun, reason }).then((r) => r.applyCompany)
+    ask<{ applyCompany: ApplyResult }>(applying, { document: text, expected: against, dryRun, reason }).then((r) => r.applyCompany)
   const attempt = async (fn: () => Promise<void>) => {
     work(true)
     fail('')
@@ -28,32 +41,33 @@ export function Editor({ text, against, close }: { text: string; against: number
   }
   const look = () => attempt(async () => {
     const result = await apply(true, 'preview')
-    show({ result, before: (await ask<{ company: { document: string } }>(applied, { revision: against })).company.document })
+    show({ of: edit, result, before: (await ask<Applied>(applied, { revision: against })).company.document })
   })
   const go = (e: SubmitEvent) => {
     e.preventDefault()
     const reason = (new FormData(e.currentTarget as HTMLFormElement).get('reason') as string).trim()
     void attempt(async () => {
       const result = await apply(false, reason)
-      if (result.problems.length) return show({ result, before: preview!.before })
+      if (result.problems.length) return show({ ...preview!, result })
       note('revision', null)
-      close()
+      keep(null)
     })
   }
   const ready = preview && !preview.result.problems.length && !preview.result.unchanged
   return (
-    <section class="document">
+    <section class="document editor">
       <header class="title">
         <h2>Change the company</h2>
-        <span class="soft">from revision {against}</span>
+        <span class="soft">from revision {against}{edit.typed && ', not applied yet'}</span>
       </header>
-      {!preview && <textarea aria-label="Document" spellcheck={false} rows={28} readOnly={busy} value={document} onInput={(e) => write(e.currentTarget.value)} />}
-      {preview && <Preview result={preview.result} />}
-      {preview && <Changes before={preview.before} after={document} />}
+      {inForce > against && !busy && <Overtaken from={against} to={inForce} accept={() => { fail(''); keep({ ...edit, against: inForce }) }} />}
+      {/* It stays, so that its cursor and what can be undone outlive a preview. */}
+      <div hidden={!!preview}><Code text={text} write={(next) => keep({ text: next, against, typed: true })} /></div>
+      {preview && <><Preview result={preview.result} /><Findings findings={findingsOf(preview.result)} /><Changes before={preview.before} after={text} /></>}
       {failed && <p class="warn" role="alert">{failed}</p>}
       <form class="row" onSubmit={go}>
         {ready && <label class="grow">Reason, which the log keeps <input name="reason" required maxLength={500} autocomplete="off" /></label>}
-        <button type="button" disabled={busy} onClick={close}>Cancel</button>
+        <button type="button" disabled={busy} onClick={() => { if (!edit.typed || confirm('Discard your changes?')) keep(null) }}>Cancel</button>
         {preview && <button type="button" disabled={busy} onClick={() => show(null)}>Edit again</button>}
         {!preview && <button type="button" class="do" disabled={busy} onClick={look}>Show what it would do</button>}
         {ready && <button class="do" disabled={busy}>Apply</button>}
@@ -62,16 +76,23 @@ export function Editor({ text, against, close }: { text: string; against: number
   )
 }
 
+/** Overtaken shows what was applied during an edit. The node refuses the edit until the person has accepted that. */
+function Overtaken({ from, to, accept }: { from: number; to: number; accept: () => void }): JSX.Element {
+  const before = useAnswer<Applied>(applied, { revision: from })
+  const after = useAnswer<Applied>(applied, { revision: to })
+  const now = after.got?.company
+  return (
+    <div class="card overtaken">
+      <p role="alert">Revision {to} was applied{now?.actor && ` by ${now.actor}`} while you were editing. Your text would undo these changes, unless you copy them into it.</p>
+      <Unseen why={before.why ?? after.why} />
+      {before.got && now && <><Changes before={before.got.company.document} after={now.document} /><button onClick={accept}>Continue from revision {to}</button></>}
+    </div>
+  )
+}
+
 /** Preview says what an apply would do to the seats. */
 function Preview({ result: r }: { result: ApplyResult }) {
-  if (r.problems.length) {
-    return (
-      <div role="status">
-        <p class="warn">It has {count(r.problems.length, 'problem')}, so it cannot be applied.</p>
-        <ul class="entries">{r.problems.slice(0, 50).map((p) => <li class="entry"><b>{p.line ? `Line ${p.line}` : p.path || 'Document'}</b> {p.message}{p.fix && `: ${p.fix}`}</li>)}</ul>
-      </div>
-    )
-  }
+  if (r.problems.length) return <p class="warn" role="status">It has {count(r.problems.length, 'problem')}, so it cannot be applied.</p>
   if (r.unchanged) return <p role="status">It is in force already. Nothing would change.</p>
   const parts: [string, string[]][] = [
     ['These seats come', r.added],
