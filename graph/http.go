@@ -107,6 +107,7 @@ func (a *api) routes() http.Handler {
 	// need, and say what runs here only to callers with a token.
 	mux.HandleFunc("/health", a.only(a.health, http.MethodGet, http.MethodHead))
 	mux.HandleFunc("/ready", a.only(a.ready, http.MethodGet, http.MethodHead))
+	mux.HandleFunc("GET /company.schema.json", a.companySchema)
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		a.refuse(w, http.StatusNotFound, &model.Error{
 			Code: model.NotFound, Message: "no such path; there are /graphql, /seats/HANDLE/mail, /seats/HANDLE/completions/ID, /query/fleet, /events, /backup, /transcript, /v1/models, /v1/chat/completions, /mcp, /metrics, /health and /ready",

@@ -45,6 +45,7 @@ func (a aim) with(pairs ...string) aim {
 var routeProbes = map[string][]string{
 	"/":                                    {"GET /nowhere"},
 	"GET /{$}":                             nil, // the console's files hold no data
+	"GET /company.schema.json":             nil, // is the same in every fleet
 	"GET /assets/":                         nil,
 	"/graphql":                             nil, // has a row for each field
 	"GET /graphql":                         nil, // and for each subscription
