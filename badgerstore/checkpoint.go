@@ -33,7 +33,8 @@ type Checkpoint struct {
 
 // after is the checkpoint once r was applied.
 func (cp Checkpoint) after(r events.Recorded) Checkpoint {
-	cp.Seq, cp.EventID, cp.Prunable = r.Seq, r.Meta.ID, events.OfPass(r.Subject)
+	_, erasable := r.Event.(events.MailParked)
+	cp.Seq, cp.EventID, cp.Prunable = r.Seq, r.Meta.ID, erasable || events.OfPass(r.Subject)
 	if m, ok := r.Event.(events.StreamMarked); ok && m.Stream == r.Stream {
 		cp.MarkerSeq, cp.MarkerID = r.Seq, m.Marker
 	}

@@ -59,7 +59,7 @@ type ErasureCompleted struct {
 func ChainToken(chain string) string { return RowKey(chain) }
 
 // MailToken returns how an erasure names a seat's mail with that id.
-func MailToken(handle, id string) string { return RowKey(handle + "/" + id) }
+func MailToken(handle, id string) string { return handle + "/" + RowKey(id) }
 
 // WorkToken returns how an erasure names a seat's work. key is the TurnToken of the work key, which is also the key
 // of the work's episode.

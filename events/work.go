@@ -41,6 +41,9 @@ type TurnCompleted struct {
 	// Origins says where the turn's mail came from, by event id, as far as that is known.
 	Origins map[string]MailOrigin `json:"origins,omitempty"`
 	Detail  *TurnDetail           `json:"detail,omitempty"` // nil in records of older builds
+	// Erased: its customer was erased, and this is the masked record. Only exports and backups have it, and what was
+	// restored from those.
+	Erased bool `json:"erased,omitempty"`
 	Kept
 }
 

@@ -31,6 +31,6 @@ func completionOf(c projections.Completion) *model.Completion {
 	return &model.Completion{
 		Handle: c.Handle, WorkKey: text(c.WorkKey), EventIds: c.EventIDs, Epoch: &epoch,
 		Node: text(c.Owner.NodeID()), At: c.At, Outcome: string(c.Outcome), Skipped: c.Skipped,
-		Attempts: &c.Attempts, Reply: model.JSON(c.Reply), ReplyBytes: &c.ReplyBytes, Why: text(c.Why),
+		Attempts: &c.Attempts, Reply: model.JSON(c.Reply), ReplyBytes: &c.ReplyBytes, Why: text(c.Why), Erased: c.Erased,
 	}
 }

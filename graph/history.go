@@ -34,6 +34,9 @@ func (q queryResolver) Events(ctx context.Context, filter *model.EventFilter, fi
 		return nil, err
 	}
 	edges, err := q.shown.at(ctx, q.deps, page.Items)
+	if err == nil {
+		edges, err = q.deps.maskEdges(ctx, edges)
+	}
 	if err != nil {
 		return nil, err
 	}

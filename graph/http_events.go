@@ -206,13 +206,20 @@ func (a *api) follow(ctx context.Context, w http.ResponseWriter, r *http.Request
 	if err == nil {
 		err = out.flush()
 	}
+	mask := exportMask{deps: a.deps}
 	if err == nil {
+		add := mask.before(out.Add)
 		err = a.deps.Events.Follow(ctx, st, from, func(batch []events.Message, _ bool) error {
 			if !a.admits(r) {
 				return errRevoked
 			}
+			if slices.ContainsFunc(batch, maskableMessage) {
+				if err := mask.catchUp(ctx); err != nil {
+					return err
+				}
+			}
 			for _, m := range batch {
-				if err := out.Add(m); err != nil {
+				if err := add(m); err != nil {
 					return err
 				}
 			}

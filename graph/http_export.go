@@ -50,6 +50,11 @@ func (a *api) export(ctx context.Context, w http.ResponseWriter, r *http.Request
 			return
 		}
 	}
+	mask := exportMask{deps: a.deps}
+	if err := mask.catchUp(ctx); err != nil {
+		a.fail(w, r, fmt.Errorf("read erasures: %w", err))
+		return
+	}
 	header := tally.Header(created)
 	for i := range header.Streams {
 		header.Streams[i].After = want.after
@@ -57,7 +62,7 @@ func (a *api) export(ctx context.Context, w http.ResponseWriter, r *http.Request
 	out, err := newLines(w, header)
 	for _, st := range want.streams {
 		if err == nil {
-			err = spools[st].Replay(out.Add)
+			err = spools[st].Replay(mask.before(out.Add))
 		}
 	}
 	if err == nil {

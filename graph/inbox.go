@@ -56,6 +56,8 @@ func (q queryResolver) WaitingMail(ctx context.Context, handle string, first *in
 	if err != nil || !found {
 		return nil, err
 	}
+	masked := map[string]model.InboxCursor{handle: cursor}
+	q.deps.maskCursors(ctx, masked)
 	seat, err := q.Seat(ctx, handle)
 	if err != nil {
 		seat = nil // the mail is shown whether or not the view can tell of the seat
@@ -65,7 +67,7 @@ func (q queryResolver) WaitingMail(ctx context.Context, handle string, first *in
 	for _, w := range mail {
 		cursors = append(cursors, cursorOf(cursorMail, strconv.FormatUint(w.Message.Seq, 10)))
 		out.Edges = append(out.Edges, &model.WaitingMailEdge{Cursor: cursors[len(cursors)-1], Node: waitingOf(w)})
-		out.Edges[len(out.Edges)-1].Node.LastError = lastErrorOf(cursor, w.Message.Seq, seat)
+		out.Edges[len(out.Edges)-1].Node.LastError = lastErrorOf(masked[handle], w.Message.Seq, seat)
 	}
 	out.PageInfo = pageInfo(cursors, more, after)
 	return out, nil

@@ -16,7 +16,11 @@ func (r *reading) withCursors(ctx context.Context, seats ...*model.Seat) {
 	for i, s := range seats {
 		handles[i] = s.Handle
 	}
-	read := sync.OnceValues(func() (map[string]model.InboxCursor, error) { return r.deps.Inboxes.Cursors(ctx, handles) })
+	read := sync.OnceValues(func() (map[string]model.InboxCursor, error) {
+		cursors, err := r.deps.Inboxes.Cursors(ctx, handles)
+		r.deps.maskCursors(ctx, cursors)
+		return cursors, err
+	})
 	loads := sync.OnceValue(func() map[string]*model.Load { return r.seatLoads(ctx, seats) })
 	for _, s := range seats {
 		s.Cursors, s.Loads = read, loads

@@ -186,6 +186,10 @@ func (s *subscriber) send(ctx context.Context, batch []*model.EventEdge, read ui
 	if !stillAdmitted(ctx) {
 		return errLeft
 	}
+	batch, err := s.deps.maskEdges(ctx, batch)
+	if err != nil {
+		return err
+	}
 	for _, e := range batch {
 		if !s.wanted(e.Node) {
 			continue

@@ -118,7 +118,7 @@ func applyFleetEvent(rows Rows, r events.Recorded) error {
 func applyWork(rows Rows, r events.Recorded) error {
 	switch e := r.Event.(type) {
 	case events.TurnCompleted:
-		return complete(rows, r, e)
+		return completeMasked(rows, r, e)
 	case events.ReplyAttempted, events.ReplyPosted:
 		return nil // read from the log
 	case events.StreamMarked:
@@ -131,7 +131,7 @@ func applyWork(rows Rows, r events.Recorded) error {
 func applyDead(rows Rows, r events.Recorded) error {
 	switch e := r.Event.(type) {
 	case events.MailParked:
-		return park(rows, r, e)
+		return parkUnlessErased(rows, r, e)
 	case events.StreamMarked:
 		return nil // the checkpoint's business
 	default:

@@ -6,6 +6,9 @@ const keyErasureHead = "f/erasure"
 
 // erase applies an event of an erasure.
 func erase(rows Rows, r events.Recorded) error {
+	if err := foldErasure(rows, r); err != nil {
+		return err
+	}
 	return put(rows, keyErasureHead, streamHead{Position: r.Seq})
 }
 

@@ -41,7 +41,7 @@ func standsForTurn(c Completion) bool {
 // turnKeys returns a completion's keys in the indexes of turns.
 func turnKeys(c Completion) (keys []string) {
 	if !standsForTurn(c) {
-		return nil
+		return secondKey(c)
 	}
 	add := func(f TurnFilter) { keys = append(keys, f.prefix()+ascending(c.Position)) }
 	add(TurnFilter{Handle: c.Handle})

@@ -255,6 +255,7 @@ type Completion struct {
 	Position   uint64             `json:"position"` // in WORK
 	At         time.Time          `json:"at"`
 	Detail     *events.TurnDetail `json:"detail,omitempty"`
+	Erased     bool               `json:"erased,omitempty"` // its customer was erased, and it is masked
 	// Skipped: the event came again and was settled by this record, as far back
 	// as the seat's kept skips go, and false while FLEET is not served.
 	Skipped bool `json:"-"`

@@ -37,7 +37,7 @@ func (x *Inboxes) Undelivered(handle string, failed error) {
 
 // posts reports whether the completion of the mail is to be delivered.
 func (w *Worker) posts(mail events.Mail, c events.TurnCompleted) bool {
-	return w.Deliver != nil && mail.Mailbox == events.Inbox && mail.Baggage.ReplyTo != "" && c.Next == "" && !w.underSecondKey(mail, c)
+	return w.Deliver != nil && mail.Mailbox == events.Inbox && mail.Baggage.ReplyTo != "" && c.Next == "" && !c.Erased && !w.underSecondKey(mail, c)
 }
 
 // enqueue adds the reply to a trigger. The triggers of one turn share a post.
