@@ -48,6 +48,7 @@ type Deps struct {
 	Loads       loadReader    // nil in a replay
 	Records     recordReader  // nil in a replay
 	Previews    previewSource // nil in a replay
+	Eraser      eraser        // nil in a replay
 
 	// Duties lists the fleet's duties; nil if no node runs.
 	Duties func(context.Context) ([]*model.Duty, error)
@@ -64,6 +65,9 @@ type Deps struct {
 	Integrations Integrations
 	// Backup writes a backup of the fleet; nil if no node runs.
 	Backup func(ctx context.Context, w io.Writer, actor string) error
+	// NextErasure reads the first event of any erasure from that position of FLEET on, or returns events.ErrNotFound.
+	// It is nil in a replay, whose file is masked already.
+	NextErasure func(ctx context.Context, from uint64) (events.Message, error)
 	// LogServers is nil if no node runs.
 	LogServers logServers
 	// ReadOnly says why nothing can be changed here; "" if tokens decide.

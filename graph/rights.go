@@ -39,7 +39,7 @@ var rootRules = map[string][]rule{
 		{ofSeat, 0, `seat holderAt tenures events turns attempts turnRecord mailbox sagas waitingMail parkedMail parkedContent
 			pausedTurn memory memoryRow recall conversation conversations recurringWork usageByDay calls`},
 		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers companyRevisions
-			explainPlacement topUsage memoryOverview sharedSkills task tasks page file paths search estate retention`},
+			explainPlacement topUsage memoryOverview sharedSkills task tasks page file paths search estate retention erasure erasures`},
 	},
 	"Subscription": {
 		{filtered, RoleSend, "previews"},
@@ -52,7 +52,7 @@ var rootRules = map[string][]rule{
 		{ofSeat, 0, `runSchedule moveSeat releaseSeat fenceSeat pauseSeat resumeSeat stopConversation replayParked dropParked
 			dropWaiting forgetMemory pinSkill teachSkill restoreSkill`},
 		{ofCompany, 0, `drainNode cordonNode uncordonNode evictNode readmitNode removeLogServer upgradeFleet reanchor applyCompany
-			runIntegration retireMailbox draftSkill addTask updateTask claimTask writePage deleteRecord`},
+			runIntegration retireMailbox draftSkill addTask updateTask claimTask writePage deleteRecord erase`},
 	},
 }
 

@@ -19,7 +19,7 @@ var openFields = map[string]string{
 	"CallConnection":         "asOf edges pageInfo totalCount",
 	"CallEdge":               "cursor node",
 	"Caller":                 "name role seats",
-	"Completion":             "handle workKey eventIds epoch node at outcome skipped attempts reply replyBytes why",
+	"Completion":             "handle workKey eventIds epoch node at outcome skipped attempts reply replyBytes why erased",
 	"Conversation":           "key turns people began ended asked",
 	"ConversationConnection": "asOf edges pageInfo totalCount",
 	"ConversationEdge":       "cursor node",

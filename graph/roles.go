@@ -77,6 +77,7 @@ var needs = map[string]TokenRole{
 	"runIntegration": RoleAdmin,
 	"applyCompany":   RoleAdmin,
 	"retireMailbox":  RoleAdmin,
+	"erase":          RoleAdmin,
 
 	"removeLogServer":  RoleAdmin,
 	"stopConversation": RoleOperate,

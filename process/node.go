@@ -102,6 +102,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wirePosture(),
 		n.wireLogServers(),
 		n.wireBackups(),
+		n.wireMasking(),
 		n.wireRetention(),
 		n.wireHooks(),
 		n.wireProviders(),

@@ -280,6 +280,8 @@ type Completion struct {
 	ReplyBytes *int `json:"replyBytes,omitempty"`
 	// Why the turn failed.
 	Why *string `json:"why,omitempty"`
+	// Its customer was erased, so it has no reply, why, sender or conversation.
+	Erased bool `json:"erased"`
 }
 
 // What a seat remembers of one conversation.
@@ -417,6 +419,64 @@ type Episode struct {
 }
 
 func (Episode) IsMemoryContent() {}
+
+// How much an erasure found in one place.
+type ErasedCount struct {
+	// Such as memory, waiting or completions.
+	Place string `json:"place"`
+	// How many.
+	Count int `json:"count"`
+	// What is counted, for people.
+	What string `json:"what"`
+}
+
+// The receipt of an erasure. It names the customer only by a keyed digest.
+type Erasure struct {
+	// Null for a dry run.
+	ID *string `json:"id,omitempty"`
+	// sender or conversation.
+	Kind string `json:"kind"`
+	// A keyed digest of the sender or conversation.
+	Subject string `json:"subject"`
+	// Who asked for it.
+	By string `json:"by"`
+	// Why.
+	Reason string `json:"reason"`
+	// When it began; null for a dry run.
+	Requested *time.Time `json:"requested,omitempty"`
+	// When it ended; null while it runs, and for a dry run.
+	Completed *time.Time `json:"completed,omitempty"`
+	// Whether it has ended. A dry run always has.
+	Done bool `json:"done"`
+	// The seats on which something was found.
+	Seats []string `json:"seats"`
+	// What was found so far, by place; empty if nothing matched.
+	Found []*ErasedCount `json:"found"`
+	// Rows of memory that the customer's turns went into, and that were kept because others need them.
+	Shared []*SharedRow `json:"shared"`
+	// When the last masked completion expires; null until the erasure has ended, and if it masked none.
+	MaskedUntil *time.Time `json:"maskedUntil,omitempty"`
+	// What no answer, export or new backup shows any more, although it is still on the nodes' disks.
+	Masked []*Remnant `json:"masked"`
+	// What an erasure cannot reach.
+	Unreached []*Remnant `json:"unreached"`
+}
+
+// A page of erasures.
+type ErasureConnection struct {
+	// The erasures of this page.
+	Edges []*ErasureEdge `json:"edges"`
+	// Where this page is in the list.
+	PageInfo *PageInfo `json:"pageInfo"`
+}
+
+// An erasure and its place in the list.
+type ErasureEdge struct {
+	// Pass it as after to go on.
+	Cursor string `json:"cursor"`
+	// The erasure.
+	Node *Erasure `json:"node"`
+}
 
 // The company's shared records. A figure is null while it is not known.
 type Estate struct {
@@ -1112,6 +1172,16 @@ type RecurringWork struct {
 	Works []*Work `json:"works"`
 }
 
+// Customers' data that outlasts an erasure.
+type Remnant struct {
+	// A stream, or another place.
+	Place string `json:"place"`
+	// What it may hold.
+	What string `json:"what"`
+	// How long it stays, or how to remove it.
+	Stays string `json:"stays"`
+}
+
 // The retention floor of one stream.
 type RetainedLog struct {
 	// Its name.
@@ -1260,6 +1330,14 @@ type SendResult struct {
 	MailSequence Position `json:"mailSequence"`
 	// The record of the work; null without wait, and when the wait ran out.
 	Completion *Completion `json:"completion,omitempty"`
+}
+
+// A row of a seat's memory.
+type SharedRow struct {
+	// The seat.
+	Handle string `json:"handle"`
+	// Id of the row, for memoryRow and forgetMemory.
+	ID string `json:"id"`
 }
 
 // A skill that several seats have under the same name.

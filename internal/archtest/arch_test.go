@@ -50,7 +50,7 @@ type folderRule struct {
 const everything = "*"
 
 // anywhere are the folders that every other may import: tables and parsers with no behaviour of their own.
-var anywhere = []string{"internal/steps", "internal/preview", "internal/runners", "internal/modeltext", "internal/platform", "internal/retry", "internal/units", "internal/level", "internal/streams"}
+var anywhere = []string{"internal/erasure", "internal/steps", "internal/preview", "internal/runners", "internal/modeltext", "internal/platform", "internal/retry", "internal/units", "internal/level", "internal/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.

@@ -1,5 +1,7 @@
 package streams
 
+import "github.com/seat-tenure/tenure/events"
+
 // A Place is a kind of customers' data that an erasure counts. The names are stored in events.
 type Place = string
 
@@ -15,3 +17,70 @@ const (
 	WebChats    Place = "web_chats"   // transcripts
 	Completions Place = "completions" // masked, not removed
 )
+
+// Places says what each place counts, for people.
+var Places = []struct {
+	Name Place
+	What string
+}{
+	{Memory, "rows of memory, with their old versions"},
+	{Records, "records of turns"},
+	{Sessions, "sessions of coding agents"},
+	{Attachments, "mails with attachments"},
+	{Waiting, "waiting mails"},
+	{Parked, "parked mails"},
+	{Jobs, "jobs"},
+	{WebChats, "transcripts of web chats"},
+	{Completions, "completions, masked"},
+}
+
+// CompletionDays is how long WORK keeps a message.
+const CompletionDays = 7
+
+// A Fate is what an erasure does about a place.
+type Fate int
+
+// The fates. Zero is none, so that every holding must choose.
+const (
+	Clean     Fate = iota + 1 // it holds no customers' content
+	Removed                   // what is found there is deleted
+	Masked                    // it stays on disk, but no answer, export or new backup shows it
+	Unreached                 // it stays as it is
+)
+
+// A Holding says what a stream or another place holds of customers, and what becomes of that.
+type Holding struct {
+	Place string
+	Fate  Fate
+	What  string // it may hold
+	Found string // how an erasure finds it, if it does
+	Stays string // how long, or how to remove it, unless it is Clean or Removed
+}
+
+// Holdings lists where customers' data lives. Every stream needs an entry. Receipts quote what is Masked or Unreached.
+var Holdings = []Holding{
+	{string(events.StreamFleet), Masked, "error texts of skipped mail, and reasons for replaying or dropping it", "by mail", "for good"},
+	{string(events.StreamCursor), Masked, "the error texts of a seat's newest failed attempts", "by position in MAIL", "until the seat completes another turn"},
+	{string(events.StreamWork), Masked, "replies, senders, conversations and reply addresses", "by mail and chain", "7 days"},
+	{string(events.StreamDead), Removed, "parked mail", "by sender, conversation and chain", ""},
+	{string(events.StreamMail), Removed, "waiting mail", "by sender, conversation and chain", ""},
+	{string(events.StreamMemories), Removed, "rows of memory, calls and jobs", "by scope, work and chain", ""},
+	{string(events.StreamUsage), Clean, "counts by seat", "", ""},
+	{string(events.StreamEstate), Unreached, "shared tasks, pages and files", "", "until they are deleted; `tenure search` finds them"},
+	{string(events.StreamVectors), Unreached, "embeddings of shared tasks and pages", "", "as long as those"},
+	{string(events.StreamTurns), Removed, "records of turns", "by work and chain", ""},
+	{string(events.StreamBlobs), Removed, "attachments and sessions", "by mail and conversation", ""},
+	{string(Chats), Removed, "transcripts of web chats", "by conversation", ""},
+
+	{"views", Removed, "each node's copy of completions and parked mail", "by folding erasure-found, also after downtime", ""},
+	{"transcripts", Removed, "what agents wrote, for `tenure seat logs`", "by seat", ""},
+	{"data files", Masked, "bytes of deleted records in the files of brokers and views", "", "until those files are compacted or removed"},
+	{"estate copies", Unreached, "each data node's copy of shared tasks, pages and files", "", "as long as those"},
+	{"shared memory", Unreached, "memory without a scope, into which turns of several customers were merged", "", "until `tenure memory forget`"},
+	{"mail ids", Unreached, "the ids that senders gave their mail", "", "7 days; for good if the mail was skipped or parked"},
+	{"seat folders", Unreached, "files that agents wrote outside their sessions", "", "until they are deleted on the nodes"},
+	{"backups", Unreached, "backups and exports that were made before", "", "until they are deleted; repeat the erasure after a restore"},
+	{"channels", Unreached, "messages in Slack and in mailboxes, and what callbacks delivered", "", "until they are deleted there"},
+	{"services", Unreached, "what MCP servers, sandboxes and model providers were sent", "", "as long as they keep it"},
+	{"logs", Unreached, "traces and node logs", "", "as long as your collectors keep them"},
+}
