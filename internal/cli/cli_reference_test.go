@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/seat-tenure/tenure/process/config"
 )
 
 const cliReference = "../../docs/reference/cli.md"
@@ -48,8 +50,12 @@ func writeReference(b *strings.Builder, cmd *cobra.Command) {
 		fmt.Fprintf(b, "\n```sh\n%s\n```\n", unindented(cmd.Example))
 	}
 	var flags []string
+	// The node's many flags are listed once, under run.
+	ofNode, prefix := pflag.NewFlagSet("node", pflag.ContinueOnError), cmd.LocalFlags().Lookup("stream-prefix")
+	config.AddFlags(ofNode)
+	elsewhere := cmd.Name() != "run" && prefix != nil && !prefix.Hidden
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Hidden || f.Name == "help" {
+		if f.Hidden || f.Name == "help" || elsewhere && ofNode.Lookup(f.Name) != nil {
 			return
 		}
 		name := "`--" + f.Name + "`"
@@ -64,6 +70,9 @@ func writeReference(b *strings.Builder, cmd *cobra.Command) {
 	})
 	if len(flags) > 0 {
 		fmt.Fprintf(b, "\n| flag | |\n|---|---|\n%s\n", strings.Join(flags, "\n"))
+	}
+	if elsewhere {
+		b.WriteString("\nIt also takes the node's flags, as [tenure run](#tenure-run) does.\n")
 	}
 	for _, sub := range cmd.Commands() {
 		if sub.IsAvailableCommand() {
