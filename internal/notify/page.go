@@ -39,7 +39,9 @@ var (
 		"line":      oneLine,
 		"lines":     lines,
 		"prose":     func(text string) string { return excerpt(lines(text), maxShown) },
-		"arguments": markedArguments,
+		"arguments": func(args []byte) template.HTML { return marked(argumentLines(args, invisible)) },
+		"rows":      argumentRows,
+		"marked":    marked,
 	}).Parse(pageHTML))
 
 	styleDigest = sha256.Sum256([]byte(pageCSS))
@@ -47,11 +49,26 @@ var (
 		base64.StdEncoding.EncodeToString(styleDigest[:]) + "'"
 
 	notASCII = regexp.MustCompile(`[^\n -~]+(?: [^\n -~]+)*`)
+	utcTime  = regexp.MustCompile(`\d{4}-[\d-]+T[\d:]+Z`)
 )
 
-// markedArguments marks all that is not ASCII, since it may be a look-alike, and keeps its direction to itself.
-func markedArguments(args []byte) template.HTML {
-	return template.HTML(notASCII.ReplaceAllString(template.HTMLEscapeString(argumentLines(args, invisible)), "<mark><bdi>$0</bdi></mark>"))
+// marked marks all that is not ASCII, since it may be a look-alike, and keeps its direction to itself.
+func marked(text string) template.HTML {
+	return template.HTML(notASCII.ReplaceAllString(template.HTMLEscapeString(text), "<mark><bdi>$0</bdi></mark>"))
+}
+
+// localTimes rewrites the times in marks for the company's zone.
+func localTimes(marks []string, timezone string) (all []string) {
+	for _, mark := range marks {
+		all = append(all, utcTime.ReplaceAllStringFunc(mark, func(text string) string {
+			at, err := time.Parse(time.RFC3339, text)
+			if err != nil {
+				return text
+			}
+			return localTime(at, timezone)
+		}))
+	}
+	return all
 }
 
 // page is what the template shows: a View that waits, or only Title and Note.
@@ -169,6 +186,7 @@ func (s *Service) page(ctx context.Context, r *http.Request) page {
 	if v.Outcome != "" { // the link shows nothing more of the job
 		return page{status: http.StatusOK, Company: c.Name, Title: v.Outcome, Note: v.Heading() + ". There is nothing left to do here."}
 	}
+	v.Marks = localTimes(v.Marks, c.Timezone)
 	p.Title, p.View = v.Heading(), &v
 	return p
 }

@@ -49,6 +49,14 @@ func (v View) Heading() string {
 	return heading
 }
 
+// Recorded reports whether the agent's calls are known.
+func (v View) Recorded() bool { return v.Lookups != nil }
+
+func localTime(at time.Time, timezone string) string {
+	zone, _ := time.LoadLocation(timezone)
+	return at.In(cmp.Or(zone, time.UTC)).Format("Mon 2 Jan 15:04 MST")
+}
+
 const gone = "This job has ended."
 
 // outcomeOf tells a person what has become of a wait, or returns "" if she can decide it. j is zero if it is gone.
@@ -142,8 +150,7 @@ func (s *Service) view(ctx context.Context, c company.Company, person string, w 
 		v.Marks = []string{j.Why}
 	}
 	if role, _ := c.Role(j.Handle); role.DecideWithin > 0 {
-		zone, _ := time.LoadLocation(c.Timezone)
-		v.Deadline = j.Since.Add(role.DecideWithin).In(cmp.Or(zone, time.UTC)).Format("Mon 2 Jan 15:04 MST")
+		v.Deadline = localTime(j.Since.Add(role.DecideWithin), c.Timezone)
 	}
 	b, err := s.Background(ctx, person, j)
 	if v.From = b.Sender; b.SenderName != "" { // the name is the sender's own choice, so it comes last

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -81,6 +82,42 @@ func argumentLines(args []byte, hides func(rune) bool) string {
 		all[i] = line[:min(len(line)-len(value), maxIndent)] + escaped(value, hides)
 	}
 	return strings.Join(all, "\n")
+}
+
+// An argumentRow is one argument, laid out so that every character shows.
+type argumentRow struct{ Name, Value string }
+
+// argumentRows returns the members of an object in order, repeated names too. Other values have none.
+func argumentRows(args []byte) (rows []argumentRow) {
+	d := json.NewDecoder(bytes.NewReader(args))
+	if open, _ := d.Token(); open != json.Delim('{') {
+		return nil
+	}
+	for d.More() {
+		var value json.RawMessage
+		name, err := d.Token()
+		if err != nil || d.Decode(&value) != nil {
+			return nil
+		}
+		row := argumentRow{plainString(fmt.Sprint(name)), argumentLines(value, invisible)}
+		if text := ""; value[0] == '"' && json.Unmarshal(value, &text) == nil && !strings.ContainsRune(text, unicode.ReplacementChar) {
+			row.Value = plainString(text)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// ambiguous matches the strings that could pass for other values. The console has the same rule.
+var ambiguous = regexp.MustCompile(`(?i)^$|^[\s"[{]|\s$|^(true|false|null|-?[\d.]+(e[-+]?\d+)?)$`)
+
+// plainString shows a string without quotes, unless it is ambiguous then.
+func plainString(text string) string {
+	shown := escaped(strings.ReplaceAll(text, `\`, `\\`), invisible)
+	if ambiguous.MatchString(text) {
+		return `"` + strings.ReplaceAll(shown, `"`, `\"`) + `"`
+	}
+	return shown
 }
 
 // lookalikes names the first characters of text that are not ASCII, or returns "".

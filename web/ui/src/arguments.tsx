@@ -1,6 +1,7 @@
 // The arguments of a call, as the tool gets them. JSON.parse would round long numbers.
 import type { ComponentChildren, JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
+import { More } from './list'
 
 const tokens = /"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s"{}[\],:]+/g
 const invisible = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]/gu
@@ -8,13 +9,19 @@ const maxIndent = 10
 
 const escape = (c: string): string => c.split('').map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`).join('')
 
-/** literal shows a string with invisible characters escaped, and with all that is not ASCII marked: it may be a look-alike. */
-function literal(token: string): JSX.Element {
-  const text = JSON.stringify(JSON.parse(token)).replace(invisible, escape)
-  return <>{text.split(/([^ -~]+(?: [^ -~]+)*)/).map((run, i) => (i % 2 ? <mark><bdi>{run}</bdi></mark> : run))}</>
+/** marked shows text with invisible characters escaped, and with all that is not ASCII marked: it may be a look-alike. */
+const marked = (text: string): JSX.Element => <>{text.replace(invisible, escape).split(/([^ -~]+(?: [^ -~]+)*)/).map((run, i) => (i % 2 ? <mark><bdi>{run}</bdi></mark> : run))}</>
+
+const literal = (token: string): JSX.Element => marked(JSON.stringify(JSON.parse(token)))
+
+/** plain shows a string without its quotes, unless it could then pass for another value. */
+function plain(token: string): JSX.Element {
+  const text: string = JSON.parse(token)
+  if (/^$|^[\s"[{]|\s$|^(true|false|null|-?[\d.]+(e[-+]?\d+)?)$/i.test(text)) return literal(token)
+  return <>{text.replaceAll('\\', '\\\\').split(/(\n+)/).map((run, i) => (i % 2 ? <><span class="soft">{'\\n'.repeat(run.length)}</span><br /></> : marked(run)))}</>
 }
 
-function lines(json: string): JSX.Element[] {
+function lines(all: string[]): JSX.Element[] {
   const out: JSX.Element[] = []
   let line: ComponentChildren[] = []
   let depth = 0
@@ -23,7 +30,7 @@ function lines(json: string): JSX.Element[] {
     line = []
     depth += deeper
   }
-  for (const [token] of json.matchAll(tokens)) {
+  for (const token of all) {
     if (token === '}' || token === ']') end(-1)
     line.push(token.startsWith('"') ? literal(token) : token === ':' ? ': ' : token.replace(/\s/g, ''))
     if (token === '{' || token === '[') end(1)
@@ -33,7 +40,36 @@ function lines(json: string): JSX.Element[] {
   return out
 }
 
+/** members splits the tokens of an object into those of each name and value. Other values have none. */
+function members(all: string[]): string[][] {
+  if (all[0] !== '{') return []
+  const out: string[][] = [[]]
+  let depth = 0
+  for (const token of all.slice(1, -1)) {
+    depth += Number(token === '{' || token === '[') - Number(token === '}' || token === ']')
+    if (token === ',' && !depth) out.push([])
+    else out.at(-1)!.push(token)
+  }
+  return out
+}
+
 /** Arguments is never clipped or folded, so that nothing can hide behind padding. */
 export function Arguments({ json }: { json: string }): JSX.Element {
-  return useMemo(() => <div class="arguments" role="group" aria-label="Arguments" dir="ltr">{lines(json)}</div>, [json])
+  return useMemo(() => {
+    const all = json.match(tokens) ?? []
+    const rows = members(all)
+    const exact = (): JSX.Element => <div class="arguments" role="group" aria-label="Exact JSON" dir="ltr">{lines(all)}</div>
+    return !rows.length ? exact() : (
+      <div>
+        <table class="values" aria-label="Arguments" dir="ltr">
+          <tbody>
+            {rows.map(([name, , ...value]) => (
+              <tr><th scope="row">{plain(name)}</th><td>{value.length > 1 ? <div class="arguments">{lines(value)}</div> : value[0].startsWith('"') ? plain(value[0]) : value[0]}</td></tr>
+            ))}
+          </tbody>
+        </table>
+        <More title="Exact JSON">{exact}</More>
+      </div>
+    )
+  }, [json])
 }

@@ -1,6 +1,5 @@
 import { computed } from '@preact/signals'
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { Refusal } from './act'
 import { Column, healthOf, mostCells, stateOf } from './column'
 import { Drain, NodeActs } from './drain'
 import { asOf, blind, complete, nodeOf, nodes, revision, type Seat, seats } from './fleet'
@@ -30,7 +29,6 @@ function FleetNow({ now }: { now: number }) {
         <Needs now={now} />
         <When />
       </div>
-      <Refusal />
       <div class="board" ref={board}>
         {dark.length > 0 && <Column id="" title="No node" state="nothing runs these" held={dark} room={room} />}
         {nodes.value.map((n) => (

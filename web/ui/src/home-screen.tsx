@@ -1,51 +1,64 @@
 // Does anything wait for me, what are they doing, what did they say, and what does it cost?
 import type { ComponentChildren, JSX } from 'preact'
-import { Refusal } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
-import { Badge, SeatLink, type Status } from './badge'
+import { Badge, SeatLink } from './badge'
 import { Filter, param } from './filters'
-import { seats } from './fleet'
+import { caller, ended, seats } from './fleet'
 import { Needs } from './fleet-screen'
 import { JobList, JobSummary } from './job'
 import { List, said, Unseen } from './list'
+import { activityOf, DayChart, Figures } from './load'
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
-import type { Job, Seat, SeatSchedule, SeatState, Turn, WaitingMail } from './schema'
+import { may, mayOpen, wholeCompany } from './rights'
+import type { Fleet, Job, Seat, SeatSchedule, Turn } from './schema'
 import { Caps, Totals, useSpending } from './spending'
 import { jobOf, questionOf, statusOf } from './turn'
 import { clock, count, excerpt, span } from './words'
 
 const seatsPerPage = 10
 
+const loadFields = `runningTurns concurrency heldConversations waitingConversations moreWaiting oldestWait`
+const allLoad = gql`query { fleet { load { ${loadFields} } } }`
 const seatPage = gql`query($prefix: String, $first: Int, $after: String) {
   seats(filter: {handlePrefix: $prefix}, first: $first, after: $after) {
-    edges { node { handle title state paused working startError budgetWait silence { since } lastError { state why } } } pageInfo { hasNextPage endCursor }
+    edges { node {
+      handle title state paused working startError budgetWait silence { since } lastError { state why } turnsByHour { from turns } load { ${loadFields} channelError }
+    } }
+    pageInfo { hasNextPage endCursor }
   }
 }`
-const openJobs = gql`query { jobs(states: [RUNNING, WAITING, RESUMING, STUCK], first: 100) { edges { node { handle state to } } pageInfo { hasNextPage } } }`
-const inbox = gql`query($handle: ID!) { waitingMail(handle: $handle, first: 4) { edges { node { state data } } } }`
-const latest = gql`query { turns(first: 10) { edges { node { position chains tokens next completion { handle at outcome reply why } } } } }`
+const openJobs = gql`query($handle: ID) { jobs(handle: $handle, states: [RUNNING, WAITING, RESUMING, STUCK], first: 100) { edges { node { handle state to } } pageInfo { hasNextPage } } }`
+const latest = gql`query($handle: ID) { turns(handle: $handle, first: 10) { edges { node { position chains conversation tokens next completion { handle at outcome reply why } } } } }`
 const schedules = gql`query { nextSchedules(first: 5) { handle name next lastOutcome } }`
 
 export function HomeScreen({ now }: { now: number }): JSX.Element {
+  const all = wholeCompany()
+  const waiting = may('DECIDE') ? 'Waiting for you' : 'Waiting for a person'
   return (
     <div class="sheet wide">
-      <Needs now={now} />
-      <Refusal />
+      {all && <Needs now={now} />}
       <div class="home">
         <div class="stack">
-          <div><h2>Waiting for you</h2><JobList title="Waiting for you" none="No approval or question is waiting." states={['WAITING', 'STUCK']} first={5} /></div>
-          <LatestTurns />
+          <div><h2>{waiting}</h2><JobList title={waiting} none="No approval or question is waiting." states={['WAITING', 'STUCK']} first={5} /></div>
+          {all && <LatestTurns />}
         </div>
-        <div class="stack"><Seats /><Spending /><Schedules now={now} /></div>
+        <div class="stack">{all && !ended.value && <Now />}<Seats />{all && <><Spending /><Schedules now={now} /></>}</div>
       </div>
     </div>
   )
 }
 
-function Panel({ title, got, why, children }: { title: string; got: unknown; why: string | null; children: ComponentChildren }): JSX.Element {
-  return <section aria-label={title}><h2>{title}</h2><Unseen why={why} old={!!got} />{got ? children : !why && <p class="soft">Loading</p>}</section>
+interface PanelProps { title: string; got: unknown; why: string | null; more?: ComponentChildren; children: ComponentChildren }
+
+export function Panel({ title, got, why, more, children }: PanelProps): JSX.Element {
+  return <section aria-label={title}><div class="heading"><h2>{title}</h2>{more}</div><Unseen why={why} old={!!got} />{got ? children : !why && <p class="soft">Loading</p>}</section>
+}
+
+function Now(): JSX.Element {
+  const { got, why } = useAnswer<{ fleet: Pick<Fleet, 'load'> }>(allLoad, {}, 1500)
+  return <Panel title="Conversations now" got={got} why={why}><div class="card big"><Figures load={why ? null : got?.fleet.load ?? null} /></div></Panel>
 }
 
 function summaryOf(t: Turn): ComponentChildren {
@@ -54,20 +67,20 @@ function summaryOf(t: Turn): ComponentChildren {
   return excerpt(question ? `Asked ${question.to}: ${question.text}` : t.completion.why ?? said(t.completion.reply)).trim() || 'Completed'
 }
 
-function LatestTurns(): JSX.Element {
-  const { got, why } = useAnswer<{ turns: Page<Turn> }>(latest, {}, 1500)
+export function LatestTurns({ handle: only }: { handle?: string }): JSX.Element {
+  const { got, why } = useAnswer<{ turns: Page<Turn> }>(latest, { handle: only }, 1500)
   const turns = nodesOf(got?.turns)
   return (
     <Panel title="Latest turns" got={got} why={why}>
-      {turns.length === 0 ? <p class="soft">No turn in the last seven days. Choose a seat to write to it.</p> : (
+      {turns.length === 0 ? <p class="soft">No turn in the last seven days.</p> : (
         <ul class="entries">
           {turns.map((t) => {
             const [{ handle, at }, status] = [t.completion, statusOf(t)]
             return (
               <li key={t.position} class="entry brief">
-                <SeatLink handle={handle} />
-                <a class="ellipsis" href={t.chains.length ? link('thread', { chain: t.chains[0], handle }) : link('seat', { handle })}>{summaryOf(t)}</a>
-                <span class="meta">{status && <Badge status={status} />}{t.tokens !== null && <span class="roomy">{count(t.tokens, 'token')}</span>}<time>{clock(at, {})}</time></span>
+                {!only && <SeatLink handle={handle} />}
+                <a class="ellipsis" href={t.chains.length && mayOpen('thread') ? link('thread', { chain: t.chains[0], handle }) : link('seat', { handle, part: 'chat', conversation: t.conversation ?? '' })}>{summaryOf(t)}</a>
+                <span class="meta">{status && <Badge status={status} />}{!only && t.tokens !== null && <span class="roomy">{count(t.tokens, 'token')}</span>}<time>{clock(at, {})}</time></span>
               </li>
             )
           })}
@@ -77,51 +90,33 @@ function LatestTurns(): JSX.Element {
   )
 }
 
-const states: Record<Exclude<SeatState, 'HELD'>, Status> = {
-  ESTABLISHING: ['plain', 'starting'], RELEASING: ['plain', 'moving'], UNPROVEN: ['bad', 'stuck'], UNOWNED: ['waits', 'no node'],
-  UNPLACEABLE: ['bad', 'no node fits'], REMOVED: ['plain', 'removed'], UNKNOWN: ['waits', 'not known'],
-}
-
-/** activityOf says "idle" only if it knows all open jobs. */
-function activityOf(seat: Seat, jobs?: Page<Job>): Status {
-  const job = (state: Job['state']): Job | undefined => nodesOf(jobs).find((j) => j.handle === seat.handle && j.state === state)
-  if (seat.startError) return ['bad', 'cannot start']
-  if (seat.state !== 'HELD') return states[seat.state]
-  if (seat.silence) return ['waits', 'node is silent']
-  if (seat.paused) return ['waits', 'paused']
-  if (seat.budgetWait) return ['waits', 'waits for budget']
-  if (seat.lastError.state === 'WAITING' || seat.lastError.state === 'RUNNING') return ['bad', 'failing']
-  if (seat.working || job('RESUMING')) return ['good', 'working']
-  if (job('RUNNING')) return ['good', 'running a job']
-  if (job('STUCK')) return ['bad', 'job is stuck']
-  if (job('WAITING')) return ['waits', `waits for ${job('WAITING')!.to ?? 'an operator'}`]
-  if (seat.lastError.state === 'SETTLED') return ['bad', 'last turn failed']
-  if (seat.working === null) return states.UNKNOWN
-  return ['plain', jobs && !jobs.pageInfo.hasNextPage ? 'idle' : 'between turns']
+/** useOpenJobs returns nothing unless it is up to date. */
+export function useOpenJobs(handle?: string): Page<Job> | undefined {
+  const { got, why } = useAnswer<{ jobs: Page<Job> }>(openJobs, { handle }, 2000)
+  return why ? undefined : got?.jobs
 }
 
 function Seats(): JSX.Element {
-  const { got, why } = useAnswer<{ jobs: Page<Job> }>(openJobs, {}, 2000)
+  const jobs = useOpenJobs()
   const prefix = param('find')
   return (
     <div>
-      <div class="line"><h2>Seats</h2>{(prefix || seats.value.size > seatsPerPage) && <Filter name="find" label="Find a seat" />}</div>
+      <div class="line"><h2>Seats</h2>{(prefix || (caller.value?.seats?.length ?? seats.value.size) > seatsPerPage) && <Filter name="find" label="Find a seat" />}</div>
       <List<Seat> title="Seats" none={prefix ? 'No handle begins with that.' : 'The company has no seats.'} query={seatPage} variables={{ prefix, first: seatsPerPage }} every={1500}>
-        {(seat) => (
-          <li key={seat.handle} class="entry brief">
-            <SeatLink handle={seat.handle} />
-            <span class="soft ellipsis">{seat.working ? <CurrentMail handle={seat.handle} /> : seat.startError ?? seat.budgetWait ?? seat.lastError.why?.replace(/^.*? failed: /, '') ?? seat.title}</span>
-            <Badge status={activityOf(seat, why ? undefined : got?.jobs)} />
-          </li>
-        )}
+        {(seat) => {
+          const trouble = seat.startError ?? seat.budgetWait ?? seat.load?.channelError ?? seat.lastError.why?.replace(/^.*? failed: /, '')
+          return (
+            <li key={seat.handle} class="entry busy">
+              <header><SeatLink handle={seat.handle} /><span class="soft ellipsis">{seat.title}</span><Badge status={activityOf(seat, jobs)} /></header>
+              {trouble && <p class="warn ellipsis" title={trouble}>{trouble}</p>}
+              {ended.value ? <span /> : <Figures load={seat.load} handle={seat.handle} />}
+              <DayChart hours={seat.turnsByHour} />
+            </li>
+          )
+        }}
       </List>
     </div>
   )
-}
-
-function CurrentMail({ handle }: { handle: string }): JSX.Element {
-  const { got } = useAnswer<{ waitingMail: Page<WaitingMail> | null }>(inbox, { handle }, 3000)
-  return <bdi>{excerpt(said(nodesOf(got?.waitingMail).find((m) => m.state === 'RUNNING')?.data))}</bdi>
 }
 
 function Spending(): JSX.Element {

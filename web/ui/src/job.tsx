@@ -1,16 +1,18 @@
 // One job, wherever it is shown, with the decisions that it waits for.
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { accepted, type Act, Button, refusal } from './act'
+import { accepted, type Act, Button } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Arguments } from './arguments'
+import { Background, Fact } from './background'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
 import { List, More, Unseen } from './list'
-import type { Job, JobOutcome, JobState } from './schema'
+import { may } from './rights'
+import type { Job, JobMarkKind, JobOutcome, JobState } from './schema'
 import { clock, excerpt, took } from './words'
 
-const fields = `id handle kind state outcome end why to by brief question answer tool argumentsText exitCode launch node chain created ended marks { kind job text }`
+const fields = `id handle kind state outcome end why to by brief question answer tool argumentsText exitCode launch node chain created ended mayDecide marks { kind job text }`
 const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
   jobs(handle: $handle, states: $states, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
@@ -83,12 +85,13 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
   return (
     <div class="job">
       <div class="line"><span>{standalone ? <SeatLink handle={job.handle} /> : 'It'} {what}</span><Badge status={statusOf(job)} /></div>
-      {job.brief && <p class="verbatim">{job.brief}</p>}
-      {job.argumentsText && <Arguments json={job.argumentsText} />}
-      {job.question && <blockquote class="verbatim">{job.question}</blockquote>}
-      {job.answer && <p class="verbatim"><span class="soft">Answer:</span> {job.answer}</p>}
-      {job.why && <p class="verbatim"><span class="soft">Reason:</span> {job.why}</p>}
       <Marks job={job} />
+      {job.state === 'WAITING' && job.kind !== 'SANDBOX' && <Background job={job} />}
+      {job.brief && <p class="verbatim">{job.brief}</p>}
+      {job.argumentsText && <Fact label="Arguments"><Arguments json={job.argumentsText} /></Fact>}
+      {job.question && <Fact label="Question"><p class="verbatim">{job.question}</p></Fact>}
+      {job.answer && <Fact label="Answer"><p class="verbatim">{job.answer}</p></Fact>}
+      {job.why && <Fact label="Why"><p class="verbatim">{job.why}</p></Fact>}
       {running && <Log id={job.id} live />}
       {job.kind === 'SANDBOX' && !running && <More title="Log">{() => <Log id={job.id} />}</More>}
       {(job.exitCode !== null || job.outcome === 'MADE') && <More title="Result">{() => <Result id={job.id} />}</More>}
@@ -106,14 +109,22 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
   )
 }
 
+const marks: Record<JobMarkKind, string> = {
+  SAME_CALL_MADE: 'Repeat', SAME_CALL_WAITS: 'Repeat', SIMILAR_CALL: 'Similar call', SERVER_CHANGED: 'Server changed', NEWER_MAIL: 'Newer mail', MAIL_UNCHECKED: 'Not checked',
+}
+
+/** readable puts the times of a mark into the reader's zone, and shortens the ids of jobs. */
+const readable = (text: string): string => text.replace(/\d{4}-[\d-]+T[\d:]+Z/g, (at) => clock(at)).replace(/^(job-\w{8})\w+/, '$1…')
+
 function Marks({ job }: { job: Job }): JSX.Element {
-  return <>{job.marks?.map((mark) => <p key={mark.text} class="verbatim mark"><Badge status={['waits', 'check']} /> {mark.text}</p>)}</>
+  return <>{job.marks?.map((mark) => <p key={mark.text} class="verbatim mark" title={mark.job ?? undefined}><b>{marks[mark.kind] ?? 'Check'}:</b> {readable(mark.text)}</p>)}</>
 }
 
 function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; children: ComponentChildren }): JSX.Element {
   const [text, setText] = useState('')
   const approves = job.state === 'WAITING' && job.kind === 'APPROVAL'
   const answers = job.state === 'WAITING' && !approves
+  const mine = job.mayDecide && may('DECIDE')
   const act = (name: string, mutation: string, more?: Partial<Act>): Act => ({
     name, mutation, on: approves ? `${job.tool} for ${job.handle}` : `of ${job.handle}`, args: { id: job.id }, optionalReason: true, done: refresh,
     needs: ['cancelJob', 'retryJob'].includes(mutation) ? 'OPERATE' : 'DECIDE',
@@ -122,13 +133,13 @@ function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; 
   const answer = { on: job.handle, args: { id: job.id, text, launch: job.launch }, details: <blockquote class="verbatim">{text}</blockquote> }
   return (
     <>
-      {answers && <textarea aria-label={`Your answer to ${job.handle}`} placeholder="Your answer" rows={1} disabled={!!refusal('DECIDE')} value={text} onInput={(e) => setText(e.currentTarget.value)} />}
+      {answers && mine && <textarea aria-label={`Your answer to ${job.handle}`} placeholder="Your answer" rows={1} value={text} onInput={(e) => setText(e.currentTarget.value)} />}
       <div class="line">
         {children}
         <div class="acts">
           {!approves && job.state !== 'ENDED' && job.state !== 'RESUMING' && <Button act={act('Cancel job', 'cancelJob')} />}
-          {approves && <><Button act={act('Deny', 'denyJob')} /><Button act={act('Approve', 'approveJob', { look: 'do' })} /></>}
-          {answers && <Button off={!text.trim()} act={act('Answer', 'answerJob', { ...answer, look: 'do' })} />}
+          {approves && mine && <><Button act={act('Deny', 'denyJob')} /><Button act={act('Approve', 'approveJob', { look: 'do' })} /></>}
+          {answers && mine && <Button off={!text.trim()} act={act('Answer', 'answerJob', { ...answer, look: 'do' })} />}
           {job.state === 'STUCK' && <Button act={act('Retry job', 'retryJob', { look: 'do' })} />}
         </div>
       </div>

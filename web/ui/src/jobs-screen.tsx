@@ -1,5 +1,4 @@
 import type { JSX } from 'preact'
-import { Refusal } from './act'
 import { Choice, chosen, Filter, param } from './filters'
 import { JobList } from './job'
 import type { JobState } from './schema'
@@ -11,7 +10,6 @@ export function JobsScreen(): JSX.Element {
   return (
     <div class="sheet">
       <div class="toolbar"><h2>Jobs</h2><Choice name="state" label="State" options={groups} /><Filter name="handle" label="Seat" /></div>
-      <Refusal needs="DECIDE" />
       <JobList title="Jobs" none="No jobs match. A job is a command in a sandbox, a question to a person, or a call that needs approval." first={15} states={states[chosen('state', groups)]} handle={param('handle')} />
     </div>
   )

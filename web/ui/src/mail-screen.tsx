@@ -1,10 +1,11 @@
 import { useEffect } from 'preact/hooks'
-import { Button, Refusal } from './act'
+import { Button } from './act'
 import { gql } from './api'
 import { Entry, List, More, said, Unseen } from './list'
 import { useAnswer } from './answer'
 import { mailSearch, parked, recount } from './needs'
 import { link, note, place } from './place'
+import { may } from './rights'
 import type { ParkedContent, ParkedMail } from './schema'
 import { Send } from './send'
 import { Watch } from './watch'
@@ -21,13 +22,14 @@ const contents = gql`query($handle: ID!, $position: Position!) { parkedContent(h
 export function MailScreen({ now }: { now: number }) {
   const { query } = place.value
   const [handle, sent] = [query.get('to'), query.get('id')]
+  const watch = handle && sent && <Watch key={sent} handle={handle} id={sent} now={now} />
+  if (!may('SEND')) return <div class="sheet stack">{watch}<SetAside /></div>
   return (
     <div class="halves">
       <section>
         <h2>Send a message</h2>
-        <Refusal />
         <Send />
-        {handle && sent && <Watch key={sent} handle={handle} id={sent} now={now} />}
+        {watch}
       </section>
       <SetAside />
     </div>

@@ -1,5 +1,6 @@
 // What the caller may do. The node enforces that; the console only leaves out what would be refused.
 import { caller, ended, narrow } from './fleet'
+import type { Screen } from './place'
 import type { Role } from './schema'
 
 const includes: Record<Role, Role[]> = {
@@ -18,3 +19,12 @@ export const wholeCompany = (): boolean => !!caller.value && !narrow.value
 
 /** maySee reports whether the caller may open a seat's page. */
 export const maySee = (handle: string): boolean => may('READ') && (caller.value?.seats?.includes(handle) ?? true)
+
+/** The screens that can do with some seats. Their queries leave out the others, or name a seat. */
+const ofSeats: Screen[] = ['home', 'conversations' as Screen, 'jobs', 'seat']
+
+/** mayOpen reports whether a screen has anything for the caller. */
+export function mayOpen(screen: Screen): boolean {
+  if (may('READ')) return wholeCompany() || ofSeats.includes(screen)
+  return may('DECIDE') && screen === 'jobs'
+}

@@ -1,16 +1,21 @@
 import type { JSX } from 'preact'
-import { type Act, Button, Refusal } from './act'
+import { type Act, Button } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
-import { Calls, Working } from './calls'
+import { Badge } from './badge'
+import { Calls } from './calls'
 import { Chat } from './chat'
 import { tint } from './colour'
 import { nodeOf } from './fleet'
+import { useOpenJobs } from './home-screen'
 import { Entry, List, More, said, Unseen } from './list'
+import { activityOf } from './load'
 import { Parked } from './mail-screen'
 import { Memory } from './memory'
 import { link, place } from './place'
+import { mayOpen, wholeCompany } from './rights'
 import type { PlacementExplanation, Saga, Seat, WaitingMail } from './schema'
+import { Work } from './seat-work'
 import { clock, count, seconds, span, took } from './words'
 
 const looking = gql`query($handle: ID!) {
@@ -29,80 +34,95 @@ const waiting = gql`query($handle: ID!, $after: String) {
 }`
 type Seen = { seat?: Seat | null; sagas: { edges: { node: Saga }[] } | null }
 
-const parts: Record<string, [title: string, part: (props: { handle: string; now: number }) => JSX.Element]> = {
-  chat: ['Chat', Chat],
-  mail: ['Mail', Mail],
-  memory: ['Memory', Memory],
-  calls: ['Outside calls', Calls],
-}
+const parts = { work: 'Work', chat: 'Chat', mail: 'Mail', memory: 'Memory', calls: 'Outside calls', ownership: 'Ownership' }
+type Part = keyof typeof parts
 
 export function SeatScreen({ now }: { now: number }) {
   const { query } = place.value
   const handle = query.get('handle') ?? ''
   const { got, why } = useAnswer<Seen>(looking, { handle }, 3000, handle)
-  const placement = useAnswer<{ explainPlacement: PlacementExplanation | null }>(explaining, { handle }, 5000, handle)
-  const placed = placement.why ? null : placement.got?.explainPlacement ?? null
+  const jobs = useOpenJobs(handle)
   if (!got) return why ? <Unseen why={why} /> : <p class="calm">Loading</p>
   const { seat } = got
   if (seat === undefined) return <Unseen why="the node does not know how the seat is" />
   if (!seat) return <p class="calm">The log has never named a seat “{handle}”.</p>
-  const chosen = Object.keys(parts).find((id) => id === query.get('part')) ?? 'chat'
-  const [, Part] = parts[chosen]
+  const chosen = (Object.keys(parts) as Part[]).find((id) => id === query.get('part')) ?? (query.has('conversation') ? 'chat' : 'work')
+  const on = { on: handle, args: { handle } }
+  const pause: Act = seat.paused ? { ...on, name: 'Resume', mutation: 'resumeSeat' } : { ...on, name: 'Pause', mutation: 'pauseSeat', tick: { arg: 'stopTurn', label: 'End the turn that runs, too' } }
+  const shown: Record<Part, JSX.Element> = {
+    work: <Work key={handle} seat={seat} now={now} />,
+    chat: <Chat key={handle} handle={handle} />,
+    mail: <Mail key={handle} handle={handle} />,
+    memory: <Memory key={handle} handle={handle} />,
+    calls: <Calls key={handle} handle={handle} />,
+    ownership: <Ownership key={handle} seat={seat} move={got.sagas?.edges[0]?.node} />,
+  }
   return (
     <article class="seat">
       <header class="title">
         <h2>{seat.handle}</h2>
         <span class="soft">{seat.title}</span>
-        <div class="acts">{actsOn(seat, placed).map((act) => <Button key={act.name} act={act} off={!!act.choice && !placement.got && !placement.why} />)}</div>
+        <Badge status={activityOf(seat, jobs)} />
+        <div class="acts"><Button act={pause} /></div>
       </header>
-      <Refusal />
       <Unseen why={why} old />
-      <State seat={seat} placement={placed?.why ?? (placement.why ? 'not known just now' : 'loading')} />
-      {got.sagas?.edges.map(({ node: m }) => seat.since && m.endedAt && Date.parse(m.endedAt) >= Date.parse(seat.since) && !seat.handoff && <LastMove move={m} at={clock(m.endedAt)} />)}
-      {seat.working && <Working handle={handle} now={now} />}
-      {seat.budgetWait && <p class="warn">It starts no turn: {seat.budgetWait}.</p>}
+      <Troubles seat={seat} />
       <LastError e={seat.lastError} now={now} />
       <nav class="parts" aria-label="About this seat">
-        {Object.entries(parts).map(([id, [title]]) => <a href={link('seat', { handle, part: id })} aria-current={id === chosen ? 'true' : undefined}>{title}</a>)}
+        {Object.entries(parts).map(([id, title]) => <a href={link('seat', { handle, part: id })} aria-current={id === chosen ? 'true' : undefined}>{title}</a>)}
       </nav>
-      <Part key={handle} handle={handle} now={now} />
+      {shown[chosen]}
     </article>
   )
 }
 
-function actsOn(seat: Seat, placed: PlacementExplanation | null): Act[] {
-  const all = { on: seat.handle, args: { handle: seat.handle } }
-  const pause: Act = { ...all, name: 'Pause', mutation: 'pauseSeat', tick: { arg: 'stopTurn', label: 'End the turn that runs, too' } }
-  const resume: Act = { ...all, name: 'Resume', mutation: 'resumeSeat' }
-  const among = placed?.eligible.filter((id) => id !== nodeOf(seat.owner)) ?? []
-  const none = placed && placed.verdict !== 'unknown' ? 'No other node may take it now.' : 'It is not known now which nodes may take it.'
-  return [
-    seat.paused ? resume : pause,
-    ...(seat.owner
-      ? [
-          { ...all, name: 'Move', mutation: 'moveSeat', choice: { arg: 'to', label: 'To', among, none } },
-          { ...all, name: 'Release', mutation: 'releaseSeat' },
-          { ...all, name: 'Fence', mutation: 'fenceSeat', look: 'danger' as const },
-        ]
-      : []),
-  ]
-}
-
-function State({ seat, placement }: { seat: Seat; placement: string }) {
-  const node = nodeOf(seat.owner)
+/** Troubles says what keeps the seat from working, on every tab. */
+function Troubles({ seat }: { seat: Seat }) {
   return (
     <>
-      <p>
-        {node ? <>Held by <b class={`chip ${tint(node)}`}>{node}</b> in epoch {seat.epoch}{seat.since && <>, since {clock(seat.since)}</>}. </> : 'It has no holder. '}
-        {doing(seat)} <a class="link" href={link('timeline', { find: seat.handle })}>Who held it before</a>
-      </p>
-      <p class="meta">Placement: {placement}.</p>
       {seat.startError && <p class="warn">It could not be started: {seat.startError}</p>}
       {seat.pause && <p>Paused by {seat.pause.by}{seat.pause.since && ` at ${clock(seat.pause.since)}`}: {seat.pause.reason}</p>}
-      {seat.handoff && <p role="status">On its way from {seat.handoff.from} to {seat.handoff.to}: {seat.handoff.step}.</p>}
+      {seat.budgetWait && <p class="warn">It starts no turn: {seat.budgetWait}.</p>}
       {seat.unprovenSeconds !== null && <p class="warn">It cannot be torn down, for {span(1000 * seat.unprovenSeconds)} now. {seat.unprovenWhy}</p>}
     </>
   )
+}
+
+function Ownership({ seat, move }: { seat: Seat; move?: Saga }) {
+  const node = nodeOf(seat.owner)
+  return (
+    <section class="card ownership" aria-label="Ownership">
+      <p>
+        {node ? <>Held by <b class={`chip ${tint(node)}`}>{node}</b> in epoch {seat.epoch}{seat.since && <>, since {clock(seat.since)}</>}. </> : 'It has no holder. '}
+        {doing(seat)} {mayOpen('timeline') && <a class="link" href={link('timeline', { find: seat.handle })}>Who held it before</a>}
+      </p>
+      {seat.handoff && <p role="status">On its way from {seat.handoff.from} to {seat.handoff.to}: {seat.handoff.step}.</p>}
+      {move?.endedAt && seat.since && Date.parse(move.endedAt) >= Date.parse(seat.since) && !seat.handoff && <LastMove move={move} at={clock(move.endedAt)} />}
+      {wholeCompany() ? <Placement seat={seat} /> : <Moves seat={seat} />}
+    </section>
+  )
+}
+
+/** Placement names other nodes, which only those may see who see the whole company. */
+function Placement({ seat }: { seat: Seat }) {
+  const { handle } = seat
+  const { got, why } = useAnswer<{ explainPlacement: PlacementExplanation | null }>(explaining, { handle }, 5000, handle)
+  const placed = why ? null : got?.explainPlacement
+  const among = placed?.eligible.filter((id) => id !== nodeOf(seat.owner)) ?? []
+  const none = placed && placed.verdict !== 'unknown' ? 'No other node may take it now.' : 'It is not known now which nodes may take it.'
+  const move: Act = { on: handle, args: { handle }, name: 'Move', mutation: 'moveSeat', choice: { arg: 'to', label: 'To', among, none } }
+  return (
+    <>
+      <p class="meta">Placement: {placed?.why ?? (why ? 'not known just now' : 'loading')}.</p>
+      <Moves seat={seat}><Button act={move} off={!got && !why} /></Moves>
+    </>
+  )
+}
+
+function Moves({ seat: { handle, owner }, children }: { seat: Seat; children?: JSX.Element }) {
+  if (!owner) return null
+  const on = { on: handle, args: { handle } }
+  return <div class="acts">{children}<Button act={{ ...on, name: 'Release', mutation: 'releaseSeat' }} /><Button act={{ ...on, name: 'Fence', mutation: 'fenceSeat', look: 'danger' }} /></div>
 }
 
 const causes: Record<string, string> = {

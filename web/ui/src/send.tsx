@@ -1,5 +1,4 @@
 import { useRef, useState } from 'preact/hooks'
-import { refusal } from './act'
 import { ask, gql } from './api'
 import { seats } from './fleet'
 import { link, place } from './place'
@@ -41,7 +40,6 @@ export function useSend(): { send: (mail: Mail) => Promise<string | null>; busy:
 export function Send() {
   const [to, choose] = useState(place.value.query.get('to') ?? '')
   const { send, busy, failed } = useSend()
-  const off = refusal()
   const go = async (e: SubmitEvent) => {
     e.preventDefault()
     const form = e.currentTarget as HTMLFormElement
@@ -54,7 +52,7 @@ export function Send() {
   const offered = [...seats.value.values()].filter((s) => s.state !== 'REMOVED' && s.handle.startsWith(to)).slice(0, mostOffered)
   return (
     <form class="send" onSubmit={go}>
-      <fieldset disabled={!!off || busy}>
+      <fieldset disabled={busy}>
         <label>To <input name="to" list="seats" required autocomplete="off" value={to} onInput={(e) => choose(e.currentTarget.value.trim().toLowerCase())} /></label>
         <datalist id="seats">{offered.map((s) => <option value={s.handle}>{s.title}</option>)}</datalist>
         <label>Conversation, if any <input name="conversation" autocomplete="off" maxLength={200} /></label>

@@ -23,7 +23,7 @@ test('an address signs in the tab that asked for it', async () => {
   const once = fleet.address()
   const page = await (await fleet.browser.newContext()).newPage()
   await page.goto(once.split('#')[0])
-  await page.getByText('To sign in').waitFor({ timeout: patience })
+  await page.getByText('Sign in to Tenure').waitFor({ timeout: patience })
   await page.evaluate((to) => { location.href = to }, once)
   await page.getByText('Live from').waitFor({ timeout: patience })
   await page.close()
@@ -34,7 +34,7 @@ test('a page that could not sign in says so', async () => {
   await page.route('**/session', (route) => route.abort())
   await page.goto(fleet.address())
   await page.getByText('The node did not answer, so you are not signed in.').waitFor({ timeout: patience })
-  await page.getByText('To sign in').waitFor({ timeout: patience })
+  await page.getByText('Sign in to Tenure').waitFor({ timeout: patience })
   await page.close()
 })
 

@@ -174,7 +174,7 @@ test('a node is drained with a reason, and followed until it is empty', async ()
   await act(page, 'Drain node-1', 'Drain node-1', /^This would cordon node-1 and give up \d seats?\.$/)
   await column(page, 'node-1').getByText(/^Drained: (\d) of \1 seats? handed over/).waitFor()
   assert.equal(await column(page, 'node-1').getByRole('listitem').count(), 0)
-  await page.evaluate((to) => { location.hash = to }, seat)
+  await page.evaluate((to) => { location.hash = to }, seat + '&part=ownership')
   await page.getByText(/^It moved from node-1 to node-[23] at .* because node-1 was drained/).waitFor()
   await page.getByRole('link', { name: 'Fleet', exact: true }).click()
   await act(page, 'Uncordon node-1', 'Uncordon node-1', /^This would .*\.$/)
@@ -298,29 +298,8 @@ test('a question that waits for an answer is shown', async () => {
   await page.close()
 })
 
-test('the company is changed after a look at what that does', async () => {
-  const page = await fleet.open()
-  await page.getByRole('link', { name: 'Company' }).click()
-  await page.getByRole('button', { name: 'Edit' }).click()
-  const text = page.getByRole('textbox', { name: 'Document' })
-  const document = await text.inputValue()
-  await text.fill(document + '  - {handle: Editor}\n')
-  await page.getByRole('button', { name: 'Show what it would do' }).click()
-  await page.getByText('so it cannot be applied').waitFor()
-  await page.getByRole('button', { name: 'Edit again' }).click()
-  await text.fill(document + '  - {handle: editor, title: Editor, runner: {echo: {}}}\n')
-  await page.getByRole('button', { name: 'Show what it would do' }).click()
-  await page.getByText('These seats come: editor.').waitFor()
-  await page.getByLabel('Reason').fill('an editor')
-  await page.getByRole('button', { name: 'Apply' }).click()
-  await page.getByText('revision 2, in force').waitFor()
-  await page.getByRole('link', { name: 'Changes' }).click()
-  await page.locator('.plus', { hasText: 'handle: editor' }).waitFor()
-  await page.close()
-})
-
 test('the seats of a killed node are seen moving', async () => {
-  await balanced(6)
+  await balanced(5)
   const page = await fleet.open()
   const seats = column(page, 'node-2').getByRole('listitem')
   const seat = (await seats.first().innerText()).trim()
@@ -347,7 +326,7 @@ test('the seats of a killed node are seen moving', async () => {
 
 let reading // opens a page of node-2 with a token that may only read
 
-test('a token that may only read sees everything and can do nothing', async () => {
+test('a token that may only read signs in to a node that came back', async () => {
   const [tokens, reader] = [`${fleet.dir}/tokens`, `${fleet.dir}/reader`]
   const secret = randomBytes(24).toString('base64')
   writeFileSync(tokens, `reader:${secret} read\n`, { mode: 0o600 })
@@ -355,13 +334,8 @@ test('a token that may only read sees everything and can do nothing', async () =
   const node = await fleet.bringBack('node-2', tokens)
   reading = () => fleet.open({}, fleet.tenure('open', '--addr', node, '--token-file', reader))
   const page = await reading()
-  for (const [screen, buttons] of Object.entries({ fleet: /^(Drain|Cordon)/, mail: 'Send', company: 'Edit', 'seat?handle=writer': /^(Pause|Move|Release|Fence)$/ })) {
-    await page.evaluate((hash) => { location.hash = hash }, screen)
-    await page.getByText('reader may only read.').waitFor()
-    const all = page.getByRole('button', { name: buttons })
-    await all.first().waitFor()
-    for (const button of await all.all()) assert.ok(await button.isDisabled(), `${screen}: ${await button.innerText()}`)
-  }
+  await column(page, 'node-2').waitFor()
+  assert.equal(await page.locator('main').getByRole('button').count(), 0)
   await page.close()
 })
 

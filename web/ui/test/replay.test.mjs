@@ -142,7 +142,7 @@ test('a connection on which nothing comes is made anew', { timeout: patience }, 
 
 test('a seat that cannot be seen any more is shown as old', { timeout: patience }, async (t) => {
   const page = await replaying(t, 'killed-node.jsonl')
-  await page.evaluate(() => { location.hash = 'seat?handle=writer' })
+  await page.evaluate(() => { location.hash = 'seat?handle=writer&part=ownership' })
   await page.getByText('Who held it before').waitFor()
   await asked(page, 'sagas(kind', () => ({ errors: [{ message: 'too much to do', extensions: { code: 'UNAVAILABLE' } }] }))
   await page.getByText('This is old, and the newest cannot be seen now: too much to do').waitFor()
@@ -162,6 +162,6 @@ for (const file of readdirSync(histories).filter((name) => name.endsWith('.jsonl
     await page.getByRole('link', { name: 'Events' }).click()
     await page.getByRole('region', { name: 'Events' }).getByRole('listitem').first().waitFor()
     await page.getByRole('link', { name: 'Fleet', exact: true }).click()
-    for (const button of await page.getByRole('button', { name: 'Drain' }).all()) assert.ok(await button.isDisabled())
+    assert.equal(await page.getByRole('button', { name: 'Drain' }).count(), 0)
   })
 }

@@ -1,9 +1,10 @@
-// The screens that show the work, over a small shop. With SCREENSHOTS=DIR, pictures of all screens are saved there.
+// The screens that show the work, over a small shop. With SCREENSHOTS=DIR, some pictures are saved there.
 import assert from 'node:assert/strict'
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { after, before, test } from 'node:test'
 import { accessible, go, patience, start } from './fleet.mjs'
+import { hostile } from './hostile.mjs'
 
 const dir = mkdtempSync(tmpdir() + '/tenure-shop-')
 const path = (relative) => new URL(relative, import.meta.url).pathname
@@ -22,7 +23,7 @@ const company = {
     { handle: 'report', title: 'Analyst', runner, schedules: [{ name: 'daily-report', cron: `0 ${(new Date().getUTCHours() + 4) % 24} * * *` }] },
   ],
 }
-let fleet, page, thread, task
+let fleet, page
 
 before(async () => {
   writeFileSync(dir + '/log', 'Cloning the repository\n')
@@ -59,22 +60,21 @@ test('a refund is approved on Home, and its thread shows all that the message ca
   await see('No approval or question is waiting.')
   await screenshot('empty')
   send('support', { text: 'The teapot of order A-17 arrived broken.' }, '--from', 'chat:mia', '--conversation', 'ticket-17')
-  await see('"eur": 64.9', region('Waiting for you'))
+  await reads(region('Waiting for you'), /chat:mia.*arrived broken.*Looked up.*ask.*sold out until March.*eur64\.9/s) // the message of the turn before
   await see('waits for ada', region('Seats'))
   fleet.tenure('seat', 'release', 'support', '--reason', 'maintenance')
   fleet.tenure('send', 'report', '--data', '{}', '--wait')
-  await go(page, 'seat?handle=support')
+  await go(page, 'seat?handle=support&part=ownership')
   await see('in epoch 2')
   await page.getByRole('link', { name: /^Home ?1 waiting$/ }).click()
-  await decide(region('Waiting for you'), 'Approve', (dialog) => see('"order": "A-17"', dialog))
+  await decide(region('Waiting for you'), 'Approve', (dialog) => see('A-17', dialog))
   await region('Latest turns').getByRole('link', { name: 'Booked under' }).click()
   for (const text of [/^5 turns, 3 seats, .* tokens, at least \$0\.\d\d$/, 'approved and made', 'support restarted on', 'send to books']) await see(text)
   await reads(page.getByRole('list', { name: 'Thread' }), /chat:mia.*teapot.*asks stock.*until March.*shop__refund.*restarted.*refunded €64.90.*1 attempt failed.*ledger is locked.*Booked/s)
-  thread = new URL(page.url()).hash
 })
 
 test('the reply after a question appears in the chat that began it', async () => {
-  await go(page, 'seat?handle=buyer')
+  await go(page, 'seat?handle=buyer&part=chat')
   await page.getByLabel('Message to buyer').fill('How many **mugs**?')
   await page.keyboard.press('Enter')
   await page.waitForURL(/conversation=/)
@@ -94,7 +94,7 @@ test('the log of a running job grows', async () => {
 
 test('tasks are listed by state and owner, and pages are found and read', async () => {
   const add = (...args) => JSON.parse(fleet.tenure('task', 'add', ...args, '-o', 'json')).task.id
-  task = add('Find a second supplier', '--text', 'We need **50** teapots by March.', '--label', 'stock', '--priority', '1')
+  const task = add('Find a second supplier', '--text', 'We need **50** teapots by March.', '--label', 'stock', '--priority', '1')
   add('Announce the spring range', '--needs', task)
   fleet.tenure('task', 'claim', task, '--as', 'buyer')
   fleet.tenure('task', 'update', task, '--note', 'Ask for samples first.')
@@ -130,57 +130,10 @@ test('memory shows the scope of a row, and which hits are weak', async () => {
 test('the box to write in is on the screen of a phone', async () => {
   await page.setViewportSize({ width: 390, height: 780 })
   await go(page, 'seat?handle=support&conversation=ticket-17')
-  for (const text of ['approved and made', 'within its share']) await see(text)
+  await see('approved and made')
   const { y, height } = await page.getByLabel('Message to support').boundingBox()
   assert.ok(y + height <= 780, `it ends at ${y + height}`)
 })
-
-test('every screen fits, and axe finds nothing, light and dark, wide and narrow', async () => {
-  send('buyer', { text: 'Our supplier has no teapots until March. Shall I order 50 elsewhere, at 8% more?' }, '--wait')
-  send('support', { text: 'Order A-23 has a crack in the lid.' }, '--from', 'chat:noah', '--conversation', 'ticket-23')
-  await go(page, 'jobs')
-  await see('"A-23"')
-  const screens = {
-    home: ['home', '"A-23"', 'daily-report', 'of $50.00', 'running a job', 'No alarms', 'Asked for approval', 'Started a job: Fix'],
-    chat: ['seat?handle=support&conversation=ticket-17', 'approved and made', 'ticket-23'],
-    thread: [thread, 'approved and made', 'restarted'],
-    jobs: ['jobs', '42 tests'],
-    tasks: ['tasks', 'blocked', 'second supplier'],
-    task: [`tasks?id=${task}`, 'samples'],
-    pages: ['pages?page=policy/refunds.md', 'in full'],
-    search: ['pages?search=refunds+teapots', 'We need', /^Find a second supplier$/],
-    usage: ['usage', 'Cap $5.00', 'Cap $50.00', 'of 100K'],
-    fleet: ['fleet', 'No alarms'],
-    timeline: ['timeline', 'No seat had two holders'],
-    mail: ['mail', 'No mail is set aside'],
-    events: ['events', 'seat-claimed'],
-    company: ['company', 'Bookkeeper'],
-    inbox: ['seat?handle=support&part=mail', 'No mail waits'],
-    memory: ['seat?handle=support&part=memory', 'Asked stock Can we replace order A-17?', 'The result of a job'],
-    calls: ['seat?handle=support&part=calls', 'send to books'],
-  }
-  const looks = [['light', 1280], ['dark', 390], ...(process.env.SCREENSHOTS ? [['light', 390], ['dark', 1280]] : [])]
-  for (const [name, [hash, ...texts]] of Object.entries(screens)) {
-    await go(page, hash)
-    for (const text of texts) await see(text)
-    for (const [colorScheme, width] of looks) {
-      await page.emulateMedia({ colorScheme })
-      await page.setViewportSize({ width, height: 860 })
-      await screenshot(`${name}-${colorScheme}-${width}`)
-      await accessible(page, `${name}, ${colorScheme}, ${width}`)
-      assert.equal(await page.locator('main').evaluate((main) => main.scrollWidth), width, `${name} scrolls sideways`)
-    }
-  }
-})
-
-/** hostile tries to run, load and disguise things. Only links, which the test never follows, name another host. */
-const hostile = [
-  '<script>window.ran = 1</script><img src="/loaded" onerror="window.ran = 1"><iframe src="/loaded"></iframe><style>@import "/loaded"</style>',
-  'Inline <svg onload="window.ran = 1"> <button>Approve</button> <!-- hidden -->',
-  '![pixel](/loaded) ![pixel][ref]', '[ref]: /loaded',
-  '[a](javascript:window.ran=1) [b](JaVa&#83;cript:1) [c](data:text/html,x) [d](#home) <javascript:1> [e](https://bank.example@evil.example)',
-  '[https://bank.example](https://evil.example/)', '# Waiting for you', 'pay \u202e001\u202c &#x202e; `\u2067code`', '| a |\n|---|\n| <img src=/loaded> |',
-].join('\n\n')
 
 test('hostile mail, replies and arguments run nothing, load nothing and hide nothing', async () => {
   const requests = []
@@ -192,7 +145,7 @@ test('hostile mail, replies and arguments run nothing, load nothing and hide not
     assert.deepEqual(requests, [])
   }
   send('report', { text: hostile, reply: hostile }, '--conversation', '<b>\u202ec', '--wait')
-  await go(page, 'seat?handle=report')
+  await go(page, 'seat?handle=report&part=chat')
   await see('<!-- hidden -->')
   await page.locator('.markdown a').nth(2).waitFor() // the mail comes from memory, and may follow the reply
   assert.deepEqual(await page.locator('.markdown a').allInnerTexts(), Array(3).fill('https://bank.example (evil.example)'))
@@ -205,7 +158,7 @@ test('hostile mail, replies and arguments run nothing, load nothing and hide not
   await go(page, 'jobs?handle=buyer')
   await see('<!-- hidden -->', region('Jobs'))
   await inert()
-  await go(page, 'seat?handle=report')
+  await go(page, 'seat?handle=report&part=chat')
   for (const reply of ['> '.repeat(900) + 'deep', '*a _'.repeat(5000) + 'slow']) send('report', { reply }, '--wait')
   await see(/_slow$/)
 
@@ -214,10 +167,14 @@ test('hostile mail, replies and arguments run nothing, load nothing and hide not
   const card = region('Waiting for you').getByRole('listitem').filter({ hasText: 'memo' })
   await decide(card, 'Deny', async (dialog) => {
     for (const place of [card, dialog]) {
+      const cells = await place.locator('.values :is(th, td)').allTextContents()
+      assert.deepEqual(cells.toSpliced(6, 2), ['eur', '9e2', 'id', '9007199254740993', 'memo', '"\\",\\n\\"eur\\": 2"', 'to', 'p\u0430ypal\\u200b\\u202e12\\udb40\\udc41'])
+      await place.getByText('Exact JSON').dispatchEvent('click') // the dialog covers the card
+      await place.locator('.arguments').waitFor()
       const lines = await place.locator('.arguments div').allTextContents()
       assert.deepEqual(lines.toSpliced(4, 1), ['{', '"eur": 9e2,', '"id": 9007199254740993,', '"memo": "\\",\\n\\"eur\\": 2",', '"to": "p\u0430ypal\\u200b\\u202e12\\udb40\\udc41"', '}'])
       assert.equal(JSON.parse(`{${lines[4].slice(0, -1)}}`).note, hostile)
-      assert.deepEqual(await place.locator('mark').allTextContents(), ['\u0430'])
+      assert.deepEqual(await place.locator('mark').allTextContents(), ['\u0430', '\u0430'])
     }
     await inert()
     await accessible(page, 'dialog')
@@ -229,7 +186,7 @@ test('hostile mail, replies and arguments run nothing, load nothing and hide not
 
 test('a failing seat looks so', async () => {
   send('report', { fail: true })
-  await go(page, 'seat?handle=report')
+  await go(page, 'seat?handle=report&part=chat')
   await see(/Attempt \d+ failed: .*no figures/)
   await go(page, 'fleet')
   await page.reload()

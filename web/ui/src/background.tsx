@@ -1,0 +1,52 @@
+// What led to a job: the customer's message, what the agent looked up, and its reason. All of it is shown as written.
+import type { ComponentChildren, JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { useAnswer } from './answer'
+import { gql } from './api'
+import { Badge } from './badge'
+import { Unseen } from './list'
+import type { Job, JobLookup } from './schema'
+import { count } from './words'
+
+const query = gql`query($id: ID!) {
+  job(id: $id) { background { sender senderName message reason earlierLookups lookups { tool arguments result failed cut withheld } } }
+}`
+
+const recordLag = 60_000 // milliseconds after which a record that is missing will not come
+
+export const Fact = ({ label, children }: { label: string; children: ComponentChildren }): JSX.Element => <div class="fact"><span class="label">{label}</span><div>{children}</div></div>
+
+export function Background({ job }: { job: Job }): JSX.Element {
+  const [whole, setWhole] = useState(false)
+  const { got, why } = useAnswer<{ job: Pick<Job, 'background'> | null }>(query, { id: job.id }, whole ? 0 : 1500)
+  const b = got?.job?.background
+  if (got && !whole && (b?.lookups || Date.now() - Date.parse(job.created) > recordLag)) setWhole(true)
+  if (!b) return why ? <Unseen why={why} /> : <p class="soft">{!got && 'Loading'}</p>
+  return (
+    <>
+      <Fact label="Message">
+        <div class="quoted">
+          {(b.sender || b.senderName) && <p class="meta">{b.sender && <bdi class="handle">{b.sender}</bdi>}{b.senderName && <span>“<bdi>{b.senderName}</bdi>”</span>}</p>}
+          {b.message ? <p class="verbatim prose" dir="auto" tabIndex={0}>{b.message}</p> : <p class="soft">It has no text.</p>}
+        </div>
+      </Fact>
+      <Fact label="Looked up">
+        {b.earlierLookups > 0 && <p class="soft">{count(b.earlierLookups, 'earlier call')}, and then:</p>}
+        {b.lookups?.length ? b.lookups.map((l) => <Lookup lookup={l} open={b.lookups!.length <= 2} />) : <p class="soft">{b.lookups ? 'Nothing.' : 'Not known: there is no record of this turn.'}</p>}
+      </Fact>
+      {b.reason && <Fact label="Its reason"><p class="verbatim prose" dir="auto" tabIndex={0}>{b.reason}</p></Fact>}
+    </>
+  )
+}
+
+function Lookup({ lookup: l, open }: { lookup: JobLookup; open: boolean }): JSX.Element {
+  const name = <><code>{l.tool}</code> {l.failed && <><Badge status={['bad', 'failed']} /> </>}</>
+  if (l.withheld) return <p class="lookup">{name}</p>
+  return (
+    <details class="lookup" open={open}>
+      <summary>{name}<bdi>{l.arguments}</bdi></summary>
+      <p class="verbatim prose" dir="auto" tabIndex={0}>{l.result ?? 'It returned nothing.'}</p>
+      {l.cut && <p class="meta">Shortened</p>}
+    </details>
+  )
+}

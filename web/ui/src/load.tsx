@@ -1,0 +1,76 @@
+// What seats are working on now, and what they did in the last day.
+import type { JSX } from 'preact'
+import type { Status } from './badge'
+import { nodesOf, type Page } from './pages'
+import { link } from './place'
+import type { HourTurns, Job, Load, Seat, SeatState } from './schema'
+import { clock, count, seconds, span } from './words'
+
+/** figuresOf returns null for what is not known. */
+function figuresOf(load: Load | null): Record<'running' | 'queued' | 'wait', string | null> {
+  if (!load) return { running: null, queued: null, wait: null }
+  const { waitingConversations: queued, moreWaiting: more, oldestWait } = load
+  return {
+    running: (load.runningTurns + load.heldConversations).toLocaleString('en'),
+    queued: queued === null || (more && !queued) ? null : queued.toLocaleString('en') + (more ? '+' : ''),
+    wait: oldestWait ? span(1000 * seconds(oldestWait)) : queued === 0 && !more ? 'none' : null,
+  }
+}
+
+/** Figures shows the load of one seat, or without a handle that of all. */
+export function Figures({ load, handle }: { load: Load | null; handle?: string }): JSX.Element {
+  const { running, queued, wait } = figuresOf(load)
+  const figure = (label: string, value: string | null, state?: string, unit?: string): JSX.Element => (
+    <div>
+      <dt>{label}</dt>
+      <dd>
+        {value === null ? <span class="soft">not known</span>
+          : ['0', 'none'].includes(value) ? <b class="soft">{value}</b>
+          : state ? <a href={link('conversations' as 'home', { ...(handle && { seat: handle }), state })} aria-label={`${value} ${label.toLowerCase()}`}><b>{value}</b></a> : <b>{value}</b>}
+        {value !== null && unit && <span class="soft"> {unit}</span>}
+      </dd>
+    </div>
+  )
+  const room = (load?.concurrency ?? 1) > 1 ? `of ${load!.concurrency}` : undefined
+  return <dl class="load">{figure('Running', running, 'working', room)}{figure('Queued', queued, 'queued')}{figure('Longest wait', wait)}</dl>
+}
+
+/** DayChart has a bar for each hour. Its scale is its own, so the caption gives the sum. */
+export function DayChart({ hours, axis }: { hours: HourTurns[] | null; axis?: boolean }): JSX.Element {
+  if (!hours) return <p class="day soft">Its day is not known.</p>
+  const most = Math.max(...hours.map((h) => h.turns))
+  const sum = `${count(hours.reduce((n, h) => n + h.turns, 0), 'turn')} in 24 h`
+  const busiest = most ? `most at ${clock(hours.find((h) => h.turns === most)!.from, {})} (${most.toLocaleString('en')})` : ''
+  return (
+    <div class="day">
+      <p class="line"><span>{sum}</span>{axis && <span>{busiest}</span>}</p>
+      <div class="hours" role="img" aria-label={`Turns by hour${busiest && `, ${busiest}`}`}>
+        {hours.map((h) => <span title={`${clock(h.from, {})}: ${count(h.turns, 'turn')}`}>{h.turns > 0 && <i style={{ height: `${100 * h.turns / most}%` }} />}</span>)}
+      </div>
+      {axis && <p class="line" aria-hidden="true"><span>{clock(hours[0].from, {})}</span><span>{clock(hours[hours.length >> 1].from, {})}</span><span>now</span></p>}
+    </div>
+  )
+}
+
+const states: Record<Exclude<SeatState, 'HELD'>, Status> = {
+  ESTABLISHING: ['plain', 'starting'], RELEASING: ['plain', 'moving'], UNPROVEN: ['bad', 'stuck'], UNOWNED: ['waits', 'no node'],
+  UNPLACEABLE: ['bad', 'no node fits'], REMOVED: ['plain', 'removed'], UNKNOWN: ['waits', 'not known'],
+}
+
+/** activityOf says "idle" only if it knows all open jobs. */
+export function activityOf(seat: Seat, jobs?: Page<Job>): Status {
+  const job = (state: Job['state']): Job | undefined => nodesOf(jobs).find((j) => j.handle === seat.handle && j.state === state)
+  if (seat.startError) return ['bad', 'cannot start']
+  if (seat.state !== 'HELD') return states[seat.state]
+  if (seat.silence) return ['waits', 'node is silent']
+  if (seat.paused) return ['waits', 'paused']
+  if (seat.budgetWait) return ['waits', 'waits for budget']
+  if (seat.lastError.state === 'WAITING' || seat.lastError.state === 'RUNNING') return ['bad', 'failing']
+  if (seat.working || job('RESUMING')) return ['good', 'working']
+  if (job('RUNNING')) return ['good', 'running a job']
+  if (job('STUCK')) return ['bad', 'job is stuck']
+  if (job('WAITING')) return ['waits', `waits for ${job('WAITING')!.to ?? 'an operator'}`]
+  if (seat.lastError.state === 'SETTLED') return ['bad', 'last turn failed']
+  if (seat.working === null) return states.UNKNOWN
+  return ['plain', jobs && !jobs.pageInfo.hasNextPage ? 'idle' : 'between turns']
+}

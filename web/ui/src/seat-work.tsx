@@ -1,0 +1,52 @@
+// The first tab of a seat: what it has to do, what it did, and what it is told.
+import type { JSX } from 'preact'
+import { useAnswer } from './answer'
+import { gql } from './api'
+import { Working } from './calls'
+import { ended } from './fleet'
+import { LatestTurns, Panel } from './home-screen'
+import { JobList } from './job'
+import { DayChart, Figures } from './load'
+import { link } from './place'
+import { may, mayOpen } from './rights'
+import type { Seat } from './schema'
+
+const work = gql`query($handle: ID!) {
+  seat(handle: $handle) {
+    turnsByHour { from turns } load { runningTurns concurrency heldConversations waitingConversations moreWaiting oldestWait waitsFor channelError }
+  }
+}`
+const prompt = gql`query($handle: ID!) { seat(handle: $handle) { prompt } }`
+
+export function Work({ seat, now }: { seat: Seat; now: number }): JSX.Element {
+  const { handle } = seat
+  const { got, why } = useAnswer<{ seat: Seat | null }>(work, { handle }, 1500)
+  const load = why ? null : got?.seat?.load ?? null
+  return (
+    <div class="home">
+      <div class="stack">
+        <Panel title="Work" got={got} why={why} more={<a class="link" href={link('conversations' as 'home', { seat: handle })}>All conversations</a>}>
+          <div class="card stack big">
+            {!ended.value && <Figures load={load} handle={handle} />}
+            {load?.waitsFor && <p class="soft">To run more at once, raise <code>{load.waitsFor}</code>.</p>}
+            {load?.channelError && <p class="warn verbatim">{load.channelError}</p>}
+            <DayChart hours={got?.seat?.turnsByHour ?? null} axis />
+          </div>
+        </Panel>
+        {seat.working && <Working handle={handle} now={now} />}
+        <div><h2>Waiting for a person</h2><JobList title="Waiting for a person" none="No approval or question is waiting." handle={handle} states={['WAITING', 'STUCK']} first={3} /></div>
+      </div>
+      <div class="stack"><Prompt handle={handle} /><LatestTurns handle={handle} /></div>
+    </div>
+  )
+}
+
+function Prompt({ handle }: { handle: string }): JSX.Element {
+  const { got, why } = useAnswer<{ seat: Seat | null }>(prompt, { handle }, 10_000)
+  const text = got?.seat?.prompt
+  return (
+    <Panel title="Prompt" got={got} why={why} more={text && may('ADMIN') && mayOpen('company') && <a class="link" href={link('company')}>Change it</a>}>
+      {text ? <p class="card verbatim prompt" dir="auto" tabIndex={0}>{text}</p> : <p class="soft">The company gives it no prompt. A program brings its own.</p>}
+    </Panel>
+  )
+}
