@@ -48,7 +48,7 @@ func (d *Deps) background(ctx context.Context, j job.Record) (b job.Background, 
 	}
 	if turns := d.leadingTurns(ctx, j); len(turns) > 0 {
 		if mail := mailIn(turns[0]); len(mail) > 0 {
-			b.Message = wordsOfMail(mail)
+			b.Message = wordsOfMail(mail, false)
 			if len(turns) > 1 {
 				b.Sender, b.SenderName = mail[0].Sender, mail[0].SenderName
 			}
@@ -81,6 +81,9 @@ func (d *Deps) leadingTurns(ctx context.Context, j job.Record) (turns [][]steps.
 	})
 	for found && len(turns) < maxLeadingTurns {
 		attempts, err := d.Records.Work(ctx, c.Handle, cmp.Or(c.Detail, &events.TurnDetail{}).Conversation, c.WorkKey)
+		if err == nil && len(attempts) == 0 { // mail without a conversation is given one as its turn suspends
+			attempts, err = d.Records.Work(ctx, c.Handle, "", c.WorkKey)
+		}
 		if err != nil || len(attempts) == 0 {
 			break
 		}
@@ -120,9 +123,13 @@ func mailIn(attempts []steps.Attempt) (all []recordedMail) {
 	return all
 }
 
-func wordsOfMail(mail []recordedMail) string {
+func wordsOfMail(mail []recordedMail, answers bool) string {
 	texts := make([]string, len(mail))
 	for i, m := range mail {
+		var answer struct{ Reply json.RawMessage } // of a colleague, or of a person
+		if json.Unmarshal(m.Data, &answer) == nil && answer.Reply != nil && answers {
+			m.Data = answer.Reply
+		}
 		texts[i] = job.Words(m.Data)
 	}
 	return strings.Join(texts, "\n\n")
@@ -139,9 +146,9 @@ func lookupsIn(turns [][]steps.Attempt, readsSeat bool) []job.Lookup {
 				if s.Kind != events.StepCall && s.Kind != events.StepOwnTool || s.Tool == "charge" || s.Final && !answered {
 					continue
 				}
-				l := job.Lookup{Tool: s.Tool, Arguments: string(s.Input), Result: cmp.Or(s.Error, resultText(s.Output)), Failed: s.Error != ""}
+				l := job.Lookup{Tool: s.Tool, Arguments: string(s.Input), Result: cmp.Or(resultText(s.Output), s.Error), Failed: s.Error != ""}
 				if answered {
-					l.Result = wordsOfMail(mailIn(turns[i+1]))
+					l.Result = wordsOfMail(mailIn(turns[i+1]), true)
 				}
 				l.Cut = s.Cut || max(len(l.Arguments), len(l.Result)) > maxLookupText
 				l.Arguments, l.Result = events.Shorten(l.Arguments, maxLookupText), events.Shorten(l.Result, maxLookupText)
@@ -155,12 +162,24 @@ func lookupsIn(turns [][]steps.Attempt, readsSeat bool) []job.Lookup {
 	return all
 }
 
-// resultText returns a string as text, and other values whole, as JSON.
+// resultText returns a string as text, and likewise the result of a tool server that has only text. Other values stay JSON.
 func resultText(value json.RawMessage) (text string) {
 	if json.Unmarshal(value, &text) == nil {
 		return text
 	}
-	return string(value)
+	var result struct {
+		Content []struct{ Type, Text string }
+	}
+	if json.Unmarshal(value, &result) != nil || len(result.Content) == 0 {
+		return string(value)
+	}
+	texts := make([]string, len(result.Content))
+	for i, part := range result.Content {
+		if texts[i] = part.Text; part.Type != "text" {
+			return string(value)
+		}
+	}
+	return strings.Join(texts, "\n")
 }
 
 func backgroundOf(b job.Background) *model.JobBackground {

@@ -95,9 +95,15 @@ func (s *noticeShop) restart(id string) {
 		s.calls = append(s.calls, o.Order)
 		return "refunded", nil
 	})
+	lookup := tool.New("shop__get_order", "Reads an order.", false, func(_ context.Context, _ tool.Call, o order) (any, error) {
+		return json.RawMessage(`{"content":[{"type":"text","text":"paid for ` + o.Order + `"}]}`), nil
+	})
+	notes := tool.New("notes", "Reads what is not the shop's.", false, func(context.Context, tool.Call, order) (any, error) {
+		return "of another customer", nil
+	})
 	node := boot(s.t, s.Fleet, id, []byte(noticeShopDoc), func(g *process.Given) {
 		g.Hooks, g.Secrets.Dir, g.Config.Slack.URL, g.SlackTransport = newMemoryListener(), dir, slacktest.URL, s.slack
-		g.EmailDial, g.Tools, g.Runner = s.provider.Dial, []tool.Tool{refund}, func(company.Role) turn.Runner { return s }
+		g.EmailDial, g.Tools, g.Runner = s.provider.Dial, []tool.Tool{refund, lookup, notes}, func(company.Role) turn.Runner { return s }
 	})
 	s.nodes[id], s.booted = node, append(s.booted, node)
 	s.Until(func() bool { return node.held() == 1 })
@@ -119,6 +125,8 @@ func (s *noticeShop) Run(ctx context.Context, req turn.Request, calls turn.Calls
 	var data struct{ Text string }
 	json.Unmarshal(req.Events[0].Data, &data)
 	if order, ok := strings.CutPrefix(data.Text, "Refund "); ok {
+		calls.Call(ctx, "n", "notes", []byte(`{"order":"any"}`))
+		calls.Call(ctx, "g", "shop__get_order", fmt.Appendf(nil, `{"order":%q}`, order))
 		calls.Call(ctx, "1", "shop__refund", fmt.Appendf(nil, `{"order":%q}`, order))
 	} else if data.Text == "Ask" {
 		calls.Call(ctx, "1", "ask", []byte(`{"to":"ada","question":"Which size?"}`))

@@ -60,6 +60,19 @@ func TestNoticeLeavesAtOnceAndItsLinkDecides(t *testing.T) {
 	})
 }
 
+// The record of the turn is read on a node that does not hold the seat.
+func TestPageShowsWhatToolServersSaid(t *testing.T) {
+	inNoticeShop(t, func(t *testing.T, s *noticeShop) {
+		s.customerWrites("c", "Refund A-17")
+		_, letter := s.await("ada", 1)
+		s.customerWrites("c", "Never mind")
+		s.Advance(35 * time.Second)
+		s.expect(s.open("a", "GET", letter, ""), "<code>shop__get_order</code>", ">paid for A-17<", "<code>notes</code>", "!another customer",
+			"!<code>shop__refund", `<th scope="row">order</th><td>A-17</td>`, "newer mail, at Sat 1 Jan")
+		s.expect(s.cards("UADA")[0]+letter, "newer mail", "!paid for")
+	})
+}
+
 func TestNoticeButtons(t *testing.T) {
 	inNoticeShop(t, func(t *testing.T, s *noticeShop) {
 		s.customerWrites("c", "Refund A-17")

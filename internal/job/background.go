@@ -23,10 +23,12 @@ type Lookup struct {
 	Withheld  bool // the reader may not see Arguments and Result, which are empty
 }
 
-// Words returns a string, or an object's text or reason. Other values stay JSON.
+// Words returns a string, or an object's text or reason. Other values stay JSON, but an empty object says nothing.
 func Words(value json.RawMessage) (text string) {
 	var fields map[string]json.RawMessage
-	_ = json.Unmarshal(value, &fields) // it need not be an object
+	if json.Unmarshal(value, &fields) == nil && len(fields) == 0 {
+		return ""
+	}
 	for _, candidate := range []json.RawMessage{value, fields["text"], fields["reason"]} {
 		if json.Unmarshal(candidate, &text) == nil {
 			return text

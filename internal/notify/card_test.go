@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"html"
 	"net/http"
 	"net/http/httptest"
 	"reflect"
@@ -33,6 +34,7 @@ func disguised() notify.View {
 	return notify.View{
 		NoticeJob: events.NoticeJob{Seat: "support", Job: "job-1"}, Tool: "shop__refund" + disguise[:30], Arguments: bytes.TrimSpace(args.Bytes()),
 		From: disguise, Request: disguise, Reason: disguise, Marks: []string{disguise},
+		Lookups: []job.Lookup{{Tool: disguise, Arguments: disguise, Result: disguise}},
 	}
 }
 
@@ -159,6 +161,26 @@ func TestPageKeepsTextAsTextAndItsLinkToItself(t *testing.T) {
 	}
 	if h := w.Header(); h.Get("Referrer-Policy") != "no-referrer" || h.Get("Cache-Control") != "no-store" || !strings.Contains(h.Get("Content-Security-Policy"), "frame-ancestors 'none'") {
 		t.Errorf("the headers are %v", h)
+	}
+}
+
+func TestPageShowsArgumentsAsATable(t *testing.T) {
+	for args, want := range map[string]string{
+		`{"eur":9e2,"eur":"9e2","id":9007199254740993}`: `eur|9e2|eur|"9e2"|id|9007199254740993|`,
+		`{"":"","a":"x ","b":"\\n\n.","c":"\ud800"}`:    `""|""|a|"x "|b|\\n\n.|c|"\ud800"|`,
+		`{"to":["a"]}`: "to|[\n  \"a\"\n]|",
+		`[1]`:          "",
+	} {
+		s, token := serviceOf(t, notify.View{NoticeJob: disguised().NoticeJob, Tool: "shop__refund", Arguments: []byte(args)})
+		w := httptest.NewRecorder()
+		s.Pages().ServeHTTP(w, httptest.NewRequest(http.MethodGet, links.Path+string(token), nil))
+		var got strings.Builder
+		for _, cell := range regexp.MustCompile(`<t[hd]\b[^>]*>([^<]*)<`).FindAllStringSubmatch(w.Body.String(), -1) {
+			got.WriteString(html.UnescapeString(cell[1]) + "|")
+		}
+		if got.String() != want || !strings.Contains(w.Body.String(), "<pre") || !strings.Contains(w.Body.String(), "Not known") {
+			t.Errorf("%s: got %s, want %s, the JSON, and that the calls are not known", args, &got, want)
+		}
 	}
 }
 

@@ -41,7 +41,7 @@ export function Background({ job }: { job: Job }): JSX.Element {
 
 function Lookup({ lookup: l, open }: { lookup: JobLookup; open: boolean }): JSX.Element {
   const name = <><code>{l.tool}</code> {l.failed && <><Badge status={['bad', 'failed']} /> </>}</>
-  if (l.withheld) return <p class="lookup">{name}</p>
+  if (l.withheld) return <p class="lookup">{name}<span class="soft">not shown here</span></p>
   return (
     <details class="lookup" open={open}>
       <summary>{name}<bdi>{l.arguments}</bdi></summary>

@@ -83,7 +83,9 @@ async function signedIn(t, name) {
 
 async function fill() {
   await write('support', 'mia', 'The teapot of order A-17 arrived broken.', '--wait')
-  const { id, chain } = JSON.parse(await root('job', 'ls', '-o', 'json')).jobs[0]
+  const headers = { 'Authorization': `Bearer ${tokenOf('root')}`, 'Content-Type': 'application/json' }
+  const { data } = await (await fetch(addr + '/graphql', { method: 'POST', headers, body: '{"query": "{ jobs { edges { node { id chain } } } }"}' })).json()
+  const { id, chain } = data.jobs.edges[0].node
   thread = `thread?handle=support&chain=${chain}`
   await root('job', 'approve', id)
   await root('send', 'report', '--data', '{}', '--wait')
@@ -170,7 +172,7 @@ test('Home and the seat show running and queued conversations, the wait and the 
   await region(page, 'Conversations now').filter({ hasText: /Running2Queued3Longest wait\d/ }).waitFor()
   await region(page, 'Seats').getByRole('listitem').filter({ hasText: /Analyst.*Running0Queued0Longest waitnone1 turn in 24 h/ }).locator('.hours i').waitFor()
   await support.getByRole('link', { name: 'support' }).click()
-  await region(page, 'Work').filter({ hasText: /Running2 of 2Queued3.*raise roles\[\]\.concurrency/ }).waitFor()
+  await region(page, 'Conversations now').filter({ hasText: /Running2 of 2Queued3.*raise roles\[\]\.concurrency/ }).waitFor()
   await see(region(page, 'Prompt'), prompt)
   assert.equal(await page.getByText(/epoch|Fence/).count(), 0)
   await page.getByRole('link', { name: 'Ownership' }).click()
@@ -189,7 +191,7 @@ test('Home and the seat show running and queued conversations, the wait and the 
 test('an approval shows the message, what was looked up, the reason, the arguments and its marks, also to who may only decide', async (t) => {
   const page = await signedIn(t, 'ada')
   const card = page.getByRole('listitem').filter({ hasText: 'A-23' })
-  await card.filter({ hasText: /Newer mail:.*chat:noah.*has a crack.*shop__get_order.*stoneware teapot.*I would refund the full price/s }).waitFor()
+  await card.filter({ hasText: /Newer mail:.*chat:noah.*has a crack.*shop__get_order \{"order":"A-23"\}Order A-23: 1 stoneware teapot.*I would refund the full price/s }).waitFor()
   assert.deepEqual(await card.getByRole('row').allInnerTexts(), ['eur\t64.9', 'order\tA-23', 'reason\tBroken in transit'])
   await card.getByText('Exact JSON').click()
   await see(card, '"eur": 64.9,')
@@ -274,7 +276,7 @@ test('hostile text in prompts, messages, steps and arguments runs nothing and lo
     assert.deepEqual(requests, [])
   }
   await go(page, 'seat?handle=trade')
-  for (const place of ['.prompt', '.quoted', '.lookup > summary', '.lookup > p', '.fact:has-text("Its reason")', '.values th', '.values td']) await see(page.locator(place), '<!-- hidden -->')
+  for (const place of ['.prompt', '.quoted', '.lookup > summary', '.lookup > p', '.fact:has-text("Its reason")', '.values th', '.values td']) await see(page.locator(place), '-- hidden --')
   await inert()
   await looksRight(page, 'hostile')
 })
