@@ -4,17 +4,18 @@ import { Dialog } from './act'
 import { signIn, signOut } from './api'
 import { escapeBidiControls } from './bidi'
 import { CompanyScreen } from './company-screen'
+import { Door, refused } from './door'
 import { EventsScreen } from './events-screen'
-import { asOf, blind, ended, lost, narrow, run, shown, signedIn } from './fleet'
+import { asOf, blind, caller, ended, lost, run, shown, signedIn } from './fleet'
 import { FleetScreen } from './fleet-screen'
 import { HomeScreen } from './home-screen'
 import { WaitingCount } from './job'
 import { JobsScreen } from './jobs-screen'
 import { MailScreen } from './mail-screen'
-import { NarrowScreen } from './narrow-screen'
 import { PagesScreen } from './pages-screen'
 import { link, place, type Screen } from './place'
-import { finishSignIn, SignInButton } from './provider'
+import { finishSignIn } from './provider'
+import { mayOpen } from './rights'
 import { SeatScreen } from './seat-screen'
 import { TasksScreen } from './tasks-screen'
 import { ThreadScreen } from './thread-screen'
@@ -40,18 +41,16 @@ effect(() => {
 
 effect(() => { document.title = `${screens[place.value.screen][0]} · Tenure` })
 
-const refused = signal<string | null>(null)
-
 function Page() {
   if (!signedIn.value) return <Door />
-  const here = place.value.screen
+  const here = mayOpen(place.value.screen) ? place.value.screen : workMenu.find(mayOpen) ?? 'home'
   const [title, Shown] = screens[here]
   return (
     <>
       <header class="top">
-        <a class="name" href={link('home')}>Tenure</a>
+        <a class="name" href="#">Tenure</a>
         <nav aria-label="Screens">
-          {(narrow.value ? [['jobs'] as Screen[]] : ended.value ? [fleetMenu] : [workMenu, fleetMenu]).map((menu) => (
+          {(ended.value ? [fleetMenu] : [workMenu, fleetMenu]).map((menu) => menu.filter(mayOpen)).map((menu) => menu.length > 0 && (
             <div>{menu.map((id) => <a href={link(id)} aria-current={id === here ? 'page' : undefined}>{screens[id][0]}{id === 'home' && id !== here && asOf.value && !lost.value && <WaitingCount />}</a>)}</div>
           ))}
         </nav>
@@ -60,7 +59,7 @@ function Page() {
       </header>
       <main key={here} class={lost.value ? 'old' : ''}>
         <h1 class="unseen">{title}</h1>
-        {asOf.value && (narrow.value ? <NarrowScreen /> : <Shown now={shown(now.value)} />)}
+        {asOf.value && (mayOpen(here) ? <Shown now={shown(now.value)} /> : <p class="sheet empty">{caller.value!.name} may only send mail, which needs no console.</p>)}
       </main>
       <Dialog />
     </>
@@ -82,18 +81,6 @@ function Sight() {
     return <p class="sight gone" role="status">{answeredBy} is {lag ?? 'some'} events behind</p>
   }
   return <p class="sight" role="status">Live from {answeredBy}</p>
-}
-
-function Door() {
-  return (
-    <main class="door">
-      <h1>Tenure</h1>
-      {refused.value && <p class="warn">{refused.value}</p>}
-      <SignInButton onRefused={(why) => (refused.value = why)} />
-      <p>To sign in, run this on a machine that has a token for the node:</p>
-      <pre>tenure open --addr {location.origin + location.pathname.replace(/\/$/, '')}</pre>
-    </main>
-  )
 }
 
 /** codeHere is the code in an address that signs in. */
