@@ -32,5 +32,5 @@ Name it in a company document: servers: {press: {command: [tenure, demo-press]}}
 			return (&press{}).serve(cmd.Context(), &mcp.StdioTransport{})
 		},
 	}
-	return []*cobra.Command{agents, server}
+	return []*cobra.Command{agents, server, shopCommand()}
 }

@@ -6,8 +6,8 @@ import "strings"
 type script func(a *agent, j job) (reply string, err error)
 
 // team has the script of each role. Mail to any of them ends with a delivered poster, since each passes the
-// work on to the next one: lead, writer, reviewer, who asks the lead, then ops and support.
-var team = map[string]script{"lead": lead, "writer": writer, "reviewer": reviewer, "ops": ops, "support": support}
+// work on to the next one: lead, writer, reviewer, who asks the lead, then ops and support. The clerk is the tutorial's.
+var team = map[string]script{"lead": lead, "writer": writer, "reviewer": reviewer, "ops": ops, "support": support, "clerk": clerk}
 
 // lead gives orders to the writer, and says which posters may be printed. It looks at each text once.
 func lead(a *agent, j job) (string, error) {

@@ -1,0 +1,141 @@
+package cli
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/internal/modeltest"
+	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/process/fleettest"
+)
+
+const tutorialPage = "../../docs/tutorial.md"
+
+// TestTutorial follows the tutorial without a checkout, with a scripted model at Ollama's place. What the page quotes
+// is written into the chat.
+func TestTutorial(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for a lease to lapse")
+	}
+	t.Parallel()
+	ollama := httptest.NewServer(modeltest.New(openai.ChatCompletions, tutorialModel))
+	t.Cleanup(ollama.Close)
+	page := strings.ReplaceAll(read(t, tutorialPage), "http://127.0.0.1:11434", ollama.URL)
+	blocks, _ := docsBlocks(page)
+
+	r := newDocsRun(t)
+	if err := os.RemoveAll(filepath.Join(r.dir, "examples")); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(r.dir, "bin", "ollama"), []byte("#!/bin/sh\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	chat := tutorialChat{t: t}
+	for i, line := range strings.Split(page, "\n") {
+		if text, quoted := strings.CutPrefix(line, "> "); quoted {
+			if chat.write(r, text); strings.Contains(text, "refund") {
+				r.bash(i+1, "until tenure job ls | grep WAITING; do sleep 0.2; done") // nobody types that fast
+			}
+		}
+		if len(blocks) == 0 || blocks[0].line != i+1 {
+			continue
+		}
+		if r.follow(blocks[0]); strings.Contains(blocks[0].text, "job approve") {
+			chat.await()
+		}
+		blocks = blocks[1:]
+	}
+	r.bash(0, `tenure job approve "$(tenure job ls | grep -o '^job-[^ ]*')"`) // the request of the script
+	chat.await()
+
+	const wait = "I am waiting for a person before I can continue."
+	if want := []string{"Posters.", wait, "It is refunded.", wait, "Your order is refunded."}; !slices.Equal(chat.read, want) {
+		t.Errorf("the chat shows %q, want %q", chat.read, want)
+	}
+}
+
+func tutorialModel(r modeltest.Request) modeltest.Answer {
+	// A node may get the next message before it has the revision with the script.
+	done := slices.ContainsFunc(r.Messages, func(m openai.ChatMessage) bool { return m.Content == "It is refunded." })
+	switch last := r.Last().Content; {
+	case len(r.Tools) == 1 && r.Tools[0] != "shop__refund": // provider check
+		return modeltest.Answer{Calls: []modeltest.Call{{Name: r.Tools[0]}}}
+	case !slices.Contains(r.Tools, "shop__refund"):
+		return modeltest.Answer{Text: "Nothing to learn."}
+	case !done && strings.Contains(last, "Order A-17 is refunded."):
+		return modeltest.Answer{Text: "It is refunded."}
+	case strings.Contains(last, "Please refund it."):
+		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__refund", Args: `{"order":"A-17"}`}}}
+	}
+	return modeltest.Answer{Text: "Posters."}
+}
+
+// tutorialChat is the reader's browser.
+type tutorialChat struct {
+	t          *testing.T
+	url, token string
+	read       []string // what the shop has written
+}
+
+func (c *tutorialChat) request(method, path, body string) (response *http.Response) {
+	c.t.Helper()
+	fleettest.Eventually(c.t, fleetLimit, method+" "+path+" is served", func() bool {
+		r, _ := http.NewRequestWithContext(c.t.Context(), method, c.url+path, strings.NewReader(body))
+		r.Header, r.Close = http.Header{"Idempotency-Key": {fmt.Sprint(len(c.read))}, "Content-Type": {"application/json"}}, true
+		if c.token != "" {
+			r.Header.Set("Authorization", "Bearer "+c.token)
+		}
+		var err error
+		if response, err = (&http.Client{Timeout: fleettest.Patiently(fleetLimit)}).Do(r); err != nil {
+			c.t.Fatal(err)
+		}
+		return response.StatusCode < 300 || response.Body.Close() != nil
+	})
+	return response
+}
+
+// write sends a message, and waits for what comes of it.
+func (c *tutorialChat) write(r *docsRun, text string) {
+	c.t.Helper()
+	if c.url == "" {
+		banner := regexp.MustCompile(`^  chat +(http://\S+)`)
+		c.url = banner.FindStringSubmatch(r.node.await(docsLimit, banner.String()))[1]
+		response := c.request(http.MethodPost, "/visitor", "")
+		defer response.Body.Close()
+		var visitor struct{ Token string }
+		json.NewDecoder(response.Body).Decode(&visitor)
+		c.token = visitor.Token
+	}
+	c.request(http.MethodPost, "/messages", fmt.Sprintf(`{"text":%q}`, text)).Body.Close()
+	c.await()
+}
+
+// await waits for the shop's next message.
+func (c *tutorialChat) await() {
+	c.t.Helper()
+	fleettest.Eventually(c.t, fleetLimit, fmt.Sprintf("a message after %q", c.read), func() bool {
+		response := c.request(http.MethodGet, "/events", "")
+		defer response.Body.Close()
+		var read []string
+		for lines := bufio.NewScanner(response.Body); len(read) <= len(c.read) && lines.Scan(); {
+			var m struct{ From, Text string }
+			if json.Unmarshal([]byte(strings.TrimPrefix(lines.Text(), "data:")), &m) == nil && (m.From == "agent" || m.From == "notice") {
+				read = append(read, m.Text)
+			}
+		}
+		if len(read) <= len(c.read) {
+			return false // the stream broke
+		}
+		c.read = read
+		return true
+	})
+}
