@@ -43,6 +43,7 @@ CI_ROBUST     := 3100
 CI_AGENTS     := 3450
 CI_MAIL       := 3600
 CI_WEB        := 3800
+CI_SHOP       := 3950
 CI_COMPAT     := 4180
 
 # Seeds that `make sim` plays, and the first of them. The stage of `make ci` plays
@@ -182,6 +183,10 @@ interop-frameworks:
 .PHONY: mail
 mail: build ## real nodes against Dovecot and Mailpit (Debian: dovecot-imapd; micromamba); ARGS='-run=^$$ -bench=.' measures
 	@tools/mail $(CURDIR)/.cache/mail $(CURDIR)/bin/tenure $(ARGS)
+
+.PHONY: shop
+shop: build web/ui/node_modules ## a day of examples/shop on three nodes: 50 customers, a kill, an approval, an erasure (as mail and web-test; bubblewrap)
+	@tools/mail $(CURDIR)/.cache/mail $(CURDIR)/bin/tenure -run '^TestShop$$'
 
 # Each part is a target interop-NAME. They take too long for CI.
 INTEROP := adapters agents frameworks acp webhooks
@@ -341,6 +346,7 @@ ci: ## all that must pass before a change lands, in less than 70 minutes
 	@$(STAGE) agents $(CI_AGENTS) $(MAKE) --no-print-directory agents sdk
 	@$(STAGE) mail $(CI_MAIL) $(MAKE) --no-print-directory mail
 	@$(STAGE) web $(CI_WEB) $(MAKE) --no-print-directory web-test
+	@$(STAGE) shop $(CI_SHOP) $(MAKE) --no-print-directory shop
 	@$(STAGE) compat $(CI_COMPAT) $(MAKE) --no-print-directory compat portable
 
 .PHONY: clean

@@ -270,8 +270,8 @@ func TestDocsAreTrue(t *testing.T) {
 			for _, b := range bad {
 				t.Errorf("%s: %s", page, b)
 			}
-			if page == threeServersPage {
-				continue // TestThreeServers follows it
+			if page == threeServersPage || page == tutorialPage {
+				continue // TestThreeServers and TestTutorial follow them
 			}
 			if testing.Short() && filepath.Base(page) != "README.md" {
 				continue // each page starts a node
