@@ -37,7 +37,7 @@ type recordReader interface {
 	Work(ctx context.Context, handle, conversation, workKey string) ([]steps.Attempt, error)
 }
 
-var errNoRecords = model.Unavailablef("a replay does not show the record of turns; it is in the export's lines of the stream TURNS")
+var errNoRecords = model.Unavailablef("the export has no record of turns, which fleets keep in the stream TURNS from feature level 3")
 
 // recorded returns an error unless the fleet records turns.
 func (d *Deps) recorded(ctx context.Context) error {

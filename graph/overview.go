@@ -73,7 +73,7 @@ func (q queryResolver) NextSchedules(ctx context.Context, first *int) ([]*model.
 	}
 	var all []due
 	c, _ := q.deps.Company.Company()
-	now := q.deps.Now()
+	now := q.deps.present()
 	for _, role := range c.Roles {
 		for i, s := range role.Schedules {
 			times, err := schedule.Timetable(s.Timing)

@@ -72,7 +72,7 @@ func (q queryResolver) seatSchedule(ctx context.Context, handle string, s compan
 		return nil, err
 	}
 	last, seq, err := q.deps.Schedules.LastFired(ctx, handle, s.Name)
-	out := &model.SeatSchedule{Handle: handle, Name: s.Name, Next: times.Next(q.deps.Now())}
+	out := &model.SeatSchedule{Handle: handle, Name: s.Name, Next: times.Next(q.deps.present())}
 	if seq > 0 {
 		out.LastDue, out.LastOutcome = &last.Due, text(string(last.Outcome))
 	}

@@ -41,6 +41,21 @@ func Recurring(seat *knowledge.Seat, now time.Time) [][]knowledge.Row {
 	})
 }
 
+// RecurringWorks describes recurring work to people, the newest first.
+func RecurringWorks(knows *knowledge.Seat, now time.Time, limit int) (works []knowledge.Work) {
+	for _, turns := range Recurring(knows, now) {
+		var w knowledge.Work
+		for _, r := range turns[max(0, len(turns)-knowledge.MaxBack):] {
+			w.Turns = append(w.Turns, r.ID)
+		}
+		last := turns[len(turns)-1].Event.(events.EpisodeRecorded)
+		w.Tools, w.Ended, w.Asked = last.Tools, last.Ended, knowledge.FirstLine(last.Asked, 200)
+		works = append(works, w)
+	}
+	slices.SortFunc(works, func(a, b knowledge.Work) int { return b.Ended.Compare(a.Ended) })
+	return works[:min(len(works), limit)]
+}
+
 // covers says whether a skill was made from some of the turns, or was forgotten after them: then it is
 // not proposed again.
 func covers(skill knowledge.Row, turns []knowledge.Row) bool {

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/knowledge"
+	"github.com/seat-tenure/tenure/learning"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -137,7 +138,7 @@ func (s *seat) inquire(ctx context.Context, q knowledge.Inquiry) (answer knowled
 	var now *knowledge.Seat
 	s.ask(func(k *knowledge.Seat) { now, q.Running = k.Copy(), maps.Clone(s.runs.calling) })
 	if q.Want == knowledge.WantRecurring {
-		return knowledge.Answer{UpTo: now.UpTo(), Works: works(now, q.Limit)}, nil
+		return knowledge.Answer{UpTo: now.UpTo(), Works: learning.RecurringWorks(now, time.Now(), q.Limit)}, nil
 	}
 	return now.Answer(q, time.Now(), func(seq uint64) (events.Recorded, error) {
 		msg, err := s.Rows.At(ctx, seq)

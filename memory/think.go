@@ -77,21 +77,6 @@ func (m *Memories) looksForSkill(ctx context.Context, s *seat) {
 	m.remind(ctx, s.fence.Tenure, reflectionDue{Alike: alike})
 }
 
-// works describes recurring work to people, the newest first.
-func works(knows *knowledge.Seat, limit int) (works []knowledge.Work) {
-	for _, turns := range learning.Recurring(knows, time.Now()) {
-		var w knowledge.Work
-		for _, r := range turns[max(0, len(turns)-knowledge.MaxBack):] {
-			w.Turns = append(w.Turns, r.ID)
-		}
-		last := turns[len(turns)-1].Event.(events.EpisodeRecorded)
-		w.Tools, w.Ended, w.Asked = last.Tools, last.Ended, knowledge.FirstLine(last.Asked, 200)
-		works = append(works, w)
-	}
-	slices.SortFunc(works, func(a, b knowledge.Work) int { return b.Ended.Compare(a.Ended) })
-	return works[:min(len(works), limit)]
-}
-
 // Limits of wording summaries.
 const (
 	wordsFor  = time.Minute // for all of one pass

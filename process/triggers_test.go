@@ -80,7 +80,9 @@ func (d *frontDesk) boot(doc []byte, secrets ...string) {
 	}
 	d.boots++
 	d.node = boot(d.t, d.Fleet, fmt.Sprint("n", d.boots), doc, func(g *process.Given) {
-		g.TraceWith(d.tracer)
+		if g.TraceWith(d.tracer); strings.Contains(d.doc, "\nestate:") {
+			g.Config.Node.Roles = append(slices.Clip(g.Config.Node.Roles), "data")
+		}
 		g.Hooks, g.Secrets.Dir, g.Config.Slack.URL, g.SlackTransport = newMemoryListener(), dir, slacktest.URL, d.slack
 		g.Runner, g.API.Tokens = func(company.Role) turn.Runner { return d }, func() *graph.Tokens { return tokens }
 	})

@@ -39,7 +39,7 @@ func (n *Node) wireRecords(worker *turn.Worker) module {
 		writer.Sync(ctx)
 		return reader.Erase(ctx, handle, workKey)
 	}
-	return module{loops: []task{writer.Run, trimmer.Run}, retain: trimmer.Trim, api: func(d *graph.Deps) { d.Records = reader }}
+	return module{loops: []task{writer.Run, trimmer.Run}, retain: trimmer.Trim, api: func(d *graph.Deps) { d.Records, d.Posts = reader, n.shell }}
 }
 
 // turnRecords reads the records of turns.

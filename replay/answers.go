@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/knowledge"
+	"github.com/seat-tenure/tenure/learning"
 	"github.com/seat-tenure/tenure/placement"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -94,7 +95,7 @@ func (a answers) Cursors(ctx context.Context, handles []string) (map[string]mode
 		if !known {
 			continue
 		}
-		m, err := a.history.Get(ctx, events.StreamCursor, at)
+		m, err := a.history.stream(events.StreamCursor).Get(ctx, at)
 		if err != nil {
 			return nil, err
 		}
@@ -129,12 +130,19 @@ func (a answers) Parked(ctx context.Context, position uint64) (events.Recorded, 
 
 // Ask implements graph.Memories: what a seat remembered when the history ended.
 func (a answers) Ask(ctx context.Context, handle string, q knowledge.Inquiry) (knowledge.Answer, error) {
+	a.remembering.Lock()
+	defer a.remembering.Unlock()
 	seat, err := a.memory(ctx, handle)
 	if err != nil {
 		return knowledge.Answer{}, err
 	}
-	answer := seat.Find(q, a.history.ended)
-	if q.Want != knowledge.WantHits {
+	var answer knowledge.Answer
+	switch q.Want {
+	case knowledge.WantHits:
+		answer = seat.Find(q, a.history.ended)
+	case knowledge.WantRecurring:
+		answer = knowledge.Answer{UpTo: seat.UpTo(), Works: learning.RecurringWorks(seat, a.history.ended, q.Limit)}
+	default:
 		answer, err = seat.Answer(q, a.history.ended, func(position uint64) (events.Recorded, error) {
 			return a.history.event(ctx, events.StreamMemories, position)
 		})
@@ -144,13 +152,17 @@ func (a answers) Ask(ctx context.Context, handle string, q knowledge.Inquiry) (k
 }
 
 // memory has the newest event of each row, without those that this build cannot decode: the same as nodes.
+// The caller holds a.remembering.
 func (a answers) memory(ctx context.Context, handle string) (*knowledge.Seat, error) {
 	if a.history.streams[events.StreamMemories] == nil {
 		return nil, absent(events.StreamMemories)
 	}
+	if seat := a.memories[handle]; seat != nil {
+		return seat, nil
+	}
 	newest := map[string]events.Message{} // by subject
 	for _, at := range a.history.rows[handle] {
-		m, err := a.history.Get(ctx, events.StreamMemories, at)
+		m, err := a.history.stream(events.StreamMemories).Get(ctx, at)
 		if err != nil {
 			return nil, err
 		}
@@ -164,11 +176,16 @@ func (a answers) memory(ctx context.Context, handle string) (*knowledge.Seat, er
 			seat.Apply(r)
 		}
 	}
+	if len(newest) > 0 { // else any handle that is asked for would be kept
+		a.memories[handle] = seat
+	}
 	return seat, nil
 }
 
 // Summaries implements graph.Memories.
 func (a answers) Summaries(ctx context.Context, held map[events.Incarnation][]string, skills bool) (map[string]knowledge.Summary, map[events.Incarnation]error) {
+	a.remembering.Lock()
+	defer a.remembering.Unlock()
 	known, silent := map[string]knowledge.Summary{}, map[events.Incarnation]error{}
 	for owner, handles := range held {
 		for _, handle := range handles {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -19,7 +18,6 @@ import (
 
 // history is the lines of an export. It keeps where each is, and reads what it says when asked.
 type history struct {
-	in       io.ReaderAt
 	subjects events.Subjects
 	streams  map[events.Stream]*stream
 
@@ -33,20 +31,12 @@ type history struct {
 	rows    map[string][]uint64              // positions in MEMORIES, by seat
 }
 
-// stream has the lines of one stream.
-type stream struct {
-	audit.StreamHeader
-	rank      int      // among the streams, whose lines come one stream after the other
-	positions []uint64 // ascending
-	from      []int64  // where the line of each begins, and at the end where the last one ends
-}
-
-// newest is the position of the last line, 0 if there is none.
-func (s *stream) newest() uint64 {
-	if len(s.positions) == 0 {
-		return 0
+// stream returns one of the streams. If the export lacks it, all its reads say so.
+func (h *history) stream(st events.Stream) *stream {
+	if s := h.streams[st]; s != nil {
+		return s
 	}
-	return s.positions[len(s.positions)-1]
+	return &stream{missing: absent(st)}
 }
 
 // read reads all lines once. An export that was altered, or is not whole, is refused: what it
@@ -60,14 +50,14 @@ func read(in io.ReaderAt, lines io.Reader) (*history, error) {
 		return nil, err
 	}
 	h := &history{
-		in: in, streams: map[events.Stream]*stream{}, seen: map[events.Incarnation]time.Time{}, renewed: map[events.Lease]time.Time{},
+		streams: map[events.Stream]*stream{}, seen: map[events.Incarnation]time.Time{}, renewed: map[events.Lease]time.Time{},
 		cursors: map[string]uint64{}, rows: map[string][]uint64{},
 	}
 	if h.subjects, err = events.NewSubjects(reader.Header().Prefix); err != nil {
 		return nil, err
 	}
 	for i, s := range reader.Header().Streams {
-		h.streams[s.Stream] = &stream{StreamHeader: s, rank: i}
+		h.streams[s.Stream] = &stream{header: s, in: in, rank: i}
 	}
 	for end, rank := reader.End(), 0; ; {
 		entry, err := reader.Next()
@@ -81,26 +71,23 @@ func read(in io.ReaderAt, lines io.Reader) (*history, error) {
 		if entry.Broken || s == nil || s.rank < rank || entry.Message.Seq <= s.newest() {
 			return nil, fmt.Errorf("line %d does not fit the lines before it: the file was altered or damaged; `tenure audit --file` lists all such lines", entry.Line)
 		}
-		if len(s.from) == 0 {
-			s.from = append(s.from, end)
-		}
+		s.add(entry.Message, end, entry.End)
 		end, rank = entry.End, s.rank
-		s.positions, s.from = append(s.positions, entry.Message.Seq), append(s.from, end)
 		h.note(entry.Message)
 	}
 }
 
 // whole compares the lines with what the header announces.
 func (h *history) whole() error {
-	if fleet := h.streams[events.StreamFleet]; fleet.Count == 0 {
+	if fleet := h.streams[events.StreamFleet]; fleet.header.Count == 0 {
 		return errors.New("it has nothing of FLEET, the stream that tells who held what; export it again without naming streams")
 	}
 	for name, s := range h.streams {
-		if uint64(len(s.positions)) != s.Count {
-			return fmt.Errorf("it is not whole: the header announces %d lines of %s, and there are %d; export it again", s.Count, name, len(s.positions))
+		if uint64(len(s.positions)) != s.header.Count {
+			return fmt.Errorf("it is not whole: the header announces %d lines of %s, and there are %d; export it again", s.header.Count, name, len(s.positions))
 		}
-		_, err := time.Parse(time.RFC3339Nano, s.CreatedAt)
-		if err != nil || s.Last != s.newest() || s.Count > 0 && s.First != s.positions[0] {
+		_, err := time.Parse(time.RFC3339Nano, s.header.CreatedAt)
+		if err != nil || s.header.Last != s.newest() || s.header.Count > 0 && s.header.First != s.positions[0] {
 			return fmt.Errorf("its header does not fit the lines of %s: the file was altered; export it again", name)
 		}
 	}
@@ -134,89 +121,28 @@ func (h *history) note(m events.Message) {
 }
 
 // Bounds implements graph.EventSource.
-func (h *history) Bounds(_ context.Context, st events.Stream) (graph.Bounds, error) {
-	s := h.streams[st]
-	if s == nil {
-		return graph.Bounds{}, absent(st)
-	}
-	created, err := time.Parse(time.RFC3339Nano, s.CreatedAt)
-	return graph.Bounds{CreatedAt: created, First: s.First, Last: s.Last}, err
+func (h *history) Bounds(ctx context.Context, st events.Stream) (graph.Bounds, error) {
+	info, err := h.stream(st).Info(ctx)
+	return graph.Bounds{CreatedAt: info.CreatedAt, First: info.First, Last: info.Last}, err
 }
 
 // GetEach implements graph.EventSource.
-func (h *history) GetEach(ctx context.Context, st events.Stream, positions []uint64) (found []events.Message, err error) {
-	for _, position := range positions {
-		m, err := h.Get(ctx, st, position)
-		switch {
-		case errors.Is(err, events.ErrNotFound):
-		case err != nil:
-			return nil, err
-		default:
-			found = append(found, m)
-		}
-	}
-	return found, nil
+func (h *history) GetEach(ctx context.Context, st events.Stream, positions []uint64) ([]events.Message, error) {
+	return h.stream(st).GetEach(ctx, positions...)
 }
 
-// Get reads one message.
-func (h *history) Get(_ context.Context, st events.Stream, position uint64) (events.Message, error) {
-	s := h.streams[st]
-	if s == nil {
-		return events.Message{}, absent(st)
-	}
-	i, found := slices.BinarySearch(s.positions, position)
-	if !found {
-		return events.Message{}, events.ErrNotFound
-	}
-	return h.line(s, i)
-}
-
-func (h *history) line(s *stream, i int) (events.Message, error) {
-	line := make([]byte, s.from[i+1]-s.from[i])
-	if _, err := h.in.ReadAt(line, s.from[i]); err != nil {
-		return events.Message{}, model.Unavailablef("the export cannot be read any more: %v", err)
-	}
-	return audit.MessageOf(line)
+// Follow implements graph.EventSource.
+func (h *history) Follow(ctx context.Context, st events.Stream, from uint64, fn func(batch []events.Message, caughtUp bool) error) error {
+	return h.stream(st).Follow(ctx, from, nil, fn)
 }
 
 // event reads an event.
 func (h *history) event(ctx context.Context, st events.Stream, position uint64) (events.Recorded, error) {
-	m, err := h.Get(ctx, st, position)
+	m, err := h.stream(st).Get(ctx, position)
 	if err != nil {
 		return events.Recorded{}, err
 	}
 	return events.Decode(h.subjects, m)
-}
-
-// atOnce is how many messages a follower gets at once.
-const atOnce = 500
-
-// Follow implements graph.EventSource. Behind the last line nothing comes any more.
-func (h *history) Follow(ctx context.Context, st events.Stream, from uint64, fn func(batch []events.Message, caughtUp bool) error) error {
-	s := h.streams[st]
-	if s == nil {
-		return absent(st)
-	}
-	i, _ := slices.BinarySearch(s.positions, from)
-	for ended := false; !ended; {
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		var batch []events.Message
-		for ; i < len(s.positions) && len(batch) < atOnce; i++ {
-			m, err := h.line(s, i)
-			if err != nil {
-				return err
-			}
-			batch = append(batch, m)
-		}
-		ended = i == len(s.positions)
-		if err := fn(batch, ended); err != nil {
-			return err
-		}
-	}
-	<-ctx.Done()
-	return context.Cause(ctx)
 }
 
 func absent(st events.Stream) error {

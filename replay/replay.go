@@ -1,8 +1,7 @@
 // Package replay serves a node's API and console over an exported history. It needs no fleet, and
 // nothing can be changed.
 //
-// The history is read in the same way as a log: views fold its events, and what an event says is
-// read from its line.
+// The export stands in for the broker, so the views and readers of a live node answer from it.
 package replay
 
 import (
@@ -13,16 +12,22 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/seat-tenure/tenure/badgerstore"
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/estate"
+	"github.com/seat-tenure/tenure/internal/meter"
 	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/web"
 )
@@ -33,6 +38,14 @@ type Replay struct {
 	views   *badgerstore.Store
 	company *company.Company // nil: none was applied
 	ttl     time.Duration
+
+	store  store
+	shell  *commands.Shell // only reads
+	usage  *meter.FinalUsage
+	estate *estate.FinalCopy
+
+	remembering sync.Mutex                 // guards memories, whose answers fill caches
+	memories    map[string]*knowledge.Seat // by handle, folded at the first question
 
 	stop   context.CancelFunc
 	copies *errgroup.Group
@@ -45,7 +58,7 @@ func Open(ctx context.Context, in io.ReaderAt, lines io.Reader, dir string) (*Re
 	if err != nil {
 		return nil, err
 	}
-	r := &Replay{history: h}
+	r := &Replay{history: h, memories: map[string]*knowledge.Seat{}}
 	if err := r.readEnd(ctx); err != nil {
 		return nil, err
 	}
@@ -55,7 +68,7 @@ func Open(ctx context.Context, in io.ReaderAt, lines io.Reader, dir string) (*Re
 			followed = append(followed, st)
 		}
 	}
-	if r.views, err = badgerstore.Open(ctx, dir, badgerstore.Options{Fleet: h.subjects.Prefix(), Streams: followed}); err != nil {
+	if r.views, err = badgerstore.Open(ctx, filepath.Join(dir, "views"), badgerstore.Options{Fleet: h.subjects.Prefix(), Streams: followed}); err != nil {
 		return nil, err
 	}
 	copying, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -64,6 +77,9 @@ func Open(ctx context.Context, in io.ReaderAt, lines io.Reader, dir string) (*Re
 	broken := make(chan error, len(followed))
 	for _, st := range followed {
 		r.copies.Go(func() error { return r.views.Project(copying, &source{h, st, broken}, st) })
+	}
+	if err := r.fold(ctx, dir); err != nil {
+		return nil, errors.Join(err, r.Close())
 	}
 	select {
 	case <-r.views.Ready():
@@ -101,7 +117,11 @@ func (r *Replay) readEnd(ctx context.Context) error {
 // Close ends the views.
 func (r *Replay) Close() error {
 	r.stop()
-	return errors.Join(r.copies.Wait(), r.views.Close())
+	err := errors.Join(r.copies.Wait(), r.views.Close())
+	if r.estate != nil {
+		err = errors.Join(err, r.estate.Close())
+	}
+	return err
 }
 
 // Ended is when the newest event was stored.
@@ -117,7 +137,7 @@ func (r *Replay) Serve(ctx context.Context, l net.Listener, token string, log *s
 		return errors.Join(err, l.Close())
 	}
 	a := answers{r}
-	api := graph.New(graph.Deps{
+	deps := graph.Deps{
 		Node: self.NodeID(), Self: self, LeaseTTL: r.ttl, Subjects: r.history.subjects,
 		Views: a, Leases: a, Company: a, Inboxes: a, Completions: a, Memories: a, Events: r.history,
 		Mail: none{}, Host: none{}, Readiness: none{}, Operator: none{}, Mailboxes: none{}, Transcripts: none{},
@@ -125,9 +145,10 @@ func (r *Replay) Serve(ctx context.Context, l net.Listener, token string, log *s
 		ReadOnly: "this is a replay of an exported history, in which nothing can be changed",
 		Level:    r.history.level,
 		Ended:    r.history.ended,
-	})
+	}
+	r.addReaders(&deps)
 	mux := http.NewServeMux()
-	mux.Handle("/", api)
+	mux.Handle("/", graph.New(deps))
 	mux.Handle("GET /{$}", web.Handler())
 	mux.Handle("GET /assets/", web.Handler())
 	return graph.Serve(ctx, l, mux, log)
@@ -136,18 +157,22 @@ func (r *Replay) Serve(ctx context.Context, l net.Listener, token string, log *s
 // source feeds one stream to the views.
 type source struct {
 	*history
-	stream events.Stream
+	name   events.Stream
 	broken chan<- error // gets why the views cannot go on; has room for one of each source
 }
 
 // Check implements badgerstore.Source.
 func (s *source) Check(context.Context, badgerstore.Checkpoint) (createdAt string, err error) {
-	return s.streams[s.stream].CreatedAt, nil
+	return s.streams[s.name].header.CreatedAt, nil
 }
 
 // Follow implements badgerstore.Source.
 func (s *source) Follow(ctx context.Context, from uint64, fn func(badgerstore.Batch) error) error {
-	err := s.history.Follow(ctx, s.stream, from, func(batch []events.Message, caughtUp bool) error {
+	var filters []string
+	if s.name == events.StreamFleet { // what a node's views read, and the renewals, which say when the history ended
+		filters = append(s.subjects.FleetEdges(), s.subjects.Renewals())
+	}
+	err := s.stream(s.name).Follow(ctx, from, filters, func(batch []events.Message, caughtUp bool) error {
 		batch = slices.DeleteFunc(batch, events.Message.Foreign)
 		decoded := make([]events.Recorded, len(batch))
 		for i, m := range batch {

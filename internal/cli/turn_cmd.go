@@ -21,7 +21,7 @@ func (c *cli) turnCommand() *cobra.Command {
 		Long: `Each attempt at a turn leaves a record, which is kept for retention.turns. Any node can
 read it, also while no node holds the seat.`,
 		Example: "  tenure turn ls --failed\n  tenure turn show writer order-4711",
-	}, c.turnListCommand(), c.turnShowCommand())
+	}, c.turnListCommand(), c.turnShowCommand(), c.turnExplainCommand())
 }
 
 const (

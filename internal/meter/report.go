@@ -30,11 +30,14 @@ func (m *Meter) Gauges(seat string) (gauges []budget.Gauge, err error) {
 
 // Overview describes the whole company, as far as this node has read. It does not wait.
 func (m *Meter) Overview() (o budget.Overview, known bool) {
-	retry := m.peek(0, func(l *budget.Ledger, c company.Company, now time.Time) {
-		o = budget.Overview{Today: l.Used("", budget.Day, now), Gauges: l.Gauges("", c.Budget, now), Loops: l.Loops(now.Add(-24 * time.Hour))}
-		for _, role := range c.Roles {
-			o.Gauges = append(o.Gauges, l.Gauges(role.Handle, role.Budget, now)...)
-		}
-	})
+	retry := m.peek(0, func(l *budget.Ledger, c company.Company, now time.Time) { o = overviewOf(l, c, now) })
 	return o, retry == nil
+}
+
+func overviewOf(l *budget.Ledger, c company.Company, now time.Time) budget.Overview {
+	o := budget.Overview{Today: l.Used("", budget.Day, now), Gauges: l.Gauges("", c.Budget, now), Loops: l.Loops(now.Add(-24 * time.Hour))}
+	for _, role := range c.Roles {
+		o.Gauges = append(o.Gauges, l.Gauges(role.Handle, role.Budget, now)...)
+	}
+	return o
 }

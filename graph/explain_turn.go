@@ -1,0 +1,268 @@
+package graph
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/generated"
+	"github.com/seat-tenure/tenure/internal/explain"
+	"github.com/seat-tenure/tenure/knowledge"
+	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+// What one explanation reads at most.
+const (
+	maxExplainedTurns = 50
+	maxExplainedBytes = 64 << 20 // of steps; the turn that passes it is still read
+	maxExplainedRows  = 500      // of a seat's newest tenures, parked mail and calls
+	maxPostParts      = 20
+)
+
+// postReader reads the records of posts, which views do not keep.
+type postReader interface {
+	LastReplyStep(ctx context.Context, of events.ReplyBody) (events.Event, error)
+}
+
+// ExplainTurn gathers the records of the work that some mail belongs to, and has package explain read them.
+func (q queryResolver) ExplainTurn(ctx context.Context, handle, eventID string) (*explain.TurnExplanation, error) {
+	if err := cmp.Or(token("handle", handle), line("eventId", eventID, events.MaxMailID)); err != nil {
+		return nil, err
+	}
+	g := &gathering{queryResolver: q, seen: map[explain.MailRef]bool{}}
+	if err := q.deps.recorded(ctx); err == nil {
+		g.hasSteps = true
+	} else if !errors.Is(err, errNoRecords) && !refusal.Is(err, refusal.NeedsUpgrade) {
+		return nil, err
+	}
+	if err := g.work(ctx, explain.MailRef{Handle: handle, ID: eventID}); err != nil {
+		return nil, err
+	}
+	if len(g.facts.Turns) == 0 {
+		return nil, q.addressed(ctx, handle)
+	}
+	if err := cmp.Or(g.tenures(ctx), g.post(ctx)); err != nil {
+		return nil, err
+	}
+	return new(explain.Explain(g.facts)), nil
+}
+
+// gathering collects the facts of one explanation.
+type gathering struct {
+	queryResolver
+	hasSteps bool // the fleet records them
+	seen     map[explain.MailRef]bool
+	turns    int
+	bytes    int
+	facts    explain.WorkFacts
+}
+
+// work reads the turns that the chain's first one led to, and then those of the chain that no record leads to.
+func (g *gathering) work(ctx context.Context, asked explain.MailRef) error {
+	first, chain, err := g.chain(ctx, asked)
+	if err == nil {
+		g.facts.Turns, err = g.follow(ctx, first, false)
+	}
+	for _, m := range append(chain, asked) {
+		if err != nil || len(g.facts.Turns) == 0 {
+			break
+		}
+		var turns []explain.TurnFacts
+		turns, err = g.follow(ctx, m, false)
+		g.facts.Insert(turns...)
+	}
+	return err
+}
+
+// chain returns the mail that began the chain of asked, and the mail of the chain's completed turns, oldest first.
+func (g *gathering) chain(ctx context.Context, asked explain.MailRef) (first explain.MailRef, chain []explain.MailRef, _ error) {
+	first = asked
+	err := readingOf(ctx).read(ctx, func(r projections.Reader) error {
+		c, _, err := r.Completion(asked.Handle, asked.ID)
+		turns, lists := r.(turnReader)
+		if err != nil || !lists || c.Detail == nil || len(c.Detail.Chains) == 0 || c.Detail.Chains[0] == "" {
+			return err
+		}
+		page, err := turns.Turns(projections.TurnFilter{Chain: c.Detail.Chains[0]}, 0, maxExplainedTurns)
+		g.facts.More = page.More
+		for _, turn := range slices.Backward(page.Items) {
+			chain = append(chain, explain.MailRef{Handle: turn.Handle, ID: turn.EventID})
+			if first == asked && !c.Detail.Root && !page.More && turn.Detail.Root {
+				first = chain[len(chain)-1]
+			}
+		}
+		return err
+	})
+	return first, chain, err
+}
+
+// follow reads the turn on some mail and those that it led to, each before its effects. Unless the mail is known to have
+// been sent, it is left out if nothing of it is on record.
+func (g *gathering) follow(ctx context.Context, m explain.MailRef, sent bool) ([]explain.TurnFacts, error) {
+	if m.ID == "" || g.seen[m] {
+		return nil, nil
+	}
+	if g.turns == maxExplainedTurns || g.bytes > maxExplainedBytes {
+		g.facts.More = true
+		return nil, nil
+	}
+	t, err := g.turn(ctx, m)
+	if g.seen[m] = true; err != nil || !sent && !t.OnRecord() {
+		return nil, err
+	}
+	g.turns++
+	for _, id := range t.Mail() {
+		g.seen[explain.MailRef{Handle: m.Handle, ID: id}] = true
+	}
+	all := []explain.TurnFacts{t}
+	for _, lead := range append(t.Sent(), t.Next()) {
+		more, err := g.follow(ctx, lead, lead != t.Next())
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, more...)
+	}
+	return all, nil
+}
+
+// turn reads the records of the turn on some mail.
+func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.TurnFacts, err error) {
+	t.MailRef = m
+	if err := readingOf(ctx).read(ctx, func(r projections.Reader) error { return settlementOf(r, &t) }); err != nil {
+		return t, err
+	}
+	if c := t.Completion; c != nil {
+		*c = g.intake.WithReply(ctx, *c)
+		if t.Origin, err = g.origin(ctx, *c); err != nil {
+			return t, err
+		}
+		if g.hasSteps && c.Attempts > 0 {
+			g.awaitRecord(ctx, m.Handle, m.ID, c.At, c.Attempts)
+		}
+	}
+	if g.hasSteps {
+		if t.Attempts, err = g.attemptsAt(ctx, m.Handle, m.ID); err != nil {
+			return t, err
+		}
+	}
+	for _, a := range t.Attempts {
+		for _, s := range a.Steps {
+			g.bytes += len(s.Text) + len(s.Input) + len(s.Output) + len(s.Message)
+		}
+	}
+	if t.OnRecord() && !t.Whole() {
+		t.Remembered, t.Forgotten = g.remembered(ctx, t)
+	}
+	if id := t.JobID(); id != "" && g.deps.Jobs != nil {
+		j, err := g.deps.Jobs.Get(ctx, m.Handle, id)
+		if err == nil {
+			t.Job = &j
+		} else if !refusal.Is(err, refusal.UnknownJob) {
+			return t, err
+		}
+	}
+	return t, nil
+}
+
+// settlementOf gives t its completion, or else its parked mail unless that was sent again.
+func settlementOf(r projections.Reader, t *explain.TurnFacts) error {
+	c, found, err := r.Completion(t.Handle, t.ID)
+	if err != nil || found {
+		t.Completion = &c
+		return err
+	}
+	page, err := r.Parked(t.Handle, true, 0, maxExplainedRows)
+	if i := slices.IndexFunc(page.Items, func(p projections.Parked) bool { return p.EventID == t.ID }); i >= 0 {
+		if p := page.Items[i]; p.Decided == nil || p.Decided.How == projections.DecidedDropped {
+			t.Parked = &p
+		}
+	}
+	return err
+}
+
+// origin reads the completion's event, because the view does not keep where mail came from.
+func (g *gathering) origin(ctx context.Context, c projections.Completion) (events.MailOrigin, error) {
+	msgs, err := g.deps.Events.GetEach(ctx, events.StreamWork, []uint64{c.Position})
+	if err != nil || len(msgs) == 0 {
+		return events.MailOrigin{}, err
+	}
+	r, _ := events.Decode(g.deps.Subjects, msgs[0]) // the view has decoded it before
+	e, _ := r.Event.(events.TurnCompleted)
+	return e.Origins[c.EventID], nil
+}
+
+// remembered returns the turn's outside calls from the seat's memory. They are stored before they are made, so it has
+// those of a node that died.
+func (g *gathering) remembered(ctx context.Context, t explain.TurnFacts) (calls []explain.RememberedCall, forgotten bool) {
+	ctx, cancel := context.WithTimeout(ctx, episodesTimeout)
+	defer cancel()
+	if c := t.Completion; c != nil {
+		answer, _ := g.deps.Memories.Ask(ctx, t.Handle, knowledge.Inquiry{Want: knowledge.WantRow, ID: events.NewRowID(events.KindEpisode, c.WorkKey)})
+		for _, row := range answer.Rows {
+			if e, ok := row.Event.(events.EpisodeRecorded); ok {
+				for _, call := range e.Calls {
+					calls = append(calls, explain.RememberedCall{CallDone: call})
+				}
+				return calls, false
+			}
+		}
+	}
+	answer, err := g.deps.Memories.Ask(ctx, t.Handle, knowledge.Inquiry{Want: knowledge.WantCalls, Limit: maxExplainedRows})
+	for _, call := range slices.Backward(answer.Calls) {
+		if slices.Contains(call.EventIDs, t.ID) {
+			calls = append(calls, explain.RememberedCall{CallDone: call.CallDone, Args: call.Args, Why: call.Why})
+		}
+	}
+	return calls, err != nil || len(calls) == 0 && (answer.More || t.Completion != nil)
+}
+
+func (g *gathering) tenures(ctx context.Context) error {
+	g.facts.Tenures = map[string][]projections.Tenure{}
+	return readingOf(ctx).read(ctx, func(r projections.Reader) error {
+		for _, t := range g.facts.Turns {
+			if _, read := g.facts.Tenures[t.Handle]; read {
+				continue
+			}
+			page, err := r.Tenures(projections.TenureFilter{Handle: t.Handle}, 0, maxExplainedRows)
+			if err != nil {
+				return err
+			}
+			g.facts.Tenures[t.Handle] = page.Items
+		}
+		return nil
+	})
+}
+
+// post reads the newest step of the last part of the reply or the apology, which may answer any of the turn's mail.
+func (g *gathering) post(ctx context.Context) error {
+	last := g.facts.Last()
+	if g.deps.Posts == nil || last.Next().ID != "" {
+		return nil
+	}
+	for _, id := range slices.Backward(last.Mail()) {
+		for _, kind := range []string{"", "apology"} {
+			for part, label := 1, kind; part <= maxPostParts; part, label = part+1, fmt.Sprintf("%s+%d", kind, part) {
+				step, err := g.deps.Posts.LastReplyStep(ctx, events.ReplyBody{Handle: last.Handle, EventID: id, Kind: label})
+				if err != nil {
+					return err
+				}
+				if step == nil {
+					break
+				}
+				g.facts.Post = step
+			}
+			if g.facts.Post != nil {
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+func explainTurnCosts(c *generated.ComplexityRoot) {
+	c.Query.ExplainTurn = func(child int, _, _ string) int { return child + 3*costDocument }
+}

@@ -1,0 +1,273 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/explain"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+)
+
+const explainTurnQuery = `query($handle: ID!, $id: ID!) {
+  explainTurn(handle: $handle, eventId: $id) {
+    mail { handle id sender actor source conversation sent text }
+    turns {
+      handle eventId outcome why job { id kind tool state outcome to by }
+      attempts {
+        node epoch movedFrom moveReason began revision models outcome error ownToolUses
+        calls { tool arguments outcome error approved approvedBy }
+      }
+    }
+    cost { tokens unpricedTokens usd complete }
+    answer { outcome text to delivery why }
+    gaps
+  }
+}`
+
+func (c *cli) turnExplainCommand() *cobra.Command {
+	var file string
+	cmd := &cobra.Command{
+		Use:   "explain HANDLE MAIL_ID",
+		Short: "who asked, what ran, who approved, what it cost, and where the answer went",
+		Long: `Follows the work that a mail belongs to across seats, jobs and moves, and says what is no
+longer on record. With --file, the answer comes from an export and needs no node.`,
+		Example: "  tenure turn explain writer order-4711\n  tenure turn explain writer order-4711 --file history.jsonl -o json",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) != 2 {
+				return exit.Usagef("write the seat's handle and the mail's id; `tenure turn ls` lists both")
+			}
+			if err := events.ValidHandle(args[0]); err != nil {
+				return exit.Usagef("%w", err)
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ask := func(ctx context.Context, cl *client.Client, _ time.Time) error {
+				return c.explainTurn(ctx, cmd, cl, args[0], args[1])
+			}
+			if file != "" {
+				l, err := listenLocally(cmd.Context(), "127.0.0.1:0")
+				if err != nil {
+					return err
+				}
+				return c.replaying(cmd, file, l, ask)
+			}
+			cl, err := c.client(cmd)
+			if err != nil {
+				return err
+			}
+			defer cl.Close()
+			return ask(cmd.Context(), cl, time.Time{})
+		},
+	}
+	cmd.Flags().StringVarP(&file, "file", "f", "", "answer from this export, - for stdin, instead of a live node")
+	return cmd
+}
+
+func (c *cli) explainTurn(ctx context.Context, cmd *cobra.Command, cl *client.Client, handle, id string) error {
+	got, unseen, err := client.AskPart[struct{ ExplainTurn *explain.TurnExplanation }](ctx, cl, explainTurnQuery, map[string]any{"handle": handle, "id": id})
+	if err = cmp.Or(err, unseen); err != nil {
+		return err
+	}
+	x := got.ExplainTurn
+	if x == nil {
+		return fmt.Errorf("%s has no record of the mail %s: no turn has begun on it, or its records have expired or were erased; `tenure turn ls %[1]s` lists the records", handle, plain.Text(id))
+	}
+	out := c.output(cmd)
+	if out.format != formatText {
+		return out.json(x)
+	}
+	rows := [][]string{{"asked", askedBy(x.Mail)}}
+	if x.Mail.Text != nil {
+		rows = append(rows, []string{"mail", quoted(*x.Mail.Text)})
+	}
+	for _, t := range x.Turns {
+		rows = append(rows, turnRows(t)...)
+	}
+	rows = append(rows, []string{"cost", explainedCost(x.Cost)}, []string{"answer", explainedAnswer(x.Answer)})
+	for _, gap := range x.Gaps {
+		rows = append(rows, []string{"unknown", plain.Text(gap)})
+	}
+	return out.table(nil, rows)
+}
+
+// quoted shows the beginning of somebody's words, on one line and apart from ours.
+func quoted(s string) string {
+	const most = 100
+	runes := []rune(strings.Join(strings.Fields(s), " "))
+	if len(runes) > most {
+		runes = append(runes[:most-1], '…')
+	}
+	return strconv.Quote(string(runes))
+}
+
+// phrases are the parts of one line.
+type phrases []string
+
+// add adds a phrase about a name, unless there is none. A name with a space could pass for further phrases, so it is quoted.
+func (p *phrases) add(format string, name *string) {
+	if name == nil {
+		return
+	}
+	shown := plain.Text(*name)
+	if strings.Contains(*name, " ") {
+		shown = strconv.Quote(*name)
+	}
+	*p = append(*p, fmt.Sprintf(format, shown))
+}
+
+// quote adds a phrase about a text, unless there is none.
+func (p *phrases) quote(format string, text *string) {
+	if text != nil {
+		*p = append(*p, fmt.Sprintf(format, quoted(*text)))
+	}
+}
+
+func (p phrases) String() string { return strings.Join(p, ", ") }
+
+func askedBy(m explain.ExplainedMail) string {
+	var p phrases
+	p.add("by %s", m.Sender)
+	p.add("from %s", m.Source)
+	p.add("with the token %s", m.Actor)
+	if len(p) == 0 {
+		p = append(p, "by somebody who is not on record")
+	}
+	p.add("in the conversation %s", m.Conversation)
+	if m.Sent != nil {
+		p = append(p, "at "+wallTime(m.Sent))
+	}
+	return p.String()
+}
+
+func turnRows(t explain.ExplainedTurn) (rows [][]string) {
+	seat := plain.Text(t.Handle)
+	ended := phrases{plain.Text(*cmp.Or(t.Outcome, new("no end is on record")))}
+	ended.quote("%s", t.Why)
+	if len(t.Attempts) == 0 {
+		if t.Outcome == nil {
+			ended = phrases{"no turn is on record: the mail waits, or its records are gone"}
+		}
+		rows = append(rows, []string{"turn", seat + ": " + ended.String()})
+	}
+	for i, a := range t.Attempts {
+		if a.MovedFrom != nil {
+			rows = append(rows, []string{"moved", fmt.Sprintf("%s from %s to %s (%s)", seat, known(a.MovedFrom), known(a.Node), known(a.MoveReason))})
+		}
+		how := ended
+		if i < len(t.Attempts)-1 || t.Outcome == nil {
+			how = phrases{plain.Text(*cmp.Or(a.Outcome, new("no end is on record")))}
+			how.quote("%s", a.Error)
+		}
+		rows = append(rows, []string{"turn", ranOn(seat, a) + ": " + how.String()})
+		for _, call := range a.Calls {
+			rows = append(rows, []string{"  call", explainedCall(call)})
+		}
+		if a.OwnToolUses > 0 {
+			rows = append(rows, []string{"  call", "its own tools, " + plain.Count(a.OwnToolUses, "time")})
+		}
+	}
+	if t.Job != nil {
+		rows = append(rows, []string{"  job", explainedJob(*t.Job)})
+	}
+	return rows
+}
+
+func ranOn(seat string, a explain.ExplainedAttempt) string {
+	p := phrases{seat + " on " + known(a.Node), fmt.Sprint("epoch ", a.Epoch), "revision " + known(a.Revision)}
+	for _, model := range a.Models {
+		p.add("model %s", &model)
+	}
+	return p.String()
+}
+
+// explainedCall puts the arguments last, since an outsider may have chosen them.
+func explainedCall(c explain.ExplainedCall) string {
+	var p phrases
+	p.add("%s", &c.Tool)
+	p[0] += ": " + plain.Text(c.Outcome)
+	if p.add("approved by %s", c.ApprovedBy); c.Approved && c.ApprovedBy == nil {
+		p = append(p, "approved by somebody who is no longer on record")
+	}
+	p.quote("%s", c.Error)
+	if c.Arguments != nil {
+		p = append(p, "with "+brief(*c.Arguments))
+	}
+	return p.String()
+}
+
+func explainedJob(j explain.ExplainedJob) string {
+	var p phrases
+	p.add("%s", &j.ID)
+	p.add("%s", j.Kind)
+	if j.Tool != nil {
+		p[len(p)-1] += " of " + plain.Text(*j.Tool)
+	}
+	var how phrases
+	how.add("%s", cmp.Or(j.Outcome, j.State, new("unknown")))
+	if how.add("decided by %s", j.By); j.State != nil && *j.State == string(events.JobWaiting) {
+		how[0] += " for " + plain.Text(*cmp.Or(j.To, new("an operator")))
+	}
+	return p.String() + ": " + how.String()
+}
+
+func explainedCost(c explain.ExplainedCost) string {
+	var p phrases
+	if c.Tokens > 0 {
+		p = append(p, plain.Count(uint64(c.Tokens), "token"))
+	}
+	if c.USD > 0 {
+		p = append(p, "$"+strconv.FormatFloat(c.USD, 'f', -1, 64))
+	}
+	if c.UnpricedTokens > 0 {
+		p = append(p, fmt.Sprintf("no price for %d of the tokens", c.UnpricedTokens))
+	}
+	switch {
+	case len(p) == 0 && c.Complete:
+		return "none was reported"
+	case len(p) == 0:
+		return "unknown"
+	case c.Complete:
+		return p.String()
+	}
+	return "at least " + p.String()
+}
+
+func explainedAnswer(a explain.ExplainedAnswer) string {
+	var p phrases
+	switch {
+	case a.Outcome == nil:
+		p = append(p, "none is on record yet")
+		p.add("to be posted to %s", a.To)
+		return p.String()
+	case *a.Outcome != string(events.OutcomeDone):
+		p.add("none: the work's outcome is %s", a.Outcome)
+	case a.Text == nil:
+		p = append(p, "no reply is on record")
+	default:
+		p.quote("%s", a.Text)
+	}
+	switch delivery := *cmp.Or(a.Delivery, new("")); {
+	case delivery == explain.Posted && *a.Outcome != string(events.OutcomeDone):
+		p.add("an apology was posted to %s", a.To)
+	case delivery == explain.Posted:
+		p.add("posted to %s", a.To)
+	case delivery == explain.PostFailed:
+		p.add("not posted to %s", a.To)
+		p.quote("%s", a.Why)
+	case a.To != nil:
+		p.add("not known to have reached %s", a.To)
+	default:
+		p = append(p, "no post is on record")
+	}
+	return p.String()
+}

@@ -1,0 +1,232 @@
+package explain
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+// maxText bounds each text of an explanation, in bytes.
+const maxText = 1000
+
+// text returns nil for "".
+func text[S ~string](s S) *string {
+	if s == "" {
+		return nil
+	}
+	return new(events.Shorten(string(s), maxText))
+}
+
+func stamped(t time.Time) *time.Time {
+	if t.IsZero() {
+		return nil
+	}
+	return &t
+}
+
+// textOf returns what people read of mail or of a reply: a string, its key text, or else its JSON.
+func textOf(data json.RawMessage) *string {
+	var said struct{ Text string }
+	if json.Unmarshal(data, &said.Text) == nil || json.Unmarshal(data, &said) == nil && said.Text != "" {
+		return text(said.Text)
+	}
+	return text(string(data))
+}
+
+// Explain says what the facts tell, and what they do not.
+func Explain(f WorkFacts) TurnExplanation {
+	x := TurnExplanation{Mail: mailOf(f.Turns[0]), Cost: costOf(f), Answer: answerOf(f), Gaps: gapsOf(f)}
+	for _, t := range f.Turns {
+		turn := ExplainedTurn{Handle: t.Handle, EventID: t.ID, Attempts: attemptsOf(f, t), Job: f.job(t.Handle, t.JobID())}
+		outcome, why := t.outcome()
+		turn.Outcome, turn.Why = text(outcome), text(why)
+		x.Turns = append(x.Turns, turn)
+	}
+	markMoves(f, x.Turns)
+	return x
+}
+
+func mailOf(t TurnFacts) ExplainedMail {
+	m, _ := t.mail()
+	if c := t.Completion; c != nil && c.Detail != nil {
+		m.Conversation = cmp.Or(m.Conversation, c.Detail.Conversation)
+	} else if t.Parked != nil {
+		m.Conversation = cmp.Or(m.Conversation, t.Parked.Conversation)
+	}
+	if _, madeUp := events.JobKey(m.Conversation); madeUp {
+		m.Conversation = ""
+	}
+	return ExplainedMail{
+		Handle: t.Handle, ID: t.ID, Conversation: text(m.Conversation), Sent: stamped(m.Time), Text: textOf(m.Data),
+		Sender: text(cmp.Or(m.Sender, t.Origin.Sender)), Actor: text(cmp.Or(m.Actor, t.Origin.Actor)), Source: text(cmp.Or(m.Source, t.Origin.Source)),
+	}
+}
+
+// outcome returns "" if the turn has no end on record. A failed attempt is none, since the mail is tried again.
+func (t TurnFacts) outcome() (outcome, why string) {
+	end := t.end()
+	switch c := t.Completion; {
+	case t.Next().ID != "":
+		return Suspended, ""
+	case c != nil:
+		return string(c.Outcome), c.Why
+	case t.Parked != nil:
+		return Parked, t.Parked.Reason
+	}
+	// Steps outlast the completion.
+	settled := map[string]events.TurnOutcome{"completed": events.OutcomeDone, "stopped": events.OutcomeStopped, "broke": events.OutcomeFailed, "panicked": events.OutcomeFailed}
+	if outcome, ok := settled[end.Outcome]; ok {
+		return string(outcome), end.Error
+	}
+	return "", ""
+}
+
+// job describes a job from its record, or else from the mail that resumed it. It returns nil for the id "".
+func (f WorkFacts) job(handle, id string) *ExplainedJob {
+	if id == "" {
+		return nil
+	}
+	out := &ExplainedJob{ID: id}
+	for _, t := range f.Turns {
+		if j := t.Job; j != nil && j.ID() == id {
+			outcome := cmp.Or(string(j.Outcome), string(j.End))
+			if outcome == "" && j.Approved {
+				outcome = "approved"
+			}
+			return &ExplainedJob{ID: id, Kind: text(j.Kind), Tool: text(j.Tool), State: text(j.State), Outcome: text(outcome), To: text(j.To), By: text(j.By)}
+		}
+		if t.Handle != handle || jobResumedBy(t.ID) != id {
+			continue
+		}
+		var told struct{ Kind, Tool, Outcome, By string }
+		if m, found := t.mail(); found && json.Unmarshal(m.Data, &told) == nil {
+			out.Kind, out.Tool, out.Outcome, out.By = text(told.Kind), text(told.Tool), text(told.Outcome), text(told.By)
+		}
+	}
+	return out
+}
+
+// markMoves notes where a seat's attempt has a later epoch than its previous one.
+func markMoves(f WorkFacts, turns []ExplainedTurn) {
+	previous := map[string]ExplainedAttempt{}
+	for _, t := range turns {
+		for i, a := range t.Attempts {
+			before, ran := previous[t.Handle]
+			if ran && before.Epoch >= a.Epoch {
+				continue
+			}
+			if previous[t.Handle] = a; !ran {
+				continue
+			}
+			t.Attempts[i].MovedFrom = before.Node
+			if e := f.tenure(t.Handle, uint64(before.Epoch)).Ended; e != nil {
+				t.Attempts[i].MoveReason = text(strings.TrimSuffix(strings.ToLower(string(e.End))+": "+e.Reason, ": "))
+			}
+		}
+	}
+}
+
+// tenure returns the zero value if the facts lack it.
+func (f WorkFacts) tenure(handle string, epoch uint64) projections.Tenure {
+	all := f.Tenures[handle]
+	if i := slices.IndexFunc(all, func(t projections.Tenure) bool { return t.Epoch == epoch }); i >= 0 {
+		return all[i]
+	}
+	return projections.Tenure{}
+}
+
+func costOf(f WorkFacts) ExplainedCost {
+	var microUSD int64
+	cost := ExplainedCost{Complete: !f.More && !f.beginningLost()}
+	add := func(u events.Usage) {
+		cost.Tokens, cost.UnpricedTokens, microUSD = cost.Tokens+u.Tokens(), cost.UnpricedTokens+u.Unpriced, microUSD+u.MicroUSD
+		cost.Complete = cost.Complete && u.Unreported == 0
+	}
+	for _, t := range f.Turns {
+		ended := 0
+		for _, a := range t.Attempts {
+			if end, over := a.End(); over {
+				add(end.Usage)
+				ended++
+				continue
+			}
+			for _, s := range a.Steps {
+				add(s.Usage)
+			}
+		}
+		// The completion has the last attempt's usage, unless a job wrote it.
+		if c := t.Completion; c != nil && c.Detail != nil && !c.Detail.Began.IsZero() && len(t.Attempts) == 0 {
+			add(c.Detail.Usage)
+			ended++
+		}
+		all := t.neverRan() || ended >= max(1, len(t.Attempts), t.attempted())
+		cost.Complete = cost.Complete && all && !f.usedSandbox(t)
+	}
+	cost.USD = float64(microUSD) / 1e6
+	return cost
+}
+
+func (f WorkFacts) usedSandbox(t TurnFacts) bool {
+	j := f.job(t.Handle, t.JobID())
+	return j != nil && j.Kind != nil && *j.Kind == string(events.JobSandbox)
+}
+
+// beginningLost reports whether other work led to the first turn.
+func (f WorkFacts) beginningLost() bool {
+	first := f.Turns[0]
+	c := first.Completion
+	return jobResumedBy(first.ID) != "" || c != nil && c.Detail != nil && len(c.Detail.Chains) > 0 && !c.Detail.Root
+}
+
+func answerOf(f WorkFacts) (a ExplainedAnswer) {
+	last := f.Last()
+	if outcome, _ := last.outcome(); outcome != Suspended && outcome != "" {
+		a.Outcome, a.Text = &outcome, textOf(last.end().Output)
+		if c := last.Completion; c != nil {
+			a.Text = textOf(c.Reply)
+		}
+	}
+	for _, t := range f.Turns {
+		if t.Job != nil && t.Handle == last.Handle {
+			a.To = cmp.Or(a.To, text(t.Job.Baggage.ReplyTo))
+		}
+	}
+	switch post := f.Post.(type) {
+	case events.ReplyAttempted:
+		a.To, a.Delivery = text(post.To), new(PostAttempted)
+	case events.ReplyPosted:
+		if a.To, a.Delivery, a.Why = text(post.To), new(Posted), text(post.Why); post.Why != "" {
+			a.Delivery = new(PostFailed)
+		}
+	default:
+	}
+	return a
+}
+
+func gapsOf(f WorkFacts) []string {
+	gaps := []string{}
+	add := func(is bool, format string, args ...any) {
+		if gap := fmt.Sprintf(format, args...); is && !slices.Contains(gaps, gap) {
+			gaps = append(gaps, gap)
+		}
+	}
+	add(f.beginningLost(), "the turn that began the work is not on record")
+	for _, t := range f.Turns {
+		stepless := t.OnRecord() && len(t.Attempts) == 0 && !t.neverRan()
+		outcome, _ := t.outcome()
+		add(stepless, "the steps of a turn of %s have expired, were erased or were never kept", t.Handle)
+		add(!stepless && outcome != "" && !t.Whole(), "an attempt of %s lacks steps: its node died, or they have expired", t.Handle)
+		add(t.OnRecord() && !t.Whole() && t.Forgotten, "the memory of %s does not list a turn's outside calls, so some may be missing", t.Handle)
+		add(t.Completion == nil && t.Parked == nil && outcome != "", "a completion of %s has expired, and the record of its post with it", t.Handle)
+		add(t.JobID() != "" && t.Job == nil, "the record of %s has expired or was erased", t.JobID())
+		add(f.usedSandbox(t), "what the sandbox of %s spent is counted only in `tenure usage`", t.JobID())
+	}
+	add(f.More, "the work has more turns than are shown")
+	return gaps
+}

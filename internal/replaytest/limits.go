@@ -1,0 +1,38 @@
+package replaytest
+
+// Refused lists the reads that a replay refuses, each with its reason. Fields are named Type.field.
+var Refused = map[string]string{
+	"Query.waitingMail": "an export does not have the mail that waited",
+	"Query.logServers":  "the broker's servers are no events",
+}
+
+// Unknown lists the fields that a replay answers with null or UNKNOWN, or otherwise than a node, each with its reason.
+var Unknown = map[string]string{
+	"Query.asOf":    "it describes who answers",
+	"Query.caller":  "it describes who asks",
+	"Job.mayDecide": "it describes who asks",
+
+	"Query.pausedTurn":       "only the node that ran the turn knows of its processes",
+	"Mailbox.pending":        "an export does not have the mail that waited",
+	"Mailbox.oldestAge":      "an export does not have the mail that waited",
+	"Job.marks":              "an export does not have the mail that waited, so a job that waits is marked MAIL_UNCHECKED",
+	"Fleet.load":             "only running nodes know it",
+	"Node.load":              "only running nodes know it",
+	"Seat.load":              "only running nodes know it",
+	"Seat.working":           "only running nodes know it",
+	"Node.posture":           "only running nodes know it",
+	"Fleet.logReplicas":      "the broker's servers are no events",
+	"Duty.result":            "only a duty's holder knows its last pass",
+	"Duty.lastPass":          "only a duty's holder knows its last pass",
+	"Duty.why":               "only a duty's holder knows its last pass",
+	"Query.duties":           "a duty that was never claimed has no event",
+	"Estate.bytes":           "it includes what the broker stores beside the events",
+	"Estate.unembedded":      "an export does not have the vectors",
+	"EstateCopy.state":       "only running nodes know their copies",
+	"EstateCopy.position":    "only running nodes know their copies",
+	"EstateCopy.lag":         "only running nodes know their copies",
+	"MemoryAsOf.holder":      "the replay answers in the holder's place",
+	"MemoryAsOf.epoch":       "the replay answers in the holder's place",
+	"Seat.expiresAt":         "each renewal moves it, so a node's answer is newer than any export",
+	"Node.presenceExpiresAt": "each renewal moves it, so a node's answer is newer than any export",
+}
