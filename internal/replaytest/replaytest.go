@@ -125,7 +125,11 @@ func Queries(ask Asker, unknownToo bool) (queries []string, _ error) {
 			return nil, err
 		}
 		for _, args := range variants {
-			queries = append(queries, "{"+w.field(f, args, nil)+"}")
+			query, err := w.query(ask, f, args)
+			if err != nil {
+				return nil, err
+			}
+			queries = append(queries, query)
 		}
 	}
 	return append(queries, have[past]...), nil
@@ -142,15 +146,24 @@ func (w walker) skips(of *ast.Definition, f *ast.FieldDefinition) bool {
 	return strings.HasPrefix(f.Name, "__") || Refused[name] != "" || unknown && !w.unknownToo
 }
 
-// pageSizes keep queries within the API's limit of cost.
-var pageSizes = map[string]int{"companyRevisions": 3, "turns": 20, "tasks": 20, "jobs": 20, "events": 200}
+// query asks a field of Query, a list for as much as the API's limit of cost allows.
+func (w walker) query(ask Asker, f *ast.FieldDefinition, args string) (query string, _ error) {
+	if f.Arguments.ForName("first") == nil {
+		return "{" + w.field(f, args, nil) + "}", nil
+	}
+	for _, size := range []int{50, 20, 10, 4, 1} {
+		query = "{" + w.field(f, fmt.Sprint(args, " first: ", size), nil) + "}"
+		if body, err := ask(query); err != nil || !bytes.Contains(body, []byte(`"code":"TOO_COMPLEX"`)) {
+			return query, err
+		}
+	}
+	return query, nil
+}
 
 // field selects f with everything below it, but no type that is above it already. It returns "" if that leaves nothing.
 func (w walker) field(f *ast.FieldDefinition, args string, above []string) string {
-	if size := pageSizes[f.Name]; f.Arguments.ForName("first") != nil && len(above) > 0 {
-		args += " first: 3"
-	} else if size > 0 && f.Arguments.ForName("first") != nil {
-		args += fmt.Sprint(" first: ", size)
+	if f.Arguments.ForName("first") != nil && len(above) > 0 {
+		args = "first: 3"
 	}
 	head := f.Name
 	if args != "" {
