@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -146,6 +147,8 @@ func (w walker) skips(of *ast.Definition, f *ast.FieldDefinition) bool {
 	return strings.HasPrefix(f.Name, "__") || Refused[name] != "" || unknown && !w.unknownToo
 }
 
+var tooMany = regexp.MustCompile(`"code":"TOO_COMPLEX"|"argument":"first"`)
+
 // query asks a field of Query, a list for as much as the API's limit of cost allows.
 func (w walker) query(ask Asker, f *ast.FieldDefinition, args string) (query string, _ error) {
 	if f.Arguments.ForName("first") == nil {
@@ -153,7 +156,7 @@ func (w walker) query(ask Asker, f *ast.FieldDefinition, args string) (query str
 	}
 	for _, size := range []int{50, 20, 10, 4, 1} {
 		query = "{" + w.field(f, fmt.Sprint(args, " first: ", size), nil) + "}"
-		if body, err := ask(query); err != nil || !bytes.Contains(body, []byte(`"code":"TOO_COMPLEX"`)) {
+		if body, err := ask(query); err != nil || !tooMany.Match(body) {
 			return query, err
 		}
 	}
