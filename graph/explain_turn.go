@@ -82,16 +82,18 @@ func (g *gathering) work(ctx context.Context, asked explain.MailRef) error {
 func (g *gathering) chain(ctx context.Context, asked explain.MailRef) (first explain.MailRef, chain []explain.MailRef, _ error) {
 	first = asked
 	err := readingOf(ctx).read(ctx, func(r projections.Reader) error {
-		c, _, err := r.Completion(asked.Handle, asked.ID)
+		t := explain.TurnFacts{MailRef: asked}
+		err := settlementOf(r, &t)
+		id, root := t.Chain()
 		turns, lists := r.(turnReader)
-		if err != nil || !lists || c.Detail == nil || len(c.Detail.Chains) == 0 || c.Detail.Chains[0] == "" {
+		if err != nil || !lists || id == "" {
 			return err
 		}
-		page, err := turns.Turns(projections.TurnFilter{Chain: c.Detail.Chains[0]}, 0, maxExplainedTurns)
+		page, err := turns.Turns(projections.TurnFilter{Chain: id}, 0, maxExplainedTurns)
 		g.facts.More = page.More
 		for _, turn := range slices.Backward(page.Items) {
 			chain = append(chain, explain.MailRef{Handle: turn.Handle, ID: turn.EventID})
-			if first == asked && !c.Detail.Root && !page.More && turn.Detail.Root {
+			if first == asked && !root && !page.More && turn.Detail.Root {
 				first = chain[len(chain)-1]
 			}
 		}
@@ -134,6 +136,9 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 	t.MailRef = m
 	if err := readingOf(ctx).read(ctx, func(r projections.Reader) error { return settlementOf(r, &t) }); err != nil {
 		return t, err
+	}
+	if t.Erased() { // what the erasure has yet to remove is not shown either
+		return t, nil
 	}
 	if c := t.Completion; c != nil {
 		*c = g.intake.WithReply(ctx, *c)
@@ -240,7 +245,7 @@ func (g *gathering) tenures(ctx context.Context) error {
 // post reads the newest step of the last part of the reply or the apology, which may answer any of the turn's mail.
 func (g *gathering) post(ctx context.Context) error {
 	last := g.facts.Last()
-	if g.deps.Posts == nil || last.Next().ID != "" {
+	if g.deps.Posts == nil || last.Next().ID != "" || last.Erased() { // Posts does not mask addresses
 		return nil
 	}
 	for _, id := range slices.Backward(last.Mail()) {

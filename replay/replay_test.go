@@ -26,14 +26,14 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 const token = "0123456789abcdef"
 
 // open opens an export.
-func open(t *testing.T, text []byte) (*replay.Replay, error) {
+func open(t testing.TB, text []byte) (*replay.Replay, error) {
 	t.Helper()
 	in := bytes.NewReader(text)
 	return replay.Open(t.Context(), in, io.NewSectionReader(in, 0, in.Size()), filepath.Join(t.TempDir(), "views"))
 }
 
 // serve serves an export for the test, and returns its address.
-func serve(t *testing.T, text []byte) string {
+func serve(t testing.TB, text []byte) string {
 	t.Helper()
 	r, err := open(t, text)
 	if err != nil {
@@ -59,7 +59,7 @@ func serve(t *testing.T, text []byte) string {
 	return "http://" + l.Addr().String()
 }
 
-func send(t *testing.T, method, url, body string) (status int, answer string) {
+func send(t testing.TB, method, url, body string) (status int, answer string) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 	if err != nil {
@@ -79,7 +79,7 @@ func send(t *testing.T, method, url, body string) (status int, answer string) {
 	return got.StatusCode, string(text)
 }
 
-func ask(t *testing.T, url, query string) string {
+func ask(t testing.TB, url, query string) string {
 	t.Helper()
 	body, err := json.Marshal(map[string]string{"query": query})
 	if err != nil {

@@ -30,8 +30,10 @@ func (c *cli) replayCommand() *cobra.Command {
 node, and nothing can be changed. The command prints an address that signs a browser in, once
 and within a minute, and runs until you interrupt it.
 
-While it runs, other commands can ask it with --addr, and "tenure open" signs in again. An
-export that was altered or is not whole is refused.`,
+While it runs, other commands can ask it with --addr, and "tenure open" signs in again. It
+answers every read but those of what no export has: waiting mail, agents' output, the bytes
+of files and attachments, and the broker's servers. An export that was altered or is not
+whole is refused.`,
 		Example: `  tenure event export --file history.jsonl
   tenure replay history.jsonl
   zcat history.jsonl.gz | tenure replay -`,

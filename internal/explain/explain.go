@@ -42,7 +42,10 @@ func textOf(data json.RawMessage) *string {
 // Explain says what the facts tell, and what they do not.
 func Explain(f WorkFacts) TurnExplanation {
 	x := TurnExplanation{Mail: mailOf(f.Turns[0]), Cost: costOf(f), Answer: answerOf(f), Gaps: gapsOf(f)}
-	for _, t := range f.Turns {
+	for i, t := range f.Turns {
+		if i > 0 && t.neverRan() && t.JobID() != "" { // the mail answered a job's question, and the job says so
+			continue
+		}
 		turn := ExplainedTurn{Handle: t.Handle, EventID: t.ID, Attempts: attemptsOf(f, t), Job: f.job(t.Handle, t.JobID())}
 		outcome, why := t.outcome()
 		turn.Outcome, turn.Why = text(outcome), text(why)
@@ -179,9 +182,8 @@ func (f WorkFacts) usedSandbox(t TurnFacts) bool {
 
 // beginningLost reports whether other work led to the first turn.
 func (f WorkFacts) beginningLost() bool {
-	first := f.Turns[0]
-	c := first.Completion
-	return jobResumedBy(first.ID) != "" || c != nil && c.Detail != nil && len(c.Detail.Chains) > 0 && !c.Detail.Root
+	chain, root := f.Turns[0].Chain()
+	return jobResumedBy(f.Turns[0].ID) != "" || chain != "" && !root
 }
 
 func answerOf(f WorkFacts) (a ExplainedAnswer) {
@@ -218,6 +220,10 @@ func gapsOf(f WorkFacts) []string {
 	}
 	add(f.beginningLost(), "the turn that began the work is not on record")
 	for _, t := range f.Turns {
+		if t.Erased() {
+			add(true, "the work of %s was erased: who asked, its texts, calls and jobs, and where the answer went", t.Handle)
+			continue
+		}
 		stepless := t.OnRecord() && len(t.Attempts) == 0 && !t.neverRan()
 		outcome, _ := t.outcome()
 		add(stepless, "the steps of a turn of %s have expired, were erased or were never kept", t.Handle)

@@ -51,6 +51,9 @@ func (t TurnFacts) OnRecord() bool {
 	return t.Completion != nil || t.Parked != nil || len(t.Attempts) > 0
 }
 
+// Erased reports whether an erasure has masked the turn's completion.
+func (t TurnFacts) Erased() bool { return t.Completion != nil && t.Completion.Erased }
+
 // Mail lists the ids of all mail that the turn worked on.
 func (t TurnFacts) Mail() []string {
 	switch {
@@ -60,6 +63,17 @@ func (t TurnFacts) Mail() []string {
 		return t.Attempts[len(t.Attempts)-1].EventIDs
 	}
 	return []string{t.ID}
+}
+
+// Chain returns the chain that the turn continues, "" if that is not on record, and whether its mail began the chain.
+func (t TurnFacts) Chain() (id string, root bool) {
+	switch c := t.Completion; {
+	case c != nil && c.Detail != nil && len(c.Detail.Chains) > 0:
+		return c.Detail.Chains[0], c.Detail.Root
+	case c == nil && t.Parked != nil:
+		return t.Parked.Chain, false // it has none if the mail began one
+	}
+	return "", false
 }
 
 // Whole reports whether every step of every attempt is on record.

@@ -59,7 +59,9 @@ func survey(ask Asker) (have inventory, failed error) {
 		each("memory("+seat+" first: 2)", "id", func(n map[string]any) { add("memoryRow", "%s id: %q", seat, n["id"]) })
 		each("parkedMail("+seat+" decided: true)", "id position", func(n map[string]any) {
 			add("parkedContent", "%s position: %q", seat, n["position"])
-			add("handle eventId", "%s eventId: %q", seat, n["id"])
+			if n["id"] != nil {
+				add("handle eventId", "%s eventId: %q", seat, n["id"])
+			}
 		})
 	})
 	each("tenures(first: 5)", "handle nodeId claimedPosition", func(n map[string]any) {
@@ -83,6 +85,7 @@ func survey(ask Asker) (have inventory, failed error) {
 			add("jobLog", "id: %q", n["id"])
 		}
 	})
+	each("erasures", "id", func(n map[string]any) { add("erasure", "id: %q", n["id"]) })
 	each("tasks", "id title", func(n map[string]any) {
 		add("task", "id: %q", n["id"])
 		add("search", "query: %q", n["title"])
@@ -97,7 +100,7 @@ func survey(ask Asker) (have inventory, failed error) {
 }
 
 // byField are the fields for which survey finds arguments, if the fleet has what they ask for.
-const byField = "recall pausedTurn memoryRow parkedContent node holderAt explainTurn conversation job jobLog task search page file"
+const byField = "recall pausedTurn memoryRow parkedContent node holderAt explainTurn conversation erasure job jobLog task search page file"
 
 // arguments returns the arguments with which to ask a field of Query, once each.
 func (have inventory) arguments(f *ast.FieldDefinition) ([]string, error) {
