@@ -42,11 +42,12 @@ type Deps struct {
 	Mailboxes   Mailboxes
 	Memories    Memories
 	Transcripts Transcripts
-	Jobs        Jobs          // nil in a replay
+	Jobs        Jobs          // may be nil
 	Usage       usageReader   // nil: usage is not known here
-	Estate      estateService // nil in a replay
+	Estate      estateService // may be nil
 	Loads       loadReader    // nil in a replay
-	Records     recordReader  // nil in a replay
+	Records     recordReader  // nil in a replay without TURNS
+	Posts       postReader    // may be nil
 	Previews    previewSource // nil in a replay
 	Eraser      eraser        // nil in a replay
 

@@ -37,7 +37,7 @@ models:
   Position:
     model: github.com/seat-tenure/tenure/graph/model.Position
   Epoch:
-    model: github.com/seat-tenure/tenure/graph/model.Epoch
+    model: [github.com/seat-tenure/tenure/graph/model.Epoch, github.com/99designs/gqlgen/graphql.UintID]
   JSON:
     model: github.com/seat-tenure/tenure/graph/model.JSON
   Refused:
@@ -54,6 +54,22 @@ models:
     model: github.com/seat-tenure/tenure/internal/records.SearchHit
   SearchResult:
     model: github.com/seat-tenure/tenure/internal/records.Result
+  TurnExplanation:
+    model: github.com/seat-tenure/tenure/internal/explain.TurnExplanation
+  ExplainedMail:
+    model: github.com/seat-tenure/tenure/internal/explain.ExplainedMail
+  ExplainedTurn:
+    model: github.com/seat-tenure/tenure/internal/explain.ExplainedTurn
+  ExplainedAttempt:
+    model: github.com/seat-tenure/tenure/internal/explain.ExplainedAttempt
+  ExplainedCall:
+    model: github.com/seat-tenure/tenure/internal/explain.ExplainedCall
+  ExplainedJob:
+    model: github.com/seat-tenure/tenure/internal/explain.ExplainedJob
+  ExplainedCost:
+    model: github.com/seat-tenure/tenure/internal/explain.ExplainedCost
+  ExplainedAnswer:
+    model: github.com/seat-tenure/tenure/internal/explain.ExplainedAnswer
   TaskNote:
     model: github.com/seat-tenure/tenure/events.TaskNote
   Caller:

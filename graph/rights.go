@@ -39,7 +39,7 @@ var rootRules = map[string][]rule{
 		{ofSeat, 0, `seat holderAt tenures events turns attempts turnRecord mailbox sagas waitingMail parkedMail parkedContent
 			pausedTurn memory memoryRow recall conversation conversations recurringWork usageByDay calls`},
 		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers companyRevisions
-			explainPlacement topUsage memoryOverview sharedSkills task tasks page file paths search estate retention erasure erasures`},
+			explainPlacement explainTurn topUsage memoryOverview sharedSkills task tasks page file paths search estate retention erasure erasures`},
 	},
 	"Subscription": {
 		{filtered, RoleSend, "previews"},

@@ -19,7 +19,7 @@ type hourReader interface {
 
 // TurnsByHour reads one counter for each hour, however many turns there were.
 func (s seatResolver) TurnsByHour(ctx context.Context, seat *model.Seat) (all []*model.HourTurns, _ error) {
-	newest := s.deps.Now().UTC().Truncate(time.Hour)
+	newest := s.deps.present().UTC().Truncate(time.Hour)
 	err := readingOf(ctx).read(ctx, func(reader projections.Reader) error {
 		hours, ok := reader.(hourReader)
 		for ago := hoursShown - 1; ok && ago >= 0; ago-- {

@@ -16,6 +16,7 @@ import (
 	"github.com/99designs/gqlgen/graphql/introspection"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/explain"
 	"github.com/seat-tenure/tenure/internal/records"
 	gqlparser "github.com/vektah/gqlparser/v2"
 	"github.com/vektah/gqlparser/v2/ast"
@@ -358,6 +359,74 @@ type ComplexityRoot struct {
 	EventEdge struct {
 		Cursor func(childComplexity int) int
 		Node   func(childComplexity int) int
+	}
+
+	ExplainedAnswer struct {
+		Delivery func(childComplexity int) int
+		Outcome  func(childComplexity int) int
+		Text     func(childComplexity int) int
+		To       func(childComplexity int) int
+		Why      func(childComplexity int) int
+	}
+
+	ExplainedAttempt struct {
+		Began       func(childComplexity int) int
+		Calls       func(childComplexity int) int
+		Epoch       func(childComplexity int) int
+		Error       func(childComplexity int) int
+		Models      func(childComplexity int) int
+		MoveReason  func(childComplexity int) int
+		MovedFrom   func(childComplexity int) int
+		Node        func(childComplexity int) int
+		Outcome     func(childComplexity int) int
+		OwnToolUses func(childComplexity int) int
+		Revision    func(childComplexity int) int
+	}
+
+	ExplainedCall struct {
+		Approved   func(childComplexity int) int
+		ApprovedBy func(childComplexity int) int
+		Arguments  func(childComplexity int) int
+		Error      func(childComplexity int) int
+		Outcome    func(childComplexity int) int
+		Tool       func(childComplexity int) int
+	}
+
+	ExplainedCost struct {
+		Complete       func(childComplexity int) int
+		Tokens         func(childComplexity int) int
+		USD            func(childComplexity int) int
+		UnpricedTokens func(childComplexity int) int
+	}
+
+	ExplainedJob struct {
+		By      func(childComplexity int) int
+		ID      func(childComplexity int) int
+		Kind    func(childComplexity int) int
+		Outcome func(childComplexity int) int
+		State   func(childComplexity int) int
+		To      func(childComplexity int) int
+		Tool    func(childComplexity int) int
+	}
+
+	ExplainedMail struct {
+		Actor        func(childComplexity int) int
+		Conversation func(childComplexity int) int
+		Handle       func(childComplexity int) int
+		ID           func(childComplexity int) int
+		Sender       func(childComplexity int) int
+		Sent         func(childComplexity int) int
+		Source       func(childComplexity int) int
+		Text         func(childComplexity int) int
+	}
+
+	ExplainedTurn struct {
+		Attempts func(childComplexity int) int
+		EventID  func(childComplexity int) int
+		Handle   func(childComplexity int) int
+		Job      func(childComplexity int) int
+		Outcome  func(childComplexity int) int
+		Why      func(childComplexity int) int
 	}
 
 	File struct {
@@ -833,6 +902,7 @@ type ComplexityRoot struct {
 		Estate            func(childComplexity int) int
 		Events            func(childComplexity int, filter *model.EventFilter, first *int, after *string, last *int, before *string) int
 		ExplainPlacement  func(childComplexity int, handle string, without []string) int
+		ExplainTurn       func(childComplexity int, handle string, eventID string) int
 		File              func(childComplexity int, path string) int
 		FindConversations func(childComplexity int, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
 		Fleet             func(childComplexity int, at *model.PointInTime) int
@@ -1165,6 +1235,14 @@ type ComplexityRoot struct {
 		Node   func(childComplexity int) int
 	}
 
+	TurnExplanation struct {
+		Answer func(childComplexity int) int
+		Cost   func(childComplexity int) int
+		Gaps   func(childComplexity int) int
+		Mail   func(childComplexity int) int
+		Turns  func(childComplexity int) int
+	}
+
 	TurnMemory struct {
 		Calls   func(childComplexity int) int
 		Expired func(childComplexity int) int
@@ -1338,6 +1416,7 @@ type QueryResolver interface {
 	Conversation(ctx context.Context, handle string, conversation *string, eventID *string) (*model.ConversationStatus, error)
 	Attempts(ctx context.Context, handle *string, conversation *string, failed *bool, first *int, after *string) (*model.AttemptConnection, error)
 	TurnRecord(ctx context.Context, handle string, eventID string) ([]*model.AttemptRecord, error)
+	ExplainTurn(ctx context.Context, handle string, eventID string) (*explain.TurnExplanation, error)
 	NextSchedules(ctx context.Context, first *int) ([]*model.SeatSchedule, error)
 	Schedules(ctx context.Context, first *int, after *string) (*model.SeatScheduleConnection, error)
 	Mailboxes(ctx context.Context, filter *model.MailboxFilter, first *int, after *string) (*model.MailboxConnection, error)
@@ -2711,6 +2790,295 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.EventEdge.Node(childComplexity), true
+
+	case "ExplainedAnswer.delivery":
+		if e.ComplexityRoot.ExplainedAnswer.Delivery == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAnswer.Delivery(childComplexity), true
+	case "ExplainedAnswer.outcome":
+		if e.ComplexityRoot.ExplainedAnswer.Outcome == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAnswer.Outcome(childComplexity), true
+	case "ExplainedAnswer.text":
+		if e.ComplexityRoot.ExplainedAnswer.Text == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAnswer.Text(childComplexity), true
+	case "ExplainedAnswer.to":
+		if e.ComplexityRoot.ExplainedAnswer.To == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAnswer.To(childComplexity), true
+	case "ExplainedAnswer.why":
+		if e.ComplexityRoot.ExplainedAnswer.Why == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAnswer.Why(childComplexity), true
+
+	case "ExplainedAttempt.began":
+		if e.ComplexityRoot.ExplainedAttempt.Began == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.Began(childComplexity), true
+	case "ExplainedAttempt.calls":
+		if e.ComplexityRoot.ExplainedAttempt.Calls == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.Calls(childComplexity), true
+	case "ExplainedAttempt.epoch":
+		if e.ComplexityRoot.ExplainedAttempt.Epoch == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.Epoch(childComplexity), true
+	case "ExplainedAttempt.error":
+		if e.ComplexityRoot.ExplainedAttempt.Error == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.Error(childComplexity), true
+	case "ExplainedAttempt.models":
+		if e.ComplexityRoot.ExplainedAttempt.Models == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.Models(childComplexity), true
+	case "ExplainedAttempt.moveReason":
+		if e.ComplexityRoot.ExplainedAttempt.MoveReason == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.MoveReason(childComplexity), true
+	case "ExplainedAttempt.movedFrom":
+		if e.ComplexityRoot.ExplainedAttempt.MovedFrom == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.MovedFrom(childComplexity), true
+	case "ExplainedAttempt.node":
+		if e.ComplexityRoot.ExplainedAttempt.Node == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.Node(childComplexity), true
+	case "ExplainedAttempt.outcome":
+		if e.ComplexityRoot.ExplainedAttempt.Outcome == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.Outcome(childComplexity), true
+	case "ExplainedAttempt.ownToolUses":
+		if e.ComplexityRoot.ExplainedAttempt.OwnToolUses == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.OwnToolUses(childComplexity), true
+	case "ExplainedAttempt.revision":
+		if e.ComplexityRoot.ExplainedAttempt.Revision == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.Revision(childComplexity), true
+
+	case "ExplainedCall.approved":
+		if e.ComplexityRoot.ExplainedCall.Approved == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedCall.Approved(childComplexity), true
+	case "ExplainedCall.approvedBy":
+		if e.ComplexityRoot.ExplainedCall.ApprovedBy == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedCall.ApprovedBy(childComplexity), true
+	case "ExplainedCall.arguments":
+		if e.ComplexityRoot.ExplainedCall.Arguments == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedCall.Arguments(childComplexity), true
+	case "ExplainedCall.error":
+		if e.ComplexityRoot.ExplainedCall.Error == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedCall.Error(childComplexity), true
+	case "ExplainedCall.outcome":
+		if e.ComplexityRoot.ExplainedCall.Outcome == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedCall.Outcome(childComplexity), true
+	case "ExplainedCall.tool":
+		if e.ComplexityRoot.ExplainedCall.Tool == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedCall.Tool(childComplexity), true
+
+	case "ExplainedCost.complete":
+		if e.ComplexityRoot.ExplainedCost.Complete == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedCost.Complete(childComplexity), true
+	case "ExplainedCost.tokens":
+		if e.ComplexityRoot.ExplainedCost.Tokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedCost.Tokens(childComplexity), true
+	case "ExplainedCost.usd":
+		if e.ComplexityRoot.ExplainedCost.USD == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedCost.USD(childComplexity), true
+	case "ExplainedCost.unpricedTokens":
+		if e.ComplexityRoot.ExplainedCost.UnpricedTokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedCost.UnpricedTokens(childComplexity), true
+
+	case "ExplainedJob.by":
+		if e.ComplexityRoot.ExplainedJob.By == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedJob.By(childComplexity), true
+	case "ExplainedJob.id":
+		if e.ComplexityRoot.ExplainedJob.ID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedJob.ID(childComplexity), true
+	case "ExplainedJob.kind":
+		if e.ComplexityRoot.ExplainedJob.Kind == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedJob.Kind(childComplexity), true
+	case "ExplainedJob.outcome":
+		if e.ComplexityRoot.ExplainedJob.Outcome == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedJob.Outcome(childComplexity), true
+	case "ExplainedJob.state":
+		if e.ComplexityRoot.ExplainedJob.State == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedJob.State(childComplexity), true
+	case "ExplainedJob.to":
+		if e.ComplexityRoot.ExplainedJob.To == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedJob.To(childComplexity), true
+	case "ExplainedJob.tool":
+		if e.ComplexityRoot.ExplainedJob.Tool == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedJob.Tool(childComplexity), true
+
+	case "ExplainedMail.actor":
+		if e.ComplexityRoot.ExplainedMail.Actor == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedMail.Actor(childComplexity), true
+	case "ExplainedMail.conversation":
+		if e.ComplexityRoot.ExplainedMail.Conversation == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedMail.Conversation(childComplexity), true
+	case "ExplainedMail.handle":
+		if e.ComplexityRoot.ExplainedMail.Handle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedMail.Handle(childComplexity), true
+	case "ExplainedMail.id":
+		if e.ComplexityRoot.ExplainedMail.ID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedMail.ID(childComplexity), true
+	case "ExplainedMail.sender":
+		if e.ComplexityRoot.ExplainedMail.Sender == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedMail.Sender(childComplexity), true
+	case "ExplainedMail.sent":
+		if e.ComplexityRoot.ExplainedMail.Sent == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedMail.Sent(childComplexity), true
+	case "ExplainedMail.source":
+		if e.ComplexityRoot.ExplainedMail.Source == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedMail.Source(childComplexity), true
+	case "ExplainedMail.text":
+		if e.ComplexityRoot.ExplainedMail.Text == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedMail.Text(childComplexity), true
+
+	case "ExplainedTurn.attempts":
+		if e.ComplexityRoot.ExplainedTurn.Attempts == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedTurn.Attempts(childComplexity), true
+	case "ExplainedTurn.eventId":
+		if e.ComplexityRoot.ExplainedTurn.EventID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedTurn.EventID(childComplexity), true
+	case "ExplainedTurn.handle":
+		if e.ComplexityRoot.ExplainedTurn.Handle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedTurn.Handle(childComplexity), true
+	case "ExplainedTurn.job":
+		if e.ComplexityRoot.ExplainedTurn.Job == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedTurn.Job(childComplexity), true
+	case "ExplainedTurn.outcome":
+		if e.ComplexityRoot.ExplainedTurn.Outcome == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedTurn.Outcome(childComplexity), true
+	case "ExplainedTurn.why":
+		if e.ComplexityRoot.ExplainedTurn.Why == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedTurn.Why(childComplexity), true
 
 	case "File.at":
 		if e.ComplexityRoot.File.At == nil {
@@ -4961,6 +5329,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.ExplainPlacement(childComplexity, args["handle"].(string), args["without"].([]string)), true
+	case "Query.explainTurn":
+		if e.ComplexityRoot.Query.ExplainTurn == nil {
+			break
+		}
+
+		args, err := ec.field_Query_explainTurn_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.ExplainTurn(childComplexity, args["handle"].(string), args["eventId"].(string)), true
 	case "Query.file":
 		if e.ComplexityRoot.Query.File == nil {
 			break
@@ -6514,6 +6893,37 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.TurnEdge.Node(childComplexity), true
 
+	case "TurnExplanation.answer":
+		if e.ComplexityRoot.TurnExplanation.Answer == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnExplanation.Answer(childComplexity), true
+	case "TurnExplanation.cost":
+		if e.ComplexityRoot.TurnExplanation.Cost == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnExplanation.Cost(childComplexity), true
+	case "TurnExplanation.gaps":
+		if e.ComplexityRoot.TurnExplanation.Gaps == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnExplanation.Gaps(childComplexity), true
+	case "TurnExplanation.mail":
+		if e.ComplexityRoot.TurnExplanation.Mail == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnExplanation.Mail(childComplexity), true
+	case "TurnExplanation.turns":
+		if e.ComplexityRoot.TurnExplanation.Turns == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnExplanation.Turns(childComplexity), true
+
 	case "TurnMemory.calls":
 		if e.ComplexityRoot.TurnMemory.Calls == nil {
 			break
@@ -7165,6 +7575,13 @@ type Query {
     "The id of the mail."
     eventId: ID!
   ): [AttemptRecord!]!
+  "The whole work that some mail belongs to, across seats, jobs and moves; null if nothing of the mail is on record."
+  explainTurn(
+    "The seat."
+    handle: ID!
+    "The id of the mail."
+    eventId: ID!
+  ): TurnExplanation
   "The schedules that are due next, the soonest first."
   nextSchedules(
     "How many at most, 1 to 500."
@@ -8965,6 +9382,142 @@ type AttemptRecord {
   steps: [TurnStep!]!
   "How many steps before the last one were lost, or have expired."
   missingSteps: Int!
+}
+
+"What became of a message. Texts are shortened to 1,000 bytes; turnRecord has them whole."
+type TurnExplanation {
+  "The mail that began the work."
+  mail: ExplainedMail!
+  "At most 50, each after the turn that caused it."
+  turns: [ExplainedTurn!]!
+  "Of these turns."
+  cost: ExplainedCost!
+  "What came of the mail."
+  answer: ExplainedAnswer!
+  "What is not on record, and why, for people."
+  gaps: [String!]!
+}
+
+"Who asked, and what. A field is null if the mail did not have it, or it is not on record."
+type ExplainedMail {
+  "The seat that got it."
+  handle: ID!
+  "Its id."
+  id: ID!
+  "A handle, or platform:id, as the mail claims."
+  sender: String
+  "The name of the token that sent it."
+  actor: String
+  "The seat, schedule or program that sent it."
+  source: String
+  "Its conversation."
+  conversation: String
+  "When it was sent."
+  sent: Time
+  "Its text, or else its JSON."
+  text: String
+}
+
+"One turn of a piece of work."
+type ExplainedTurn {
+  "The seat."
+  handle: ID!
+  "The id of its mail, as turnRecord takes it."
+  eventId: ID!
+  "Oldest first; empty if none is on record."
+  attempts: [ExplainedAttempt!]!
+  "done, failed, stopped, suspended or parked; null if it has no end on record."
+  outcome: String
+  "Why it failed, or was stopped or parked."
+  why: String
+  "The job on which it suspended."
+  job: ExplainedJob
+}
+
+"One attempt at a turn. Attempts of one tenure whose steps are not on record count as one."
+type ExplainedAttempt {
+  "That held the seat."
+  node: ID
+  "Of that tenure."
+  epoch: Epoch!
+  "The node of the seat's previous attempt in this work, if that had another epoch."
+  movedFrom: ID
+  "How that tenure ended."
+  moveReason: String
+  "When it began."
+  began: Time
+  "Of the company; null if the steps are not on record."
+  revision: Count
+  "The models that the steps name."
+  models: [String!]!
+  "As in Attempt; null if it has no end on record."
+  outcome: String
+  "Why it failed."
+  error: String
+  "Of the seat's tools, in order. One that waited for approval is listed where it was made."
+  calls: [ExplainedCall!]!
+  "How often a coding agent used a tool of its own."
+  ownToolUses: Int!
+}
+
+"One call of a tool."
+type ExplainedCall {
+  "Its name."
+  tool: String!
+  "As JSON text."
+  arguments: String
+  "made, failed, refused, running or unknown."
+  outcome: String!
+  "Why it failed, or was refused."
+  error: String
+  "A person had approved it."
+  approved: Boolean!
+  "Who; null if that is no longer on record."
+  approvedBy: String
+}
+
+"What a turn waited for. Fields are null if they are no longer on record."
+type ExplainedJob {
+  "As job takes it."
+  id: ID!
+  "sandbox, question or approval."
+  kind: String
+  "Of an approval."
+  tool: String
+  "As in Job, in lower case."
+  state: String
+  "As in Job, in lower case; approved until the call has been made."
+  outcome: String
+  "Who was to decide; null for any operator."
+  to: ID
+  "Who decided."
+  by: String
+}
+
+"What the attempts of a piece of work reported. Reflections are not counted."
+type ExplainedCost {
+  "Input and output."
+  tokens: Count!
+  "Those whose cost is not in usd."
+  unpricedTokens: Count!
+  "Of the others."
+  usd: Float!
+  "False if more may have been spent."
+  complete: Boolean!
+}
+
+"The end of a piece of work."
+type ExplainedAnswer {
+  "Of its last turn: done, failed, stopped or parked; null if the work has no end on record."
+  outcome: String
+  "The reply's text, or else its JSON."
+  text: String
+  "The reply address; null if none is on record."
+  to: String
+  "posted, attempted or failed; null if no post is on record."
+  delivery: String
+  "Why the post failed."
+  why: String
 }
 
 "One thing that happened in an attempt. Fields that its kind does not have are null."
@@ -10813,6 +11366,142 @@ func (ec *executionContext) childFields_EventEdge(ctx context.Context, field gra
 	return nil, fmt.Errorf("no field named %q was found under type EventEdge", field.Name)
 }
 
+func (ec *executionContext) childFields_ExplainedAnswer(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "outcome":
+		return ec.fieldContext_ExplainedAnswer_outcome(ctx, field)
+	case "text":
+		return ec.fieldContext_ExplainedAnswer_text(ctx, field)
+	case "to":
+		return ec.fieldContext_ExplainedAnswer_to(ctx, field)
+	case "delivery":
+		return ec.fieldContext_ExplainedAnswer_delivery(ctx, field)
+	case "why":
+		return ec.fieldContext_ExplainedAnswer_why(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ExplainedAnswer", field.Name)
+}
+
+func (ec *executionContext) childFields_ExplainedAttempt(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "node":
+		return ec.fieldContext_ExplainedAttempt_node(ctx, field)
+	case "epoch":
+		return ec.fieldContext_ExplainedAttempt_epoch(ctx, field)
+	case "movedFrom":
+		return ec.fieldContext_ExplainedAttempt_movedFrom(ctx, field)
+	case "moveReason":
+		return ec.fieldContext_ExplainedAttempt_moveReason(ctx, field)
+	case "began":
+		return ec.fieldContext_ExplainedAttempt_began(ctx, field)
+	case "revision":
+		return ec.fieldContext_ExplainedAttempt_revision(ctx, field)
+	case "models":
+		return ec.fieldContext_ExplainedAttempt_models(ctx, field)
+	case "outcome":
+		return ec.fieldContext_ExplainedAttempt_outcome(ctx, field)
+	case "error":
+		return ec.fieldContext_ExplainedAttempt_error(ctx, field)
+	case "calls":
+		return ec.fieldContext_ExplainedAttempt_calls(ctx, field)
+	case "ownToolUses":
+		return ec.fieldContext_ExplainedAttempt_ownToolUses(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ExplainedAttempt", field.Name)
+}
+
+func (ec *executionContext) childFields_ExplainedCall(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "tool":
+		return ec.fieldContext_ExplainedCall_tool(ctx, field)
+	case "arguments":
+		return ec.fieldContext_ExplainedCall_arguments(ctx, field)
+	case "outcome":
+		return ec.fieldContext_ExplainedCall_outcome(ctx, field)
+	case "error":
+		return ec.fieldContext_ExplainedCall_error(ctx, field)
+	case "approved":
+		return ec.fieldContext_ExplainedCall_approved(ctx, field)
+	case "approvedBy":
+		return ec.fieldContext_ExplainedCall_approvedBy(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ExplainedCall", field.Name)
+}
+
+func (ec *executionContext) childFields_ExplainedCost(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "tokens":
+		return ec.fieldContext_ExplainedCost_tokens(ctx, field)
+	case "unpricedTokens":
+		return ec.fieldContext_ExplainedCost_unpricedTokens(ctx, field)
+	case "usd":
+		return ec.fieldContext_ExplainedCost_usd(ctx, field)
+	case "complete":
+		return ec.fieldContext_ExplainedCost_complete(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ExplainedCost", field.Name)
+}
+
+func (ec *executionContext) childFields_ExplainedJob(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "id":
+		return ec.fieldContext_ExplainedJob_id(ctx, field)
+	case "kind":
+		return ec.fieldContext_ExplainedJob_kind(ctx, field)
+	case "tool":
+		return ec.fieldContext_ExplainedJob_tool(ctx, field)
+	case "state":
+		return ec.fieldContext_ExplainedJob_state(ctx, field)
+	case "outcome":
+		return ec.fieldContext_ExplainedJob_outcome(ctx, field)
+	case "to":
+		return ec.fieldContext_ExplainedJob_to(ctx, field)
+	case "by":
+		return ec.fieldContext_ExplainedJob_by(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ExplainedJob", field.Name)
+}
+
+func (ec *executionContext) childFields_ExplainedMail(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "handle":
+		return ec.fieldContext_ExplainedMail_handle(ctx, field)
+	case "id":
+		return ec.fieldContext_ExplainedMail_id(ctx, field)
+	case "sender":
+		return ec.fieldContext_ExplainedMail_sender(ctx, field)
+	case "actor":
+		return ec.fieldContext_ExplainedMail_actor(ctx, field)
+	case "source":
+		return ec.fieldContext_ExplainedMail_source(ctx, field)
+	case "conversation":
+		return ec.fieldContext_ExplainedMail_conversation(ctx, field)
+	case "sent":
+		return ec.fieldContext_ExplainedMail_sent(ctx, field)
+	case "text":
+		return ec.fieldContext_ExplainedMail_text(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ExplainedMail", field.Name)
+}
+
+func (ec *executionContext) childFields_ExplainedTurn(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "handle":
+		return ec.fieldContext_ExplainedTurn_handle(ctx, field)
+	case "eventId":
+		return ec.fieldContext_ExplainedTurn_eventId(ctx, field)
+	case "attempts":
+		return ec.fieldContext_ExplainedTurn_attempts(ctx, field)
+	case "outcome":
+		return ec.fieldContext_ExplainedTurn_outcome(ctx, field)
+	case "why":
+		return ec.fieldContext_ExplainedTurn_why(ctx, field)
+	case "job":
+		return ec.fieldContext_ExplainedTurn_job(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ExplainedTurn", field.Name)
+}
+
 func (ec *executionContext) childFields_File(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "path":
@@ -12145,6 +12834,22 @@ func (ec *executionContext) childFields_TurnEdge(ctx context.Context, field grap
 		return ec.fieldContext_TurnEdge_node(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type TurnEdge", field.Name)
+}
+
+func (ec *executionContext) childFields_TurnExplanation(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "mail":
+		return ec.fieldContext_TurnExplanation_mail(ctx, field)
+	case "turns":
+		return ec.fieldContext_TurnExplanation_turns(ctx, field)
+	case "cost":
+		return ec.fieldContext_TurnExplanation_cost(ctx, field)
+	case "answer":
+		return ec.fieldContext_TurnExplanation_answer(ctx, field)
+	case "gaps":
+		return ec.fieldContext_TurnExplanation_gaps(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type TurnExplanation", field.Name)
 }
 
 func (ec *executionContext) childFields_TurnMemory(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -14226,6 +14931,28 @@ func (ec *executionContext) field_Query_explainPlacement_args(ctx context.Contex
 		return nil, err
 	}
 	args["without"] = arg1
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_explainTurn_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "eventId",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["eventId"] = arg1
 	return args, nil
 }
 
@@ -20589,6 +21316,1114 @@ func (ec *executionContext) fieldContext_EventEdge_node(_ context.Context, field
 		IsResolver: false,
 		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 			return ec.childFields_Event(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ExplainedAnswer_outcome(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAnswer) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAnswer_outcome(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Outcome, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAnswer_outcome(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAnswer", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedAnswer_text(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAnswer) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAnswer_text(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Text, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAnswer_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAnswer", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedAnswer_to(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAnswer) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAnswer_to(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.To, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAnswer_to(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAnswer", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedAnswer_delivery(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAnswer) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAnswer_delivery(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Delivery, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAnswer_delivery(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAnswer", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedAnswer_why(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAnswer) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAnswer_why(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Why, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAnswer_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAnswer", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedAttempt_node(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_node(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Node, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_node(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ExplainedAttempt_epoch(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_epoch(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Epoch, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v uint) graphql.Marshaler {
+			return ec.marshalNEpoch2uint(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_epoch(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "Epoch")
+}
+
+func (ec *executionContext) _ExplainedAttempt_movedFrom(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_movedFrom(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.MovedFrom, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_movedFrom(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ExplainedAttempt_moveReason(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_moveReason(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.MoveReason, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_moveReason(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedAttempt_began(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_began(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Began, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_began(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "Time")
+}
+
+func (ec *executionContext) _ExplainedAttempt_revision(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_revision(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Revision, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int64) graphql.Marshaler {
+			return ec.marshalOCount2ᚖint64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_revision(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "Count")
+}
+
+func (ec *executionContext) _ExplainedAttempt_models(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_models(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Models, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNString2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_models(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedAttempt_outcome(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_outcome(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Outcome, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_outcome(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedAttempt_error(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_error(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Error, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_error(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedAttempt_calls(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_calls(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Calls, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []explain.ExplainedCall) graphql.Marshaler {
+			return ec.marshalNExplainedCall2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedCallᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_calls(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ExplainedAttempt",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ExplainedCall(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ExplainedAttempt_ownToolUses(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_ownToolUses(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.OwnToolUses, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_ownToolUses(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "Int")
+}
+
+func (ec *executionContext) _ExplainedCall_tool(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedCall_tool(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tool, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedCall_tool(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedCall_arguments(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedCall_arguments(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Arguments, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedCall_arguments(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedCall_outcome(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedCall_outcome(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Outcome, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedCall_outcome(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedCall_error(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedCall_error(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Error, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedCall_error(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedCall_approved(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedCall_approved(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Approved, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedCall_approved(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedCall", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _ExplainedCall_approvedBy(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedCall_approvedBy(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ApprovedBy, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedCall_approvedBy(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedCost_tokens(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCost) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedCost_tokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedCost_tokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedCost", field, false, false, "Count")
+}
+
+func (ec *executionContext) _ExplainedCost_unpricedTokens(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCost) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedCost_unpricedTokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.UnpricedTokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedCost_unpricedTokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedCost", field, false, false, "Count")
+}
+
+func (ec *executionContext) _ExplainedCost_usd(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCost) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedCost_usd(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.USD, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v float64) graphql.Marshaler {
+			return ec.marshalNFloat2float64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedCost_usd(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedCost", field, false, false, "Float")
+}
+
+func (ec *executionContext) _ExplainedCost_complete(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCost) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedCost_complete(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Complete, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedCost_complete(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedCost", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _ExplainedJob_id(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedJob) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedJob_id(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedJob_id(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ExplainedJob_kind(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedJob) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedJob_kind(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Kind, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedJob_kind(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedJob_tool(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedJob) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedJob_tool(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tool, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedJob_tool(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedJob_state(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedJob) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedJob_state(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.State, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedJob_state(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedJob_outcome(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedJob) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedJob_outcome(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Outcome, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedJob_outcome(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedJob_to(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedJob) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedJob_to(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.To, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedJob_to(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ExplainedJob_by(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedJob) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedJob_by(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.By, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedJob_by(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedMail_handle(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedMail) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedMail_handle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Handle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedMail_handle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedMail", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ExplainedMail_id(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedMail) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedMail_id(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedMail_id(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedMail", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ExplainedMail_sender(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedMail) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedMail_sender(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Sender, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedMail_sender(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedMail", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedMail_actor(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedMail) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedMail_actor(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Actor, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedMail_actor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedMail", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedMail_source(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedMail) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedMail_source(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Source, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedMail_source(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedMail", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedMail_conversation(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedMail) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedMail_conversation(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Conversation, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedMail_conversation(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedMail", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedMail_sent(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedMail) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedMail_sent(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Sent, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedMail_sent(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedMail", field, false, false, "Time")
+}
+
+func (ec *executionContext) _ExplainedMail_text(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedMail) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedMail_text(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Text, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedMail_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedMail", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedTurn_handle(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedTurn_handle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Handle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedTurn_handle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedTurn", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ExplainedTurn_eventId(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedTurn_eventId(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.EventID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedTurn_eventId(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedTurn", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ExplainedTurn_attempts(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedTurn_attempts(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Attempts, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []explain.ExplainedAttempt) graphql.Marshaler {
+			return ec.marshalNExplainedAttempt2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedAttemptᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedTurn_attempts(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ExplainedTurn",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ExplainedAttempt(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ExplainedTurn_outcome(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedTurn_outcome(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Outcome, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedTurn_outcome(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedTurn", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedTurn_why(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedTurn_why(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Why, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedTurn_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedTurn", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedTurn_job(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedTurn_job(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Job, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *explain.ExplainedJob) graphql.Marshaler {
+			return ec.marshalOExplainedJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedJob(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedTurn_job(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ExplainedTurn",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ExplainedJob(ctx, field)
 		},
 	}
 	return fc, nil
@@ -29583,6 +31418,50 @@ func (ec *executionContext) fieldContext_Query_turnRecord(ctx context.Context, f
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_explainTurn(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_explainTurn(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().ExplainTurn(ctx, fc.Args["handle"].(string), fc.Args["eventId"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *explain.TurnExplanation) graphql.Marshaler {
+			return ec.marshalOTurnExplanation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐTurnExplanation(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Query_explainTurn(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_TurnExplanation(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_explainTurn_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_nextSchedules(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -35900,6 +37779,157 @@ func (ec *executionContext) fieldContext_TurnEdge_node(_ context.Context, field 
 	return fc, nil
 }
 
+func (ec *executionContext) _TurnExplanation_mail(ctx context.Context, field graphql.CollectedField, obj *explain.TurnExplanation) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnExplanation_mail(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Mail, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v explain.ExplainedMail) graphql.Marshaler {
+			return ec.marshalNExplainedMail2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedMail(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnExplanation_mail(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "TurnExplanation",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ExplainedMail(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _TurnExplanation_turns(ctx context.Context, field graphql.CollectedField, obj *explain.TurnExplanation) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnExplanation_turns(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Turns, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []explain.ExplainedTurn) graphql.Marshaler {
+			return ec.marshalNExplainedTurn2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedTurnᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnExplanation_turns(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "TurnExplanation",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ExplainedTurn(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _TurnExplanation_cost(ctx context.Context, field graphql.CollectedField, obj *explain.TurnExplanation) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnExplanation_cost(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Cost, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v explain.ExplainedCost) graphql.Marshaler {
+			return ec.marshalNExplainedCost2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedCost(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnExplanation_cost(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "TurnExplanation",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ExplainedCost(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _TurnExplanation_answer(ctx context.Context, field graphql.CollectedField, obj *explain.TurnExplanation) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnExplanation_answer(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Answer, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v explain.ExplainedAnswer) graphql.Marshaler {
+			return ec.marshalNExplainedAnswer2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedAnswer(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnExplanation_answer(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "TurnExplanation",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ExplainedAnswer(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _TurnExplanation_gaps(ctx context.Context, field graphql.CollectedField, obj *explain.TurnExplanation) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnExplanation_gaps(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Gaps, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNString2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnExplanation_gaps(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnExplanation", field, false, false, "String")
+}
+
 func (ec *executionContext) _TurnMemory_expired(ctx context.Context, field graphql.CollectedField, obj *model.TurnMemory) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -40883,6 +42913,437 @@ func (ec *executionContext) _EventEdge(ctx context.Context, sel ast.SelectionSet
 	return out
 }
 
+var explainedAnswerImplementors = []string{"ExplainedAnswer"}
+
+func (ec *executionContext) _ExplainedAnswer(ctx context.Context, sel ast.SelectionSet, obj *explain.ExplainedAnswer) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, explainedAnswerImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ExplainedAnswer")
+		case "outcome":
+			out.Values[i] = ec._ExplainedAnswer_outcome(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "text":
+			out.Values[i] = ec._ExplainedAnswer_text(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "to":
+			out.Values[i] = ec._ExplainedAnswer_to(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "delivery":
+			out.Values[i] = ec._ExplainedAnswer_delivery(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "why":
+			out.Values[i] = ec._ExplainedAnswer_why(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var explainedAttemptImplementors = []string{"ExplainedAttempt"}
+
+func (ec *executionContext) _ExplainedAttempt(ctx context.Context, sel ast.SelectionSet, obj *explain.ExplainedAttempt) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, explainedAttemptImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ExplainedAttempt")
+		case "node":
+			out.Values[i] = ec._ExplainedAttempt_node(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "epoch":
+			out.Values[i] = ec._ExplainedAttempt_epoch(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "movedFrom":
+			out.Values[i] = ec._ExplainedAttempt_movedFrom(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "moveReason":
+			out.Values[i] = ec._ExplainedAttempt_moveReason(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "began":
+			out.Values[i] = ec._ExplainedAttempt_began(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "revision":
+			out.Values[i] = ec._ExplainedAttempt_revision(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "models":
+			out.Values[i] = ec._ExplainedAttempt_models(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "outcome":
+			out.Values[i] = ec._ExplainedAttempt_outcome(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "error":
+			out.Values[i] = ec._ExplainedAttempt_error(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "calls":
+			out.Values[i] = ec._ExplainedAttempt_calls(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "ownToolUses":
+			out.Values[i] = ec._ExplainedAttempt_ownToolUses(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var explainedCallImplementors = []string{"ExplainedCall"}
+
+func (ec *executionContext) _ExplainedCall(ctx context.Context, sel ast.SelectionSet, obj *explain.ExplainedCall) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, explainedCallImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ExplainedCall")
+		case "tool":
+			out.Values[i] = ec._ExplainedCall_tool(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "arguments":
+			out.Values[i] = ec._ExplainedCall_arguments(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "outcome":
+			out.Values[i] = ec._ExplainedCall_outcome(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "error":
+			out.Values[i] = ec._ExplainedCall_error(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "approved":
+			out.Values[i] = ec._ExplainedCall_approved(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "approvedBy":
+			out.Values[i] = ec._ExplainedCall_approvedBy(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var explainedCostImplementors = []string{"ExplainedCost"}
+
+func (ec *executionContext) _ExplainedCost(ctx context.Context, sel ast.SelectionSet, obj *explain.ExplainedCost) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, explainedCostImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ExplainedCost")
+		case "tokens":
+			out.Values[i] = ec._ExplainedCost_tokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "unpricedTokens":
+			out.Values[i] = ec._ExplainedCost_unpricedTokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "usd":
+			out.Values[i] = ec._ExplainedCost_usd(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "complete":
+			out.Values[i] = ec._ExplainedCost_complete(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var explainedJobImplementors = []string{"ExplainedJob"}
+
+func (ec *executionContext) _ExplainedJob(ctx context.Context, sel ast.SelectionSet, obj *explain.ExplainedJob) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, explainedJobImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ExplainedJob")
+		case "id":
+			out.Values[i] = ec._ExplainedJob_id(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "kind":
+			out.Values[i] = ec._ExplainedJob_kind(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "tool":
+			out.Values[i] = ec._ExplainedJob_tool(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "state":
+			out.Values[i] = ec._ExplainedJob_state(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "outcome":
+			out.Values[i] = ec._ExplainedJob_outcome(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "to":
+			out.Values[i] = ec._ExplainedJob_to(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "by":
+			out.Values[i] = ec._ExplainedJob_by(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var explainedMailImplementors = []string{"ExplainedMail"}
+
+func (ec *executionContext) _ExplainedMail(ctx context.Context, sel ast.SelectionSet, obj *explain.ExplainedMail) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, explainedMailImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ExplainedMail")
+		case "handle":
+			out.Values[i] = ec._ExplainedMail_handle(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "id":
+			out.Values[i] = ec._ExplainedMail_id(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "sender":
+			out.Values[i] = ec._ExplainedMail_sender(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "actor":
+			out.Values[i] = ec._ExplainedMail_actor(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "source":
+			out.Values[i] = ec._ExplainedMail_source(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "conversation":
+			out.Values[i] = ec._ExplainedMail_conversation(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "sent":
+			out.Values[i] = ec._ExplainedMail_sent(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "text":
+			out.Values[i] = ec._ExplainedMail_text(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var explainedTurnImplementors = []string{"ExplainedTurn"}
+
+func (ec *executionContext) _ExplainedTurn(ctx context.Context, sel ast.SelectionSet, obj *explain.ExplainedTurn) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, explainedTurnImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ExplainedTurn")
+		case "handle":
+			out.Values[i] = ec._ExplainedTurn_handle(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "eventId":
+			out.Values[i] = ec._ExplainedTurn_eventId(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "attempts":
+			out.Values[i] = ec._ExplainedTurn_attempts(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "outcome":
+			out.Values[i] = ec._ExplainedTurn_outcome(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "why":
+			out.Values[i] = ec._ExplainedTurn_why(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "job":
+			out.Values[i] = ec._ExplainedTurn_job(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var fileImplementors = []string{"File"}
 
 func (ec *executionContext) _File(ctx context.Context, sel ast.SelectionSet, obj *records.File) graphql.Marshaler {
@@ -44012,6 +46473,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_turnRecord(ctx, field)
 				})
+		case "explainTurn":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_explainTurn(ctx, field)
+				})
 		case "nextSchedules":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
 				true, true,
@@ -46202,6 +48669,59 @@ func (ec *executionContext) _TurnEdge(ctx context.Context, sel ast.SelectionSet,
 	return out
 }
 
+var turnExplanationImplementors = []string{"TurnExplanation"}
+
+func (ec *executionContext) _TurnExplanation(ctx context.Context, sel ast.SelectionSet, obj *explain.TurnExplanation) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, turnExplanationImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("TurnExplanation")
+		case "mail":
+			out.Values[i] = ec._TurnExplanation_mail(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "turns":
+			out.Values[i] = ec._TurnExplanation_turns(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "cost":
+			out.Values[i] = ec._TurnExplanation_cost(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "answer":
+			out.Values[i] = ec._TurnExplanation_answer(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "gaps":
+			out.Values[i] = ec._TurnExplanation_gaps(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var turnMemoryImplementors = []string{"TurnMemory"}
 
 func (ec *executionContext) _TurnMemory(ctx context.Context, sel ast.SelectionSet, obj *model.TurnMemory) graphql.Marshaler {
@@ -47513,6 +50033,20 @@ func (ec *executionContext) marshalNEpoch2githubᚗcomᚋseatᚑtenureᚋtenure�
 	return v
 }
 
+func (ec *executionContext) unmarshalNEpoch2uint(ctx context.Context, v any) (uint, error) {
+	res, err := graphql.UnmarshalUintID(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNEpoch2uint(ctx context.Context, sel ast.SelectionSet, v uint) graphql.Marshaler {
+	_ = sel
+	res := graphql.MarshalUintID(v)
+	if res == graphql.Null {
+		graphql.AddInvalidNullFromMarshaler(ctx, "Epoch!")
+	}
+	return res
+}
+
 func (ec *executionContext) marshalNErasedCount2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐErasedCountᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.ErasedCount) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
@@ -47639,6 +50173,78 @@ func (ec *executionContext) marshalNEventEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋ
 		return graphql.Null
 	}
 	return ec._EventEdge(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNExplainedAnswer2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedAnswer(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedAnswer) graphql.Marshaler {
+	return ec._ExplainedAnswer(ctx, sel, &v)
+}
+
+func (ec *executionContext) marshalNExplainedAttempt2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedAttempt(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedAttempt) graphql.Marshaler {
+	return ec._ExplainedAttempt(ctx, sel, &v)
+}
+
+func (ec *executionContext) marshalNExplainedAttempt2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedAttemptᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedAttempt) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNExplainedAttempt2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedAttempt(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNExplainedCall2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedCall(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedCall) graphql.Marshaler {
+	return ec._ExplainedCall(ctx, sel, &v)
+}
+
+func (ec *executionContext) marshalNExplainedCall2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedCallᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedCall) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNExplainedCall2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedCall(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNExplainedCost2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedCost(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedCost) graphql.Marshaler {
+	return ec._ExplainedCost(ctx, sel, &v)
+}
+
+func (ec *executionContext) marshalNExplainedMail2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedMail(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedMail) graphql.Marshaler {
+	return ec._ExplainedMail(ctx, sel, &v)
+}
+
+func (ec *executionContext) marshalNExplainedTurn2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedTurn(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedTurn) graphql.Marshaler {
+	return ec._ExplainedTurn(ctx, sel, &v)
+}
+
+func (ec *executionContext) marshalNExplainedTurn2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedTurnᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedTurn) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNExplainedTurn2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedTurn(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
 }
 
 func (ec *executionContext) marshalNFleet2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFleet(ctx context.Context, sel ast.SelectionSet, v *model.Fleet) graphql.Marshaler {
@@ -49356,6 +51962,13 @@ func (ec *executionContext) unmarshalOEventFilter2ᚖgithubᚗcomᚋseatᚑtenur
 	return &res, graphql.ErrorOnPath(ctx, err)
 }
 
+func (ec *executionContext) marshalOExplainedJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedJob(ctx context.Context, sel ast.SelectionSet, v *explain.ExplainedJob) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._ExplainedJob(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalOFile2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐFile(ctx context.Context, sel ast.SelectionSet, v *records.File) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
@@ -50123,6 +52736,13 @@ func (ec *executionContext) marshalOTime2ᚖtimeᚐTime(ctx context.Context, sel
 	_ = ctx
 	res := model.MarshalTime(*v)
 	return res
+}
+
+func (ec *executionContext) marshalOTurnExplanation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐTurnExplanation(ctx context.Context, sel ast.SelectionSet, v *explain.TurnExplanation) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._TurnExplanation(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalOTurnMemory2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnMemory(ctx context.Context, sel ast.SelectionSet, v *model.TurnMemory) graphql.Marshaler {

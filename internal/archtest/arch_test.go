@@ -15,7 +15,7 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/identity", "internal/lane", "internal/records", "internal/budget", "internal/job", "internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/explain", "internal/identity", "internal/lane", "internal/records", "internal/budget", "internal/job", "internal/level", "internal/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
@@ -163,7 +163,7 @@ var folders = map[string]folderRule{
 		"a seat's memory is told about tenures; it may not reach into the host"},
 	"transcript": {[]string{"internal/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
 		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
-	"graph": {[]string{"internal/companyschema", "internal/conversation", "internal/adapter", "internal/chatapi", "internal/mcpapi", "internal/signin", "internal/attach", "internal/identity", "internal/intake", "internal/live", "internal/steps", "internal/approval", "internal/spool", "internal/records", "internal/tracing", "internal/job", "internal/budget", "internal/posture", "internal/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
+	"graph": {[]string{"internal/companyschema", "internal/conversation", "internal/adapter", "internal/chatapi", "internal/mcpapi", "internal/signin", "internal/attach", "internal/identity", "internal/intake", "internal/live", "internal/steps", "internal/approval", "internal/explain", "internal/spool", "internal/records", "internal/tracing", "internal/job", "internal/budget", "internal/posture", "internal/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
 		"the API reads views and sends commands; broker, store and host come as interfaces"},
 	"internal/records": {[]string{"events", "refusal"},
 		"the rules of tasks, pages and files are pure, and the same for tools, API and command line"},
@@ -179,14 +179,16 @@ var folders = map[string]folderRule{
 	"internal/replicas":  {[]string{"broker"}, "a missing replica is found from the streams alone"},
 	"internal/integration": {[]string{"events", "refusal", "aggregates", "company", "commands", "duty", "child", "plain", "internal/peer"},
 		"a pass holds a worker lease and runs a program; it runs no seats"},
-	"replay": {[]string{"events", "placement", "projections", "audit", "company", "badgerstore", "knowledge", "graph", "roster", "web"},
-		"an exported history is read with what nodes read theirs with, and without anything that runs a seat"},
+	"internal/explain": {[]string{"events", "projections", "internal/job"},
+		"an explanation follows from recorded facts alone, so a node and a replay give the same one"},
+	"replay": {[]string{"learning", "aggregates", "broker", "commands", "internal/estate", "internal/integration", "internal/jobhost", "internal/meter", "events", "placement", "projections", "audit", "company", "badgerstore", "knowledge", "graph", "roster", "web"},
+		"an exported history is read with what nodes read theirs with; nothing of it runs a seat"},
 	"metrics": {[]string{"internal/budget", "events", "placement", "projections", "seat", "turn"},
 		"metrics are told by whoever acts, through the actor's own interface; nobody who acts knows them"},
 	"web": {[]string{"events", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "graph"},
 		"the console talks to the API and to nothing behind it"},
 	"cmd": {[]string{"internal/cli"}, "both import paths of the program are the same command line"},
-	"internal/cli": {[]string{"internal/companyschema", "internal/attach", "internal/provider", "internal/backup", "internal/records", "graph", "refusal", "internal/schedule", "internal/slack", "audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway", "examples", "internal/setup"},
+	"internal/cli": {[]string{"internal/explain", "internal/companyschema", "internal/attach", "internal/provider", "internal/backup", "internal/records", "graph", "refusal", "internal/schedule", "internal/slack", "audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway", "examples", "internal/setup"},
 		"a command asks a node or starts one; what a seat, a lease or a broker is, it need not know"},
 	"internal/preview":   {nil, "every runner reports previews, without knowing who watches"},
 	"internal/modeltext": {nil, "every folder may import it, so that a model's text is read in one way"},
@@ -251,7 +253,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/dgraph-io/", []string{"badgerstore", "bench"}, nil, "only badgerstore/ knows Badger: rows and checkpoint share one transaction there"},
 	{"github.com/segmentio/encoding", []string{"badgerstore"}, nil, "it decodes disposable rows; events and input from outside go through the standard library"},
 	{"github.com/99designs/gqlgen", []string{"graph"}, nil, "GraphQL ends at graph/"},
-	{"github.com/vektah/gqlparser", []string{"graph"}, []string{"process"}, "GraphQL ends at graph/"},
+	{"github.com/vektah/gqlparser", []string{"internal/replaytest", "graph"}, []string{"process"}, "GraphQL ends at graph/"},
 	{"github.com/coder/websocket", []string{"graph", "internal/slack"}, []string{"process"}, "only the API and Slack's Socket Mode speak WebSocket"},
 	{"github.com/hashicorp/golang-lru/v2", []string{"graph", "internal/webchat"}, nil, "recent events and addresses are kept in memory"},
 	{"github.com/golang-jwt/jwt/v5", []string{"internal/webchat"}, nil, "sites sign their users in with the libraries that they have"},
