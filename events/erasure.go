@@ -36,7 +36,7 @@ type ErasureFound struct {
 	ID     string   `json:"-"`
 	Chains []string `json:"chains,omitempty"` // see ChainToken
 	Mail   []string `json:"mail,omitempty"`   // see MailToken
-	Work   []string `json:"work,omitempty"`   // see WorkToken
+	Work   []string `json:"work,omitempty"`   // keyed digests of rows, jobs and turns
 	// WorkUpTo is the position in WORK up to which records of Mail are the customer's. Senders may reuse an id later.
 	WorkUpTo uint64   `json:"work_up_to"`
 	Waiting  []uint64 `json:"waiting,omitempty"` // positions in MAIL
@@ -60,10 +60,6 @@ func ChainToken(chain string) string { return RowKey(chain) }
 
 // MailToken returns how an erasure names a seat's mail with that id.
 func MailToken(handle, id string) string { return handle + "/" + RowKey(id) }
-
-// WorkToken returns how an erasure names a seat's work. key is the TurnToken of the work key, which is also the key
-// of the work's episode.
-func WorkToken(handle, key string) string { return RowKey(handle + "/" + key) }
 
 func (e ErasureRequested) validate() error {
 	err := errors.Join(present("subject", e.Subject), present("by", e.By), present("reason", e.Reason))

@@ -10,7 +10,7 @@ func addErasure(all map[string]example) {
 	})
 	add(all, example{
 		events.ErasureFound{
-			ID: id, Chains: []string{events.ChainToken("c")}, Mail: []string{events.MailToken("support", "m1")}, Work: []string{events.WorkToken("support", "w")},
+			ID: id, Chains: []string{events.ChainToken("c")}, Mail: []string{events.MailToken("support", "m1")}, Work: []string{events.RowKey("support/w")},
 			WorkUpTo: 41, Waiting: []uint64{7}, Parked: []uint64{3}, Seats: []string{"support"}, Counts: map[string]int{"memory": 5},
 		},
 		events.ErasureFound{ID: "0"},

@@ -161,6 +161,7 @@ const (
 	ReasonOlder         Reason = "older_protocol" // V1
 	ReasonRetirement    Reason = "retirement"     // the claim of a mailbox's retirement, R6
 	ReasonAskTimeout    Reason = "ask_timeout"    // maintenance claimed the seat to fail overdue questions
+	ReasonErasure       Reason = "erasure"        // an erasure claimed the seat to end a customer's work
 )
 
 func (e LeaseClaimed) validate() error {

@@ -40,6 +40,20 @@ func (s *Seat) newest(id events.RowID) Row {
 	return s.rows[id]
 }
 
+// Position returns that of a row's newest version, also if a summary stands for it; 0 if there is none.
+func (s *Seat) Position(id events.RowID) uint64 { return s.newest(id).Seq }
+
+// Positions returns the Position of every row.
+func (s *Seat) Positions() map[events.RowID]uint64 {
+	all := make(map[events.RowID]uint64, len(s.rows)+len(s.merged))
+	for _, rows := range [...]map[events.RowID]Row{s.rows, s.merged} {
+		for id, r := range rows {
+			all[id] = r.Seq
+		}
+	}
+	return all
+}
+
 // Fate reports whether the seat still has an episode, alone or in a summary, and whether it was forgotten.
 func (s *Seat) Fate(id events.RowID) (kept, forgotten bool) {
 	r := s.newest(s.summary(id))

@@ -26,6 +26,10 @@ type Wish struct {
 // Forget erases a row for good: the agent cannot learn it again. It returns the position of the
 // tombstone, and where copies of the row may still be.
 func (m *Memories) Forget(ctx context.Context, w Wish, id events.RowID) (position uint64, copies []string, err error) {
+	anonymous, err := m.anonymous(ctx)
+	if err != nil {
+		return 0, nil, err
+	}
 	var row knowledge.Row
 	if s := m.of(w.Handle); s != nil {
 		if s.unreadable(id) || !knowledge.Tells(id) {
@@ -42,7 +46,9 @@ func (m *Memories) Forget(ctx context.Context, w Wish, id events.RowID) (positio
 		})
 	}
 	position, err = m.onRow(ctx, w, id, string(id), func(k *knowledge.Seat) (knowledge.Change, bool, error) {
-		return k.Forget(w.Handle, id, w.By, w.Why, events.Origin{By: events.ByPerson, Who: w.By, Trust: events.TrustOwn})
+		c, known, err := k.Forget(w.Handle, id, w.By, w.Why, events.Origin{By: events.ByPerson, Who: w.By, Trust: events.TrustOwn})
+		c.Event = anonymous(c.Event)
+		return c, known, err
 	})
 	if e, is := row.Event.(events.EpisodeRecorded); is && err == nil && e.Summary == nil {
 		for _, forgot := range m.ForgotTurn {

@@ -9,6 +9,7 @@
 //   - tools.go: what agents can ask.
 //   - calls.go: calls that reach outside are on record before they are made.
 //   - ask.go, ask_wire.go and acts.go: what people can ask and change, on any node.
+//   - erase.go: the memory follows the erasure of a customer.
 //   - reflect.go: a seat looks back at its turns.
 //   - think.go: what a language model does for memories.
 //   - learn.go and wall.go: how the memory stays bounded.
@@ -78,14 +79,17 @@ type Memories struct {
 	ForgotTurn []func(context.Context, events.EpisodeRecorded)
 	// EraseRecord, if not nil, erases the steps of a turn that a forgotten row comes from.
 	EraseRecord func(ctx context.Context, handle, workKey string) error
-	openings    openings
-	meanings    meanings
+	// Forgotten, if not nil, returns what makes the digest that a person's tombstone keeps of its row's scope.
+	Forgotten func(context.Context) (func(scope string) string, error)
+	openings  openings
+	meanings  meanings
 
 	preloaded sync.Map // *takeover by commands.Tenure
 
-	mu    sync.Mutex // guards what follows
-	seats map[string]*seat
-	warm  map[string]*copied // prepared for handoffs
+	mu       sync.Mutex // guards what follows
+	seats    map[string]*seat
+	warm     map[string]*copied // prepared for handoffs
+	erasures int                // see DropWarm
 
 	due       chan struct{} // see Learn
 	overgrown chan struct{} // see grew
@@ -111,13 +115,18 @@ type copied struct {
 
 // Warm implements part.Part. It only reads: a write would fence the source, which still changes rows.
 func (m *Memories) Warm(ctx context.Context, handle string) error {
+	m.mu.Lock()
+	erasures := m.erasures
+	m.mu.Unlock()
 	rows, upTo, err := m.Rows.Warm(ctx, handle)
 	if err != nil {
 		return err
 	}
 	c := &copied{rows, upTo}
 	m.mu.Lock()
-	m.warm[handle] = c
+	if m.erasures == erasures {
+		m.warm[handle] = c
+	}
 	m.mu.Unlock()
 	context.AfterFunc(ctx, func() {
 		m.mu.Lock()

@@ -140,6 +140,9 @@ func episode(t turn.Turn, c events.TurnCompleted) events.EpisodeRecorded {
 		Outcome: c.Outcome, Why: c.Why, Conversation: t.Conversation(),
 		Began: t.Began, Ended: time.Now(), EventIDs: c.EventIDs, Shown: t.Shown, Knew: t.Knew,
 	}
+	if c.Detail != nil {
+		e.Chains = c.Detail.Chains
+	}
 	e.RowBody = events.RowBody{Handle: t.Seat, Origin: origin(t.Caller())}
 	e.Key, e.Account = events.RowKey(e.Work()), knowledge.Account(e)
 	return e

@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/posture"
 	"github.com/seat-tenure/tenure/internal/provider"
 	"github.com/seat-tenure/tenure/internal/sandbox"
+	"github.com/seat-tenure/tenure/internal/session"
 	"github.com/seat-tenure/tenure/internal/upgrade"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
@@ -80,6 +81,7 @@ type Node struct {
 	notices       *notify.Service
 	retire        *duty.Mailboxes
 	estate        *estate.Service
+	sessions      *session.Manager
 }
 
 // Assemble makes a node from what it is given. It reads the log and claims nothing yet.
@@ -131,6 +133,7 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		n.wireEstate(worker),
 		n.wirePrograms(worker),
 		n.wireSessions(worker),
+		n.wireErasure(worker),
 		n.wireSignIn(),
 		n.wireAlerts(),
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/peer"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
-	"github.com/seat-tenure/tenure/seat"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -109,16 +108,7 @@ func (n *Node) expireAsks(ctx context.Context, s asktimeout.Seat, seqs []uint64)
 
 // expireUnheld parks the questions of a seat that no node runs. It does nothing while a node of an older protocol is alive.
 func (n *Node) expireUnheld(ctx context.Context, handle string, seqs []uint64, reason string) error {
-	self, err := n.Mint()
-	if err != nil {
-		return err
-	}
-	shell := commands.New(broker.NewLog(n.Store), n.Store.Subjects(), self)
-	var notReleased error
-	err = borrow.Seat(ctx, handle, borrow.Terms{
-		Leases: shell, Unseen: n.logClock.UnseenFor, Now: n.Now, TTL: n.Store.LeaseTTL(), Protocol: seat.Protocol, Reason: events.ReasonAskTimeout,
-		Gate: n.noOlder, NotReleased: func(_ commands.Tenure, err error) { notReleased = err },
-	}, func(ctx context.Context, lease borrow.Lease) error {
+	err := n.borrow(ctx, handle, events.ReasonAskTimeout, func(ctx context.Context, shell *commands.Shell, lease borrow.Lease) error {
 		cursors := n.cursorsOf(shell)
 		boxes, err := cursors.TakeOver(ctx, lease.Tenure)
 		if err != nil {
@@ -131,17 +121,7 @@ func (n *Node) expireUnheld(ctx context.Context, handle string, seqs []uint64, r
 		return worker.Expire(ctx, n.mail, boxes[events.Inbox], seqs, reason)
 	})
 	if errors.Is(err, errOlderNode) {
-		err = nil
-	}
-	return errors.Join(err, notReleased)
-}
-
-var errOlderNode = errors.New("a node of an older protocol is alive")
-
-func (n *Node) noOlder(ctx context.Context, upTo uint64) error {
-	older, err := n.older(ctx, upTo)
-	if older != "" {
-		return errOlderNode
+		return nil
 	}
 	return err
 }

@@ -14,6 +14,7 @@ import (
 // wireSessions keeps the sessions of coding agents, and removes them once they have expired.
 func (n *Node) wireSessions(worker *turn.Worker) module {
 	sessions := &session.Manager{Blobs: n.blobs(), Node: n.self.NodeID(), Seats: n.SeatsDir, Log: n.Log}
+	n.sessions = sessions
 	worker.KeepSessions(sessions, func(handle string) (size int64, retained bool) {
 		c := n.company()
 		role, _ := c.Role(handle)

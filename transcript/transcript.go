@@ -37,12 +37,13 @@ type Transcripts struct {
 // seat has one seat's entries, numbered from 1 without a gap. It stays when all of them are dropped, so
 // that they are counted.
 type seat struct {
-	entries []graph.TranscriptEntry
-	dropped graph.TranscriptEntry // the newest that is not kept
-	last    uint64                // number of the newest entry
-	bytes   int
-	place   *list.Element // in old; nil without entries
-	changed chan struct{} // closed at the next entry; nil when no one waits
+	entries     []graph.TranscriptEntry
+	dropped     graph.TranscriptEntry // the newest that is not kept
+	last        uint64                // number of the newest entry
+	reflections map[uint64]bool       // numbers of the entries that reflections wrote
+	bytes       int
+	place       *list.Element // in old; nil without entries
+	changed     chan struct{} // closed at the next entry; nil when no one waits
 }
 
 // New returns transcripts without entries.
@@ -90,6 +91,9 @@ func (t *Transcripts) add(req turn.Request, e graph.TranscriptEntry) {
 	s.last++
 	e.Number = s.last
 	s.entries = append(s.entries, e)
+	if len(req.Events) > 0 && req.Events[0].Type == events.ReflectionDue {
+		s.reflections[e.Number] = true
+	}
 	t.count(s, size(e))
 	if s.place == nil {
 		s.place = t.old.PushBack(s)
@@ -118,7 +122,7 @@ func (t *Transcripts) count(s *seat, bytes int) {
 func (t *Transcripts) of(handle string) *seat {
 	s := t.seats[handle]
 	if s == nil {
-		s = &seat{}
+		s = &seat{reflections: map[uint64]bool{}}
 		t.seats[handle] = s
 	}
 	return s
@@ -128,6 +132,7 @@ func (t *Transcripts) of(handle string) *seat {
 func (t *Transcripts) drop(s *seat) {
 	t.count(s, -size(s.entries[0]))
 	s.dropped = s.entries[0]
+	delete(s.reflections, s.dropped.Number)
 	s.entries[0] = graph.TranscriptEntry{} // the array behind the slice stays for a while
 	s.entries = s.entries[1:]
 }

@@ -17,6 +17,7 @@ import (
 // flight is a turn under way, as a person who pauses its seat sees it.
 type flight struct {
 	mail         []string // ids
+	chains       []string
 	conversation string
 	reflects     bool
 	program      string // "" for none
@@ -42,7 +43,7 @@ type paused struct {
 // begin lets a person end the turn. It returns the context to run the turn with. The caller must call land.
 func (g *gate) begin(ctx context.Context, t *Turn, r Runner) (context.Context, *flight) {
 	ctx, end := context.WithCancelCause(ctx)
-	f := &flight{mail: t.mail(), conversation: t.Conversation(), began: t.Began, end: end, done: make(chan struct{})}
+	f := &flight{mail: t.mail(), chains: t.chains(), conversation: t.Conversation(), began: t.Began, end: end, done: make(chan struct{})}
 	if program, is := r.(fmt.Stringer); is {
 		f.program = clip(program.String(), maxWhy)
 	}

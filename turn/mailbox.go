@@ -176,19 +176,27 @@ func (b *mailbox) open(ctx context.Context, seq uint64) (events.Message, error) 
 	if err := b.worker.Cursors.Check(ctx, b.m); err != nil {
 		return msg, err // not gone: another stream, or not answered
 	}
+	if erased := b.worker.Erasures; (erased == nil || !erased.HasPosition(seq)) && b.mayTurnUp(seq) {
+		return msg, errNothing
+	}
+	if err := b.worker.Cursors.Settle(ctx, b.m, commands.Settlement{Ack: []uint64{seq}}); err != nil {
+		return msg, err
+	}
+	return msg, errNothing
+}
+
+// mayTurnUp notes that the log lacks a message, and reports whether to look for it again.
+func (b *mailbox) mayTurnUp(seq uint64) bool {
 	if _, known := b.missing[seq]; !known {
 		b.missing[seq] = time.Now()
 		b.log().Warn(logMailUnread, "mail_seq", seq, keyErr, events.ErrNotFound)
 	}
 	if lacked := time.Since(b.missing[seq]); lacked < missingFor {
 		b.due[seq] = time.Now().Add(min(lacked+readAgain, time.Minute)) // other mail goes on
-		return msg, errNothing
+		return true
 	}
 	b.log().Error(logMailGone, "mail_seq", seq)
-	if err := b.worker.Cursors.Settle(ctx, b.m, commands.Settlement{Ack: []uint64{seq}}); err != nil {
-		return msg, err
-	}
-	return msg, errNothing
+	return false
 }
 
 // reread reads a message that was seen before. found is false if the log lacks it.

@@ -7,6 +7,7 @@ import (
 // result is what is known of an attempt when its agent has returned.
 type result struct {
 	Obsolete  bool // the job to resume had ended, so the agent never ran
+	Erased    bool // some of its mail is of a customer who was erased
 	Replied   bool
 	Suspended bool // on a job
 	Resumed   bool // from a job
@@ -56,6 +57,8 @@ func outcomeOf(r result) outcome {
 		giveUp = []step{stepFail, stepRemember, stepCommit, stepComplete, stepReport, stepSettle}
 	}
 	switch {
+	case r.Erased: // nothing of it is kept; that mail is skipped when it is read again
+		return outcome{Ending: EndStopped, Steps: []step{stepRefund}}
 	case r.Obsolete:
 		return outcome{Ending: EndStopped, Steps: []step{stepSettle}}
 	case r.Suspended:

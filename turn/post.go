@@ -15,8 +15,9 @@ import (
 // this node does not.
 type post struct {
 	Delivery
-	seqs []uint64
-	due  time.Time
+	chain string
+	seqs  []uint64
+	due   time.Time
 }
 
 // outbox holds the posts of a mailbox.
@@ -45,7 +46,7 @@ func (b *mailbox) enqueue(t trigger, d Delivery) {
 	i := slices.IndexFunc(b.posts, func(p *post) bool { return slices.Equal(p.Completion.EventIDs, d.Completion.EventIDs) })
 	if i < 0 {
 		d.Tenure, d.ReplyTo, d.For, d.Conversation = b.m.Tenure, t.mail.Baggage.ReplyTo, t.mail.Baggage.ReplyFor, t.mail.Conversation
-		i, b.posts = len(b.posts), append(b.posts, &post{Delivery: d, due: time.Now()})
+		i, b.posts = len(b.posts), append(b.posts, &post{Delivery: d, chain: t.mail.Baggage.Chain, due: time.Now()})
 	}
 	b.posts[i].seqs = append(b.posts[i].seqs, t.seq)
 	b.block(b.posts[i], t.seq)
@@ -87,7 +88,11 @@ func (b *mailbox) deliver(ctx context.Context) disposition {
 		return v
 	}
 	w, p := b.worker, b.nextPost()
-	retry, failed := w.Deliver(ctx, p.Delivery)
+	var retry time.Time
+	var failed error
+	if !w.erased(p.chain) {
+		retry, failed = w.Deliver(ctx, p.Delivery)
+	}
 	if failed == nil && !retry.IsZero() {
 		p.due = retry
 		return held

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -78,6 +79,7 @@ func (w *Worker) startRecord(ctx context.Context, a *attempt) context.Context {
 	recorder := w.Records.Writer.Begin(t.Seat, events.TurnAttempt{
 		Run: t.Run, Attempt: t.Attempt, Epoch: t.Epoch, Owner: a.box.m.Tenure.Owner, Began: t.Began, WorkKey: t.WorkKey,
 		EventIDs: ids, Conversation: t.Events[0].Conversation, Sender: t.Events[0].Sender, Scope: t.Baggage.Scope,
+		Others: slices.DeleteFunc(t.People(), func(p string) bool { return p == t.Events[0].Sender }), Chains: t.chains(),
 	}, alone)
 	recorder.Add(events.TurnStep{Kind: events.StepStarted, At: t.Began, Revision: revision})
 	t.recording = &recording{Recorder: recorder, records: w.Records}

@@ -98,6 +98,11 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 	a.log.Info(logTurnStarted, "attempt", a.turn.Attempt, "type", a.todo[0].mail.Type)
 	running, flight := a.box.gate.begin(ctx, a.turn, a.agent.Runner)
 	defer a.box.gate.land(flight)
+	if w.erased(flight.chains...) { // since the mail was read; from now on an erasure finds the flight
+		flight.over(ErrStoppedByPerson)
+		a.err = ErrStoppedByPerson
+		return w.finish(ctx, a, outcomeOf(result{Erased: true}))
+	}
 	if w.Jobs != nil {
 		a.jobs = w.Jobs.Begin(a.turn, a.due)
 		defer func() { a.jobs.Close(a.recorded, a.err) }()
@@ -106,8 +111,14 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 	if flight.over(a.err); a.box.run != nil {
 		a.box.run.leftover = flight.left != nil
 	}
-	o := outcomeOf(a.result(context.Cause(ctx)))
-	w.endRecord(ctx, a, o)
+	r := a.result(context.Cause(ctx))
+	r.Erased = w.erased(flight.chains...)
+	o := outcomeOf(r)
+	if r.Erased {
+		a.err = ErrStoppedByPerson // the agent's own error may quote the mail
+	} else {
+		w.endRecord(ctx, a, o)
+	}
 	return w.finish(ctx, a, o)
 }
 

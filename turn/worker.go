@@ -106,6 +106,8 @@ type Worker struct {
 	Files FileReader
 	// Records, if not nil, keeps the steps of turns.
 	Records *Records
+	// Erasures, if not nil, keeps the work of erased customers from running.
+	Erasures Erasures
 	// Jobs, if not nil, lets turns suspend, and has the seats' control mail served.
 	Jobs Jobs
 	// Ready, if not nil, is asked before each attempt and launch. After an error the seat starts nothing: until the
@@ -181,7 +183,10 @@ func (w *Worker) handle(ctx context.Context, in *mailbox, b batch) disposition {
 			return w.park(ctx, in, msg, mail, fmt.Sprintf("mail of type %q runs no turn", clip(mail.Type, maxTool)))
 		}
 	}
-	todo, v := w.skipCompleted(ctx, in, all, b.seen)
+	todo, v := w.skipErased(ctx, in, all, slices.Concat(b.seen, b.seqs()))
+	if v == proceed {
+		todo, v = w.skipCompleted(ctx, in, todo, b.seen)
+	}
 	if v != proceed {
 		return v
 	}

@@ -94,7 +94,9 @@ func contract(t *testing.T, s *blob.Store) {
 		expect(t, s, g, "f", nil)
 		check(t, s.Put(ctx, g, "f", []byte("x")))
 	}
-	check(t, s.RemoveScope(ctx, adas.Seat, adas.Scope))
+	check(t, s.Put(ctx, adas, "large", make([]byte, 1<<20)))
+	check(t, s.Erase(ctx, adas))
+	check(t, s.Erase(ctx, session))
 	expect(t, s, adas, "f", nil)
 	expect(t, s, session, "f", nil)
 	expect(t, s, bobs, "f", []byte("x"))
@@ -104,7 +106,7 @@ func contract(t *testing.T, s *blob.Store) {
 	if n, err := s.Expire(ctx, blob.Attachments, 0, nil); n != 1 || err != nil || used(t, s) != empty {
 		t.Errorf("%d groups expired (%v), and %d bytes are left", n, err, used(t, s)-empty)
 	}
-	if s.RemoveScope(ctx, "*", "") == nil || s.Put(ctx, blob.Group{Kind: blob.Sessions, Seat: "a.b"}, "f", nil) == nil {
+	if s.Erase(ctx, blob.Group{Kind: blob.Sessions, Seat: "*"}) == nil || s.Put(ctx, blob.Group{Kind: blob.Sessions, Seat: "a.b"}, "f", nil) == nil {
 		t.Error("a seat that is no handle was taken")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 )
 
@@ -27,12 +28,19 @@ func (s *Store) RemoveID(ctx context.Context, kind Kind, seat, id string) error 
 	return s.removeAll(ctx, s.root()+string(kind)+"."+seat+".*."+token(id)+".>")
 }
 
-// RemoveScope deletes the groups of all kinds in one scope of a seat.
-func (s *Store) RemoveScope(ctx context.Context, seat, scope string) error {
-	if err := events.ValidHandle(seat); err != nil {
+// Erase is Remove that has the broker overwrite the bytes. The message that names the group goes last, so that an
+// erasure that is cut short finds the group again.
+func (s *Store) Erase(ctx context.Context, g Group) error {
+	group, err := s.subject(g)
+	if err != nil {
 		return err
 	}
-	return s.removeAll(ctx, s.root()+"*."+seat+"."+token(scope)+".>")
+	for _, filter := range []string{group + ".*.>", group + ".used"} {
+		if _, err := broker.EraseAll(ctx, s.stream(), filter); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (s *Store) removeAll(ctx context.Context, filter string) error {

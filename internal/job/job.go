@@ -185,6 +185,16 @@ func End(j Record, end events.JobEnd, why string, now time.Time) Record {
 	return post(ReleaseSandbox(j), FinishedID(j.ID()))
 }
 
+// Erase ends j because its customer is erased. It then owes nothing to her or to seats that asked, and the completions
+// that it still owes do not name her.
+func Erase(j Record, now time.Time) (_ Record, changed bool) {
+	if j.Kind == "" || j.Kind == events.JobContinuation || j.State == events.JobEnded && len(Owed(j)) == 0 {
+		return j, false
+	}
+	j.Conversation, j.Baggage.ReplyTo, j.Questions.Owed, j.Post, j.Reply = "", "", nil, "", events.JobData{}
+	return End(j, events.JobCancelled, "its customer was erased", now), true
+}
+
 // Resumed ends j with the completion of the turn that resumed it (B4).
 func Resumed(j Record, c events.TurnCompleted, now time.Time) Record {
 	end := events.JobCompleted

@@ -2,7 +2,6 @@ package jobhost
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/seat-tenure/tenure/broker"
@@ -37,20 +36,8 @@ func Load(ctx context.Context, store broker.Store, j job.Record, v events.JobDat
 
 // erase removes the messages under a subject of the stream of memories, oldest first, and overwrites them on disk.
 func erase(ctx context.Context, store broker.Store, subject string) error {
-	stream := store.Stream(events.StreamMemories)
-	for from := uint64(1); ; {
-		msg, err := stream.Next(ctx, subject, from)
-		if errors.Is(err, events.ErrNotFound) {
-			return nil
-		}
-		if err == nil {
-			err = stream.Erase(ctx, msg.Seq)
-		}
-		if err != nil && !errors.Is(err, events.ErrNotFound) {
-			return err
-		}
-		from = msg.Seq + 1
-	}
+	_, err := broker.EraseAll(ctx, store.Stream(events.StreamMemories), subject)
+	return err
 }
 
 // Ref returns the provider's reference to a launch of j.

@@ -94,15 +94,10 @@ type retiring struct {
 // EndJobs ends every job of the tenure's seat, does what each still owes, and erases its contents. After an error,
 // the next call or the seat's next holder continues from the stored records.
 func (r *Retirer) EndJobs(ctx context.Context, t commands.Tenure) error {
-	// The takeover comes first, so that a former holder can add no job after the scan.
-	opened := r.shell.OpenMemories(ctx, []commands.Tenure{t})[0]
-	if opened.Err != nil {
-		return opened.Err
+	x, err := r.open(ctx, t)
+	if err != nil {
+		return err
 	}
-	worker := *r.host.Worker
-	worker.Ledger = r.shell
-	x := &retiring{Retirer: r, deps: r.host.Deps, tenure: t, memory: opened.Memory}
-	x.deps.Worker = &worker
 	jobs, err := x.endAll(ctx)
 	if err != nil {
 		return err
@@ -113,6 +108,16 @@ func (r *Retirer) EndJobs(ctx context.Context, t commands.Tenure) error {
 		g.Go(func() error { return x.windUp(ctx, j) })
 	}
 	return g.Wait()
+}
+
+// open takes the seat's memory over, so that a former holder can add no job after a scan.
+func (r *Retirer) open(ctx context.Context, t commands.Tenure) (*retiring, error) {
+	opened := r.shell.OpenMemories(ctx, []commands.Tenure{t})[0]
+	worker := *r.host.Worker
+	worker.Ledger = r.shell
+	x := &retiring{Retirer: r, deps: r.host.Deps, tenure: t, memory: opened.Memory}
+	x.deps.Worker = &worker
+	return x, opened.Err
 }
 
 // endAll stores the end of every open job, and returns all records.

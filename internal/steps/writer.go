@@ -3,6 +3,7 @@ package steps
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync"
 	"time"
@@ -139,6 +140,22 @@ func (w *Writer) Sync(ctx context.Context) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.stall(context.DeadlineExceeded)
+	}
+}
+
+// Flush returns once all steps that were added before have been stored or given up. Unlike Sync, it waits for a stream
+// that is slow.
+func (w *Writer) Flush(ctx context.Context) error {
+	w.mu.Lock()
+	written := w.written
+	w.mu.Unlock()
+	poke(w.wake)
+	poke(w.urgent)
+	select {
+	case <-written:
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("%w: steps of turns wait to be stored: %w", events.ErrUnavailable, context.Cause(ctx))
 	}
 }
 

@@ -106,21 +106,30 @@ func (s *Store) Append(ctx context.Context, v Visitor, e Entry) error {
 	})
 }
 
-// EraseScope removes the transcript that belongs to a memory scope of a seat, if one does.
-func (s *Store) EraseScope(ctx context.Context, seat, scope string) error {
-	_, who, _ := strings.Cut(scope, ":")
-	if v, ok := ParseVisitor(who); ok && v.Seat == seat {
-		return s.erase(ctx, s.transcript(v))
+// HasVisitor reports whether a sender or a conversation has a transcript.
+func (s *Store) HasVisitor(ctx context.Context, name string) (bool, error) {
+	v, ok := ParseVisitor(name)
+	if !ok {
+		return false, nil
 	}
-	return nil
+	_, err := s.stream().Last(ctx, s.transcript(v))
+	if errors.Is(err, events.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// EraseVisitor removes the transcript of a sender or a conversation, if it has one.
+func (s *Store) EraseVisitor(ctx context.Context, name string) (err error) {
+	if v, ok := ParseVisitor(name); ok {
+		_, err = broker.EraseAll(ctx, s.stream(), s.transcript(v))
+	}
+	return err
 }
 
 // EraseSeat removes all that is kept of a seat's visitors.
 func (s *Store) EraseSeat(ctx context.Context, seat string) error {
-	return s.erase(ctx, s.subject(seat, ">"))
-}
-
-func (s *Store) erase(ctx context.Context, filter string) error {
+	filter := s.subject(seat, ">")
 	last, err := s.stream().Last(ctx, filter)
 	if errors.Is(err, events.ErrNotFound) {
 		return nil

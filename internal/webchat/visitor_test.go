@@ -157,11 +157,9 @@ func TestErase(t *testing.T) {
 			}
 			return counts
 		}
-		for i, mode := range []events.ScopeMode{events.ScopeSender, events.ScopeConversation} {
-			m := r.stored()[i]
-			must(0, n.chats.EraseScope(n.ctx, "support", mode.Scope(m.Sender, m.Conversation, m.ID)))
+		for _, name := range []string{r.stored()[0].Sender, r.stored()[1].Conversation, "email:1", "web:support:user:*"} {
+			must(0, n.chats.EraseVisitor(n.ctx, name))
 		}
-		must(0, n.chats.EraseScope(n.ctx, "support", "sender:web:sales:user:1"))
 		r.same(left(), "0", "0", "1", "1")
 		must(0, n.chats.EraseSeat(n.ctx, "support"))
 		r.same(left(), "0", "0", "0", "1")

@@ -1,0 +1,145 @@
+package eraser
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/streams"
+)
+
+// maxRounds bounds one attempt. A round follows if stopped work has written, or the customer has.
+const maxRounds = 20
+
+// drive takes an erasure from wherever it is to its end. Each round records what a search has found, stops that work
+// and removes it; the erasure is complete when a search after that finds nothing new.
+func (e *Eraser) drive(ctx context.Context, id string) error {
+	set, err := e.recorded(ctx, id)
+	if err != nil {
+		return err
+	}
+	before := e.state(id)
+	hint, _ := e.names.Load(id)
+	name, _ := hint.(string)
+	s := e.newScan(set, before.Kind, before.Subject, name)
+	for round := range maxRounds {
+		traces, found, err := s.next(ctx)
+		switch {
+		case err != nil:
+			return err
+		case len(traces) == 0 && (round > 0 || len(found.Counts) == 0 && len(before.Seats) == 0):
+			return s.complete(ctx, id)
+		}
+		found.ID = id
+		for place, n := range before.Counts { // an earlier attempt has removed some, and counted the rest
+			found.Counts[place] = max(found.Counts[place], n)
+		}
+		for _, part := range erasure.Split(found) {
+			if len(traces) == 0 && maps.Equal(found.Counts, before.Counts) {
+				break
+			}
+			if err := e.record(ctx, id, part); err != nil {
+				return err
+			}
+		}
+		if err := s.remove(ctx, id, traces); err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("%w: the customer's mail keeps arriving", events.ErrBusy)
+}
+
+func (s *scan) complete(ctx context.Context, id string) error {
+	if err := s.Files.EraseVisitor(ctx, s.Name); err != nil { // a reply may have been on its way
+		return err
+	}
+	if err := s.record(ctx, id, erasure.Completion(id, s.Shared())); err != nil {
+		return err
+	}
+	s.names.Delete(id)
+	if s.unread > 0 {
+		s.Log.Warn("erasure_passed_over", "erasure", id, "messages", s.unread, "do", "update this node, or drop the rows that `memory_row_unread` names; then erase again")
+	}
+	s.Log.Info("erasure_completed", "erasure", id, "seats", len(s.state(id).Seats))
+	return nil
+}
+
+// remove takes the steps of one round. Each can be repeated.
+func (s *scan) remove(ctx context.Context, id string, traces []erasure.Trace) error {
+	state := s.state(id)
+	if err := s.onNodes(ctx, call{Step: stepStop, ID: id, UpTo: state.Last}); err != nil {
+		return err
+	}
+	mail, jobs := map[string][]string{}, map[string]bool{}
+	for _, t := range traces {
+		switch t.Place {
+		case streams.Waiting, streams.Parked:
+			mail[t.Seat] = append(mail[t.Seat], t.Mail...)
+		case streams.Jobs:
+			jobs[t.Seat] = true
+		}
+	}
+	for _, seat := range state.Seats {
+		if err := s.settle(ctx, call{Step: stepSettle, ID: id, Seat: seat, Mail: mail[seat]}, jobs[seat]); err != nil {
+			return fmt.Errorf("end the work on %s: %w", seat, err)
+		}
+	}
+	if err := s.purge(ctx, traces); err != nil {
+		return err
+	}
+	if err := s.onNodes(ctx, call{Step: stepForget, ID: id}); err != nil {
+		return err
+	}
+	// A seat that has no holder now reads its memory from the log.
+	for _, seat := range state.Seats {
+		if _, err := s.onHolder(ctx, call{Step: stepReread, ID: id, Seat: seat}); err != nil {
+			return fmt.Errorf("update the memory of %s: %w", seat, err)
+		}
+	}
+	return nil
+}
+
+// purge removes messages in their order.
+func (s *scan) purge(ctx context.Context, traces []erasure.Trace) error {
+	if err := s.Files.EraseVisitor(ctx, s.Name); err != nil {
+		return fmt.Errorf("erase the web chat: %w", err)
+	}
+	for _, t := range traces {
+		var err error
+		switch t.Stream {
+		case events.StreamWork: // without its completion, mail could run again
+		case events.StreamBlobs:
+			err = s.Files.EraseGroup(ctx, t.Data)
+		default:
+			err = s.Store.Stream(t.Stream).Erase(ctx, t.Seq)
+		}
+		if err != nil && !errors.Is(err, events.ErrNotFound) {
+			return fmt.Errorf("erase position %d of %s: %w", t.Seq, t.Stream, err)
+		}
+	}
+	return nil
+}
+
+// catchUp removes what this process has written for an erasure's work while it could not be told to stop. It does not
+// search by name: the customer may have come back since.
+func (e *Eraser) catchUp(ctx context.Context, id string) error {
+	set, err := e.recorded(ctx, id)
+	if err == nil {
+		err = e.Here.Stop(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	s := e.newScan(set, e.state(id).Kind, "", "")
+	traces, _, err := s.next(ctx)
+	if err == nil {
+		err = s.remove(ctx, id, traces)
+	}
+	if err == nil {
+		e.caughtUp(id)
+	}
+	return err
+}

@@ -1,0 +1,162 @@
+package eraser
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/erasure"
+)
+
+// ledger is the fold of all erasures. It grows by about 100 bytes for each message that a customer had sent.
+type ledger struct {
+	store    broker.Store
+	loading  *semaphore.Weighted
+	failures map[string]failure // Run's alone
+
+	mu      sync.RWMutex // guards what follows
+	upTo    uint64
+	loaded  bool
+	running map[string]bool // erasures that this process has seen unfinished, and whether it was told to stop for them
+	states  map[string]erasure.State
+	chains  map[string]bool
+	waiting map[uint64]bool
+	changed chan struct{} // closed and replaced at every change
+}
+
+type failure struct {
+	at   time.Time
+	text string
+}
+
+func (l *ledger) init(store broker.Store) {
+	l.store, l.loading, l.failures, l.changed = store, semaphore.NewWeighted(1), map[string]failure{}, make(chan struct{})
+	l.running, l.states, l.chains, l.waiting = map[string]bool{}, map[string]erasure.State{}, map[string]bool{}, map[uint64]bool{}
+}
+
+// load reads the events that are new, from the leader.
+func (l *ledger) load(ctx context.Context) error {
+	if err := l.loading.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer l.loading.Release(1)
+	for r, err := range broker.FactsOf(l.store, events.StreamFleet).After(ctx, l.store.Subjects().Erasure("*"), l.position()) {
+		if err != nil {
+			return fmt.Errorf("read the erasures: %w", err)
+		}
+		l.apply(r)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.loaded { // this process has done no work for those that ended before it began
+		maps.DeleteFunc(l.running, func(id string, _ bool) bool { return l.states[id].Done() })
+	}
+	l.loaded = true
+	return nil
+}
+
+func (l *ledger) apply(r events.Recorded) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	id := erasure.IDOf(r.Event)
+	l.upTo, l.states[id] = r.Seq, erasure.Evolve(l.states[id], r)
+	switch e := r.Event.(type) {
+	case events.ErasureRequested:
+		l.running[id] = false
+	case events.ErasureFound:
+		for _, token := range e.Chains {
+			l.chains[token] = true
+		}
+		for _, seq := range e.Waiting {
+			l.waiting[seq] = true
+		}
+		l.running[id] = false
+	case events.ErasureCompleted:
+		if l.running[id] || len(l.states[id].Seats) == 0 {
+			delete(l.running, id)
+		}
+	default:
+	}
+	close(l.changed)
+	l.changed = make(chan struct{})
+}
+
+// HasChain implements turn.Erasures.
+func (l *ledger) HasChain(chain string) bool {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return len(l.chains) > 0 && l.chains[events.ChainToken(chain)]
+}
+
+// HasPosition implements turn.Erasures.
+func (l *ledger) HasPosition(seq uint64) bool {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return l.waiting[seq]
+}
+
+func (l *ledger) position() uint64 {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return l.upTo
+}
+
+func (l *ledger) state(id string) erasure.State {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return l.states[id]
+}
+
+func (l *ledger) changes() <-chan struct{} {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return l.changed
+}
+
+// open lists the erasures that are not complete, the oldest first.
+func (l *ledger) open() (open []erasure.State) {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	for id := range l.running {
+		if s := l.states[id]; !s.Done() {
+			open = append(open, s)
+		}
+	}
+	slices.SortFunc(open, func(a, b erasure.State) int { return cmp.Or(a.Requested.Compare(b.Requested), cmp.Compare(a.ID, b.ID)) })
+	return open
+}
+
+// missed lists the erasures that were completed without this process, which was frozen or cut off.
+func (l *ledger) missed() (ids []string) {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	for id := range l.running {
+		if l.loaded && l.states[id].Done() {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// stopped notes that this process runs none of what the erasure has found.
+func (l *ledger) stopped(id string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if _, known := l.running[id]; known && !l.states[id].Done() {
+		l.running[id] = true
+	}
+}
+
+func (l *ledger) caughtUp(id string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.running, id)
+}

@@ -1,0 +1,59 @@
+package erasure
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"regexp"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// A Key makes digests of names that only the fleet can check a guess against. Exports do not have it.
+type Key []byte
+
+// Digest returns what stands for a sender or a conversation.
+func (k Key) Digest(kind events.ErasureKind, name string) string {
+	if kind == events.EraseSender {
+		name = canonical(name)
+	}
+	mac := hmac.New(sha256.New, k)
+	mac.Write([]byte(string(kind) + ":" + name))
+	return hex.EncodeToString(mac.Sum(nil)[:16])
+}
+
+// work returns the token of a seat's row, job or turn. The key of a row may be the plain digest of a name.
+func (k Key) work(seat, key string) string { return k.Digest("work", seat+"/"+key) }
+
+const forgottenPrefix = "forgotten:"
+
+// Forgotten returns what the tombstone of a row keeps of the row's scope.
+func (k Key) Forgotten(scope string) string {
+	kind, name, named := strings.Cut(scope, ":")
+	if !named || strings.HasPrefix(scope, forgottenPrefix) {
+		return scope
+	}
+	return forgottenPrefix + k.Digest(events.ErasureKind(kind), name)
+}
+
+// canonical lets an e-mail address match however it is typed.
+func canonical(sender string) string {
+	address := strings.TrimPrefix(strings.ToLower(sender), "email:")
+	if strings.Contains(address, "@") && !strings.Contains(address, ":") {
+		return address
+	}
+	return sender
+}
+
+// Redacted returns the request's reason without the customer's name, since the reason is kept for ever.
+func (r Request) Redacted() string {
+	const shortest = 4 // a shorter name would match parts of words
+	reason := r.Reason
+	for _, name := range []string{r.Name, r.Name[strings.LastIndexByte(r.Name, ':')+1:]} {
+		if len(name) >= shortest {
+			reason = regexp.MustCompile("(?i)"+regexp.QuoteMeta(strings.ToValidUTF8(name, ""))).ReplaceAllLiteralString(reason, "[erased]")
+		}
+	}
+	return reason
+}

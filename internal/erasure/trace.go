@@ -1,0 +1,277 @@
+package erasure
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/streams"
+)
+
+// A Ref names a stored message.
+type Ref struct {
+	Stream events.Stream
+	Seq    uint64
+}
+
+// A Trace is what a stored message tells about whose it is.
+type Trace struct {
+	Ref
+	Seat  string
+	Place streams.Place // "" if a receipt does not count it
+	Unit  string        // messages that count as one have the same
+	Data  []byte        // of a message of BLOBS: the group that it names
+
+	Senders      []string
+	Conversation string
+	Scope        string
+	Chains       []string
+	Mail         []string // ids
+
+	key     Key
+	about   string   // the person whom it describes
+	merged  bool     // it comes from several turns, and not all of one sender
+	running bool     // the other mail of its batch may yet get a turn of its own
+	links   []link   // it belongs to whom any of these does
+	sources []link   // it belongs to whom all of these do
+	work    []string // keys of the rows, jobs and work that belong to whom it does
+}
+
+// A link is a token of an events.ErasureFound, behind a letter for its kind. Senders choose the ids of mail, so the kinds must
+// not mix.
+type link string
+
+func chainLink(token string) link { return link("c" + token) }
+func mailLink(token string) link  { return link("m" + token) }
+func workLink(token string) link  { return link("w" + token) }
+
+// These have names in them, and are never stored.
+func scopeLink(scope string) link          { return link("s" + scope) }
+func threadLink(seat, thread string) link  { return link("t" + seat + "/" + thread) }
+func conversationScope(name string) string { return events.ScopeConversation.Scope("", name, "") }
+
+func (t *Trace) linkWork(key string) {
+	t.links = append(t.links, workLink(t.key.work(t.Seat, key)))
+}
+
+func (t *Trace) linkMail(id string) {
+	t.links = append(t.links, mailLink(events.MailToken(t.Seat, id)))
+}
+
+// ofWork says that the message is a part of that work.
+func (t *Trace) ofWork(workKey string) {
+	if workKey != "" {
+		t.linkWork(events.TurnToken(workKey))
+		t.work = append(t.work, events.TurnToken(workKey))
+	}
+}
+
+// Filter returns the subjects of a stream that TraceOf reads; nil means all.
+func Filter(s events.Subjects, st events.Stream) []string {
+	if st == events.StreamBlobs {
+		return []string{s.Prefix() + ".blobs.*.*.*.*.used"}
+	}
+	return nil
+}
+
+// TraceOf reads a message of one of the Searched streams. The trace has no Seat if the message is about no customer.
+func (s Set) TraceOf(subjects events.Subjects, m events.Message) (Trace, error) {
+	t, tokens := Trace{Ref: Ref{m.Stream, m.Seq}, Unit: m.Subject, key: s.key}, strings.Split(m.Subject, ".")
+	switch {
+	case len(tokens) < 4 || tokens[2] == "_log":
+		return t, nil
+	case m.Stream == events.StreamMail:
+		t.Seat, t.Place, t.Unit = tokens[2], streams.Waiting, ""
+		t.mail(m)
+		return t, nil
+	case m.Stream == events.StreamBlobs:
+		return t, t.group(m.Data)
+	case m.Stream == events.StreamTurns && len(tokens) == 6:
+		t.Seat = tokens[2]
+		return t, t.record(tokens[4], tokens[5], m.Data)
+	case m.Stream == events.StreamMemories && len(tokens) == 6 && tokens[2] == "_jobs":
+		t.Seat = tokens[3]
+		t.linkWork(tokens[4])
+		return t, nil
+	}
+	r, err := events.Decode(subjects, m)
+	if err != nil {
+		if errors.As(err, new(*events.ForeignError)) {
+			err = nil
+		}
+		return t, err
+	}
+	t.Seat = tokens[2]
+	t.event(r.Event)
+	return t, nil
+}
+
+// Searched lists the streams in which an erasure searches. MAIL comes first, because work leaves it for the others.
+var Searched = [...]events.Stream{
+	events.StreamMail, events.StreamDead, events.StreamWork, events.StreamMemories, events.StreamTurns, events.StreamBlobs,
+}
+
+// mail reads the headers alone, so it also finds mail on which no turn can run.
+func (t *Trace) mail(m events.Message) {
+	h := events.NormalizeMail(m).Header
+	id, chain := h.Get(events.HeaderID), h.Get(events.HeaderChain)
+	t.Senders, t.Conversation, t.Scope = present(h.Get(events.HeaderSender)), h.Get(events.HeaderConversation), h.Get(events.HeaderScope)
+	t.Mail, t.Chains = present(id), present(chain, events.Mail{Handle: t.Seat, ID: id}.ChainAt(m.Seq))
+}
+
+func (t *Trace) group(data []byte) error {
+	var g struct{ Kind, Seat, Scope, ID string }
+	if err := json.Unmarshal(data, &g); err != nil {
+		return err
+	}
+	t.Seat, t.Scope, t.Place, t.Data = g.Seat, g.Scope, g.Kind, data
+	if t.Place == streams.Attachments {
+		t.linkMail(g.ID)
+	} else if id, alone := strings.CutPrefix(g.ID, "mail:"); alone {
+		t.linkMail(id)
+	} else {
+		t.Conversation = strings.TrimPrefix(g.ID, "conversation:")
+		t.links = append(t.links, threadLink(t.Seat, t.Conversation))
+	}
+	return nil
+}
+
+// record reads no steps, which are most of what a search passes over. Quotes within a JSON string are escaped, so no
+// value can look like the key.
+func (t *Trace) record(work, part string, data []byte) error {
+	if part == "history" {
+		t.linkWork(work)
+		return nil
+	}
+	if head, _, found := bytes.Cut(data, []byte(`,"steps":[`)); found {
+		data = append(slices.Clip(head), '}')
+	}
+	var a events.TurnAttempt
+	if err := json.Unmarshal(data, &a); err != nil {
+		return err
+	}
+	t.Place, t.Unit, t.running = streams.Records, t.Seat+"/"+a.WorkKey, true
+	t.Senders, t.Conversation, t.Scope, t.Chains, t.Mail = append(present(a.Sender), a.Others...), a.Conversation, a.Scope, a.Chains, a.EventIDs
+	t.ofWork(a.WorkKey)
+	return nil
+}
+
+func (t *Trace) event(e events.Event) {
+	switch e := e.(type) {
+	case events.MailParked:
+		t.Place = streams.Parked
+		t.mail(events.Message{Seq: e.MailSeq, Header: e.Header, Data: e.Data})
+	case events.TurnCompleted:
+		t.Place, t.Mail = streams.Completions, []string{e.EventID}
+		if t.ofWork(e.WorkKey); e.Detail != nil {
+			t.Senders, t.Conversation, t.Chains = e.Detail.From, e.Detail.Conversation, present(e.Detail.Chains...)
+		}
+	case events.ReplyAttempted:
+		t.Mail = []string{e.EventID}
+		t.linkMail(e.EventID)
+	case events.ReplyPosted:
+		t.Mail = []string{e.EventID}
+		t.linkMail(e.EventID)
+	case events.JobRecorded:
+		t.job(e)
+	case events.VectorsKept: // the holder makes the pack anew, without her rows
+		t.work = []string{e.Key}
+		for id := range e.Vectors {
+			_, key, _ := id.Split()
+			t.linkWork(key)
+		}
+	case events.SeatIntroduced, events.RowsUsed:
+		t.Seat = ""
+	case events.MemoryEvent:
+		t.row(e)
+	default:
+		t.Seat = ""
+	}
+}
+
+func (t *Trace) job(j events.JobRecorded) {
+	t.Place, t.work, t.Mail = streams.Jobs, []string{j.Key}, []string{job.FinishedID(j.ID())}
+	t.Senders, t.Conversation, t.Scope, t.Chains = present(j.Sender), j.Conversation, j.Baggage.Scope, present(j.Baggage.Chain)
+	t.linkWork(j.Key)
+	for _, m := range j.Mail {
+		for _, id := range m.EventIDs {
+			t.Mail = append(t.Mail, id)
+			t.linkMail(id)
+		}
+	}
+}
+
+// row reads one version of a row. If only the newest is the customer's, erasing it brings back the one before.
+func (t *Trace) row(e events.MemoryEvent) {
+	body := e.Row()
+	t.Place, t.Unit, t.Scope, t.work = streams.Memory, t.Seat+"/"+string(events.IDOf(e)), body.Origin.Scope, []string{body.Key}
+	switch e := e.(type) {
+	case events.EpisodeRecorded:
+		t.episode(e)
+	case events.PersonLearned:
+		t.about = e.Person
+		for _, fact := range e.Known {
+			t.Senders, t.sources = append(t.Senders, toldBy(fact.Origin)), append(t.sources, t.turnsOf(fact.Origin)...)
+		}
+		t.merged = len(slices.Compact(slices.Clone(t.Senders))) > 1
+	case events.RowForgotten:
+		t.Place = ""
+		t.linkWork(e.Key)
+		t.origin(body.Origin)
+	default:
+		t.origin(body.Origin)
+	}
+}
+
+func (t *Trace) episode(e events.EpisodeRecorded) {
+	t.Senders, t.Conversation, t.Chains, t.Mail = e.People, e.Conversation, e.Chains, e.EventIDs
+	if t.linkWork(e.Key); e.Summary == nil {
+		return
+	}
+	t.Senders, t.sources = slices.Collect(maps.Keys(e.Summary.Contacts)), t.turnsOf(e.Origin)
+	t.merged = len(t.Senders) != 1 || e.Summary.Contacts[t.Senders[0]] < e.Summary.Turns
+	for _, id := range e.Origin.From {
+		_, key, _ := id.Split()
+		t.work = append(t.work, key)
+	}
+}
+
+func (t *Trace) origin(o events.Origin) {
+	t.Senders = present(toldBy(o))
+	if work := cmp.Or(o.WorkKey, o.Run); work != "" {
+		t.linkWork(events.TurnToken(work))
+	}
+	if o.By != events.ByTurn {
+		t.sources = t.turnsOf(o)
+	}
+}
+
+// toldBy returns the sender in whose turn something was stored. Otherwise Who is an operator.
+func toldBy(o events.Origin) string {
+	if o.By == events.ByTurn {
+		return o.Who
+	}
+	return ""
+}
+
+// turnsOf returns the turns that something comes from.
+func (t *Trace) turnsOf(o events.Origin) (turns []link) {
+	if o.By == events.ByTurn {
+		return []link{workLink(t.key.work(t.Seat, events.TurnToken(cmp.Or(o.WorkKey, o.Run))))}
+	}
+	for _, id := range o.From {
+		_, key, _ := id.Split()
+		turns = append(turns, workLink(t.key.work(t.Seat, key)))
+	}
+	return turns
+}
+
+func present(values ...string) []string {
+	return slices.DeleteFunc(slices.Clone(values), func(v string) bool { return v == "" })
+}

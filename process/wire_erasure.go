@@ -1,0 +1,131 @@
+package process
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/blob"
+	"github.com/seat-tenure/tenure/internal/borrow"
+	"github.com/seat-tenure/tenure/internal/eraser"
+	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/fleetstate"
+	"github.com/seat-tenure/tenure/internal/webchat"
+	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// wireErasure erases customers, and keeps their work from running.
+func (n *Node) wireErasure(worker *turn.Worker) module {
+	here := erasing{n, worker, &webchat.Store{Broker: n.Store}}
+	e := eraser.New(eraser.Deps{
+		Store: n.Store, Shell: n.shell, Self: n.self, Bus: n.bus, Views: n.Views, Files: here, Fleet: here, Here: here, Log: n.Log,
+		Key: fleetstate.Cell[erasure.Key]{Broker: n.Store, Name: "erasure-key", Gate: n.gate.Pass},
+	})
+	worker.Erasures = e
+	n.memories.Forgotten = func(ctx context.Context) (func(string) string, error) {
+		key, err := e.LoadKey(ctx)
+		return key.Forgotten, err
+	}
+	return module{loops: []task{e.Run}, awaitStart: e.Start, peers: []func(){e.Serve}, api: func(d *graph.Deps) { d.Eraser = e }}
+}
+
+// erasing is the node as an erasure sees it.
+type erasing struct {
+	n      *Node
+	worker *turn.Worker
+	*webchat.Store
+}
+
+// EraseGroup implements eraser.Files.
+func (x erasing) EraseGroup(ctx context.Context, group []byte) error {
+	var g blob.Group
+	if err := json.Unmarshal(group, &g); err != nil {
+		return err
+	}
+	return x.n.blobs().Erase(ctx, g)
+}
+
+// Nodes implements eraser.Fleet.
+func (x erasing) Nodes(ctx context.Context) (alive []events.Incarnation, err error) {
+	var fleet projections.Fleet
+	if err = x.n.view(func(r projections.Reader) (err error) { fleet, err = r.Fleet(); return err }); err != nil {
+		return nil, err
+	}
+	for _, node := range fleet.Nodes {
+		if node.Holder == nil {
+			continue
+		}
+		lease, held, err := x.n.liveLease(ctx, events.NodeLease(node.ID))
+		if err != nil {
+			return nil, err
+		}
+		if held {
+			alive = append(alive, lease.Owner)
+		}
+	}
+	return alive, nil
+}
+
+// Holder implements eraser.Fleet.
+func (x erasing) Holder(ctx context.Context, seat string) (node string, epoch uint64, err error) {
+	if events.ValidHandle(seat) != nil { // a sender on plain NATS can make up a mailbox
+		return "", 0, nil
+	}
+	lease, held, err := x.n.liveLease(ctx, events.SeatLease(seat))
+	if !held {
+		return "", 0, err
+	}
+	return lease.Owner.NodeID(), lease.Epoch, err
+}
+
+// IsSeat implements eraser.Fleet.
+func (x erasing) IsSeat(handle string) bool {
+	role, known := x.n.company().Role(handle)
+	return known && role.Kind == company.Agent
+}
+
+// Stop implements eraser.Node.
+func (x erasing) Stop(ctx context.Context) error {
+	if err := x.n.inboxes.StopErased(ctx); err != nil {
+		return err
+	}
+	return x.worker.Records.Writer.Flush(ctx)
+}
+
+// Settle implements eraser.Node.
+func (x erasing) Settle(ctx context.Context, seat string, epoch uint64, set erasure.Set, mail []string) error {
+	if err := x.n.inboxes.Discard(ctx, seat, epoch, mail); err != nil {
+		return err
+	}
+	return x.n.jobs.Erase(ctx, seat, epoch, set.Keys(seat))
+}
+
+// SettleUnheld implements eraser.Node.
+func (x erasing) SettleUnheld(ctx context.Context, seat string, set erasure.Set, mail []string) error {
+	if events.ValidHandle(seat) != nil {
+		return nil
+	}
+	return x.n.borrow(ctx, seat, events.ReasonErasure, func(ctx context.Context, shell *commands.Shell, lease borrow.Lease) error {
+		return errors.Join(turn.Discard(ctx, shell, lease.Tenure, mail), x.n.jobs.EraseUnheld(ctx, shell, lease.Tenure, set.Keys(seat)))
+	})
+}
+
+// Forget implements eraser.Node.
+func (x erasing) Forget(ctx context.Context, set erasure.Set) {
+	x.n.memories.DropWarm()
+	x.n.transcripts.Erase(set.HasSeat, set.HasMail)
+	if x.n.SeatsDir != "" && set.HasSessions() {
+		x.n.sessions.Sweep(ctx)
+	}
+}
+
+// Reread implements eraser.Node.
+func (x erasing) Reread(ctx context.Context, seat string, epoch uint64, set erasure.Set) error {
+	// The seat may have moved since its jobs were ended, and its new holder may have read them.
+	return errors.Join(x.n.jobs.Erase(ctx, seat, epoch, set.Keys(seat)), x.n.memories.Reread(ctx, seat, epoch, set.Keys(seat)))
+}

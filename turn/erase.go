@@ -1,0 +1,112 @@
+package turn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+)
+
+// Erasures knows the work of customers who were erased. Its methods must not block.
+type Erasures interface {
+	// HasChain reports whether the mail of a chain is to get no turn and no reply.
+	HasChain(chain string) bool
+	// HasPosition reports whether an erasure has removed the message at a position of MAIL.
+	HasPosition(seq uint64) bool
+}
+
+// whyErased is all that the completion of erased mail says.
+const whyErased = "its customer was erased"
+
+func (w *Worker) erased(chains ...string) bool {
+	return w.Erasures != nil && slices.ContainsFunc(chains, w.Erasures.HasChain)
+}
+
+// chains lists those of the turn's mail.
+func (t *Turn) chains() (chains []string) {
+	for _, e := range t.Events {
+		chains = appendNew(chains, e.Baggage.Chain)
+	}
+	return chains
+}
+
+// StopErased ends the turns on erased mail, and waits until they have written all that they will. Other mail of their
+// batches runs again.
+func (x *Inboxes) StopErased(ctx context.Context) error {
+	x.mu.Lock()
+	all := slices.Collect(maps.Values(x.inbox))
+	x.mu.Unlock()
+	var found []*flight
+	for _, b := range all {
+		b.gate.mu.Lock()
+		for _, f := range b.gate.flights {
+			if b.main.worker.erased(f.chains...) {
+				found = append(found, f)
+			}
+		}
+		b.gate.mu.Unlock()
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	for _, f := range found {
+		f.halted.Store(true)
+		f.end(ErrStoppedByPerson)
+	}
+	if told := awaitFlights(ctx, found); told.State == FoundEnding {
+		return fmt.Errorf("%w: a turn still runs: %s", events.ErrBusy, told.Why)
+	}
+	return nil
+}
+
+// Discard is the function Discard for a seat that this node holds at epoch.
+func (x *Inboxes) Discard(ctx context.Context, handle string, epoch uint64, ids []string) error {
+	b, err := x.held(handle, epoch)
+	if err != nil {
+		return err
+	}
+	return Discard(ctx, b.main.worker.Ledger, b.main.m.Tenure, ids)
+}
+
+// Discard completes erased mail that has no completion, so that it does not run if it is delivered again, and so that
+// nobody waits for it.
+func Discard(ctx context.Context, ledger Ledger, t commands.Tenure, ids []string) error {
+	for _, id := range ids {
+		alone := []string{id}
+		err := ledger.Complete(ctx, t, events.TurnCompleted{
+			Handle: t.Lease.ID, EventIDs: alone, WorkKey: WorkKey(alone), Epoch: t.Epoch, Owner: t.Owner, Outcome: events.OutcomeStopped, Why: whyErased,
+		})
+		if err != nil && !errors.Is(err, errUnledgered) {
+			return err
+		}
+	}
+	return nil
+}
+
+// skipErased settles the triggers of erased customers, and returns the rest with proceed. read lists all that was read
+// for their batch.
+func (w *Worker) skipErased(ctx context.Context, in *mailbox, all []trigger, read []uint64) (rest []trigger, v disposition) {
+	var gone []trigger
+	for _, t := range all {
+		if w.erased(t.mail.Baggage.Chain) {
+			gone = append(gone, t)
+		} else {
+			rest = append(rest, t)
+		}
+	}
+	if len(gone) == 0 {
+		return all, proceed
+	}
+	if Discard(ctx, w.Ledger, in.m.Tenure, idsOf(gone)) != nil {
+		return nil, unasked
+	}
+	ack := seqsOf(gone)
+	if v = w.record(ctx, in.m, commands.Settlement{Ack: ack, Seen: upTo(slices.Max(ack), slices.Clone(read))}, acked); v != acked || len(rest) == 0 {
+		return nil, v
+	}
+	return rest, proceed
+}
