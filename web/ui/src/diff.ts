@@ -6,7 +6,7 @@ const around = 3
 
 /** changes returns the lines that differ, each with a few lines around it. */
 export function changes(before: string, after: string): Line[] {
-  const [a, b] = [before.trimEnd().split('\n'), after.trimEnd().split('\n')]
+  const [a, b] = [before, after].map((text) => text.replace(/\n$/, '').split('\n'))
   let head = 0
   while (head < a.length && head < b.length && a[head] === b[head]) head++
   let tail = 0
