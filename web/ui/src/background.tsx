@@ -16,7 +16,8 @@ const recordLag = 60_000 // milliseconds after which a record that is missing wi
 
 export const Fact = ({ label, children }: { label: string; children: ComponentChildren }): JSX.Element => <div class="fact"><span class="label">{label}</span><div>{children}</div></div>
 
-export function Background({ job }: { job: Job }): JSX.Element {
+/** Background leaves out the message where the conversation shows it already. */
+export function Background({ job, withMessage }: { job: Job; withMessage?: boolean }): JSX.Element {
   const [whole, setWhole] = useState(false)
   const { got, why } = useAnswer<{ job: Pick<Job, 'background'> | null }>(query, { id: job.id }, whole ? 0 : 1500)
   const b = got?.job?.background
@@ -24,12 +25,14 @@ export function Background({ job }: { job: Job }): JSX.Element {
   if (!b) return why ? <Unseen why={why} /> : <p class="soft">{!got && 'Loading'}</p>
   return (
     <>
-      <Fact label="Message">
-        <div class="quoted">
-          {(b.sender || b.senderName) && <p class="meta">{b.sender && <bdi class="handle">{b.sender}</bdi>}{b.senderName && <span>“<bdi>{b.senderName}</bdi>”</span>}</p>}
-          {b.message ? <p class="verbatim prose" dir="auto" tabIndex={0}>{b.message}</p> : <p class="soft">It has no text.</p>}
-        </div>
-      </Fact>
+      {withMessage && (
+        <Fact label="Message">
+          <div class="quoted">
+            {(b.sender || b.senderName) && <p class="meta">{b.sender && <bdi class="handle">{b.sender}</bdi>}{b.senderName && <span>“<bdi>{b.senderName}</bdi>”</span>}</p>}
+            {b.message ? <p class="verbatim prose" dir="auto" tabIndex={0}>{b.message}</p> : <p class="soft">No text of it is kept.</p>}
+          </div>
+        </Fact>
+      )}
       <Fact label="Looked up">
         {b.earlierLookups > 0 && <p class="soft">{count(b.earlierLookups, 'earlier call')}, and then:</p>}
         {b.lookups?.length ? b.lookups.map((l) => <Lookup lookup={l} open={b.lookups!.length <= 2} />) : <p class="soft">{b.lookups ? 'Nothing.' : 'Not known: there is no record of this turn.'}</p>}

@@ -86,7 +86,7 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
     <div class="job">
       <div class="line"><span>{standalone ? <SeatLink handle={job.handle} /> : 'It'} {what}</span><Badge status={statusOf(job)} /></div>
       <Marks job={job} />
-      {job.state === 'WAITING' && job.kind !== 'SANDBOX' && <Background job={job} />}
+      {job.state === 'WAITING' && job.kind !== 'SANDBOX' && <Background job={job} withMessage={standalone} />}
       {job.brief && <p class="verbatim">{job.brief}</p>}
       {job.argumentsText && <Fact label="Arguments"><Arguments json={job.argumentsText} /></Fact>}
       {job.question && <Fact label="Question"><p class="verbatim">{job.question}</p></Fact>}
