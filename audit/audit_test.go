@@ -264,7 +264,7 @@ func TestReportRenderings(t *testing.T) {
 	want := "violation: line 4: FLEET sequence 3: seat:dev: [ended] epoch 1 of node-0:0badcafe was renewed, but the lease had no holder\n" +
 		"the history is NOT legal: 3 events, 1 seat, 1 tenure, 1 violation, 0 notes\n" +
 		"chain " + r.Chain + "\n"
-	if got := found(r); got != want {
+	if got := found(r); !strings.HasPrefix(got, want+"checked FLEET, 3 events: ") {
 		t.Errorf("text\n%s\nwant\n%s", got, want)
 	}
 	var b bytes.Buffer

@@ -4,8 +4,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
+	"github.com/seat-tenure/tenure/aggregates"
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/records"
 	"github.com/seat-tenure/tenure/internal/streams"
 	"github.com/seat-tenure/tenure/sagas"
 )
@@ -20,13 +24,13 @@ type Auditor struct {
 	last     events.Message // stream and sequence of the message before
 
 	leases      map[events.Lease]*lease
-	lastFleet   uint64                      // sequence of the last message of FLEET
-	fleetLast   bool                        // FLEET was read after the other streams, so it has what they name
-	reached     uint64                      // the highest sequence of FLEET that a record of another stream names
-	missing     uint64                      // the highest sequence below lastFleet that the history lacks
-	handoffs    map[string]*handoff         // by seat
-	owed        *owed                       // what FLEET's next message must be
-	company     company                     // the newest revision
+	lastFleet   uint64              // sequence of the last message of FLEET
+	fleetLast   bool                // FLEET was read after the other streams, so it has what they name
+	reached     uint64              // the highest sequence of FLEET that a record of another stream names
+	missing     uint64              // the highest sequence below lastFleet that the history lacks
+	handoffs    map[string]*handoff // by seat
+	owed        *owed               // what FLEET's next message must be
+	company     revisions
 	retirements map[string]sagas.Retirement // by seat
 	unread      uint64                      // sequence of the last message of FLEET that could not be read
 	mailboxes   map[string]place            // where each was registered first
@@ -34,6 +38,15 @@ type Auditor struct {
 	memories    map[string]*memory // by seat
 	foreign     foreign
 	covers      map[events.Stream]bool // streams that the history has, empty ones too
+
+	fleetAt   time.Time                // stamp of the last message of FLEET
+	gaps      map[events.Stream]uint64 // the highest sequence so far that the history lacks, or has unreadable
+	firstGap  uint64                   // the lowest such sequence of MEMORIES
+	duties    duties
+	estate    estate
+	work      work
+	approvals approvals
+	unruled   map[string]bool // names of events that the history has, and no rule is about
 }
 
 // nobody is the lease of findings that are not about a lease.
@@ -57,7 +70,11 @@ func New(s events.Subjects) *Auditor {
 		subjects: s, tally: NewTally(s), leases: map[events.Lease]*lease{}, handoffs: map[string]*handoff{},
 		retirements: map[string]sagas.Retirement{}, mailboxes: map[string]place{}, cursors: map[mailbox]events.CursorSnapshot{},
 		memories: map[string]*memory{}, covers: map[events.Stream]bool{},
-		report: Report{Violations: []Finding{}, Notes: []Finding{}},
+		report: Report{Violations: []Finding{}, Notes: []Finding{}, TokenDecisions: map[string]int{}},
+		gaps:   map[events.Stream]uint64{}, unruled: map[string]bool{}, approvals: approvals{jobless: map[string]unproved{}},
+		company: revisions{parsed: map[uint64]*company.Company{}, applied: map[events.Incarnation]uint64{}, declared: map[declaration]bool{}},
+		duties:  duties{due: map[declaration]time.Time{}, parked: map[[2]string]aggregates.ParkedMail{}, retiring: map[string]bool{}, erasures: map[string]bool{}},
+		estate:  estate{snapshots: map[uint64]bool{}, records: map[records.Key]version{}},
 	}
 }
 
@@ -68,13 +85,16 @@ func (a *Auditor) Add(m events.Message) { a.AddLine(0, m) }
 func (a *Auditor) AddLine(line int, m events.Message) {
 	a.report.Events++
 	a.at = place{m.Stream, m.Seq, line}
+	if before := a.last; m.Seq > 1 && (before.Stream != m.Stream || m.Seq > before.Seq+1) {
+		a.lack(m.Stream, m.Seq-1)
+	}
 	a.inOrder(m)
 	a.covers[m.Stream] = true
 	if m.Stream == events.StreamFleet {
 		if m.Seq > a.lastFleet+1 {
 			a.missing = m.Seq - 1
 		}
-		a.lastFleet = max(a.lastFleet, m.Seq)
+		a.lastFleet, a.fleetAt = max(a.lastFleet, m.Seq), m.At
 	}
 	var marker *events.StreamMarked
 	defer func() { a.tally.add(m, marker) }()
@@ -93,6 +113,7 @@ func (a *Auditor) AddLine(line int, m events.Message) {
 	if err != nil {
 		a.violation(nobody, RuleDecode, "%v", err)
 		a.doubt(m)
+		a.lack(m.Stream, m.Seq)
 		return
 	}
 	if home := events.Home(rec.Event); home != "" && home != m.Stream {
@@ -107,73 +128,26 @@ func (a *Auditor) AddLine(line int, m events.Message) {
 	}
 	a.madeWay(rec, m.Header)
 	a.allowForPruning(rec.Event)
-	a.judge(rec)
+	if _, listed := unruled[kind]; listed && marker == nil { // every history has markers
+		a.unruled[kind] = true
+	} else if !listed && !a.judgeFleet(rec) && !a.judgeRest(rec) {
+		a.violation(nobody, RuleDecode, "this build cannot judge a %s", kind)
+	}
 }
 
-// judge holds an event against the rules of its kind.
-func (a *Auditor) judge(rec events.Recorded) {
-	switch e := rec.Event.(type) {
-	case events.LeaseClaimed:
-		a.claimed(rec, e)
-	case events.LeaseRenewed:
-		a.extended(rec, e.Lease, e.Epoch, e.Owner, "was renewed")
-	case events.NodeReported:
-		a.extended(rec, e.Lease, e.Epoch, e.Owner, "reported on its node")
-	case events.LeaseReleased:
-		a.released(rec, e)
-	case events.LeaseFenced:
-		a.fenced(rec, e)
-	case events.LeaseDeclined:
-		a.declined(rec, e)
-	case events.SeatEstablished:
-		a.hosted(events.SeatLease(e.Handle), e.Epoch, e.Owner, "was established")
-	case events.TriggerSkipped:
-		a.hosted(events.SeatLease(e.Handle), e.Epoch, e.Owner, "skipped a trigger")
-	case events.IntegrationJudged:
-		a.hosted(events.ProvisionLease(e.Kind), e.Epoch, e.Owner, "recorded a pass")
-	case events.SeatUnproven:
-		a.hosted(events.SeatLease(e.Handle), e.Epoch, e.Owner, "said that its teardown is not proven")
-	case events.SeatProven:
-		a.hosted(events.SeatLease(e.Handle), e.Epoch, e.Owner, "said that its teardown is proven")
-	case events.HandoffEvent:
-		a.handedOver(rec, e)
-	case events.CompanyApplied:
-		a.company = companyOf(rec.Seq, e)
-	case events.RetirementEvent:
-		a.retired(rec, e)
-	case events.MailboxRegistered:
-		if _, known := a.mailboxes[e.Handle]; !known {
-			a.mailboxes[e.Handle] = a.at
-		}
-	case events.CursorEvent:
-		a.cursor(rec, e)
-	case events.TurnCompleted:
-		a.completed(rec, e)
-	case events.ScheduleFired, events.ReplyAttempted, events.ReplyPosted: // ordered by their own subjects, on no tenure
-	case events.NoticesRecorded: // ordered by its own subject, and only the newest is kept
-	case events.ErasureRequested, events.ErasureFound, events.ErasureCompleted: // ordered by their own subject
-	case events.EmailRead: // the broker checked its tenure, and only the newest is kept
-	case events.MailParked:
-		a.parked(rec, e)
-	case events.MemoryOpened:
-		a.opened(rec, e)
-	case events.MemoryTrimmed:
-		a.rests(RuleMemory, claimOf{e.Handle, rec.Meta.Epoch, rec.Meta.Source, rec.Meta})
-		a.changed(rec, e.Handle, "dropped rows")
-	case events.JobRecorded:
-		a.job(rec, e)
-	case events.JobPartStored:
-		a.rests(RuleMemory, claimOf{e.Handle, rec.Meta.Epoch, rec.Meta.Source, rec.Meta})
-	case events.MemoryEvent:
-		a.remembered(rec, e)
-	case events.SeatPaused, events.SeatResumed, events.ParkedEvent: // an operator's, at any time and on no tenure (H3)
-	case events.MailboxRetiring, events.MailboxRetired, events.BackupTaken, events.StreamMarked: // no rule is about them
-	case events.UsageCharged, events.ChainExtended: // they count whoever held the seat
-	case events.TurnRecorded, events.ExchangeKept: // a former holder may add to its own attempt
-	case events.EstateRecord, events.RecordEmbedded, events.EstateAnchored, events.ObjectsCollected: // they rest on no tenure
-	default:
-		a.violation(nobody, RuleDecode, "this build cannot judge a %s", events.Name(e))
+// lack notes a position whose event is not known.
+func (a *Auditor) lack(stream events.Stream, seq uint64) {
+	if a.gaps[stream] = seq; stream == events.StreamMemories && a.firstGap == 0 {
+		a.firstGap = seq
 	}
+}
+
+// lacks reports whether an event of the stream after that position is not known.
+func (a *Auditor) lacks(stream events.Stream, after uint64) bool { return a.gaps[stream] > after }
+
+// fleetReaches reports whether the history has all of FLEET that came before rec.
+func (a *Auditor) fleetReaches(rec events.Recorded) bool {
+	return a.fleetLast || rec.Stream == events.StreamFleet || rec.At.Before(a.fleetAt)
 }
 
 // inOrder holds m's place against the message before it.
@@ -197,6 +171,9 @@ func (a *Auditor) Finish() Report {
 		a.cursorsThere()
 	}
 	a.takeoversThere()
+	a.requestsThere()
+	a.jobsThere()
+	a.cover()
 	if a.owed != nil {
 		saga, name := sagaOf(a.owed.event)
 		a.at = a.owed.at

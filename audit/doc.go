@@ -1,5 +1,5 @@
 // Package audit checks the history of a fleet: whether each node that held a seat
-// was allowed to. It needs no running node, no broker and no clock.
+// was allowed to, and whether every exported stream keeps its rules. It needs no running node, no broker and no clock.
 //
 // The export. One JSON object a line, each ending in "\n". The first is the
 // Header; then come the messages, by stream in the order of the header and
@@ -17,10 +17,12 @@
 //   - a step of a handoff that package sagas would not have decided;
 //   - a release or a decline for a handoff that is not in one batch with its step;
 //   - a row of a seat's memory that was changed by a tenure which did not have the
-//     memory.
+//     memory;
+//   - what else Report.Checked says of each stream.
 //
-// Check and Auditor need memory for the seats and their tenures, and not for the
-// length of the history. They count all violations, and list the first MaxFindings.
+// Check and Auditor need memory for the seats, tenures, revisions, jobs and records,
+// and not for the length of the history: completions, posts, charges and steps are
+// compared with the last 65,536 of their kind. They count all violations, and list the first MaxFindings.
 //
 // Not guaranteed. The chain is not a signature: a person who can rewrite the
 // whole file can make new hashes. To notice that, keep Report.Chain elsewhere. The

@@ -155,10 +155,13 @@ func cloneHeader(h events.Header) events.Header {
 
 var streams = []events.Stream{events.StreamFleet, events.StreamCursor, events.StreamWork, events.StreamDead, events.StreamMemories}
 
+// laterStreams exist from feature level 2 or 3.
+var laterStreams = []events.Stream{events.StreamUsage, events.StreamEstate, events.StreamTurns}
+
 // all lists the messages in the order of an export.
 func (h *history) all() []events.Message {
 	var all []events.Message
-	for _, s := range streams {
+	for _, s := range slices.Concat(streams, laterStreams) {
 		all = append(all, h.messages[s]...)
 	}
 	return all

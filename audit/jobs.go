@@ -1,38 +1,94 @@
 package audit
 
 import (
-	"strings"
+	"cmp"
+	"maps"
+	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/approval"
+	"github.com/seat-tenure/tenure/internal/job"
 )
 
-// jobFacts are the parts of a job's record that no later version may take back.
+// jobFacts are the parts of a job's record that no later version may take back. The stream keeps only the newest
+// versions, so rules hold between any two, and not only between neighbours.
 type jobFacts struct {
-	end             events.JobEnd
-	call            string // digest of the tool and its arguments
-	launch          int
-	approved, spent bool
-	denied          bool
+	kind          events.JobKind
+	end           events.JobEnd
+	created       time.Time
+	tool          string
+	call          string // see approval.CallOf
+	inline        bool   // call was made from the arguments, and not from the digests of their parts
+	launch, round int
+
+	approved, denied bool
+	void             bool // its approval was taken back before the call
+	spent            bool
+	by               string
+	authority        events.JobAuthority
 }
 
+// jobHistory is what the auditor knows of one job.
+type jobHistory struct {
+	jobFacts
+	versions  int
+	last      uint64 // position of the newest
+	unasked   place  // of the first version, if that is approved already
+	calledRun string // the attempt that made its call
+	stepped   bool   // TURNS has shown that call
+}
+
+func factsOf(j job.Record) jobFacts {
+	f := jobFacts{
+		kind: j.Kind, end: j.End, created: j.Created, tool: j.Tool, call: approval.CallOf(j), inline: len(j.Args.Bytes) > 0,
+		launch: j.Sandbox.Launch, round: j.Round, approved: j.Approved, denied: j.Outcome == events.JobDenied, spent: j.Spent,
+	}
+	if j.Kind == events.JobApproval {
+		f.void = !j.Approved && j.Outcome == events.JobFailed
+		f.by, f.authority = j.By, j.Authority
+	}
+	return f
+}
+
+func (f jobFacts) decided() bool { return f.approved || f.denied || f.void }
+
+// stripped reports whether j is what a retirement leaves of a job.
+func stripped(j job.Record) bool { return j.End == events.JobSeatRemoved && len(j.Mail) == 0 }
+
 // job checks a version of a job: the tenure that had the seat's memory wrote it (F1), and it undoes nothing.
-func (a *Auditor) job(rec events.Recorded, e events.JobRecorded) {
-	a.rests(RuleMemory, claimOf{e.Handle, e.Epoch, e.Owner, rec.Meta})
+func (a *Auditor) job(rec events.Recorded, e job.Record) {
+	t, _ := a.rests(RuleMemory, claimOf{e.Handle, e.Epoch, e.Owner, rec.Meta})
 	a.changed(rec, e.Handle, "changed "+e.ID())
 	if e.Kind == events.JobContinuation {
 		return
 	}
-	now := jobFacts{
-		end: e.End, call: events.DigestAll(e.Tool, string(e.Args.Bytes), strings.Join(e.Args.Parts, "")),
-		launch: e.Sandbox.Launch, approved: e.Approved, spent: e.Spent, denied: e.Outcome == events.JobDenied,
+	jobs, now := a.memory(e.Handle).jobs, factsOf(e)
+	h, seen := jobs[e.Key]
+	if !seen {
+		h = &jobHistory{jobFacts: now}
+		if jobs[e.Key] = h; now.approved && !stripped(e) {
+			h.unasked = a.at
+		}
 	}
-	jobs := a.memory(e.Handle).jobs
-	before, seen := jobs[e.Key]
-	if jobs[e.Key] = now; !seen {
-		before = now
+	before := h.jobFacts
+	if stripped(e) {
+		now.call, now.inline, now.launch, now.round = before.call, before.inline, before.launch, before.round
 	}
-	if wrong := now.contradiction(before); wrong != "" {
+	h.jobFacts, h.last = now, rec.Seq
+	h.versions++
+	wrong := cmp.Or(now.contradiction(before), now.redecision(before))
+	if e.Outcome == events.JobMade && !e.Spent {
+		wrong = "made the unapproved call of"
+	}
+	switch {
+	case wrong != "":
+		h.unasked = place{}
 		a.violation(events.SeatLease(e.Handle), RuleMemory, "epoch %d of %s %s %s", e.Epoch, e.Owner, wrong, e.ID())
+	case now.decided() && !before.decided():
+		a.decision(rec, e, &t)
+	case now.decided() && !seen:
+		a.decision(rec, e, nil)
 	}
 }
 
@@ -40,16 +96,51 @@ func (f jobFacts) contradiction(before jobFacts) string {
 	switch {
 	case before.end != "" && f.end != before.end:
 		return "changed the end of"
-	case f.call != before.call:
+	case f.kind != before.kind || !f.created.Equal(before.created):
+		return "put another job in the place of"
+	case f.call != before.call || f.tool != before.tool:
 		return "changed the call of"
-	case before.approved && !f.approved, before.denied && (!f.denied || f.approved):
+	case f.launch < before.launch:
+		return "went back to an earlier launch of"
+	case f.round < before.round:
+		return "went back to an earlier round of"
+	}
+	return ""
+}
+
+// redecision says how f breaks the rule that one decision allows one call.
+func (f jobFacts) redecision(before jobFacts) string {
+	switch {
+	case before.approved && !f.approved && !f.void, before.denied && (!f.denied || f.approved), before.void && !f.void:
 		return "reversed the decision about"
 	case f.spent && !f.approved:
 		return "made the unapproved call of"
 	case before.spent && !f.spent:
 		return "allowed a second call of"
-	case f.launch < before.launch:
-		return "went back to an earlier launch of"
+	case before.decided() && (f.authority != before.authority || before.by != "" && f.by != before.by):
+		return "decided a second time about"
+	case before.end != "" && f.decided() != before.decided():
+		return "decided after the end of"
+	case f.approved && f.kind != events.JobApproval:
+		return "approved what is no call:"
 	}
 	return ""
+}
+
+// requestsThere judges the approvals whose request the history lacks. The stream drops a job's oldest versions first,
+// and all of them once it has ended or is erased.
+func (a *Auditor) requestsThere() {
+	for _, handle := range slices.Sorted(maps.Keys(a.memories)) {
+		jobs, name := a.memories[handle].jobs, events.SeatLease(handle)
+		for _, key := range slices.Sorted(maps.Keys(jobs)) {
+			h, id := jobs[key], job.Record{Key: key}.ID()
+			switch a.at = h.unasked; {
+			case h.unasked.seq == 0 || h.versions >= events.RowVersions:
+			case h.unasked.seq > a.firstGap && a.firstGap > 0 && (h.end != "" || a.lacks(events.StreamMemories, h.last)):
+				a.note(name, NoteEvidence, "%s is approved, and its request is not in the history: it was being erased, or it never waited for a person", id)
+			default:
+				a.violation(name, RuleApproval, "%s is approved, and never waited for a person", id)
+			}
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -14,7 +15,8 @@ type lease struct {
 	highest uint64        // epoch ever claimed
 	ttl     events.Millis // of the claim in force
 	claims  int
-	tenures []tenure // of a seat, as claimed; records of other streams name them
+	tenures []tenure                   // of a seat, as claimed; records of other streams name them
+	newest  map[events.Incarnation]int // index of each holder's newest tenure
 	// doubted: an event of the family could not be read. Until the next claim
 	// it is unknown which tenure is in force.
 	doubted bool
@@ -24,10 +26,11 @@ type lease struct {
 
 // tenure is one epoch of a seat.
 type tenure struct {
-	epoch   uint64
-	claimed uint64 // sequence of the claim
-	owner   events.Incarnation
-	ended   int64 // broker's stamp of the end in Unix nanoseconds; 0: in force
+	epoch    uint64
+	claimed  uint64 // sequence of the claim
+	owner    events.Incarnation
+	ended    int64  // broker's stamp of the end in Unix nanoseconds; 0: in force
+	revision uint64 // of the company, that its owner had applied when it claimed; 0: unknown
 }
 
 func (a *Auditor) lease(name events.Lease) *lease {
@@ -89,7 +92,11 @@ func (a *Auditor) claimed(rec events.Recorded, e events.LeaseClaimed) {
 	l.ttl, l.doubted = e.TTL, false
 	l.claims++
 	if e.Lease.Kind == events.KindSeat {
-		l.tenures = append(l.tenures, tenure{epoch: e.Epoch, claimed: rec.Seq, owner: e.Owner})
+		if l.newest == nil {
+			l.newest = map[events.Incarnation]int{}
+		}
+		l.newest[e.Owner] = len(l.tenures)
+		l.tenures = append(l.tenures, tenure{epoch: e.Epoch, claimed: rec.Seq, owner: e.Owner, revision: a.company.applied[e.Owner]})
 	}
 }
 
@@ -218,12 +225,9 @@ func (l *lease) inForce(epoch uint64, owner events.Incarnation) bool {
 
 // claimedAt says whether owner ever claimed the lease at that epoch.
 func (l *lease) claimedAt(epoch uint64, owner events.Incarnation) bool {
-	for _, t := range slices.Backward(l.tenures) {
-		if t.epoch == epoch && t.owner == owner {
-			return true
-		}
-	}
-	return false
+	// Epochs rise, or the history is reported for that.
+	i, found := slices.BinarySearchFunc(l.tenures, epoch, func(t tenure, epoch uint64) int { return cmp.Compare(t.epoch, epoch) })
+	return found && l.tenures[i].owner == owner
 }
 
 // end stamps the end of the newest tenure.

@@ -20,7 +20,7 @@ type memory struct {
 	opened    []aggregates.MemoryHolder // the takeovers that were seen, in order
 	doubted   bool                      // the newest could not be read
 	unproven  []unproven
-	jobs      map[string]jobFacts // by key
+	jobs      map[string]*jobHistory // by key
 }
 
 // unproven are the changes of a tenure whose takeover the history lacks.
@@ -38,7 +38,7 @@ const advice = "; only nodes may write to MEMORIES, so find out who did, and see
 func (a *Auditor) memory(handle string) *memory {
 	m := a.memories[handle]
 	if m == nil {
-		m = &memory{jobs: map[string]jobFacts{}}
+		m = &memory{jobs: map[string]*jobHistory{}}
 		a.memories[handle] = m
 	}
 	return m
@@ -82,9 +82,17 @@ func (a *Auditor) called(e events.EpisodeRecorded) {
 // remembered judges a row. Notes and turns are stored by any tenure that there was, also late (W4).
 func (a *Auditor) remembered(rec events.Recorded, e events.MemoryEvent) {
 	a.rests(RuleMemory, claimOf{e.Row().Handle, rec.Meta.Epoch, rec.Meta.Source, rec.Meta})
+	if prev := e.Row().Prev; prev >= rec.Seq {
+		a.violation(events.SeatLease(e.Row().Handle), RuleMemory, "%s replaces the version at position %d, which is not before it", events.IDOf(e), prev)
+	}
 	switch e := e.(type) {
-	case events.NoteKept, events.CallReturned:
+	case events.NoteKept:
 		return
+	case events.CallReturned:
+		a.callRow(e.Handle, e.OutsideCall)
+		return
+	case events.CallBegun:
+		a.callRow(e.Handle, e.OutsideCall)
 	case events.EpisodeRecorded:
 		a.called(e)
 		if e.Summary == nil {

@@ -32,9 +32,18 @@ const (
 	RuleEnded      Rule = "ended"      // something names a tenure that had ended, or never was (L8)
 	RuleFence      Rule = "fence"      // a tenure was fenced twice
 	RuleCursor     Rule = "cursor"     // a cursor went back, is lost, or rests on no tenure (D4)
-	RuleCompletion Rule = "completion" // a completion rests on no tenure of its writer
-	RuleDead       Rule = "dead"       // parked mail rests on no tenure of its writer
+	RuleCompletion Rule = "completion" // a completion rests on no tenure of its writer, or is a second one
+	RuleDead       Rule = "dead"       // parked mail rests on no tenure of its writer, or was decided twice
 	RuleMemory     Rule = "memory"     // a row of memory rests on no tenure of its writer, or on one that did not have the memory (W4)
+	RuleCompany    Rule = "company"    // revisions do not rise, or something names what no revision has
+	RuleSchedule   Rule = "schedule"   // a due time fired twice, or for no schedule
+	RuleRecord     Rule = "record"     // the versions of a task, page, file or copy, or the estate's generations, do not rise
+	RuleTask       Rule = "task"       // a task was claimed or changed although it was another's, or closed
+	RulePost       Rule = "post"       // a reply was posted again, or without an attempt
+	RuleUsage      Rule = "usage"      // a charge comes from no holder of the seat, or contradicts another
+	RuleSteps      Rule = "steps"      // a turn's steps come from no tenure, or contradict each other
+	RuleApproval   Rule = "approval"   // a call lacks its one decision by somebody who was entitled
+	RuleErasure    Rule = "erasure"    // an erasure went on without its request, or after its end
 )
 
 // Rules of notes: what a reader should know and what breaks no rule.
@@ -46,6 +55,7 @@ const (
 	NoteCursor   Rule = "unseen_cursor"   // of a mailbox that may have been registered while the history was read
 	NoteCut      Rule = "cut"             // the history ends inside a batch
 	NoteForeign  Rule = "foreign"         // somebody wrote what is not an event; readers pass over it
+	NoteClock    Rule = "clock"           // only the broker's clock speaks against it
 )
 
 // Finding is one violation or note, with its place.
@@ -83,6 +93,11 @@ type Report struct {
 	ForeignCount   uint64    `json:"foreign_count"` // of the notes, those about foreign messages
 	Violations     []Finding `json:"violations"`    // the first MaxFindings
 	Notes          []Finding `json:"notes"`         // the first MaxFindings, and as many about foreign messages
+
+	Checked   []Checked `json:"checked"`   // by stream
+	Unchecked []string  `json:"unchecked"` // what this audit cannot tell, in words
+	// TokenDecisions counts, by name, the decisions about calls to which only the role of a token entitled.
+	TokenDecisions map[string]int `json:"token_decisions,omitempty"`
 }
 
 // OK says whether the history broke no rule.
@@ -91,7 +106,7 @@ func (r Report) OK() bool { return r.ViolationCount == 0 }
 // WriteJSON writes the report as one JSON object and a line break.
 func (r Report) WriteJSON(w io.Writer) error { return json.NewEncoder(w).Encode(r) }
 
-// WriteText writes the report for people: a line per finding, then the sum.
+// WriteText writes the report for people: a line per finding, the sum, and what was checked.
 func (r Report) WriteText(w io.Writer) error {
 	for _, list := range []struct {
 		name     string
@@ -122,5 +137,8 @@ func (r Report) WriteText(w io.Writer) error {
 	if err == nil && r.Chain != "" && !broken { // of a broken chain the last value proves nothing
 		_, err = fmt.Fprintf(w, "chain %s\n", r.Chain)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return r.writeCoverage(w)
 }

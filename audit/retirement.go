@@ -5,20 +5,6 @@ import (
 	"github.com/seat-tenure/tenure/sagas"
 )
 
-// company is the newest revision that the history has shown.
-type company struct {
-	seq   uint64
-	seats map[string]bool
-}
-
-func companyOf(seq uint64, e events.CompanyApplied) company {
-	c := company{seq, make(map[string]bool, len(e.Seats))}
-	for _, s := range e.Seats {
-		c.seats[s.Handle] = true
-	}
-	return c
-}
-
 // retired judges an event of a mailbox's retirement against the one before: that
 // it takes a step which there is, that a deletion begins only when the grace is
 // over or waived, under a revision without the seat that is the newest there, and

@@ -43,6 +43,13 @@ func (t *Tally) add(m events.Message, marker *events.StreamMarked) {
 	}
 }
 
+func (t *Tally) count(stream events.Stream) uint64 {
+	if s := t.streams[stream]; s != nil {
+		return s.Count
+	}
+	return 0
+}
+
 func (t *Tally) of(stream events.Stream) *StreamHeader {
 	s := t.streams[stream]
 	if s == nil {

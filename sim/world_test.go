@@ -432,5 +432,13 @@ func (w *world) audited() audit.Report {
 			auditor.Add(msg)
 		}
 	}
+	for _, st := range []events.Stream{events.StreamUsage, events.StreamTurns} {
+		info, _ := w.f.Conn.Stream(st).Info(w.ctx) // below their levels they do not exist
+		for seq := info.First; seq <= info.Last; seq++ {
+			if msg, err := w.f.Conn.Stream(st).Get(w.ctx, seq); err == nil {
+				auditor.Add(msg)
+			}
+		}
+	}
 	return auditor.Finish()
 }

@@ -15,12 +15,16 @@ func (c *cli) auditCommand() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "audit",
-		Short: "prove from the history that ownership was legal",
+		Short: "prove from the history that the fleet kept its rules",
 		Long: `Reads the whole history of a live node, or an export, and checks it:
 
 - no two tenures of a seat overlapped, and epochs only rose;
 - each node that took a seat over was allowed to;
-- completions, parked mail and memories were written by the seat's holder.
+- completions, parked mail, memories, jobs, usage and steps come from a holder;
+- each approved call follows one decision, by somebody who was entitled;
+- versions rise, an owned task is not claimed again, and a due time fires once.
+
+It ends by saying what it checked, and what it cannot.
 
 Each line of an export has a hash over the lines before it, so the audit also finds
 lines that were removed, added or changed. To notice a file that was rewritten as a
