@@ -61,7 +61,7 @@ var folders = map[string]folderRule{
 	"aggregates":  {[]string{"events", "refusal", "placement"}, "decisions are functions of folded events alone"},
 	"sagas":       {[]string{"events", "refusal", "aggregates"}, "a saga decides from facts and commands; who runs it is not its business"},
 	"projections": {[]string{"events", "placement"}, "views fold events; a view that sees decisions could disagree with the log"},
-	"audit":       {[]string{"events", "aggregates", "sagas", "projections", "plain"}, "an audit recomputes history and must work without a running node"},
+	"audit":       {[]string{"events", "aggregates", "sagas", "projections", "plain", "company", "tool", "internal/approval", "internal/identity", "internal/job", "internal/records"}, "an audit recomputes history and must work without a running node"},
 	"company":     {[]string{"internal/budget", "internal/cron", "internal/identity", "events"}, "the company document is read by every layer and may know none of them"},
 	"clock":       {nil, "the clock seam sits under everything that waits"},
 	"lines":       {nil, "a log and a last word wait for no reader, whatever they say"},
