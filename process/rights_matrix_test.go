@@ -77,7 +77,8 @@ var routeProbes = map[string][]string{
 // showsOthers are rows in which an admin is shown what is hidden. That proves that a leak there would be noticed.
 const showsOthers = `Query.seat Query.seats Query.tenures Query.events Query.completion Query.lastCompletion Query.turns
 	Query.attempts Query.turnRecord Query.waitingMail Query.parkedMail Query.parkedContent Query.memory Query.memoryRow Query.recall
-	Query.conversations Query.usage Query.jobs Query.job Query.company Query.schedules Mutation.approveJob
+	Query.conversations Query.conversation Query.findConversations
+	Query.usage Query.jobs Query.job Query.company Query.schedules Mutation.approveJob
 	Mutation.cancelJob Mutation.sendMessage Subscription.events Subscription.previews`
 
 // TestRightsMatrix makes every request as every kind of principal: for its own data, for others', and with the two mixed.
@@ -277,6 +278,8 @@ func (m *rightsMatrix) arguments(f *ast.FieldDefinition, a aim) string {
 			value = "{handle: " + values["handle"] + "}"
 		case arg.Name == "after" && f.Type.Name() == "EventEdge":
 			value = fmt.Sprintf("%q", m.cursor)
+		case arg.Name == "conversation" && f.Name == "conversation":
+			value = cmp.Or(value, `"x"`)
 		case arg.Name == "dryRun", arg.Name == "first", !required && arg.Name == "handle" && a["bare"] == "":
 		case !required:
 			continue

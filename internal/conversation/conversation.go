@@ -63,6 +63,7 @@ type Status struct {
 type View interface {
 	Turns(f projections.TurnFilter, before uint64, limit int) (projections.Page[projections.Completion], error)
 	Completion(handle, eventID string) (projections.Completion, bool, error)
+	ErasedUpTo() (uint64, error)
 }
 
 // Channels lists the ways by which conversations reach a seat.
@@ -97,9 +98,6 @@ func detailOf(c projections.Completion) events.TurnDetail {
 
 func idOf(c projections.Completion) ID { return IDOf(c.Handle, detailOf(c).Conversation, c.EventID) }
 
-// erased reports whether nothing may be shown of a turn.
-func erased(projections.Completion) bool { return false }
-
 // lookBack is how many turns are searched for the customer of a conversation.
 const lookBack = 10
 
@@ -110,7 +108,7 @@ func partyOf(v View, c projections.Completion) (Party, error) {
 	of := func(c projections.Completion) (Party, bool) {
 		d := detailOf(c)
 		p := Party{Customer: cmp.Or(d.From...), Name: d.Name, Channel: channelOf(id, c.EventID, d.Type)}
-		return p, p.fromCustomer() && d.Type != events.A2AMessage && !erased(c)
+		return p, p.fromCustomer() && d.Type != events.A2AMessage
 	}
 	newest, ok := of(c)
 	if ok || id.Key == "" {
@@ -129,13 +127,13 @@ func partyOf(v View, c projections.Completion) (Party, error) {
 func lastTurn(v View, id ID) (c projections.Completion, found bool, err error) {
 	if id.Key == "" {
 		c, found, err = v.Completion(id.Handle, id.Mail)
-		return c, found && !erased(c) && detailOf(c).Conversation == "", err
+		return c, found && !c.Erased && detailOf(c).Conversation == "", err
 	}
 	page, err := v.Turns(projections.TurnFilter{Handle: id.Handle, Conversation: id.Key}, 0, 1)
 	if err != nil || len(page.Items) == 0 {
 		return c, false, err
 	}
-	return page.Items[0], !erased(page.Items[0]), nil
+	return page.Items[0], true, nil // an erased turn is in no conversation
 }
 
 // stateAfter returns the state in which a turn left its conversation. An open job tells of itself.

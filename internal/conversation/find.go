@@ -69,12 +69,12 @@ type finder struct {
 	view  View
 	words search
 	found Found
-	open  map[digest]bool
+	open  map[digest]Status // by their open work alone
 }
 
 // Find lists conversations. open must have no seats that the query leaves out.
 func (x *Index) Find(v View, open Open, q Query) (Found, error) {
-	f := &finder{Query: q, view: v, words: parseSearch(q.Search), found: Found{Open: map[State]int{}}, open: map[digest]bool{}}
+	f := &finder{Query: q, view: v, words: parseSearch(q.Search), found: Found{Open: map[State]int{}}, open: map[digest]Status{}}
 	err := f.listOpen(open)
 	if err == nil && f.found.Next == "" && q.State != Queued && q.State != Waiting {
 		err = f.listOthers(x)
@@ -102,10 +102,9 @@ func (f *finder) listOpen(open Open) error {
 		if err != nil {
 			return err
 		}
-		if s.State == "" {
+		if f.open[digestOf(id)] = s; s.State == "" {
 			continue
 		}
-		f.open[digestOf(id)] = true
 		f.found.Open[s.State]++
 		if at := openCursor(s); cmp.Or(f.State, s.State) == s.State && (f.After == "" || at < f.After) {
 			all = append(all, Listed{s, at})
@@ -162,7 +161,7 @@ func (f *finder) listOthers(x *Index) error {
 
 func (f *finder) mayMatch(e *entry, words *signature) bool {
 	state := f.State == "" || f.State == e.state || f.State == Done && e.state == Working // the colleague may have answered
-	return state && e.words.has(words) && (f.Channel == "" || f.Channel == e.channel.Value()) && f.Seats(e.handle.Value()) && !f.open[e.digest]
+	return state && e.words.has(words) && (f.Channel == "" || f.Channel == e.channel.Value()) && f.Seats(e.handle.Value()) && f.open[e.digest].State == ""
 }
 
 // try offers an entry's conversation as the view has it now.
@@ -172,5 +171,6 @@ func (f *finder) try(e *entry) (more bool, err error) {
 		return true, err
 	}
 	s, err := after(f.view, c)
+	s.Unanswered = f.open[e.digest].Unanswered // parked before that turn
 	return err == nil && f.offer(s, turnCursor(e.position)), err
 }

@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"crypto/sha256"
 	"slices"
+	"strconv"
 	"unique"
 
 	"github.com/seat-tenure/tenure/projections"
@@ -25,7 +26,9 @@ type Index struct {
 	entries map[digest]*list.Element
 	newest  uint64 // positions of the turns that were read; 0 for none
 	oldest  uint64
-	whole   bool // there are no older turns
+	mark    digest // of the newest one
+	erased  uint64 // see View.ErasedUpTo
+	whole   bool   // there are no older turns
 }
 
 type digest [16]byte
@@ -33,6 +36,11 @@ type digest [16]byte
 func digestOf(id ID) digest {
 	sum := sha256.Sum256([]byte(id.Handle + "\n" + id.Key + "\n" + id.Mail))
 	return digest(sum[:])
+}
+
+// markOf tells a turn from the one at its position in another stream.
+func markOf(c projections.Completion) digest {
+	return digestOf(ID{c.Handle, strconv.FormatUint(c.Position, 10), c.WorkKey})
 }
 
 // entry is what filters need of a conversation.
@@ -66,9 +74,19 @@ func (x *Index) catchUp(v View) error {
 	if err != nil {
 		return err
 	}
-	// Positions go back only if the stream was replaced.
-	if x.newest == 0 || len(head.Items) == 0 || head.Items[0].Position < x.newest || head.Items[0].Position-x.newest > maxCatchUp {
+	known, err := v.Turns(projections.TurnFilter{}, x.newest+1, 1)
+	if err != nil {
+		return err
+	}
+	erased, err := v.ErasedUpTo()
+	if err != nil {
+		return err
+	}
+	// If the newest turn that was read is gone, all have expired, or the stream was replaced. An erasure may leave a
+	// conversation with the turns of somebody else.
+	if erased != x.erased || len(known.Items) == 0 || markOf(known.Items[0]) != x.mark || head.Items[0].Position-x.newest > maxCatchUp {
 		x.reset()
+		x.erased = erased
 		return nil
 	}
 	var added []*entry // newest first
@@ -78,7 +96,7 @@ func (x *Index) catchUp(v View) error {
 			return err
 		}
 		for _, c := range page.Items {
-			if before = c.Position; before > x.newest && !erased(c) {
+			if before = c.Position; before > x.newest && !c.Erased {
 				e, err := newEntry(v, c)
 				if err != nil {
 					return err
@@ -96,7 +114,7 @@ func (x *Index) catchUp(v View) error {
 		}
 		x.entries[e.digest] = x.order.PushFront(e)
 	}
-	x.newest = head.Items[0].Position
+	x.newest, x.mark = head.Items[0].Position, markOf(head.Items[0])
 	return x.expire(v)
 }
 
@@ -118,25 +136,27 @@ func (x *Index) extend(v View) error {
 		return err
 	}
 	for _, c := range page.Items {
-		if !erased(c) && x.entries[digestOf(idOf(c))] == nil {
+		if !c.Erased && x.entries[digestOf(idOf(c))] == nil {
 			e, err := newEntry(v, c)
 			if err != nil {
 				return err
 			}
 			x.entries[e.digest] = x.order.PushBack(e)
 		}
-		x.newest, x.oldest = max(x.newest, c.Position), c.Position
+		if x.oldest = c.Position; x.newest == 0 {
+			x.newest, x.mark = c.Position, markOf(c)
+		}
 	}
 	x.whole = !page.More
 	return nil
 }
 
-// turnOf reads an entry's turn. It reports false if that has expired or was erased.
+// turnOf reads an entry's turn. It reports false if that has expired.
 func turnOf(v View, e *entry) (c projections.Completion, kept bool, err error) {
 	page, err := v.Turns(projections.TurnFilter{}, e.position+1, 1)
 	if err != nil || len(page.Items) == 0 {
 		return c, false, err
 	}
 	c = page.Items[0]
-	return c, c.Position == e.position && !erased(c) && digestOf(idOf(c)) == e.digest, nil
+	return c, c.Position == e.position, nil
 }

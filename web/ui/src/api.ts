@@ -28,6 +28,13 @@ class Keyed extends WebSocket {
   constructor(url: string, protocol: string) { super(url, [protocol, key()]) }
 }
 
+/** parse keeps whole numbers that a double would round, such as ids in a call's arguments, for JSON.stringify to write. */
+function parse(text: string) {
+  const { rawJSON } = JSON as { rawJSON?: (source: string) => unknown }
+  if (!rawJSON || !/[:,[]-?\d{16}/.test(text)) return JSON.parse(text)
+  return JSON.parse(text, (_, value, context?: { source: string }) => (Number.isInteger(value) && !Number.isSafeInteger(value) ? rawJSON(context!.source) : value))
+}
+
 /** gql marks queries, which schema.mjs checks against the schema. */
 export const gql = String.raw
 
@@ -35,10 +42,10 @@ export const gql = String.raw
  * ask sends a query. It gives up when stop is aborted or the time is over, and then the node stops working on it.
  * Fields that cannot be seen now are missing from the answer, and not null as what does not exist. If all are, it throws why.
  */
-export async function ask<T>(query: string, variables?: object, stop?: AbortSignal): Promise<T> {
-  const late = AbortSignal.timeout(patience)
+export async function ask<T>(query: string, variables?: object, stop?: AbortSignal, within = patience): Promise<T> {
+  const late = AbortSignal.timeout(within)
   const failed = () => {
-    throw late.aborted ? new Late(`the node has not answered within ${patience / 1000} seconds`) : new Away('the node does not answer')
+    throw late.aborted ? new Late(`the node has not answered within ${within / 1000} seconds`) : new Away('the node does not answer')
   }
   const answer = await fetch('graphql', {
     method: 'POST',
@@ -47,13 +54,20 @@ export async function ask<T>(query: string, variables?: object, stop?: AbortSign
     signal: stop ? AbortSignal.any([late, stop]) : late,
   }).catch(failed)
   if (answer.status === 401) throw new SignedOut()
-  const { data, errors } = await answer.json().catch(failed)
+  const { data, errors } = await answer.text().then(parse).catch(failed)
   if (!data || (errors && Object.values(data).every((field) => field === null))) {
     const why = errors?.[0]
     throw new (final.includes(why?.extensions?.code) ? Refused : Error)(why?.message ?? answer.statusText, { cause: why?.extensions?.refusal })
   }
   for (const { path } of errors ?? []) if (path && data[path[0]] === null) delete data[path[0]]
   return data
+}
+
+/** download fetches a file of the API as bytes without a type. */
+export async function download(path: string, signal?: AbortSignal): Promise<Blob> {
+  const answer = await fetch(path, { headers: { 'Tenure-Session': key() }, signal })
+  if (!answer.ok) throw new Error((await answer.json().catch(() => null))?.errors?.[0]?.message ?? answer.statusText)
+  return new Blob([await answer.arrayBuffer()], { type: 'application/octet-stream' })
 }
 
 const silence = 50_000 // milliseconds without a word; the node pings every 20 seconds

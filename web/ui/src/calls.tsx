@@ -2,6 +2,7 @@ import { useAnswer } from './answer'
 import { gql } from './api'
 import { Entry, List, More, said, Unseen } from './list'
 import { link, note, place } from './place'
+import { mayOpen } from './rights'
 import type { Call, CallOutcome, WaitingMail } from './schema'
 import { clock, span, took } from './words'
 
@@ -48,7 +49,7 @@ function OneCall({ c, handle }: { c: Call; handle: string }) {
           <>
             <pre aria-label="Arguments">{c.arguments === null ? 'The arguments are not kept.' : JSON.stringify(c.arguments, null, 2)}</pre>
             <pre aria-label="Result">{c.result === null ? 'No result is kept.' : said(c.result)}</pre>
-            {c.eventIds.map((id) => <p><a class="link" href={link('mail', { to: handle, id })}>The mail that it was made for</a></p>)}
+            {mayOpen('mail') && c.eventIds.map((id) => <p><a class="link" href={link('mail', { to: handle, id })}>The mail that it was made for</a></p>)}
           </>
         )}
       </More>

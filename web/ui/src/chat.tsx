@@ -1,12 +1,12 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { refusal } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { param } from './filters'
 import { List, Unseen } from './list'
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
+import { may } from './rights'
 import type { Conversation, ParkedMail, WaitingMail } from './schema'
 import { newId, useSend } from './send'
 import { inOrder, isOpen, OpenMail, ParkedNote, type Timed, TurnPager, TurnView, useTurns } from './turn'
@@ -26,7 +26,7 @@ export function Chat({ handle }: { handle: string }): JSX.Element {
     <div class="chat">
       <Messages handle={handle} conversation={conversation} />
       <div class="picker">
-        <a class="all" href={link('seat', { handle })} aria-current={!conversation}>All messages</a>
+        <a class="all" href={link('seat', { handle, part: 'chat' })} aria-current={!conversation}>All messages</a>
         <List<Conversation> title="Conversations" none="No conversations" query={conversations} variables={{ handle }} every={3000}>
           {(c) => (
             <li key={c.key}>
@@ -75,7 +75,7 @@ function Messages({ handle, conversation }: Props): JSX.Element {
           {open.got?.waitingMail?.pageInfo.hasNextPage && <p class="soft">More messages wait in its <a class="link" href={link('seat', { handle, part: 'mail' })}>inbox</a>.</p>}
         </div>
       </div>
-      <Composer handle={handle} conversation={conversation} sent={() => { again(); open.again() }} />
+      {may('SEND') && <Composer handle={handle} conversation={conversation} sent={() => { again(); open.again() }} />}
     </section>
   )
 }
@@ -98,7 +98,7 @@ function Composer({ handle, conversation, sent }: Props & { sent: () => void }):
   }
   return (
     <form class="composer" onSubmit={submit}>
-      <textarea aria-label={`Message to ${handle}`} placeholder={conversation ? `Write to ${handle}` : `Start a conversation with ${handle}`} rows={2} disabled={!!refusal()} readOnly={busy}
+      <textarea aria-label={`Message to ${handle}`} placeholder={conversation ? `Write to ${handle}` : `Start a conversation with ${handle}`} rows={2} readOnly={busy}
         value={text} onInput={(e) => setText(e.currentTarget.value)} onKeyDown={(e) => { if (e.key === 'Enter' && !e.shiftKey && !e.isComposing) void submit(e) }} />
       <button class="do" disabled={busy || !text.trim()}>Send</button>
       {failed && <p class="warn" role="alert">{failed}</p>}

@@ -1,9 +1,11 @@
-// Turns and open mail as messages, for Chat and Thread.
+// Turns and open mail as messages, for Conversations, Chat and Thread.
 import type { ComponentChildren, JSX } from 'preact'
 import { type Answer, useAnswer } from './answer'
 import { gql } from './api'
+import { Attachments } from './attachments'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
 import { CallName, outcomes } from './calls'
+import { nameOf } from './customer'
 import { param } from './filters'
 import { seats } from './fleet'
 import { JobById } from './job'
@@ -11,14 +13,16 @@ import { More, said } from './list'
 import { Markdown } from './markdown'
 import type { Page } from './pages'
 import { link, note } from './place'
-import type { ParkedMail, Turn, TurnMemory, WaitingMail } from './schema'
+import { mayOpen } from './rights'
+import type { Message, ParkedMail, Turn, TurnMemory, WaitingMail, WaitingMailState } from './schema'
+import { Steps } from './steps'
 import { clock, count, dollars, took } from './words'
 
 const listing = gql`query($handle: ID, $conversation: String, $chain: ID, $first: Int, $after: String) {
   turns(handle: $handle, conversation: $conversation, chain: $chain, first: $first, after: $after) {
     edges { node {
       position chains root conversation type from began tokens usd next retries { epoch end count why at }
-      completion { handle eventIds node epoch at outcome attempts reply replyBytes why }
+      completion { handle eventIds node epoch at outcome attempts reply replyBytes why erased }
       memory { expired mail tools calls { position tool to outcome began ended } }
     } }
     pageInfo { hasNextPage endCursor }
@@ -32,11 +36,12 @@ type Turns = Answer<{ turns: Page<Turn> }> & { turns: Turn[]; earlier: string | 
 export function useTurns(filter: TurnFilter): Turns {
   const answer = useAnswer<{ turns: Page<Turn> }>(listing, { ...filter, after: param('before') }, 1500)
   const page = answer.got?.turns
-  const all = page?.edges.map((e) => e.node).toReversed() ?? []
-  // Mail that answered a job's question is recorded like the turn that began the job, whose card shows the answer.
-  const turns = all.filter((t, i) => !jobOf(t) || all.findIndex((other) => other.next === t.next) === i)
+  const turns = distinct(page?.edges.map((e) => e.node).toReversed() ?? [])
   return { ...answer, turns, earlier: page?.pageInfo.hasNextPage ? page.pageInfo.endCursor : null }
 }
+
+/** distinct leaves out mail that answered a job's question. It is recorded like the turn that began the job, whose card shows it. */
+export const distinct = (all: Turn[]): Turn[] => all.filter((t, i) => !jobOf(t) || all.findIndex((other) => other.next === t.next) === i)
 
 export function TurnPager({ earlier }: { earlier: string | null }): ComponentChildren {
   return (earlier || param('before')) && (
@@ -76,6 +81,27 @@ function mailOf({ type, memory }: Turn): string {
   return type === 'a2a_message' ? text.replace(/^question: .*\nreply(\.text)?: /, '') : text
 }
 
+const Quoted = ({ text }: { text: string }): JSX.Element => <More title="Quoted text">{() => <p class="soft verbatim">{text}</p>}</More>
+
+/** Said shows the words of a message, without what its channel or a colleague's question wraps them in. */
+function Said({ message: { type, from, data } }: { message: Message }): ComponentChildren {
+  const { text, subject, quoted, question, reply } = (data ?? {}) as Record<string, unknown>
+  if (type === 'a2a_request' && typeof question === 'string') return <Markdown text={question} />
+  if (type === 'a2a_message' && reply !== undefined) return <Body data={reply} />
+  if (!/^(web|email|slack):/.test(from ?? '') || typeof text !== 'string') return data !== null && <Body data={data} />
+  return <>{typeof subject === 'string' && subject && <p class="subject">{subject}</p>}{text && <p class="verbatim">{text}</p>}{typeof quoted === 'string' && <Quoted text={quoted} />}</>
+}
+
+export function MessageView({ message, status }: { message: Message; status?: Status }): JSX.Element {
+  return (
+    <div class="message in">
+      <p class="meta"><bdi class="handle">{nameOf(message.from, message.fromName) || 'Mail'}</bdi><time>{clock(message.at)}</time>{status && <Badge status={status} />}</p>
+      <Said message={message} />
+      {message.attachments.length > 0 && <Attachments files={message.attachments} />}
+    </div>
+  )
+}
+
 function Incoming({ turn }: { turn: Turn }): JSX.Element {
   const { memory, from, completion } = turn
   return (
@@ -88,19 +114,20 @@ function Incoming({ turn }: { turn: Turn }): JSX.Element {
   )
 }
 
-function Tools({ memory: { calls, tools } }: { memory: TurnMemory }): ComponentChildren {
-  const others = tools.filter((name) => !calls.some((c) => c.tool === name))
-  const names = [...new Set(calls.map((c) => (c.to ? `${c.tool} to ${c.to}` : c.tool))), ...others]
-  return names.length > 0 && (
-    <More title={`Tools: ${names.join(', ')}`}>
-      {() => (
-        <ul class="calls">
-          {calls.map((c) => <li><CallName call={c} /> <span class="soft">{outcomes[c.outcome]}{c.began && c.ended && `, ${took(Date.parse(c.ended) - Date.parse(c.began))}`}</span></li>)}
-          {others.map((name) => <li><b>{name}</b></li>)}
-        </ul>
-      )}
-    </More>
+/** Tools lists what the seat remembers of a turn's calls, for a turn without a record. */
+function Tools({ memory: { calls, tools } }: { memory: TurnMemory }): JSX.Element {
+  return (
+    <ul class="calls">
+      {calls.map((c) => <li><CallName call={c} /> <span class="soft">{outcomes[c.outcome]}{c.began && c.ended && `, ${took(Date.parse(c.ended) - Date.parse(c.began))}`}</span></li>)}
+      {tools.filter((name) => !calls.some((c) => c.tool === name)).map((name) => <li><b>{name}</b></li>)}
+    </ul>
   )
+}
+
+function stepsTitle({ memory }: Turn): string {
+  const calls = memory?.calls ?? []
+  const names = [...new Set(calls.map((c) => (c.to ? `${c.tool} to ${c.to}` : c.tool))), ...memory?.tools.filter((name) => !calls.some((c) => c.tool === name)) ?? []]
+  return names.length ? `Steps: ${names.join(', ')}` : 'Steps'
 }
 
 function costOf({ began, tokens, usd, completion: c }: Turn, detailed?: boolean): string {
@@ -112,10 +139,10 @@ function costOf({ began, tokens, usd, completion: c }: Turn, detailed?: boolean)
 export function TurnView({ turn, inThread, quiet }: { turn: Turn; inThread?: boolean; quiet?: boolean }): JSX.Element {
   const c = turn.completion
   const [job, question, status] = [jobOf(turn), questionOf(turn), statusOf(turn)]
-  const onlyPaused = turn.next && turn.memory?.tools.length === 1 && turn.memory.calls.every((call) => call.tool === 'ask')
+  if (c.erased) return <li class="turn"><p class="retry soft">{clock(c.at)}: the customer of this turn was erased.</p></li>
   return (
     <li class="turn">
-      {turn.type !== 'job_finished' && !quiet && <Incoming turn={turn} />}
+      {turn.type !== 'job_finished' && !quiet && (turn.messages?.map((m) => <MessageView message={m} />) ?? <Incoming turn={turn} />)}
       {turn.retries.map((r) => <p class="retry warn">{count(r.count, 'attempt')} {r.end === 'failed' ? 'failed' : 'did not finish'} in epoch {r.epoch}{r.why && `: ${r.why}`}</p>)}
       <div class="message">
         <p class="meta">
@@ -123,23 +150,23 @@ export function TurnView({ turn, inThread, quiet }: { turn: Turn; inThread?: boo
           {status && <Badge status={status} />}
           <time>{clock(c.at)}</time>
           {(inThread || turn.tokens !== null) && <span class="cost">{costOf(turn, inThread)}</span>}
-          {!inThread && <ThreadLink chain={turn.chains[0]} handle={c.handle} />}
+          {!inThread && mayOpen('thread') && <ThreadLink chain={turn.chains[0]} handle={c.handle} />}
           {inThread && turn.chains[0] !== param('chain') && <span>continues in another <ThreadLink chain={turn.chains[0]} handle={c.handle} /></span>}
         </p>
         {job ? <JobById id={job} /> : question ? <Markdown text={question.text} /> : c.reply !== null ? <Body data={c.reply} />
           : <p class="soft verbatim">{c.why ?? (c.replyBytes && c.replyBytes > 'null'.length ? 'The reply is too long to show here.' : 'It gave no reply.')}</p>}
-        {turn.memory && !onlyPaused && <Tools memory={turn.memory} />}
+        <More title={stepsTitle(turn)}>{() => <Steps handle={c.handle} eventId={c.eventIds[0]}>{turn.memory && <Tools memory={turn.memory} />}</Steps>}</More>
       </div>
     </li>
   )
 }
 
-function progressOf(mail: WaitingMail, handle: string): Status {
+export function progressOf(state: WaitingMailState, handle: string): Status {
   const seat = seats.value.get(handle)
   if (seat && seat.state !== 'HELD' && seat.state !== 'RELEASING') return ['waits', 'waits for a node']
-  if (mail.state === 'RUNNING') return ['good', `${handle} is working`]
+  if (state === 'RUNNING') return ['good', `${handle} is working`]
   if (seat?.paused) return ['waits', `${handle} is paused`]
-  return mail.state === 'FAILED' ? ['bad', 'failed, will be retried'] : ['plain', mail.state === 'HELD' ? 'waits for a job' : 'waiting']
+  return state === 'FAILED' ? ['bad', 'failed, will be retried'] : ['plain', state === 'HELD' ? 'waits for a job' : 'queued']
 }
 
 /** isOpen leaves out mail that is completed and not yet settled. */
@@ -150,7 +177,7 @@ export function OpenMail({ mail, handle }: { mail: WaitingMail; handle: string }
   return (
     <li class="turn">
       <div class="message in">
-        <p class="meta"><bdi class="handle">{mail.from ?? 'Mail'}</bdi><span>to {handle}</span><time>{clock(mail.at)}</time><Badge status={progressOf(mail, handle)} /></p>
+        <p class="meta"><bdi class="handle">{mail.from ?? 'Mail'}</bdi><span>to {handle}</span><time>{clock(mail.at)}</time><Badge status={progressOf(mail.state, handle)} /></p>
         {mail.data !== undefined && <Body data={mail.data} />}
       </div>
       {mail.lastError.why && <p class="retry warn">Attempt {mail.lastError.attempt} failed: {mail.lastError.why}</p>}
@@ -159,7 +186,7 @@ export function OpenMail({ mail, handle }: { mail: WaitingMail; handle: string }
 }
 
 export function ParkedNote({ mail }: { mail: ParkedMail }): JSX.Element {
-  return <li class="turn"><p class="retry warn">{clock(mail.at)}: a message to {mail.handle} was <a class="link" href={link('mail', { handle: mail.handle })}>parked</a>: {mail.reason}</p></li>
+  return <li class="turn"><p class="retry warn">{clock(mail.at)}: a message to {mail.handle} was <a class="link" href={mayOpen('mail') ? link('mail', { handle: mail.handle }) : link('seat', { handle: mail.handle, part: 'mail' })}>parked</a>: {mail.reason}</p></li>
 }
 
 export type Timed = [at: string, item: JSX.Element]

@@ -1,0 +1,24 @@
+// How a conversation is named and marked, in the list and above its messages.
+import type { JSX } from 'preact'
+import type { Status } from './badge'
+import type { ConversationState, ConversationStatus } from './schema'
+
+export const channels: Record<string, string> = { web: 'Web chat', email: 'E-mail', slack: 'Slack', webhook: 'Webhook', schedule: 'Schedule', seat: 'Colleague', api: 'API' }
+
+export const states: Record<ConversationState, Status> = {
+  WAITING: ['waits', 'Waiting for a person'], WORKING: ['good', 'Working'], QUEUED: ['plain', 'Queued'], FAILED: ['bad', 'Failed'], DONE: ['plain', 'Done'],
+}
+
+/** nameOf returns what to call a sender. A search finds each of its words. */
+export function nameOf(sender: string | null, name: string | null): string {
+  const [, kind, id] = sender?.match(/^web:[^:]+:(visitor|user):(.+)$/) ?? []
+  return name || (kind ? (kind === 'user' ? `User ${id}` : `Visitor ${id.slice(0, 6)}`) : sender?.replace(/^email:/, '') ?? '')
+}
+
+export const titleOf = (c: ConversationStatus): string => nameOf(c.customer, c.customerName) || (c.conversation ?? c.eventId!)
+
+export function Avatar({ name }: { name: string }): JSX.Element {
+  const initials = (name.replace(/@.*/, '').match(/(?<!\p{L})\p{L}/gu) ?? ['#']).slice(0, 2).join('').toUpperCase()
+  const hue = [...name].reduce((sum, c) => (31 * sum + c.codePointAt(0)!) % 9973, 0) % 4
+  return <span class={`avatar tint-${hue}`} aria-hidden="true" data-initials={initials} />
+}
