@@ -4,6 +4,7 @@ import { Dialog } from './act'
 import { signIn, signOut } from './api'
 import { escapeBidiControls } from './bidi'
 import { CompanyScreen } from './company-screen'
+import { ConversationsScreen } from './conversations-screen'
 import { Door, refused } from './door'
 import { EventsScreen } from './events-screen'
 import { asOf, blind, caller, ended, lost, run, shown, signedIn } from './fleet'
@@ -29,9 +30,9 @@ setInterval(() => (now.value = Date.now()), 1000)
 const screens: Record<Screen, [title: string, screen: ComponentType<{ now: number }>]> = {
   home: ['Home', HomeScreen], jobs: ['Jobs', JobsScreen], tasks: ['Tasks', TasksScreen], pages: ['Pages', PagesScreen], usage: ['Usage', UsageScreen],
   fleet: ['Fleet', FleetScreen], timeline: ['Timeline', Timeline], mail: ['Mail', MailScreen], events: ['Events', EventsScreen], company: ['Company', CompanyScreen],
-  seat: ['Seat', SeatScreen], thread: ['Thread', ThreadScreen],
+  conversations: ['Conversations', ConversationsScreen], seat: ['Seat', SeatScreen], thread: ['Thread', ThreadScreen],
 }
-const workMenu: Screen[] = ['home', 'jobs', 'tasks', 'pages', 'usage']
+const workMenu: Screen[] = ['home', 'conversations', 'jobs', 'tasks', 'pages', 'usage']
 const fleetMenu: Screen[] = ['fleet', 'timeline', 'mail', 'events', 'company']
 
 // A replay has no jobs, usage or schedules, so it opens on the fleet.
