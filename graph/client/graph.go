@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 
 	"github.com/seat-tenure/tenure/plain"
 )
@@ -31,13 +32,16 @@ type APIError struct {
 	} `json:"extensions"`
 }
 
+// codeFirst matches a refusal of the estate. Its code is moved to the end, where other refusals have theirs.
+var codeFirst = regexp.MustCompile(`^([A-Z_]{4,}): (.*)$`)
+
 func (e *APIError) Error() string {
 	said := plain.Text(e.Message)
 	switch e.Extensions.Code {
 	case CodeUnavailable:
 		return "the node cannot tell now: " + said
 	case codeRefused:
-		return "refused: " + said
+		return "refused: " + codeFirst.ReplaceAllString(said, "$2 ($1)")
 	case codeBadRequest:
 		return "the node does not take this: " + said
 	case codeInternal:

@@ -100,7 +100,7 @@ func TestCLIInterrupted(t *testing.T) {
 	defer server.Close()
 	var stdout, stderr bytes.Buffer
 	code := program().run(ctx, []string{"--addr", server.URL, "send", "dev"}, nil, &stdout, &stderr)
-	want := "tenure: interrupted; the mail may have been stored: send it again with --id id-1, and the seat works on it only once\n"
+	want := "tenure: interrupted; the mail may have been stored: send it again with --id id-1, and no second turn starts\n"
 	if code != exit.TimedOut || stderr.String() != want {
 		t.Errorf("got code %d and %q, want 4 and %q", code, stderr.String(), want)
 	}

@@ -159,7 +159,7 @@ func TestEstateFailsOverFromEachWrongCopy(t *testing.T) {
 
 		admin("evict", "b")
 		for _, call := range [][]string{{"task", "ls"}, {"search", "x"}, {"task", "add", "Refused"}, {"task", "claim", "--as", "ann"}, {"file", "put", "f", "--file", company}} {
-			a.awaitOutput(t, 1, "ESTATE_NOT_SERVED.*a: "+c.reason+"; b: evicted", call...)
+			a.awaitOutput(t, 1, "a: "+c.reason+"; b: evicted.*ESTATE_NOT_SERVED", call...)
 		}
 		a.awaitReady()
 

@@ -56,18 +56,18 @@ func TestEstateCommands(t *testing.T) {
 		{"eve task ls --limit 2 -o json", 0, `"next": null`},
 		{"eve task ls --limit 1", 0, "--after"},
 		{"eve task add Third", 1, "role operate"},
-		{"ada task add Third --priority 4", 1, "BAD_ARGUMENTS: priority"},
-		{"ada task add caf\xe9", 1, "BAD_ARGUMENTS: title"},
+		{"ada task add Third --priority 4", 1, `refused: priority: .* \(BAD_ARGUMENTS\)`},
+		{"ada task add caf\xe9", 1, `refused: title: .* \(BAD_ARGUMENTS\)`},
 		{"ada task claim --as ada --label b", 0, "FIRST"},
 		{"ada task claim --as ada -o jsonl", 0, `{"task":null}`},
-		{"ada task claim FIRST --as writer", 1, "TASK_TAKEN.*ada"},
+		{"ada task claim FIRST --as writer", 1, "ada.*TASK_TAKEN"},
 		{"ada task update FIRST --state done --note Finished", 0, "person:ada.*Finished"},
 		{"eve task ls --ready", 0, "Second"},
 		{"ada task rm FIRST --reason r", 1, "role admin"},
 		{"root task rm FIRST --dry-run", 0, "would"},
 		{"root task rm FIRST --reason r", 0, "accepted"},
 		{"eve task show FIRST", 1, "UNKNOWN_RECORD"},
-		{"ada page put plan --file DIR/binary", 1, "BAD_ARGUMENTS: text"},
+		{"ada page put plan --file DIR/binary", 1, `refused: text: .* \(BAD_ARGUMENTS\)`},
 		{"ada page put plan --file DIR/text", 0, "1, by person:ada"},
 		{"eve page get plan", 0, "^Zebras\r\n<b>version 1"},
 		{"eve search zebra", 0, "page +plan"},
@@ -77,7 +77,7 @@ func TestEstateCommands(t *testing.T) {
 		{"eve file ls -o jsonl", 0, `^{"kind":"file","path":"x.html","version":1}\n$`},
 		{"root retention reanchor --from a --reason r", 1, "STILL_SERVED"},
 		{"root estate evict a --reason r", 0, "accepted"},
-		{"eve page ls", 1, "ESTATE_NOT_SERVED.*a: evicted"},
+		{"eve page ls", 1, "a: evicted.*ESTATE_NOT_SERVED"},
 		{"eve estate status -o jsonl", 0, `"records":null.*"state":"OUT_OF_SERVICE","reason":"evicted"`},
 		{"root estate readmit a --reason r", 0, "accepted"},
 		{"eve estate status -o jsonl", 0, `"records":3`},
@@ -96,7 +96,7 @@ func TestEstateCommands(t *testing.T) {
 	filesAreAttachments(t, api, strings.Repeat("eve", 12))
 	oneWriterWins(t, data, filepath.Join(dir, "text"))
 	cl := fleettest.Client(t, data.url)
-	if got, err := client.Ask[any](t.Context(), cl, `mutation { claimTask(as: "ada", id: "") { id } }`, nil); !strings.Contains(fmt.Sprint(err), "BAD_ARGUMENTS: id") {
+	if got, err := client.Ask[any](t.Context(), cl, `mutation { claimTask(as: "ada", id: "") { id } }`, nil); !strings.Contains(fmt.Sprint(err), "refused: id: is empty; leave it out to claim the next ready task (BAD_ARGUMENTS)") {
 		t.Errorf("a claim with an empty id: got %v, %v", got, err)
 	}
 	fleettest.Eventually(t, time.Minute, "the fleet counts each node's copies", func() bool {
@@ -147,7 +147,7 @@ func oneWriterWins(t *testing.T, p *running, file string) {
 		},
 	} {
 		wg.Go(func() {
-			if strings.Contains(write(), "STALE_VERSION: page plan is at version 2") {
+			if said := write(); strings.Contains(said, "STALE_VERSION") && strings.Contains(said, "page plan is at version 2") {
 				stale.Add(1)
 			}
 		})

@@ -21,7 +21,7 @@ const maxWaitingPage = 100 // mail that one question lists, as the API has it
 func (c *cli) inboxCommand() *cobra.Command {
 	return group(&cobra.Command{
 		Use:   "inbox",
-		Short: "mail that waits, and mail that was set aside",
+		Short: "waiting and parked mail",
 		Long: `A seat's mail waits in its inbox until a turn on it has completed. Mail is set
 aside (parked) if it cannot be read, if its type runs no turn, or after 25 turns on it
 have failed. Parked mail does not hold up other mail. It stays readable for 90 days, and
@@ -81,7 +81,7 @@ func (c *cli) inboxListCommand() *cobra.Command {
 		Short: "mail that waits in a seat's inbox",
 		Long: `Lists the mail in a seat's inbox that is not settled, oldest first, from the broker
 and the seat's cursor as they are now. STATE is unread, read (no turn was started on
-it yet), running, failed (it comes again), held by a run, or unreadable. LAST ERROR
+it yet), running, failed (it comes again), held behind a job, or unreadable. LAST ERROR
 says when and why the newest turn on it failed, and when the seat tries again;
 ` + "`inbox peek`" + ` shows the whole error.`,
 		Example: "  tenure inbox ls writer\n  tenure inbox ls writer --limit 100 -o jsonl",
@@ -165,7 +165,7 @@ the position that you name.`,
 			case len(l.Mail) == 0 && len(args) == 1:
 				return fmt.Errorf("nothing waits in the inbox of %s", args[0])
 			case len(l.Mail) == 0 || len(args) > 1 && l.Mail[0].Position != args[1]:
-				return fmt.Errorf("no mail of %s waits at %s; `tenure memory ls %[1]s` lists finished turns, and `tenure inbox parked %[1]s` mail that was set aside", args[0], args[1])
+				return fmt.Errorf("no mail of %s waits at %s; `tenure memory ls %[1]s` lists finished turns, and `tenure inbox parked %[1]s` lists parked mail", args[0], args[1])
 			}
 			return c.output(cmd).waiting(l.Mail[0], c.now())
 		},

@@ -74,7 +74,7 @@ func (c *cli) inboxParkedCommand() *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "parked HANDLE [POSITION]",
-		Short: "mail that was set aside, and why",
+		Short: "parked mail, and why it was parked",
 		Long: `Lists a seat's parked mail, newest first. Mail that was replayed or dropped is left out
 unless --decided asks for it. With a position, shows that mail whole: how its turns ended,
 its headers and what it says.`,

@@ -29,9 +29,11 @@ needs approval. Whichever node holds the seat when the job finishes resumes the 
 const (
 	jobFields = `id handle kind state outcome end why to by brief question answer tool arguments result exitCode reply next
   launch node owner epoch conversation eventIds created ended`
-	jobMarks  = ` marks { kind job text }`
-	jobQuery  = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` } }`
-	jobsQuery = `query($handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
+	jobMarks = ` marks { kind job text }`
+	jobQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` } }`
+	// jobShowQuery makes the node read the record of turns, so commands that poll do not use it.
+	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` background { sender senderName message reason } } }`
+	jobsQuery    = `query($handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
   jobs(handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
     edges { node { ` + jobFields + jobMarks + ` } } pageInfo { hasNextPage endCursor }
   }
@@ -88,7 +90,11 @@ func oneJob(cmd *cobra.Command, args []string) error {
 }
 
 func getJob(ctx context.Context, cl *client.Client, id string) (apiJob, error) {
-	got, unseen, err := client.AskPart[struct{ Job *apiJob }](ctx, cl, jobQuery, map[string]any{"id": strings.TrimSpace(id)})
+	return queryJob(ctx, cl, jobQuery, id)
+}
+
+func queryJob(ctx context.Context, cl *client.Client, query, id string) (apiJob, error) {
+	got, unseen, err := client.AskPart[struct{ Job *apiJob }](ctx, cl, query, map[string]any{"id": strings.TrimSpace(id)})
 	if err := cmp.Or(err, unseen); err != nil {
 		return apiJob{}, err
 	}
@@ -142,7 +148,7 @@ ABOUT begins with the job's marks, such as [SAME_CALL_WAITS]; "tenure job show" 
 	})
 	flags := cmd.Flags()
 	flags.StringVar(&seat, "seat", "", "only the jobs of this seat")
-	flags.StringVar(&to, "for", "", "only the jobs that are addressed to this person")
+	flags.StringVar(&to, "for", "", "only the jobs that this person decides, also as a deputy")
 	flags.Var(&kind, "kind", "only jobs of this kind: "+kind.choices())
 	flags.Var(&state, "state", "only jobs in this state: "+state.choices())
 	flags.BoolVar(&all, "all", false, "include ended jobs")
@@ -178,13 +184,15 @@ func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, variables map[stri
 
 func (c *cli) jobShowCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:     "show ID",
-		Short:   "show one job",
-		Long:    "Shows a job in full. For an approval, the arguments are exactly those with which the call is made.",
+		Use:   "show ID",
+		Short: "show one job",
+		Long: `Shows a job in full. For an approval, the arguments are exactly those with which the call
+is made. While it waits, it also shows who wrote the mail that led to it, that mail, and the
+agent's reason. Senders choose their own names.`,
 		Example: "  tenure job show ID\n  tenure job show ID -o json | jq -r .result",
 		Args:    oneJob,
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
-			j, err := getJob(cmd.Context(), cl, args[0])
+			j, err := queryJob(cmd.Context(), cl, jobShowQuery, args[0])
 			if err != nil {
 				return err
 			}
@@ -203,14 +211,24 @@ func (o output) job(j apiJob) error {
 		return err
 	}
 	var rows [][]string
+	add := func(name, text string) {
+		for line := range strings.Lines(text) {
+			rows, name = append(rows, []string{name, printableLine(line)}), ""
+		}
+	}
 	for name := range strings.FieldsSeq(jobFields) {
 		var text string // stays empty for null
 		if json.Unmarshal(fields[name], &text) != nil {
 			text = string(fields[name])
 		}
-		for line := range strings.Lines(text) {
-			rows, name = append(rows, []string{name, printableLine(line)}), ""
-		}
+		add(name, text)
+	}
+	if b := j.Background; b != nil {
+		empty := new("")
+		add("sender", *cmp.Or(b.Sender, empty))
+		add("senderName", *cmp.Or(b.SenderName, empty))
+		add("message", *cmp.Or(b.Message, empty))
+		add("reason", *cmp.Or(b.Reason, empty))
 	}
 	for _, m := range j.Marks {
 		rows = append(rows, []string{"mark", printableLine(m.Text)})

@@ -59,7 +59,7 @@ func (c *cli) mailboxListCommand() *cobra.Command {
 		Use:   "ls",
 		Short: "mailboxes, with what waits in them",
 		Long: `Lists mailboxes by handle. PENDING counts the mail that is kept, OLDEST is the age of the
-first unsettled message in the inbox, and PARKED counts the mail that was set aside. RETIRES
+first unsettled message in the inbox, and PARKED counts parked mail. RETIRES
 is when the grace period of a removed seat ends. HELD BY says what delays the deletion after
 that: held (a node still holds the seat), or protocol (a node with an older protocol is
 alive). The last three columns are empty for a seat that the company has.`,

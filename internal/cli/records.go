@@ -81,7 +81,7 @@ func opFlag(cmd *cobra.Command) func() string {
 // command line can refuse it.
 func refusedLocally(err error) error {
 	if r := refusal.Of(err); r != nil {
-		return fmt.Errorf("refused: %s: %w", r.Code, err)
+		return fmt.Errorf("refused: %w (%s)", err, r.Code)
 	}
 	return err
 }

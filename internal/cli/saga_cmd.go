@@ -71,7 +71,7 @@ func (c *cli) sagaListCommand() *cobra.Command {
 		Use:   "ls",
 		Short: "handoffs and retirements, newest first",
 		Long: `Lists handoffs of seats and retirements of mailboxes, newest first: those under way,
-and the last one of each seat. DARK is how long no node served the seat, by the log's own clock.`,
+and the last one of each seat. DARK is the seat's downtime, by the log's own clock.`,
 		Example: "  tenure saga ls\n  tenure saga ls --open\n  tenure saga ls --kind retirement\n  tenure saga ls --seat writer -o json | jq '.sagas[].darkFor'",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

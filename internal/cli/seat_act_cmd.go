@@ -28,7 +28,7 @@ func (c *cli) seatReleaseCommand() *cobra.Command {
 	return c.seatCommandOf("release", "make the holder give a seat back",
 		`Makes the node that holds a seat give it back after the turn in flight. Any node with room
 takes it at its next pass, even the same one; until then no node runs it. To choose the
-node, and to have the seat dark for milliseconds only, use "tenure seat move".`,
+node, and with only milliseconds of downtime, use "tenure seat move".`,
 		"  tenure seat release writer --reason 'start it afresh'\n  tenure seat release writer --dry-run",
 		nil, nil)
 }
@@ -38,7 +38,7 @@ func (c *cli) seatFenceCommand() *cobra.Command {
 		`Ends the renewals of a seat's tenure in the log, whether or not its holder answers.
 A holder that is well stops at its next renewal and gives the seat back. Any node with
 room then claims it, even the same one, and runs the unfinished turns again. If the
-holder does not answer, the seat is dark until its lease is over. If the holder is well,
+holder does not answer, the seat is unserved until its lease is over. If the holder is well,
 release or move is faster and gentler.`,
 		"  tenure seat fence writer --reason 'its node does not answer and does not die'",
 		nil, nil)
@@ -72,7 +72,7 @@ func (c *cli) seatMoveCommand() *cobra.Command {
 	cmd = c.seatCommandOf("move", "hand a seat over to a node",
 		`Moves a seat to another node. The running turn ends first, and then no node runs the seat
 for some milliseconds. The new node must match the seat's placement, and have room for it:
-a node gives back seats beyond its share.
+a node releases seats beyond its share.
 
 With --wait the command ends when the new node runs the seat. The exit code is 0 then, 1
 if the move failed, and 4 if the command timed out.`,

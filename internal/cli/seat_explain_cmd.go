@@ -79,7 +79,7 @@ If mail waits behind other conversations, "limited by" names the key that lets m
 			return c.writeExplanation(cmd, got)
 		},
 	}
-	cmd.Flags().StringSliceVar(&without, "without", nil, "judge as if these nodes had left")
+	cmd.Flags().StringSliceVar(&without, "without", nil, "check as if these nodes had left")
 	return cmd
 }
 

@@ -54,7 +54,8 @@ func (c *cli) sendCommand() *cobra.Command {
 		Use:   "send HANDLE",
 		Short: "send mail to a seat, and wait for the answer",
 		Long: `Sends mail to a seat's inbox. The mail is kept even if no node holds the seat now. If you
-send it again with the same --id, the seat still works on it only once.
+send it again with the same --id, no second turn starts. A turn that a crash interrupts
+still runs again.
 
 --data is the content of the mail: JSON, @FILE, or - for stdin. --attach adds a file; a
 mail can have 10, of 20 MiB each.
@@ -92,7 +93,7 @@ runs a turn.`,
 
 func (f *sendFlags) addIDAndWait(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.id, "id", "", "event id; the seat works only once on mail with the same id (default a new UUID)")
+	flags.StringVar(&f.id, "id", "", "event id; a repeat with the same id starts no second turn (default a new UUID)")
 	flags.DurationVar(&f.wait, "wait", 0, "wait for the completion: --wait for "+human(defaultWait)+", --wait=5m for another time")
 	flags.Lookup("wait").NoOptDefVal = defaultWait.String()
 	flags.BoolVar(&f.follow, "follow", false, "with --wait: wait through jobs and questions to other seats, for the last reply")
@@ -135,7 +136,7 @@ func (c *cli) submit(cmd *cobra.Command, handle string, f sendFlags, mutation st
 	}
 	var lost *client.LostError
 	if errors.As(err, &lost) {
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("%w; the mail may have been stored: send it again with --id %s, and the seat works on it only once", err, plain.Text(fmt.Sprint(variables["id"])))}
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("%w; the mail may have been stored: send it again with --id %s, and no second turn starts", err, plain.Text(fmt.Sprint(variables["id"])))}
 	}
 	var told *client.APIError
 	if errors.As(err, &told) && told.Extensions.Outcome == "unknown" { // the node itself got no answer
@@ -249,7 +250,7 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 	case r.Completion == nil && r.suspended:
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("after %s the work still waits for a job or another seat; `tenure job ls --seat %s` lists its jobs, and the same command with --id %s goes on waiting", human(wait), handle, plain.Text(r.ID))}
 	case r.Completion == nil && r.gone:
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail no longer waits, and this node knows of no turn that completed on it: the mail was dropped or set aside (`tenure inbox parked %s` lists that), or this node has not read yet that its turn ended", handle)}
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail no longer waits, and this node knows of no turn that completed on it: the mail was dropped or parked (`tenure inbox parked %s` lists that), or this node has not read yet that its turn ended", handle)}
 	case r.Completion == nil:
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the turn has not completed within %s; the mail is kept, and the same command with --id %s goes on waiting. `tenure inbox ls %[3]s` shows the mail, `tenure seat logs %[3]s` what the agent writes, and `tenure seat show %[3]s` who holds the seat and whether it is paused", human(wait), plain.Text(r.ID), handle)}
 	case r.Completion.Outcome != string(events.OutcomeDone):

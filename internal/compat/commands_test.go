@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	subcommands = regexp.MustCompile(`(?s)\nAvailable Commands:\n(.*?)\n\n`)
+	subcommands = regexp.MustCompile(`(?m)^[A-Z][\w ]* Commands:\n((?:.+\n)+)`)
 	flagLine    = regexp.MustCompile(`(?m)^ +(-\w, )?(--[\w-]+)( \w+)?(\[=[^\]]*\])?  .*?(\(default [^ )]*\))?$`)
 )
 
@@ -42,7 +42,7 @@ func helps(t *testing.T, b build) map[string]string {
 func helpsBelow(t *testing.T, b build, command ...string) map[string]string {
 	help := must(t, "", slices.Concat([]string{b.program()}, command, []string{"--help"})...)
 	all := map[string]string{strings.Join(command, " "): help}
-	if list := subcommands.FindStringSubmatch(help); list != nil {
+	for _, list := range subcommands.FindAllStringSubmatch(help, -1) {
 		for line := range strings.Lines(list[1]) {
 			if name := strings.Fields(line)[0]; name != "help" && name != "completion" {
 				maps.Copy(all, helpsBelow(t, b, append(command, name)...))

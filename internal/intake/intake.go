@@ -88,7 +88,7 @@ func (e *NoSeatError) Error() string { return e.Message }
 type MaybeStoredError struct{ ID string }
 
 func (e *MaybeStoredError) Error() string {
-	return "the mail may have been stored; send it again with the id " + e.ID + ", and the seat works on it only once"
+	return "the mail may have been stored; send it again with the id " + e.ID + ", and no second turn starts"
 }
 
 // Submit stores mail in its seat's inbox, as Own returns it, and returns its position. It sets the mailbox, time, source

@@ -56,7 +56,7 @@ func Command(version string) *cobra.Command {
 			"--listen, and the others on the ports after it. The first three carry the log.\n" +
 			"DIR/node-1 has the first node's file and, while it runs, its pid and addr. Kill a\n" +
 			"node, and see the others take its seats. Killed nodes are not restarted.\n\n" +
-			"Ctrl-C, SIGTERM or closing the terminal ends all nodes, after they have given back\n" +
+			"Ctrl-C, SIGTERM or closing the terminal ends all nodes, after they have released\n" +
 			"their seats.",
 		Example: "  tenure dev\n  tenure dev --ephemeral --listen 127.0.0.1:0\n  tenure dev --nodes 3 --data-dir ./fleet\n  tenure dev --company company.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -32,6 +32,7 @@ const theme = EditorView.theme({
   '&.cm-focused': { outline: 'none' }, // the host has it
   '.cm-scroller': { font: 'inherit' },
   '.cm-content': { caretColor: 'var(--text)' },
+  '.cm-line': { paddingLeft: 'calc(8ch + 6px)', textIndent: '-8ch' }, // a wrapped line hangs, so that it cannot pose as a key
   '.cm-gutters': { color: 'var(--soft)', background: 'var(--ground)', borderColor: 'var(--line)' },
   '.cm-activeLineGutter': { color: 'var(--text)', background: 'var(--line)' },
   '.cm-specialChar': { color: 'var(--bad)' },
@@ -46,6 +47,7 @@ const theme = EditorView.theme({
   '.cm-panels': { color: 'var(--text)', background: 'var(--ground)', borderColor: 'var(--line)', fontFamily: 'system-ui, sans-serif' },
   '.cm-textfield, .cm-button, .cm-button:active': control,
   '.cm-panel.cm-search [name=close]': { color: 'inherit', width: '24px', height: '24px' },
+  '.cm-panel.cm-search label': { display: 'inline-flex', alignItems: 'center', gap: '2px', fontSize: 'inherit' },
   '.cm-searchMatch': { background: 'var(--line)' },
 })
 

@@ -1,7 +1,7 @@
 // The company document in an editor, with what the node finds in it.
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { ask, gql } from './api'
+import { ask, gql, Refused } from './api'
 import type { CodeView, Finding } from './code-view'
 import type { ApplyResult, Problem } from './schema'
 import { count } from './words'
@@ -35,7 +35,7 @@ function useCheck(text: string): Check | null {
       } catch (e) {
         if (stop.signal.aborted) return
         set({ text, findings: [], why: (e as Error).message })
-        timer = setTimeout(run, retryPause)
+        if (!(e instanceof Refused || (e as Error).cause)) timer = setTimeout(run, retryPause)
       }
     }
     let timer = setTimeout(run, typingPause)

@@ -2,6 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { refreshAnswers } from './answer'
+import { Refused, SignedOut } from './api'
 import { useDraft } from './draft'
 import { author } from './estate'
 import { seats } from './fleet'
@@ -45,8 +46,9 @@ function useWrite(): Write {
 function Failure({ error }: { error: Error | null }): JSX.Element | null {
   if (!error) return null
   if (!(error instanceof Conflict)) {
-    const why = error.message.replace(/^[A-Z_]+: /, '')
-    return <p class="warn" role="alert">{error.cause ? `Not saved: ${why}.` : `This may not have been saved: ${why}. It is safe to try again.`}</p>
+    const why = error instanceof SignedOut ? 'you are signed out' : error.message.replace(/^[A-Z_]+: /, '')
+    const refused = error.cause || error instanceof Refused || error instanceof SignedOut
+    return <p class="warn" role="alert">{refused ? `Not saved: ${why}.` : `This may not have been saved: ${why}. It is safe to try again.`}</p>
   }
   const now = valuesOf(error.task)
   return (
