@@ -92,7 +92,7 @@ func (q queryResolver) Jobs(ctx context.Context, handle, to *string, kind *model
 		return r.sees(ctx, job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}) &&
 			(handle == nil || *handle == s.Handle) && (kind == nil || strings.EqualFold(string(*kind), string(s.Kind))) &&
 			(len(states) == 0 || slices.ContainsFunc(states, func(state model.JobState) bool { return strings.EqualFold(string(state), string(s.State)) })) &&
-			(to == nil || *to == approval.Decider(r.company, job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}))
+			(to == nil || approval.IsFor(r.company, job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}, *to))
 	}
 	all, err := q.deps.jobSummaries(ctx)
 	if err != nil {

@@ -7449,7 +7449,7 @@ type Query {
   asOf: AsOf!
   "Who asks, by the token or session of the request."
   caller: Caller!
-  "The fleet as this node's read model has it; with at, as it was. Of the past, what a lease or the present tells is not known: such fields of nodes and seats are refused."
+  "The fleet as this node's views have it; with at, as it was. Of the past, what a lease or the present tells is not known: such fields of nodes and seats are refused."
   fleet(
     "The instant. Errors are as of holderAt."
     at: PointInTime
@@ -7630,7 +7630,7 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): WaitingMailConnection
-  "Mail of a seat that was set aside and is neither replayed nor dropped yet, newest first."
+  "Mail of a seat that was parked and is neither replayed nor dropped yet, newest first."
   parkedMail(
     "Handle of the seat."
     handle: ID!
@@ -7685,11 +7685,11 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): CompanyRevisionConnection!
-  "Why a seat is where it is, or dark; null when the log has never named it."
+  "Why a seat is where it is, or unserved; null when the log has never named it."
   explainPlacement(
     "Handle of the seat."
     handle: ID!
-    "Judge as if these nodes had left and their seats were free."
+    "Check as if these nodes had left and their seats were free."
     without: [ID!]
   ): PlacementExplanation
   "What a seat remembers, the newest first. The node that holds the seat answers, within two seconds: NO_HOLDER when there is none, HOLDER_UNAVAILABLE when it does not answer. A row that changes moves to the front, so if asOf.position differs from that of the first page, begin again, or you may miss the row."
@@ -7785,7 +7785,7 @@ type Query {
   jobs(
     "Only the jobs of this seat."
     handle: ID
-    "Only the jobs that are addressed to this person."
+    "Only the jobs that are addressed to this person, or in which the person is a deputy."
     to: ID
     "Only jobs of this kind."
     kind: JobKind
@@ -8153,7 +8153,7 @@ type Mutation {
     id: ID!
     "How long the drain may take, at most PT24H; PT5M when left out. After that the node stays cordoned and keeps the seats that it still has, and their turns go on."
     deadline: Duration
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8162,7 +8162,7 @@ type Mutation {
   cordonNode(
     "Stable id of the node."
     id: ID!
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8171,7 +8171,7 @@ type Mutation {
   uncordonNode(
     "Stable id of the node."
     id: ID!
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8182,7 +8182,7 @@ type Mutation {
     handle: ID!
     "Stable id of the node that is to run it."
     to: ID!
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8191,7 +8191,7 @@ type Mutation {
   releaseSeat(
     "Handle of the seat."
     handle: ID!
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8200,7 +8200,7 @@ type Mutation {
   fenceSeat(
     "Handle of the seat."
     handle: ID!
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8211,7 +8211,7 @@ type Mutation {
     handle: ID!
     "End its running turns too, with all processes that they started; their mail is recorded and not run again."
     stopTurn: Boolean = false
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8222,7 +8222,7 @@ type Mutation {
     handle: ID!
     "The conversation, as its mail names it."
     conversation: String!
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the holder logs: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8249,7 +8249,7 @@ type Mutation {
     document: String!
     "The revision that the document was written against, 0 for none before. When left out, the one in force as the request begins."
     expectedRevision: Int
-    "Judge the document and say what it would change, and change nothing."
+    "Check the document and say what it would change, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8260,7 +8260,7 @@ type Mutation {
     handle: ID!
     "Do not wait for what is left of the grace."
     now: Boolean = false
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8269,7 +8269,7 @@ type Mutation {
   resumeSeat(
     "Handle of the seat."
     handle: ID!
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8280,7 +8280,7 @@ type Mutation {
     handle: ID!
     "Where the records stand, at most 100; when left out, the 100 oldest that were kept whole and are neither replayed nor dropped yet."
     positions: [Position!]
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8291,7 +8291,7 @@ type Mutation {
     handle: ID!
     "Where the records stand, 1 to 100."
     positions: [Position!]!
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8302,7 +8302,7 @@ type Mutation {
     handle: ID!
     "Its positions in waitingMail, 1 to 100."
     positions: [Position!]!
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8313,7 +8313,7 @@ type Mutation {
     handle: ID!
     "Id of the row."
     id: ID!
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8337,7 +8337,7 @@ type Mutation {
     name: String!
     "False takes the pin away."
     pinned: Boolean = true
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8401,7 +8401,7 @@ type Mutation {
     summary: String
     "The whole text: 1 to 20,000 characters."
     body: String!
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8412,7 +8412,7 @@ type Mutation {
     handle: ID!
     "Name of the skill."
     name: String!
-    "Judge it and say what it would do, and change nothing."
+    "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
@@ -8622,7 +8622,7 @@ type Mailbox {
   pending: Int
   "Age of the oldest message in the inbox that is not settled; null when there is none, or that is not known now."
   oldestAge: Duration
-  "Mail that was set aside."
+  "Parked mail."
   parked: Int
   "When the seat was first seen missing from the company; null when it is not."
   absentSince: Time
@@ -8922,7 +8922,7 @@ type Silence {
   seatsMoveAt: Time!
 }
 
-"Whether a node is there, judged by the log and never by a wall clock."
+"Whether a node is there, according to the log and never to a wall clock."
 enum NodeState {
   "Its presence is in force."
   READY
@@ -9029,7 +9029,7 @@ enum LastErrorState {
   WAITING
   "It is being tried again now."
   RUNNING
-  "It is not tried again: it was set aside, or settled because the turn had acted already."
+  "It is not tried again: it was parked, or settled because the turn had acted already."
   SETTLED
   "The log does not say now."
   UNKNOWN
@@ -9712,7 +9712,7 @@ type WaitingMail {
   bytes: Int!
   "What it says; null when that is not JSON."
   data: JSON
-  "Why it cannot be read; it is set aside when its turn comes. Null when it can."
+  "Why it cannot be read; it is parked when its turn comes. Null when it can."
   undecodable: String
 }
 
@@ -9746,7 +9746,7 @@ type WaitingMailEdge {
   node: WaitingMail!
 }
 
-"Mail that was set aside."
+"Parked mail."
 type ParkedMail {
   "Position of its record, as replayParked and dropParked take it."
   position: Position!
@@ -9762,7 +9762,7 @@ type ParkedMail {
   chain: ID
   "The place that it had in the stream of mail."
   mailSequence: Position!
-  "When it was set aside."
+  "When it was parked."
   at: Time!
   "Why."
   reason: String!
@@ -9894,7 +9894,7 @@ type Saga {
   toOwner: String
   "drain, rebalance or move; null for a retirement."
   reason: String
-  "Who asked for it; the incarnation that last judged a retirement."
+  "Who asked for it; the incarnation that last checked a retirement."
   by: String
   "When the broker stored its first event."
   startedAt: Time!

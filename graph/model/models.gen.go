@@ -986,7 +986,7 @@ type ParkedDecision struct {
 	MailSequence *Position `json:"mailSequence,omitempty"`
 }
 
-// Mail that was set aside.
+// Parked mail.
 type ParkedMail struct {
 	// Position of its record, as replayParked and dropParked take it.
 	Position Position `json:"position"`
@@ -1002,7 +1002,7 @@ type ParkedMail struct {
 	Chain *string `json:"chain,omitempty"`
 	// The place that it had in the stream of mail.
 	MailSequence Position `json:"mailSequence"`
-	// When it was set aside.
+	// When it was parked.
 	At time.Time `json:"at"`
 	// Why.
 	Reason string `json:"reason"`
@@ -1222,7 +1222,7 @@ type Saga struct {
 	ToOwner *string `json:"toOwner,omitempty"`
 	// drain, rebalance or move; null for a retirement.
 	Reason *string `json:"reason,omitempty"`
-	// Who asked for it; the incarnation that last judged a retirement.
+	// Who asked for it; the incarnation that last checked a retirement.
 	By *string `json:"by,omitempty"`
 	// When the broker stored its first event.
 	StartedAt time.Time `json:"startedAt"`
@@ -1654,7 +1654,7 @@ type WaitingMail struct {
 	Bytes int `json:"bytes"`
 	// What it says; null when that is not JSON.
 	Data JSON `json:"data,omitempty"`
-	// Why it cannot be read; it is set aside when its turn comes. Null when it can.
+	// Why it cannot be read; it is parked when its turn comes. Null when it can.
 	Undecodable *string `json:"undecodable,omitempty"`
 }
 
@@ -2238,7 +2238,7 @@ const (
 	LastErrorStateWaiting LastErrorState = "WAITING"
 	// It is being tried again now.
 	LastErrorStateRunning LastErrorState = "RUNNING"
-	// It is not tried again: it was set aside, or settled because the turn had acted already.
+	// It is not tried again: it was parked, or settled because the turn had acted already.
 	LastErrorStateSettled LastErrorState = "SETTLED"
 	// The log does not say now.
 	LastErrorStateUnknown LastErrorState = "UNKNOWN"
@@ -2551,7 +2551,7 @@ func (e MemoryTrust) MarshalJSON() ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// Whether a node is there, judged by the log and never by a wall clock.
+// Whether a node is there, according to the log and never to a wall clock.
 type NodeState string
 
 const (

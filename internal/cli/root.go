@@ -77,7 +77,7 @@ func outputClosed(err error) bool {
 }
 
 const rootLong = `Tenure decides which node of a fleet runs which agent, and makes sure that no
-two ever run the same one. This program runs a node, and has the commands that
+two ever hold the same one. This program runs a node, and has the commands that
 show and control a fleet.
 
 Start a node on this machine with "tenure dev". Commands ask the node at --addr. Results
@@ -87,7 +87,7 @@ Exit codes: 0 success, 1 failure, 2 wrong usage, 3 stopped by force (its
 seats lapse after one lease TTL), 4 timed out, 75 the node stalled (restart it),
 78 bad configuration (a restart does not help).`
 
-const rootExample = ` tenure dev
+const rootExample = `  tenure dev
   tenure send writer --data '{"text":"hello"}' --wait
   tenure fleet
   tenure seat stop writer
@@ -115,6 +115,7 @@ func (c *cli) rootCommand() *cobra.Command {
 	)
 	root.AddCommand(c.initCommand(), c.serverCommand(), c.providerCommand())
 	root.AddCommand(demo.Commands()...)
+	arrangeHelp(root)
 	c.watch(root)
 	wrapDurationFlags(root)
 	return root
