@@ -19,7 +19,6 @@ import (
 const (
 	cursorErasure = "erasure:"
 	eraseWait     = 20 * time.Second // less than clients and proxies wait for an answer
-	minNamed      = 5                // bytes of a name that a reason is searched for; shorter ones occur by chance
 )
 
 // eraser starts an erasure, or joins the one that runs. It returns when that is done, or shortly before ctx ends.
@@ -75,16 +74,7 @@ func erasureRequest(sender, conversation *string, reason string) (erasure.Reques
 	if sender == nil {
 		r.Kind = events.EraseConversation
 	}
-	if err := cmp.Or(line(string(r.Kind), r.Name, maxConversation), line("reason", reason, maxReason)); err != nil {
-		return r, err
-	}
-	_, bare, _ := strings.Cut(r.Name, ":") // people leave out "email:"
-	for _, name := range []string{r.Name, bare} {
-		if len(name) >= minNamed && strings.Contains(strings.ToLower(reason), strings.ToLower(name)) {
-			return r, model.Badf("reason", "it names the %s, and the log keeps it for good; write the number of the request instead", r.Kind)
-		}
-	}
-	return r, nil
+	return r, cmp.Or(line(string(r.Kind), r.Name, maxConversation), line("reason", reason, maxReason))
 }
 
 // readErasures refuses callers who are not admins, except in a replay, whose reader has the whole file anyway.

@@ -41,12 +41,13 @@ type plainCompletion struct {
 	Reply      json.RawMessage    `json:"reply"`
 	ReplyBytes int                `json:"replyBytes"`
 	Why        *string            `json:"why"`
+	Erased     bool               `json:"erased,omitempty"`
 }
 
 func plainCompletionOf(c projections.Completion) *plainCompletion {
 	return &plainCompletion{
 		Handle: c.Handle, WorkKey: text(c.WorkKey), EventIDs: c.EventIDs, Epoch: c.Epoch, Node: text(c.Owner.NodeID()), At: c.At,
-		Outcome: c.Outcome, Skipped: c.Skipped, Attempts: c.Attempts, Reply: c.Reply, ReplyBytes: c.ReplyBytes, Why: text(c.Why),
+		Outcome: c.Outcome, Skipped: c.Skipped, Attempts: c.Attempts, Reply: c.Reply, ReplyBytes: c.ReplyBytes, Why: text(c.Why), Erased: c.Erased,
 	}
 }
 

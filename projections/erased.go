@@ -52,10 +52,17 @@ func withMask(rows Rows, fn func(erasure.Mask)) error {
 
 // completeMasked is complete for a completion that an erasure may have named already.
 func completeMasked(rows Rows, r events.Recorded, e events.TurnCompleted) error {
-	if err := withMask(rows, func(m erasure.Mask) { e, _ = m.Completion(e, r.Seq) }); err != nil {
+	var masked bool
+	if err := withMask(rows, func(m erasure.Mask) { e, masked = m.Completion(e, r.Seq) }); err != nil {
 		return err
 	}
-	return complete(rows, r, e)
+	if err := complete(rows, r, e); err != nil || !masked {
+		return err
+	}
+	// The erasure may have been folded between the records of one turn. Only the last leads to the others.
+	var err error
+	failed := withMask(rows, func(m erasure.Mask) { err = maskTurns(rows, m, []string{doneID(e.Handle, e.EventID)}) })
+	return cmp.Or(failed, err)
 }
 
 // parkUnlessErased is park for mail that an erasure may have named already.
@@ -77,18 +84,13 @@ func maskRows(rows Rows, r events.Recorded, e events.ErasureFound) error {
 		}
 	}
 	mask := marks.Mask() // earlier marks have been applied
-	return cmp.Or(maskTurns(rows, mask, e), maskSkips(rows, mask, e.Seats), dropErasedParked(rows, mask, e.Parked))
+	ids, err := namedCompletions(rows, e)
+	return cmp.Or(err, maskTurns(rows, mask, ids), maskSkips(rows, mask, e.Seats), dropErasedParked(rows, mask, e.Parked))
 }
 
-// maskTurns masks the completions of the mail and the chains that e names. A token is a prefix of the digest in a key.
-func maskTurns(rows Rows, mask erasure.Mask, e events.ErasureFound) error {
-	var ids []string
-	indexed := func(kr KeyRow) (bool, error) {
-		id, err := decode[string](rows, kr)
-		ids = append(ids, id)
-		return true, err
-	}
-	var err error
+// namedCompletions lists the ids of the completions of the mail and the chains that e names. A token is a prefix of the
+// digest in a key.
+func namedCompletions(rows Rows, e events.ErasureFound) (ids []string, err error) {
 	for _, token := range e.Mail {
 		err = cmp.Or(err, walk(rows, keyDone+token, "", func(kr KeyRow) (bool, error) {
 			ids = append(ids, kr.Key[len(keyDone):])
@@ -96,24 +98,39 @@ func maskTurns(rows Rows, mask erasure.Mask, e events.ErasureFound) error {
 		}))
 	}
 	for _, token := range e.Chains {
-		err = cmp.Or(err, walk(rows, keyChainTurns+token, "", indexed))
+		err = cmp.Or(err, appendIndexed(rows, keyChainTurns+token, &ids))
 	}
-	seen := map[string]bool{}
-	for ; err == nil && len(ids) > 0; ids = ids[1:] {
-		if seen[ids[0]] {
+	return ids, err
+}
+
+func appendIndexed(rows Rows, prefix string, ids *[]string) error {
+	return walk(rows, prefix, "", func(kr KeyRow) (bool, error) {
+		id, err := decode[string](rows, kr)
+		*ids = append(*ids, id)
+		return true, err
+	})
+}
+
+// maskTurns applies the mask to these completions, and to the other records of their turns.
+func maskTurns(rows Rows, mask erasure.Mask, ids []string) error {
+	for seen := map[string]bool{}; len(ids) > 0; ids = ids[1:] {
+		id := ids[0]
+		if seen[id] {
 			continue
 		}
-		seen[ids[0]] = true
-		c, found, failed := get[Completion](rows, keyDone+ids[0])
-		if err = failed; !found {
-			continue
-		}
-		for _, sibling := range c.EventIDs { // each message of a turn has a record with the same reply
+		seen[id] = true
+		c, found, err := get[Completion](rows, keyDone+id)
+		for _, sibling := range c.EventIDs {
 			ids = append(ids, doneID(c.Handle, sibling))
 		}
-		err = cmp.Or(walk(rows, keySecondKeys+ids[0]+"/", "", indexed), maskCompletion(rows, mask, c))
+		if found {
+			err = cmp.Or(appendIndexed(rows, keySecondKeys+id+"/", &ids), maskCompletion(rows, mask, c))
+		}
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // secondKey returns the key by which an erasure finds a record that is of no mail of its turn; nil for the others.

@@ -89,6 +89,8 @@ func Follow(ctx context.Context, api API, handle, id string, wait time.Duration,
 // Ended words the completion that ends some work.
 func Ended(c projections.Completion) Progress {
 	switch {
+	case c.Erased:
+		return Progress{Stopped, "This work was erased. Send the message under a new id to have it answered again."}
 	case c.Outcome == events.OutcomeStopped:
 		return Progress{Stopped, "A person stopped this work."}
 	case c.Outcome != events.OutcomeDone:

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/internal/spool"
 	"github.com/seat-tenure/tenure/internal/streams"
@@ -38,6 +39,8 @@ type snapshot struct {
 	facts  audit.BackupHeader
 	copies []*streamCopy // in the order of the file
 
+	start        uint64 // the end of FLEET before the copy began
+	marks        erasure.Marks
 	firstRenewal uint64 // in FLEET; those below it were pruned
 
 	newest  map[string]uint64 // by subject, in the streams that keep one message for each
@@ -47,7 +50,7 @@ type snapshot struct {
 
 // Create writes a backup to w and then records it in the log. It writes nothing until the instant is captured.
 func (src Source) Create(ctx context.Context, w io.Writer, actor string) (err error) {
-	s := &snapshot{Source: src, newest: map[string]uint64{}, erased: newErasures(src.Store.Subjects()), objects: map[string]fileRef{}}
+	s := &snapshot{Source: src, marks: erasure.Marks{}, newest: map[string]uint64{}, erased: newErasures(src.Store.Subjects()), objects: map[string]fileRef{}}
 	defer func() {
 		for _, c := range s.copies {
 			c.spool.Close()
@@ -58,7 +61,7 @@ func (src Source) Create(ctx context.Context, w io.Writer, actor string) (err er
 			return err
 		}
 	}
-	for _, step := range []func(context.Context) error{s.capture, s.findRenewals, s.index, s.copyFiles} {
+	for _, step := range []func(context.Context) error{s.noteStart, s.capture, s.findRenewals, s.index, s.copyFiles} {
 		if err := step(ctx); errors.Is(err, spool.ErrFull) {
 			return refusal.New(refusal.TooLarge, "the backup needs more than the %d MiB that it may use on the disk of %s: a quarter of the free space, 8 GiB at most; free space there, or set the node's TMPDIR",
 				s.limit.Bytes>>20, cmp.Or(src.Dir, os.TempDir()))
@@ -137,6 +140,8 @@ func (s *snapshot) index(ctx context.Context) error {
 			switch {
 			case keepsNewest(m.Stream):
 				s.newest[m.Subject] = m.Seq
+			case m.Stream == events.StreamFleet:
+				return s.noteErasure(m)
 			case m.Stream == events.StreamMail:
 				s.facts.TakenAt = m.At // the last is the marker
 			case m.Stream == events.StreamMemories:
@@ -158,6 +163,12 @@ func (s *snapshot) lines(ctx context.Context, fn func(events.Message) error) err
 		if err := c.replay(ctx, func(m events.Message) error {
 			if m.Seq < s.newest[m.Subject] || m.Seq < s.firstRenewal && isRenewal(m) {
 				return nil
+			}
+			if len(s.marks) > 0 {
+				var err error
+				if m, err = s.marks.Mask().Message(s.Store.Subjects(), m); err != nil {
+					return err
+				}
 			}
 			return s.erased.filter(m, fn)
 		}); err != nil {

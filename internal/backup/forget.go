@@ -92,6 +92,7 @@ func (f *File) ForgetFrom(export, backup io.Reader) error {
 		return bad("it does not have the memories of the backup's fleet; name a whole export or a later backup of that fleet")
 	}
 	if err := in.all(func(m events.Message) error {
+		f.noteLater(m)
 		// Positions tell what is later, unless the export is of a fleet that was itself restored.
 		if m.Stream == events.StreamMemories && (m.Seq > ours.Last || m.At.After(f.Header.Backup.TakenAt)) {
 			f.erased.note(m, allVersions)

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/level"
 	"github.com/seat-tenure/tenure/internal/streams"
 )
@@ -18,6 +19,8 @@ type File struct {
 	Header audit.ExportHeader
 	// Audit may have violations. They were in the fleet's log, so they do not make the backup unusable.
 	Audit audit.Report
+	// ErasedSince lists the erasures that the file given to ForgetFrom has, and the backup lacks.
+	ErasedSince []erasure.State
 
 	subjects  events.Subjects
 	highest   uint64 // epoch
@@ -25,6 +28,7 @@ type File struct {
 	approvals map[string]uint64 // the position of each approval's newest record, by subject
 	mail      mailFilter        // by ledger key
 	erased    erasures
+	erasures  []string // the ids of customers' erasures
 }
 
 // Verify reads and audits a backup. It refuses one that is damaged or too new with BAD_BACKUP.
@@ -88,6 +92,9 @@ func (f *File) note(m events.Message) error {
 	f.highest = max(f.highest, r.Meta.Epoch)
 	if j, ok := r.Event.(events.JobRecorded); ok && j.Kind == events.JobApproval {
 		f.approvals[m.Subject] = m.Seq
+	}
+	if e, ok := r.Event.(events.ErasureRequested); ok {
+		f.erasures = append(f.erasures, e.ID)
 	}
 	if lease, ok := tenureOf(r.Event); ok {
 		f.leases[lease] = aggregates.EvolveLease(f.leases[lease], m.Seq, r.Event)

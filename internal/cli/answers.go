@@ -198,9 +198,10 @@ type completion struct {
 	Reply      json.RawMessage `json:"reply"`
 	ReplyBytes *int            `json:"replyBytes"`
 	Why        *string         `json:"why"`
+	Erased     bool            `json:"erased,omitempty"`
 }
 
-const completionFields = `handle workKey eventIds epoch node at outcome skipped attempts reply replyBytes why`
+const completionFields = `handle workKey eventIds epoch node at outcome skipped attempts reply replyBytes why erased`
 
 // isoDuration is what of ISO 8601 the API writes: no years and no months, which
 // have no length.

@@ -120,6 +120,7 @@ func (c *cli) planRestore(cmd *cobra.Command, r *restoreFlags, prefix string) (*
 	if plan.FloorFromFile() {
 		fmt.Fprintln(stderr, "warning: the backup's epochs are ahead of the clock, so those issued after it may repeat; name a higher --epoch-floor")
 	}
+	fmt.Fprintln(stderr, "warning: customers who were erased after the backup return; run `tenure erase` for each of them again")
 	if r.forgetFrom == "" {
 		fmt.Fprintln(stderr, "warning: memories that were forgotten after the backup return; --forget-from omits them")
 		return plan, nil
@@ -133,6 +134,9 @@ func (c *cli) planRestore(cmd *cobra.Command, r *restoreFlags, prefix string) (*
 	}
 	if err := f.ForgetFrom(files[0], files[1]); err != nil {
 		return nil, fmt.Errorf("--forget-from %s: %w", r.forgetFrom, err)
+	}
+	for _, e := range f.ErasedSince {
+		fmt.Fprintf(stderr, "warning: repeat the erasure of a %s that %s asked for at %s: %s\n", plain.Text(string(e.Kind)), plain.Text(e.By), utc(&e.Requested), plain.Text(e.Reason))
 	}
 	return plan, nil
 }

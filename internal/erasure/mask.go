@@ -1,6 +1,7 @@
 package erasure
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -99,12 +100,13 @@ func Bare(e events.TurnCompleted) events.TurnCompleted {
 	return bare
 }
 
-// Cursor returns a seat's cursor without the error texts about erased mail. A cursor does not say which mail a settled
-// failure was about, so that text goes if the seat had something erased since.
+// Cursor returns a seat's cursor without the error texts about erased mail. Nothing says whose the mail of a settled
+// failure was, so that text goes if the seat had something erased since.
 func (m Mask) Cursor(handle string, c events.CursorSnapshot) (_ events.CursorSnapshot, masked bool) {
 	erased := func(seq uint64) bool {
-		if seq > 0 {
-			return m(at(ofWaiting, seq)).Fleet > 0
+		_, open := slices.BinarySearchFunc(c.Open, seq, func(o events.OpenMail, seq uint64) int { return cmp.Compare(o.Seq, seq) })
+		if waiting := m(at(ofWaiting, seq)).Fleet > 0; waiting || open {
+			return waiting
 		}
 		seat := m(ofSeat + handle)
 		return seat.Fleet > 0 && !c.Failed.At.After(seat.At)

@@ -20,6 +20,9 @@ func (in *Intake) Watch(ctx context.Context, who identity.Principal, ref Ref, sh
 	if in.Previews == nil || refused != nil {
 		return in.Await(ctx, who, ref)
 	}
+	if c, found, _ := in.Read(ctx, who, ref); found && c.Erased { // its holder keeps a turn's previews for some seconds
+		return c, nil
+	}
 	var (
 		awaiting sync.WaitGroup
 		result   projections.Completion

@@ -1,0 +1,46 @@
+package backup
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+// noteStart notes how far FLEET had got before anything was copied.
+func (s *snapshot) noteStart(ctx context.Context) error {
+	info, err := retry(ctx, func() (broker.StreamInfo, error) { return s.Store.Stream(events.StreamFleet).Info(ctx) })
+	s.start = info.Last
+	return err
+}
+
+// noteErasure takes in a message of FLEET. An erasure that is still open at the instant goes on after a restore. One
+// that ended during the copy would not, although the copy may have what it deleted.
+func (s *snapshot) noteErasure(m events.Message) error {
+	r := erasureEvent(s.Store.Subjects(), m)
+	if _, ended := r.Event.(events.ErasureCompleted); ended && m.Seq > s.start {
+		return refusal.New(refusal.BackupBusy, "a customer was erased during the backup; try again")
+	}
+	s.marks.Add(r)
+	return nil
+}
+
+// erasureEvent decodes m if it belongs to an erasure, and returns the zero value otherwise.
+func erasureEvent(s events.Subjects, m events.Message) (r events.Recorded) {
+	if m.Stream == events.StreamFleet && strings.HasPrefix(m.Subject, strings.TrimSuffix(s.Erasure("*"), "*")) {
+		r, _ = events.Decode(s, m)
+	}
+	return r
+}
+
+// noteLater takes in a message of a later file.
+func (f *File) noteLater(m events.Message) {
+	r := erasureEvent(f.subjects, m)
+	if e, is := r.Event.(events.ErasureRequested); is && !slices.Contains(f.erasures, e.ID) {
+		f.ErasedSince = append(f.ErasedSince, erasure.Evolve(erasure.State{}, r))
+	}
+}
