@@ -282,6 +282,8 @@ func (o output) sent(r sendResult, handle string) error {
 // reply shows what the turn answered. Views keep no long ones.
 func (c completion) reply() string {
 	switch {
+	case c.Erased:
+		return "erased"
 	case len(c.Reply) > 0 && string(c.Reply) != "null":
 		var compact bytes.Buffer
 		if err := json.Compact(&compact, c.Reply); err != nil {

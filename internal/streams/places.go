@@ -59,7 +59,7 @@ type Holding struct {
 
 // Holdings lists where customers' data lives. Every stream needs an entry. Receipts quote what is Masked or Unreached.
 var Holdings = []Holding{
-	{string(events.StreamFleet), Masked, "error texts of skipped mail, and reasons for replaying or dropping it", "by mail", "for good"},
+	{string(events.StreamFleet), Masked, "error texts of failed or parked mail, and reasons for replaying or dropping it", "by mail", "for good"},
 	{string(events.StreamCursor), Masked, "the error texts of a seat's newest failed attempts", "by position in MAIL", "until the seat completes another turn"},
 	{string(events.StreamWork), Masked, "replies, senders, conversations and reply addresses", "by mail and chain", "7 days"},
 	{string(events.StreamDead), Removed, "parked mail", "by sender, conversation and chain", ""},
@@ -73,12 +73,12 @@ var Holdings = []Holding{
 	{string(Chats), Removed, "transcripts of web chats", "by conversation", ""},
 
 	{"views", Removed, "each node's copy of completions and parked mail", "by folding erasure-found, also after downtime", ""},
-	{"transcripts", Removed, "what agents wrote, for `tenure seat logs`", "by seat", ""},
-	{"data files", Masked, "bytes of deleted records in the files of brokers and views", "", "until those files are compacted or removed"},
+	{"transcripts", Removed, "what agents wrote, for `tenure seat logs`", "by seat and mail", ""},
+	{"data files", Masked, "bytes of deleted records in the files of brokers and views", "", "until those are compacted, or replaced by restoring a new backup"},
 	{"estate copies", Unreached, "each data node's copy of shared tasks, pages and files", "", "as long as those"},
 	{"shared memory", Unreached, "memory without a scope, into which turns of several customers were merged", "", "until `tenure memory forget`"},
 	{"mail ids", Unreached, "the ids that senders gave their mail", "", "7 days; for good if the mail was skipped or parked"},
-	{"seat folders", Unreached, "files that agents wrote outside their sessions", "", "until they are deleted on the nodes"},
+	{"seat folders", Unreached, "files that agents keep themselves, such as ~/.claude/projects", "", "until they are deleted on the nodes"},
 	{"backups", Unreached, "backups and exports that were made before", "", "until they are deleted; repeat the erasure after a restore"},
 	{"channels", Unreached, "messages in Slack and in mailboxes, and what callbacks delivered", "", "until they are deleted there"},
 	{"services", Unreached, "what MCP servers, sandboxes and model providers were sent", "", "as long as they keep it"},
