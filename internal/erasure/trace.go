@@ -173,11 +173,9 @@ func (t *Trace) event(e events.Event) {
 			t.Senders, t.Conversation, t.Chains = e.Detail.From, e.Detail.Conversation, present(e.Detail.Chains...)
 		}
 	case events.ReplyAttempted:
-		t.Mail = []string{e.EventID}
-		t.linkMail(e.EventID)
+		t.post(e.ReplyBody)
 	case events.ReplyPosted:
-		t.Mail = []string{e.EventID}
-		t.linkMail(e.EventID)
+		t.post(e.ReplyBody)
 	case events.JobRecorded:
 		t.job(e)
 	case events.VectorsKept: // the holder makes the pack anew, without her rows

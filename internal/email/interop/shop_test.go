@@ -15,8 +15,8 @@ import (
 
 const (
 	shoppers = 50
-	// marker is the name of the customer who sends a photo, gets a refund and is erased. It is in her address, her
-	// text, her file's name, the arguments and results of calls, and the replies.
+	// marker begins the names of the customers who are erased: the one who sends a photo and gets a refund, and a visitor
+	// of the chat. So it is in an address, texts, a file's name, the arguments and results of calls, and replies.
 	marker = "zqxmarker"
 )
 
@@ -35,21 +35,31 @@ func TestShop(t *testing.T) {
 	killed := d.killDuringAnswers()
 	d.ownerApproves()
 	d.allAreAnswered()
-	d.start(killed)
+	conversations := d.erase(d.consoleShowsAll())
+	d.start(killed) // its views are from before the erasure
+	for _, n := range d.nodes {
+		d.shows(n.name, n.api, conversations)
+		d.showsNoMarker(n.name, n.api)
+	}
 	d.nothingMoreCame()
-	t.Log(d.tenure(d.anyAPI(), "audit"))
+	if report := d.tenure(d.anyAPI(), "audit"); !strings.Contains(report, "the history is legal") {
+		t.Error(report)
+	}
+	d.shows("the replay", d.replay(), conversations)
 }
 
 func newDay(t *testing.T) *day {
 	s, d, early := newSite(t), &day{}, map[string]bool{}
 	for n := range shoppers {
 		c := &shopper{name: fmt.Sprintf("customer%02d", n), order: fmt.Sprintf("A-%02d", n)}
+		if n < 2 {
+			c.name = marker + c.name
+		}
 		c.want = []string{shipped(c.name, parcelOf(c.order))}
 		d.all, early[c.order] = append(d.all, c), n < shoppers/3
 	}
 	d.refunded, d.twice = d.all[1], d.all[shoppers-2:]
-	d.refunded.name = marker
-	d.refunded.want = []string{channel.Notice(channel.KindNotice), refunded(marker, d.refunded.order, "made")}
+	d.refunded.want = []string{channel.Notice(channel.KindNotice), refunded(d.refunded.name, d.refunded.order, "made")}
 
 	d.shopFleet = newShopFleet(s, newWorld(t, early))
 	d.until("support reads its mailbox", func() bool {
@@ -156,13 +166,7 @@ func (d *day) wrong() (problems []string) {
 }
 
 func (d *day) allAreAnswered() {
-	var waiting []string
-	defer func() {
-		if len(waiting) > 0 {
-			d.t.Log(strings.Join(waiting, "\n"))
-		}
-	}()
-	d.until("each customer has her answers", func() bool { waiting = d.wrong(); return len(waiting) == 0 })
+	d.settles("each customer has her answers", func() string { return strings.Join(d.wrong(), "\n") })
 	d.until("no mail waits, and no job", func() bool {
 		for _, list := range []string{"inbox ls support", "inbox parked support", "job ls"} {
 			if out, err := d.try(d.anyAPI(), strings.Fields(list+" -o jsonl")...); err != nil || out != "" {
@@ -181,7 +185,11 @@ func (d *day) nothingMoreCame() {
 		}
 		again := &chat{url: c.chat.url, token: c.chat.token}
 		d.must(again.listen(d.t.Context(), "ready"))
-		if got, want := again.received(), c.chat.received(); !slices.Equal(got, want) {
+		if strings.HasPrefix(c.name, marker) {
+			if len(again.shown) > 0 {
+				d.t.Errorf("%s is erased, and comes back to %q", c.name, again.shown)
+			}
+		} else if got, want := again.received(), c.chat.received(); !slices.Equal(got, want) {
 			d.t.Errorf("%s comes back to %q, and had read %q", c.name, got, want)
 		}
 	}

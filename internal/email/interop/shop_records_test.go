@@ -1,0 +1,158 @@
+package interop_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/process/fleettest"
+)
+
+// A conversation is what the console shows of one.
+type conversation struct {
+	Conversation, Customer, Channel, State string
+	whole                                  string // as JSON, with its turns, messages and steps
+}
+
+// conversations returns those of support by their key.
+func (d *day) conversations(api string) (map[string]conversation, error) {
+	cl := fleettest.Client(d.t, api)
+	list, err := client.Ask[struct {
+		FindConversations struct{ Edges []struct{ Node conversation } }
+	}](d.t.Context(), cl, `{ findConversations(handle: "support", first: 100) { edges { node { conversation customer channel state } } } }`, nil)
+	if err != nil {
+		return nil, err
+	}
+	found := map[string]conversation{}
+	for _, edge := range list.FindConversations.Edges {
+		c := edge.Node
+		whole, err := client.Ask[json.RawMessage](d.t.Context(), cl, `query($key: String) { conversation(handle: "support", conversation: $key) {
+			customer customerName channel state at summary job unanswered { id }
+			turns(first: 4) { edges { node { type from tokens usd completion { outcome node epoch attempts reply }
+				messages { id from at data attachments { name type bytes } }
+				steps { attempt number kind text tool input output error outcome approved } } } } } }`, map[string]any{"key": c.Conversation})
+		if err != nil {
+			return nil, err
+		}
+		c.whole = string(whole)
+		found[c.Conversation] = c
+	}
+	return found, nil
+}
+
+// difference describes the first conversation that two sets disagree on, or returns "".
+func difference(got, want map[string]conversation) string {
+	for _, key := range slices.Sorted(maps.Keys(got)) {
+		if got[key] != want[key] {
+			return fmt.Sprintf("conversation %q is\n%+v\nwant\n%+v", key, got[key], want[key])
+		}
+	}
+	if len(got) != len(want) {
+		return fmt.Sprintf("there are %d conversations, want %d", len(got), len(want))
+	}
+	return ""
+}
+
+// settles waits until problem returns "", as it may not while a node's views lag. A failure shows its last answer.
+func (d *day) settles(what string, problem func() string) {
+	d.t.Helper()
+	last := ""
+	defer func() {
+		if last != "" {
+			d.t.Log(last)
+		}
+	}()
+	d.until(what, func() bool { last = problem(); return last == "" })
+}
+
+// consoleShowsAll returns the conversations once each customer has one that is done, with her own answers.
+func (d *day) consoleShowsAll() (all map[string]conversation) {
+	d.settles("the console has each conversation", func() string {
+		var err error
+		if all, err = d.conversations(d.anyAPI()); err != nil || len(all) != shoppers {
+			return fmt.Sprintf("there are %d conversations (%v)", len(all), err)
+		}
+		for _, c := range d.all {
+			channel := map[bool]string{true: "email", false: "web"}[c.chat == nil]
+			if !slices.ContainsFunc(slices.Collect(maps.Values(all)), func(v conversation) bool {
+				return v.State == "DONE" && v.Channel == channel && strings.Contains(v.whole, c.address()) && strings.Contains(v.whole, c.want[len(c.want)-1])
+			}) {
+				return fmt.Sprintf("%s has no conversation that is done: %+v", c.name, all)
+			}
+		}
+		return ""
+	})
+	return all
+}
+
+func (d *day) shows(name, api string, want map[string]conversation) {
+	d.settles(name+" shows the same conversations", func() string {
+		got, err := d.conversations(api)
+		if err != nil {
+			return err.Error()
+		}
+		return difference(got, want)
+	})
+}
+
+var (
+	// reads are commands whose output has the marker until the erasure.
+	reads = []string{
+		"turn ls support --limit 500 -o json", "job ls --all -o json", "memory ls support --limit 500 -o json",
+		"memory recall support torn -o json", "event export",
+	}
+	// otherReads may have it, or only for a while.
+	otherReads = []string{"call ls support --limit 500 -o json", "seat logs support", "seat show support -o json", "erasure ls -o json"}
+)
+
+// erase erases the customers with the marker, and returns the conversations that must be left.
+func (d *day) erase(before map[string]conversation) (left map[string]conversation) {
+	api := d.anyAPI()
+	for _, read := range reads {
+		if !strings.Contains(d.tenure(api, strings.Fields(read)...), marker) {
+			d.t.Errorf("%s shows no marker even before the erasure", read)
+		}
+	}
+	left = maps.Clone(before)
+	for key, c := range before {
+		if strings.Contains(c.whole, marker) {
+			d.t.Log(d.tenure(api, "erase", "--sender", c.Customer, "--reason", "she has asked for it", "--yes"))
+			delete(left, key)
+		}
+	}
+	if len(left) != shoppers-2 {
+		d.t.Fatalf("%d conversations have the marker, want 2", shoppers-len(left))
+	}
+	return left
+}
+
+func (d *day) showsNoMarker(name, api string) {
+	d.settles(name+" shows no marker", func() string {
+		for _, read := range slices.Concat(reads, otherReads) {
+			out, err := d.try(api, strings.Fields(read)...)
+			if err != nil {
+				return err.Error()
+			}
+			if i := strings.Index(out, marker); i >= 0 {
+				return read + " shows " + out[max(i-600, 0):min(i+200, len(out))]
+			}
+		}
+		return ""
+	})
+}
+
+// replay serves an export of the fleet, and returns its address.
+func (d *day) replay() (api string) {
+	d.tenure(d.anyAPI(), "event", "export", "--file", "history.jsonl")
+	p := d.run("replay", os.Getenv("TENURE_PROGRAM"), "replay", "history.jsonl")
+	d.until("the replay listens", func() bool {
+		api = regexp.MustCompile(`http://127\.0\.0\.1:\d+/`).FindString(p.output())
+		return api != ""
+	})
+	return strings.TrimSuffix(api, "/")
+}

@@ -1,0 +1,28 @@
+package erasure
+
+import (
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+// post reads a step of a post, whose address may name the customer. Most posts have the id of the mail that they answer.
+// The notices of a job have their own, and a refusal has that of a message that was never stored.
+func (t *Trace) post(p events.ReplyBody) {
+	t.Mail, t.about = []string{p.EventID}, recipient(p.To)
+	t.linkMail(p.EventID)
+	if id, _, _ := strings.Cut(p.EventID, "."); strings.HasPrefix(id, "job-") {
+		t.linkMail(job.FinishedID(id))
+	}
+}
+
+// recipient returns the sender whom a reply address reaches. A visitor's is her own name, and one that leads to a
+// channel or a colleague matches no sender.
+func recipient(address string) string {
+	route, isEmail := strings.CutPrefix(address, "mailto:")
+	if to, _, _ := strings.Cut(route, " "); isEmail && strings.Contains(to, "@") {
+		return "email:" + to
+	}
+	return address
+}
