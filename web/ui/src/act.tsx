@@ -3,7 +3,7 @@ import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ask } from './api'
-import { caller, ended, pause, turned } from './fleet'
+import { pause, turned } from './fleet'
 import { may } from './rights'
 import type { Role } from './schema'
 
@@ -25,22 +25,6 @@ const chosen = signal<Act | null>(null)
 /** The action that the node has just accepted. */
 export const accepted = signal<Act | null>(null)
 addEventListener('hashchange', () => (accepted.value = null))
-const roles: Role[] = ['READ', 'OPERATE', 'ADMIN']
-
-/** refusal says why the caller cannot do what needs that role; null when they can. */
-export function refusal(needs: Role = 'OPERATE'): string | null {
-  if (ended.value) return 'This is a replay, in which nothing can be changed.'
-  const who = caller.value
-  if (!who) return 'It is not known yet what you may do.'
-  if (who.role === needs || roles.indexOf(who.role) >= roles.indexOf(needs === 'DECIDE' ? 'OPERATE' : needs)) return null
-  return `${who.name} may ${who.role === 'READ' ? 'only read' : 'not do this'}. Sign in with a token that has the role ${needs === 'DECIDE' ? 'operate' : needs.toLowerCase()}.`
-}
-
-/** Refusal is that sentence, once for all the buttons that are off. */
-export function Refusal({ needs }: { needs?: Role }) {
-  const why = refusal(needs)
-  return why ? <p class="why">{why}</p> : null
-}
 
 /** Button is there only for those who may use it. */
 export function Button({ act, quiet, off }: { act: Act; quiet?: boolean; off?: boolean }) {

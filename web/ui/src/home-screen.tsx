@@ -30,7 +30,7 @@ const seatPage = gql`query($prefix: String, $first: Int, $after: String) {
   }
 }`
 const openJobs = gql`query($handle: ID) { jobs(handle: $handle, states: [RUNNING, WAITING, RESUMING, STUCK], first: 100) { edges { node { handle state to } } pageInfo { hasNextPage } } }`
-const latest = gql`query($handle: ID) { turns(handle: $handle, first: 10) { edges { node { position chains conversation tokens next completion { handle at outcome reply why } } } } }`
+const latest = gql`query($handle: ID) { turns(handle: $handle, first: 10) { edges { node { position chains conversation tokens next completion { handle eventIds at outcome reply why } } } } }`
 const schedules = gql`query { nextSchedules(first: 5) { handle name next lastOutcome } }`
 
 export function HomeScreen({ now }: { now: number }): JSX.Element {
@@ -67,6 +67,12 @@ function summaryOf(t: Turn): ComponentChildren {
   return excerpt(question ? `Asked ${question.to}: ${question.text}` : t.completion.why ?? said(t.completion.reply)).trim() || 'Completed'
 }
 
+/** addressOf prefers the customer's conversation to the thread of what one message caused. */
+function addressOf({ conversation, chains: [chain], completion: { handle, eventIds } }: Turn): string {
+  if (conversation) return link('conversations', { handle, conversation })
+  return chain && mayOpen('thread') ? link('thread', { chain, handle }) : link('conversations', { handle, mail: eventIds[0] })
+}
+
 export function LatestTurns({ handle: only }: { handle?: string }): JSX.Element {
   const { got, why } = useAnswer<{ turns: Page<Turn> }>(latest, { handle: only }, 1500)
   const turns = nodesOf(got?.turns)
@@ -79,7 +85,7 @@ export function LatestTurns({ handle: only }: { handle?: string }): JSX.Element 
             return (
               <li key={t.position} class="entry brief">
                 {!only && <SeatLink handle={handle} />}
-                <a class="ellipsis" href={t.chains.length && mayOpen('thread') ? link('thread', { chain: t.chains[0], handle }) : link('seat', { handle, part: 'chat', conversation: t.conversation ?? '' })}>{summaryOf(t)}</a>
+                <a class="ellipsis" href={addressOf(t)}>{summaryOf(t)}</a>
                 <span class="meta">{status && <Badge status={status} />}{!only && t.tokens !== null && <span class="roomy">{count(t.tokens, 'token')}</span>}<time>{clock(at, {})}</time></span>
               </li>
             )

@@ -8,7 +8,8 @@ import { Arguments } from './arguments'
 import { Background, Fact } from './background'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
 import { List, More, Unseen } from './list'
-import { may } from './rights'
+import { link } from './place'
+import { may, mayOpen } from './rights'
 import type { Job, JobMarkKind, JobOutcome, JobState } from './schema'
 import { clock, excerpt, took } from './words'
 
@@ -102,6 +103,7 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
           {job.node && <span>on {job.node}</span>}
           {job.exitCode !== null && <span>exit code {job.exitCode}</span>}
           {job.by && <span>{job.outcome === 'ANSWERED' ? 'answered' : 'decided'} by {job.by}</span>}
+          {standalone && mayOpen('conversations') && <a class="link" href={link('conversations', { handle: job.handle, conversation: job.conversation })}>Conversation</a>}
           {standalone && <ThreadLink chain={job.chain} handle={job.handle} />}
         </p>
       </Decisions>

@@ -26,7 +26,7 @@ export function Figures({ load, handle }: { load: Load | null; handle?: string }
       <dd>
         {value === null ? <span class="soft">not known</span>
           : ['0', 'none'].includes(value) ? <b class="soft">{value}</b>
-          : state ? <a href={link('conversations' as 'home', { ...(handle && { seat: handle }), state })} aria-label={`${value} ${label.toLowerCase()}`}><b>{value}</b></a> : <b>{value}</b>}
+          : state ? <a href={link('conversations', { ...(handle && { seat: handle }), state })} aria-label={`${value} ${label.toLowerCase()}`}><b>{value}</b></a> : <b>{value}</b>}
         {value !== null && unit && <span class="soft"> {unit}</span>}
       </dd>
     </div>

@@ -21,7 +21,7 @@ export const wholeCompany = (): boolean => !!caller.value && !narrow.value
 export const maySee = (handle: string): boolean => may('READ') && (caller.value?.seats?.includes(handle) ?? true)
 
 /** The screens that can do with some seats. Their queries leave out the others, or name a seat. */
-const ofSeats: Screen[] = ['home', 'conversations' as Screen, 'jobs', 'seat']
+const ofSeats: Screen[] = ['home', 'conversations', 'jobs', 'seat']
 
 /** mayOpen reports whether a screen has anything for the caller. */
 export function mayOpen(screen: Screen): boolean {

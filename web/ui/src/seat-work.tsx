@@ -25,7 +25,7 @@ export function Work({ seat, now }: { seat: Seat; now: number }): JSX.Element {
   return (
     <div class="home">
       <div class="stack">
-        <Panel title="Conversations now" got={got} why={why} more={<a class="link" href={link('conversations' as 'home', { seat: handle })}>All conversations</a>}>
+        <Panel title="Conversations now" got={got} why={why} more={<a class="link" href={link('conversations', { seat: handle })}>All conversations</a>}>
           <div class="card stack big">
             {!ended.value && <Figures load={load} handle={handle} />}
             {load?.waitsFor && <p class="soft">To run more at once, raise <code>{load.waitsFor}</code>.</p>}

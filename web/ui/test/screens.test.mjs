@@ -18,7 +18,7 @@ const tokenOf = (name) => name.repeat(8)
 const prompt = 'You answer the customers of a tea shop, briefly and in their language.\n\nLook an order up before you say anything about it. If it arrived damaged, refund at most what was paid. The owner approves each refund, so promise nothing until you have the outcome.'
 const exec = { exec: [process.execPath, path('agent.mjs')] }
 const modelRole = (text) => ({
-  runner: { model: { prompt: text, provider: 'local', name: 'scripted' } }, price: { input: 2, output: 10 }, servers: ['shop'], supervisor: 'ada', approve: ['shop__refund'], memory: { scope: 'conversation' },
+  runner: { model: { prompt: text, provider: 'local', name: 'scripted' }, timeout: '1h' }, price: { input: 2, output: 10 }, servers: ['shop'], supervisor: 'ada', approve: ['shop__refund'], memory: { scope: 'conversation' },
 })
 const company = (url) => ({
   company: { name: 'Northwind', budget: { usd: { day: 5, month: 50 } } },
@@ -46,6 +46,7 @@ function answerTo(messages) {
   if (!order) return { content: 'We ship within two days.' }
   if (called('shop__refund')) return { content: 'I have refunded **€64.90**. You need not send anything back.' }
   const evil = order === 'A-666' ? hostile : undefined
+  if (!called('recall')) return call('recall', { query: 'earlier refunds' })
   if (!called('shop__get_order')) return call('shop__get_order', { order, note: evil })
   return call('shop__refund', { order, eur: 64.9, reason: 'Broken in transit', ...(evil && { [evil]: evil }) }, evil ?? 'It was delivered this week and arrived broken, so I would refund the full price.')
 }
@@ -62,7 +63,7 @@ let node, addr, browser, task, thread
 const as = async (name, ...args) => (await promisify(execFile)(tenure, ['--addr', addr, '--token-file', `${dir}/${name}`, ...args], { timeout: patience })).stdout.trim()
 const root = (...args) => as('root', ...args)
 const write = (seat, from, text, ...flags) => root('send', seat, '--data', JSON.stringify({ text }), '--from', `chat:${from}`, '--conversation', from, ...flags)
-const see = (within, text) => within.getByText(text).first().waitFor()
+const see = (within, text) => within.getByText(text).filter({ visible: true }).first().waitFor()
 const region = (page, name) => page.getByRole('region', { name, exact: true })
 const button = (within, name) => within.getByRole('button', { name, exact: true })
 
@@ -120,9 +121,12 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true, maxRetries: 5 })
 })
 
-/** screens has the address of each screen, and texts that it shows once it has loaded. */
+/** screens has the address of each screen, and the texts or elements that it shows once it has loaded. */
 const screens = () => ({
   'home': ['home', 'stoneware teapot', 'daily-report', 'of $50.00', 'No alarms', 'Asked for approval', 'of 2'],
+  'conversations': ['conversations', 'gift wrap', 'We ship'],
+  'conversation': ['conversations?handle=support&conversation=noah', 'stoneware teapot', 'I will tell the owner'],
+  'conversation-working': ['conversations?handle=support&conversation=omar', (main) => main.getByRole('heading', { name: 'omar' })],
   'jobs': ['jobs', 'stoneware teapot', 'approved and made'],
   'seat': ['seat?handle=support', 'tea shop', 'stoneware teapot', 'of 2', 'We ship'],
   'seat-chat': ['seat?handle=support&conversation=mia', 'approved and made'],
@@ -147,7 +151,7 @@ const screenOf = (address) => address.replace(/^#|\?.*/g, '')
 
 async function visit(page, [hash, ...texts]) {
   await go(page, hash)
-  for (const text of texts) await see(page.locator('main'), text)
+  for (const text of texts) await (typeof text === 'function' ? text(page.locator('main')).waitFor() : see(page.locator('main'), text))
 }
 
 async function looksRight(page, name) {
@@ -174,6 +178,7 @@ test('Home and the seat show running and queued conversations, the wait and the 
   await support.getByRole('link', { name: 'support' }).click()
   await region(page, 'Conversations now').filter({ hasText: /Running2 of 2Queued3.*raise roles\[\]\.concurrency/ }).waitFor()
   await see(region(page, 'Prompt'), prompt)
+  await see(region(page, 'Waiting for a person'), '{"query":"earlier refunds"}')
   assert.equal(await page.getByText(/epoch|Fence/).count(), 0)
   await page.getByRole('link', { name: 'Ownership' }).click()
   await button(page, 'Fence').waitFor()
@@ -191,7 +196,7 @@ test('Home and the seat show running and queued conversations, the wait and the 
 test('an approval shows the message, what was looked up, the reason, the arguments and its marks, also to who may only decide', async (t) => {
   const page = await signedIn(t, 'ada')
   const card = page.getByRole('listitem').filter({ hasText: 'A-23' })
-  await card.filter({ hasText: /Newer mail:.*chat:noah.*has a crack.*shop__get_order \{"order":"A-23"\}Order A-23: 1 stoneware teapot.*I would refund the full price/s }).waitFor()
+  await card.filter({ hasText: /Newer mail:.*chat:noah.*has a crack.*recall not shown here.*shop__get_order \{"order":"A-23"\}Order A-23: 1 stoneware teapot.*I would refund the full price/s }).waitFor()
   assert.deepEqual(await card.getByRole('row').allInnerTexts(), ['eur\t64.9', 'order\tA-23', 'reason\tBroken in transit'])
   await card.getByText('Exact JSON').click()
   await see(card, '"eur": 64.9,')
@@ -210,17 +215,18 @@ test('every screen fits, and axe finds nothing, light and dark, wide and narrow'
   }
 })
 
-const whole = ['Home', 'Jobs', 'Tasks', 'Pages', 'Usage', 'Fleet', 'Timeline', 'Mail', 'Events', 'Company']
+const whole = ['Home', 'Conversations', 'Jobs', 'Tasks', 'Pages', 'Usage', 'Fleet', 'Timeline', 'Mail', 'Events', 'Company']
 const deciding = ['Approve', 'Deny']
-const operating = ['Answer', 'Cancel job', 'Pause', 'Release', 'Fence', 'Send', 'Drop']
-const changing = new RegExp(`^(${[...deciding, ...operating, 'Move', 'Drain', 'Cordon', 'Edit'].join('|')})$`)
+const operating = ['Answer', 'Cancel job', 'Pause', 'Release', 'Fence', 'Send', 'Drop', 'Stop']
+const managing = ['Move', 'Drain', 'Cordon', 'New task', 'Edit']
+const changing = new RegExp(`^(${[...deciding, ...operating, ...managing, 'Erase'].join('|')})$`)
 
 /** What each caller has in the menu, and which buttons that change something. Only ada and admins decide her jobs. */
 const allowed = {
-  root: [whole, [...deciding, ...operating, 'Move', 'Drain', 'Cordon', 'Edit']],
-  olga: [whole, [...operating.slice(1), 'Move', 'Drain', 'Cordon']],
+  root: [whole, [...deciding, ...operating, ...managing, 'Edit company', 'Erase']],
+  olga: [whole, [...operating.slice(1), ...managing]],
   rita: [whole, []],
-  sam: [['Home', 'Jobs'], operating.slice(2)],
+  sam: [['Home', 'Conversations', 'Jobs'], operating.slice(2)],
   ada: [['Jobs'], [...deciding, 'Answer']],
 }
 
@@ -235,7 +241,7 @@ for (const [name, [menu, buttons]] of Object.entries(allowed)) {
     for (const [hash, ...texts] of Object.values(screens())) {
       const asked = open.includes(screenOf(hash))
       await visit(page, [hash, ...(!asked ? ['stoneware teapot'] : menu === whole ? texts : texts.slice(0, 1))]) // or else the first screen
-      for (const text of await page.getByRole('button').allInnerTexts()) if (changing.test(text)) found.add(text)
+      for (const text of await page.getByRole('button').allInnerTexts()) if (changing.test(text)) found.add(hash === 'company' ? `${text} company` : text)
       const links = await page.locator('a[href^="#"]:not(.name)').evaluateAll((all) => all.map((a) => a.getAttribute('href')))
       assert.deepEqual(links.filter((href) => !open.includes(screenOf(href))), [], hash)
       assert.doesNotMatch(await page.locator('main').innerText(), /cannot be seen|may only|Sign in with/, hash)
@@ -279,6 +285,12 @@ test('hostile text in prompts, messages, steps and arguments runs nothing and lo
   for (const place of ['.prompt', '.quoted', '.lookup > summary', '.lookup > p', '.fact:has-text("Its reason")', '.values th', '.values td']) await see(page.locator(place), '-- hidden --')
   await inert()
   await looksRight(page, 'hostile')
+  await go(page, 'conversations?handle=trade&conversation=eve')
+  await region(page, 'Conversation').getByText('Steps').click()
+  await see(region(page, 'Conversation'), 'recall')
+  await page.locator('main details').evaluateAll((all) => all.forEach((e) => { e.open = true }))
+  await looksRight(page, 'hostile-steps')
+  await inert()
 })
 
 test('a token that may only decide answers its question', async (t) => {
