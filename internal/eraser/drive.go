@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/retry"
 	"github.com/seat-tenure/tenure/internal/streams"
 )
 
@@ -45,11 +48,24 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 				return err
 			}
 		}
-		if err := s.remove(ctx, id, traces); err != nil {
+		if err := s.insist(ctx, id, traces); err != nil {
 			return err
 		}
 	}
 	return fmt.Errorf("%w: the customer's mail keeps arriving", events.ErrBusy)
+}
+
+// insist repeats a round's steps for a while, which spares the next attempt its search.
+func (s *scan) insist(ctx context.Context, id string, traces []erasure.Trace) error {
+	for began, first := time.Now(), true; ; first = false {
+		err := s.remove(ctx, id, traces, nil)
+		if err == nil || time.Since(began) > 3*s.Store.LeaseTTL() || !retry.Sleep(ctx, retryEvery) {
+			return err
+		}
+		if first {
+			s.delayed(id, err)
+		}
+	}
 }
 
 func (s *scan) complete(ctx context.Context, id string) error {
@@ -67,8 +83,8 @@ func (s *scan) complete(ctx context.Context, id string) error {
 	return nil
 }
 
-// remove takes the steps of one round. Each can be repeated.
-func (s *scan) remove(ctx context.Context, id string, traces []erasure.Trace) error {
+// remove takes the steps of one round. Each can be repeated. unrecorded has the tokens of rows that no event names.
+func (s *scan) remove(ctx context.Context, id string, traces []erasure.Trace, unrecorded []string) error {
 	state := s.state(id)
 	if err := s.onNodes(ctx, call{Step: stepStop, ID: id, UpTo: state.Last}); err != nil {
 		return err
@@ -95,7 +111,7 @@ func (s *scan) remove(ctx context.Context, id string, traces []erasure.Trace) er
 	}
 	// A seat that has no holder now reads its memory from the log.
 	for _, seat := range state.Seats {
-		if _, err := s.onHolder(ctx, call{Step: stepReread, ID: id, Seat: seat}); err != nil {
+		if _, err := s.onHolder(ctx, call{Step: stepReread, ID: id, Seat: seat, Work: unrecorded}); err != nil {
 			return fmt.Errorf("update the memory of %s: %w", seat, err)
 		}
 	}
@@ -134,9 +150,10 @@ func (e *Eraser) catchUp(ctx context.Context, id string) error {
 		return err
 	}
 	s := e.newScan(set, e.state(id).Kind, "", "")
-	traces, _, err := s.next(ctx)
+	traces, found, err := s.next(ctx)
 	if err == nil {
-		err = s.remove(ctx, id, traces)
+		late := slices.DeleteFunc(found.Work, set.HasWork)
+		err = s.remove(ctx, id, traces, erasure.Split(events.ErasureFound{Work: late})[0].Work)
 	}
 	if err == nil {
 		e.caughtUp(id)

@@ -15,7 +15,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,9 +32,9 @@ import (
 )
 
 const (
-	maxReason   = 1 << 10
 	lookEvery   = 250 * time.Millisecond // at the views, while they change
 	retryEvery  = 2 * time.Second
+	maxBackoff  = 10 * time.Minute
 	answerEarly = time.Second // before a request's deadline
 	startFor    = 10 * time.Second
 )
@@ -113,15 +112,17 @@ func (e *Eraser) LoadKey(ctx context.Context) (erasure.Key, error) {
 // Erase begins an erasure, or joins the one that is under way for that name. It returns when that is complete, or shortly
 // before ctx ends.
 func (e *Eraser) Erase(ctx context.Context, r erasure.Request) (erasure.State, error) {
-	r.Name = strings.TrimSpace(r.Name)
-	if err := cmp.Or(e.check(r), e.Shell.Require(ctx, level.Three, "erasing a customer")); err != nil {
+	if r.Kind == events.EraseSender && e.Fleet.IsSeat(r.Name) {
+		return erasure.State{}, refusal.New(refusal.BadArguments, "%s is a seat, and writes for many customers; name the customer as her mail does, such as email:ada@example.org", r.Name)
+	}
+	if err := e.Shell.Require(ctx, level.Three, "erasing a customer"); err != nil {
 		return erasure.State{}, err
 	}
 	key, err := e.LoadKey(ctx)
 	if err != nil {
 		return erasure.State{}, err
 	}
-	requested := events.ErasureRequested{Kind: r.Kind, Subject: key.Digest(r.Kind, r.Name), By: r.By, Reason: r.Redacted()}
+	requested := events.ErasureRequested{Kind: r.Kind, Subject: key.Digest(r.Kind, r.Name), By: r.By, Reason: r.Reason}
 	if r.DryRun {
 		return e.count(ctx, key, requested, r.Name)
 	}
@@ -144,18 +145,6 @@ func (e *Eraser) Erase(ctx context.Context, r erasure.Request) (erasure.State, e
 	default:
 	}
 	return e.await(ctx, requested.ID)
-}
-
-func (e *Eraser) check(r erasure.Request) error {
-	switch {
-	case r.Name == "" || len(r.Name) > events.MaxMailText:
-		return refusal.New(refusal.BadArguments, "name a %s of 1 to %d bytes", r.Kind, events.MaxMailText)
-	case !r.DryRun && strings.TrimSpace(r.Reason) == "" || len(r.Reason) > maxReason:
-		return refusal.New(refusal.BadArguments, "give a reason of 1 to %d bytes", maxReason)
-	case r.Kind == events.EraseSender && e.Fleet.IsSeat(r.Name):
-		return refusal.New(refusal.BadArguments, "%s is a seat, and writes for many customers; name the customer as her mail does, such as email:ada@example.org", r.Name)
-	}
-	return nil
 }
 
 // await returns the state of an erasure once it is complete, or while there is still time to answer.
@@ -239,19 +228,21 @@ func (e *Eraser) look(ctx context.Context) (pending bool) {
 	return pending
 }
 
-// attempt calls do unless its last call has just failed, and logs a failure that is new.
+// attempt calls do, unless it is backing off from a failure.
 func (e *Eraser) attempt(ctx context.Context, id string, do func() error) {
 	last := e.failures[id]
-	if time.Since(last.at) < retryEvery {
+	if time.Since(last.at) < last.backoff {
 		return
 	}
 	err := do()
-	if delete(e.failures, id); err == nil || ctx.Err() != nil {
-		return
+	if delete(e.failures, id); err != nil && ctx.Err() == nil {
+		e.failures[id] = failure{time.Now(), min(max(retryEvery, 2*last.backoff), maxBackoff)}
+		e.delayed(id, err)
 	}
-	if e.failures[id] = (failure{time.Now(), err.Error()}); err.Error() != last.text {
-		e.Log.Warn("erasure_delayed", "erasure", id, "err", err, "do", "nothing: it is retried; a node that has died delays it until its leases lapse")
-	}
+}
+
+func (e *Eraser) delayed(id string, err error) {
+	e.Log.Warn("erasure_delayed", "erasure", id, "err", err, "do", "nothing: it is retried; a node that has died delays it until its leases lapse")
 }
 
 // resume drives an erasure, unless another process that is alive does.

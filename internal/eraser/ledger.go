@@ -33,8 +33,8 @@ type ledger struct {
 }
 
 type failure struct {
-	at   time.Time
-	text string
+	at      time.Time
+	backoff time.Duration
 }
 
 func (l *ledger) init(store broker.Store) {

@@ -54,6 +54,7 @@ type call struct {
 	Seat  string   `json:"seat,omitempty"`
 	Epoch uint64   `json:"epoch,omitempty"`
 	Mail  []string `json:"mail,omitempty"`
+	Work  []string `json:"work,omitempty"` // beside what the erasure has recorded
 }
 
 func (e *Eraser) method() peer.Method[call, struct{}] {
@@ -71,7 +72,7 @@ func (e *Eraser) take(ctx context.Context, c call) error {
 	if c.Step == stepStop {
 		return e.stop(ctx, c)
 	}
-	set, err := e.recorded(ctx, c.ID)
+	set, err := e.recorded(ctx, c.ID, events.ErasureFound{Work: c.Work})
 	switch {
 	case err != nil:
 		return err

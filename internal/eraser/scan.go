@@ -103,9 +103,8 @@ func (s *scan) fetch(ctx context.Context, wanted []erasure.Ref) error {
 	return nil
 }
 
-// recorded reads what an erasure has found so far.
-func (e *Eraser) recorded(ctx context.Context, id string) (erasure.Set, error) {
-	var found []events.ErasureFound
+// recorded reads what an erasure has found so far, and adds it to found.
+func (e *Eraser) recorded(ctx context.Context, id string, found ...events.ErasureFound) (erasure.Set, error) {
 	for r, err := range broker.FactsOf(e.Store, events.StreamFleet).After(ctx, e.Store.Subjects().Erasure(id), 0) {
 		if err != nil {
 			return erasure.Set{}, fmt.Errorf("read %s: %w", id, err)

@@ -39,6 +39,9 @@ func (s Set) HasSeat(seat string) bool { return slices.Contains(s.seats, seat) }
 // HasMail reports whether the set has the seat's mail with that id.
 func (s Set) HasMail(seat, id string) bool { return s.known[mailLink(events.MailToken(seat, id))] }
 
+// HasWork reports whether the set has a token of events.ErasureFound.Work.
+func (s Set) HasWork(token string) bool { return s.known[workLink(token)] }
+
 // HasSessions reports whether a session of a coding agent was found.
 func (s Set) HasSessions() bool { return s.sessions }
 

@@ -4,7 +4,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
@@ -44,16 +43,4 @@ func canonical(sender string) string {
 		return address
 	}
 	return sender
-}
-
-// Redacted returns the request's reason without the customer's name, since the reason is kept for ever.
-func (r Request) Redacted() string {
-	const shortest = 4 // a shorter name would match parts of words
-	reason := r.Reason
-	for _, name := range []string{r.Name, r.Name[strings.LastIndexByte(r.Name, ':')+1:]} {
-		if len(name) >= shortest {
-			reason = regexp.MustCompile("(?i)"+regexp.QuoteMeta(strings.ToValidUTF8(name, ""))).ReplaceAllLiteralString(reason, "[erased]")
-		}
-	}
-	return reason
 }

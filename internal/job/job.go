@@ -191,8 +191,9 @@ func Erase(j Record, now time.Time) (_ Record, changed bool) {
 	if j.Kind == "" || j.Kind == events.JobContinuation || j.State == events.JobEnded && len(Owed(j)) == 0 {
 		return j, false
 	}
+	changed = j.State != events.JobEnded || j.Conversation != "" || j.Post != "" || len(j.Questions.Owed) > 0 || !j.Reply.IsZero()
 	j.Conversation, j.Baggage.ReplyTo, j.Questions.Owed, j.Post, j.Reply = "", "", nil, "", events.JobData{}
-	return End(j, events.JobCancelled, "its customer was erased", now), true
+	return End(j, events.JobCancelled, "its customer was erased", now), changed
 }
 
 // Resumed ends j with the completion of the turn that resumed it (B4).

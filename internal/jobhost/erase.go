@@ -50,7 +50,7 @@ func (h *Host) Erase(ctx context.Context, handle string, epoch uint64, erased fu
 	return nil
 }
 
-// EraseUnheld is Erase on a borrowed lease, except that the caller removes the records. shell must write as its owner.
+// EraseUnheld is Erase on a borrowed lease, except that it changes no record: the caller removes them. shell must write as its owner.
 func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t commands.Tenure, erased func(key string) bool) error {
 	x, err := (&Retirer{host: h, shell: shell}).open(ctx, t)
 	if err != nil {
@@ -63,12 +63,10 @@ func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t command
 		}
 	})
 	for _, j := range jobs {
-		if j, changed := job.Erase(j, utcNow()); changed && err == nil {
-			err = x.store(ctx, j)
-			for _, e := range job.Owed(j) {
-				if err == nil {
-					err = x.deps.Perform(ctx, t, j, e)
-				}
+		j, _ = job.Erase(j, utcNow())
+		for _, e := range job.Owed(j) {
+			if err == nil {
+				err = x.deps.Perform(ctx, t, j, e)
 			}
 		}
 	}

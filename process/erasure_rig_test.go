@@ -1,0 +1,271 @@
+package process_test
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/attach"
+	"github.com/seat-tenure/tenure/internal/blob"
+	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/process"
+	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+const (
+	sagaShopDoc = `company: {name: Shop}
+roles:
+  - {handle: ada, kind: human}
+  - {handle: support, placement: {node: b}, runner: {exec: [agent]}, concurrency: %d, memory: {scope: %s}, supervisor: ada, approve: [shop__refund]}
+  - {handle: billing, placement: {node: a}, runner: {exec: [agent]}}
+  - {handle: night, placement: {node: b}, runner: {exec: [agent]}}
+`
+	sagaArchive = "  - {handle: archive, placement: {node: b}, runner: {exec: [agent]}, supervisor: ada}\n"
+)
+
+// sagaShop is a fleet whose seats spread what customers write: node a has billing, and node b the other seats.
+type sagaShop struct {
+	*seattest.Fleet
+	t      *testing.T
+	doc    string
+	nodes  map[string]*hosted
+	resume chan struct{} // ends the turns that hang
+
+	steps  atomic.Int64 // of erasures: their events and removals
+	atStep func(n int64)
+
+	mu  sync.Mutex
+	ran []string // the ids of mail that got a turn
+}
+
+func newSagaShop(t *testing.T, concurrency int, scope string) *sagaShop {
+	s := &sagaShop{Fleet: seattest.New(t, 15*time.Second), t: t, nodes: map[string]*hosted{}, resume: make(chan struct{})}
+	s.doc = fmt.Sprintf(sagaShopDoc, concurrency, scope)
+	s.start("a", s.doc+sagaArchive)
+	s.start("b", s.doc+sagaArchive)
+	s.Until(func() bool { return s.nodes["a"].held() == 1 && s.nodes["b"].held() == 3 })
+	return s
+}
+
+func (s *sagaShop) start(id, doc string) {
+	refund := tool.New("shop__refund", "Refunds.", true, func(context.Context, tool.Call, struct{ Order string }) (any, error) { return "refunded", nil })
+	s.nodes[id] = boot(s.t, s.Fleet, id, []byte(doc), func(g *process.Given) {
+		g.Store, g.Tools, g.Runner = steppingStore{g.Store, s}, []tool.Tool{refund}, func(company.Role) turn.Runner { return s }
+	})
+}
+
+type steppingStore struct {
+	broker.Store
+	s *sagaShop
+}
+
+func (w steppingStore) Stream(st events.Stream) broker.Stream {
+	return steppingStream{w.Store.Stream(st), w.s}
+}
+
+type steppingStream struct {
+	broker.Stream
+	s *sagaShop
+}
+
+func (w steppingStream) step() {
+	if w.s.atStep != nil {
+		w.s.atStep(w.s.steps.Add(1))
+	}
+}
+
+func (w steppingStream) Erase(ctx context.Context, seq uint64) error {
+	defer w.step()
+	return w.Stream.Erase(ctx, seq)
+}
+
+func (w steppingStream) Append(ctx context.Context, write events.Write) (uint64, error) {
+	if strings.Contains(write.Subject, ".erasure.") || strings.Contains(string(write.Data), "customer was erased") {
+		defer w.step()
+	}
+	return w.Stream.Append(ctx, write)
+}
+
+// Run implements turn.Runner. The first word of the mail says what to do with its text.
+func (s *sagaShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+	var said []string
+	for _, e := range req.Events {
+		var data struct{ Text, Question string }
+		json.Unmarshal(e.Data, &data)
+		said = append(said, data.Text+data.Question)
+		s.mu.Lock()
+		s.ran = append(s.ran, e.ID)
+		s.mu.Unlock()
+	}
+	text := strings.Join(said, "; ")
+	call := func(name, args string, with ...any) { calls.Call(ctx, name, name, fmt.Appendf(nil, args, with...)) }
+	if req.Resume != nil || req.Events[0].Type == events.ReflectionDue {
+		return turn.Reply{JSON: []byte(`"done"`)}, nil
+	}
+	call("remember", `{"text":%q}`, "Heard: "+text)
+	switch verb, rest, _ := strings.Cut(text, " "); verb {
+	case "tell":
+		to, what, _ := strings.Cut(rest, " ")
+		call("send", `{"to":%q,"data":{"text":%q}}`, to, what)
+	case "pool": // in one conversation for all customers
+		call("send", `{"to":"night","conversation":"pool","data":{"text":%q}}`, rest)
+	case "ask":
+		to, what, _ := strings.Cut(rest, " ")
+		call("ask", `{"to":%q,"question":%q}`, to, what)
+	case "refund":
+		call("shop__refund", `{"Order":%q}`, rest+strings.Repeat(".", 40<<10)) // so long that it is stored in parts
+	case "meet":
+		call("person", `{"platform":"email","id":%q,"learned":%q}`, strings.TrimPrefix(req.Events[0].Sender, "email:"), rest)
+	case "fail":
+		return turn.Reply{}, fmt.Errorf("cannot do %s", rest)
+	case "hang":
+		select {
+		case <-ctx.Done():
+		case <-s.resume:
+		}
+		call("remember", `{"text":%q}`, "Late: "+rest)
+	}
+	return turn.Reply{JSON: fmt.Appendf(nil, `{"text":%q}`, "Re: "+text)}, nil
+}
+
+func (s *sagaShop) runs(id string) (n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.ran) - len(slices.DeleteFunc(slices.Clone(s.ran), func(ran string) bool { return ran == id }))
+}
+
+// sagaID returns the id of a customer's mail, which does not name her.
+func sagaID(who, thread string) string { return events.Digest(who + thread)[:12] }
+
+// write sends mail in a conversation of its own, and lets the fleet work on it.
+func (s *sagaShop) write(who, seat, thread, text string, change ...func(*events.Mail)) {
+	s.t.Helper()
+	m := events.Mail{
+		Handle: seat, Mailbox: events.Inbox, ID: sagaID(who, thread), Type: events.TaskAssigned, Time: time.Now(), SenderName: who,
+		Conversation: who + "-" + thread, Sender: "email:" + who + "@c.example", Data: fmt.Appendf(nil, `{"text":%q}`, text+" "+who),
+	}
+	for _, c := range change {
+		c(&m)
+	}
+	if _, err := s.Op.Send(s.t.Context(), m); err != nil {
+		s.t.Fatal(err)
+	}
+	s.Advance(2 * time.Second)
+}
+
+// spread has each customer leave her name in every place.
+func (s *sagaShop) spread(customers ...string) {
+	files := attach.Store{Blobs: &blob.Store{Broker: s.Conn}, Level: func(context.Context) (int, error) { return level.Max, nil }, Mode: func(string) events.ScopeMode { return "" }}
+	s.mutate("a", `pauseSeat(handle: "night", reason: "closed") { ... on Accepted { position } }`)
+	for _, who := range customers {
+		s.write(who, "support", "meet", "meet", func(m *events.Mail) {
+			if err := files.Add(s.t.Context(), m, who+".txt", "text/plain", strings.NewReader("A file of "+who)); err != nil {
+				s.t.Fatal(err)
+			}
+		})
+		s.write(who, "support", "tell", "tell billing about")
+		s.write(who, "support", "ask", "ask billing about")
+		s.write(who, "support", "refund", "refund")
+		s.write(who, "support", "archive", "tell archive ask ada about")
+		s.write(who, "support", "waits", "ask night about")
+		s.write(who, "support", "odd", "odd", func(m *events.Mail) { m.Type = "unknown" })
+		s.write(who, "support", "fail", "fail")
+		s.write(who, "night", "night", "later")
+	}
+	s.mutate("a", fmt.Sprintf(`applyCompany(document: %q, reason: "no archive") { problems { message } }`, s.doc))
+	s.Until(func() bool { return s.nodes["b"].held() == 2 })
+	for _, who := range customers {
+		s.write(who, "archive", "removed", "too late")
+		s.write(who, "support", "hang", "hang")
+	}
+}
+
+func (s *sagaShop) graphql(node, query string) string {
+	body, _ := json.Marshal(map[string]string{"query": query})
+	h := http.Header{"Authorization": {"Bearer " + memoryToken}, "Content-Type": {"application/json"}}
+	return s.nodes[node].API.Listener.(*memoryListener).request("POST /graphql", string(body), h)
+}
+
+func (s *sagaShop) mutate(node, field string) string {
+	s.t.Helper()
+	got := s.graphql(node, "mutation { "+field+" }")
+	if !strings.HasPrefix(got, `200 {"data"`) {
+		s.t.Fatalf("%.80s: %s", field, got)
+	}
+	return got
+}
+
+const sagaReceipt = `reason: "asked") { done seats found { place count } shared { handle id } }`
+
+func (s *sagaShop) erased() bool {
+	return slices.ContainsFunc(s.History(events.StreamFleet), func(r events.Recorded) bool {
+		_, is := r.Event.(events.ErasureCompleted)
+		return is
+	})
+}
+
+var sagaBase64 = regexp.MustCompile(`"[A-Za-z0-9+/]{8,}={0,2}"`)
+
+// holding lists the messages that have a name in them, in the streams that allow deletion.
+func (s *sagaShop) holding(name string) (found []string) {
+	for _, st := range streams.All() {
+		if st == events.StreamWork || st == events.StreamCursor || st == events.StreamFleet {
+			continue
+		}
+		stream := s.Conn.Stream(st)
+		info, _ := stream.Info(s.t.Context())
+		for seq := info.First; seq <= info.Last; seq++ {
+			m, _ := stream.Get(s.t.Context(), seq)
+			text := fmt.Sprint(m.Subject, m.Header, sagaBase64.ReplaceAllStringFunc(string(m.Data), func(quoted string) string {
+				plain, _ := base64.StdEncoding.DecodeString(strings.Trim(quoted, `"`))
+				return quoted + string(plain)
+			}))
+			if strings.Contains(text, name) {
+				found = append(found, fmt.Sprint(m.Subject, "@", seq))
+			}
+		}
+	}
+	return found
+}
+
+// expectGone fails if a stream, an export or the memory of a holder has the name.
+func (s *sagaShop) expectGone(node, name string) {
+	s.t.Helper()
+	if left := s.holding(name); len(left) > 0 {
+		s.t.Errorf("%s is still in %q", name, left)
+	}
+	h := http.Header{"Authorization": {"Bearer " + memoryToken}}
+	answers := []string{s.nodes[node].API.Listener.(*memoryListener).request("GET /events", "", h)}
+	for _, seat := range []string{"support", "billing", "night"} {
+		answers = append(answers, s.graphql(node, fmt.Sprintf(`{ recall(handle: %q, query: %q) { hits { row { text } } } }`, seat, "Heard "+name)))
+	}
+	for _, answer := range answers {
+		if at := strings.Index(answer, name); at >= 0 || !strings.HasPrefix(answer, "200 ") || strings.Contains(answer, `"errors"`) {
+			s.t.Errorf("an answer has %s, or is an error: %.400s", name, answer[max(0, at-200):])
+		}
+	}
+}
+
+func (s *sagaShop) expectKept(before []string, name string) {
+	s.t.Helper()
+	now := s.holding(name)
+	kept := func(m string) bool { return slices.Contains(now, m) || strings.Contains(m, ".agent.support.") } // her mail held up the purge of settled mail
+	if lost := slices.DeleteFunc(slices.Clone(before), kept); len(lost) > 0 {
+		s.t.Errorf("%s has lost %q", name, lost)
+	}
+}
