@@ -60,7 +60,7 @@ export function Code({ text, write }: { text: string; write: (text: string) => v
   const check = useCheck(text)
   useEffect(() => {
     const opened = import('./code-view').then(({ open }) => {
-      const made = host.current && open(host.current, latest.current.text, (next) => latest.current.write(next))
+      const made = host.current && open(host.current, latest.current.text, (typed) => latest.current.write(typed))
       setView(made)
       return made
     }).catch(() => fallBack(true))

@@ -318,11 +318,11 @@ for (const bypassCSP of [false, true]) {
 
     await go(page, 'company')
     await button(page, 'Edit').click()
-    await append(page, `"${hostile}": 1 # \u202egnp\n`)
+    await append(page, `"${hostile}": 1 # \u202e\u202bgnp\n`)
     await page.locator('.cm-lint-marker-error').hover()
     await page.locator('.cm-diagnostic', { hasText: '<img' }).waitFor()
     await page.locator('.findings', { hasText: '<img' }).waitFor()
-    assert.ok(!(await editor(page).innerText()).includes('\u202e'), 'a control character reorders the line')
+    assert.doesNotMatch(await editor(page).innerText(), /[\u202b\u202e]/, 'a control character reorders the line')
     assert.equal(await page.locator('main :is(img[src], script)').count(), 0)
     assert.equal(await page.evaluate(() => 'pwned' in window), false)
   })
