@@ -163,8 +163,13 @@ func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status
 		case s.Customer == "": // a job may outlast the turns
 			s.Customer, s.Name = j.Sender, j.SenderName
 		}
-		if s.State == conversation.Waiting && j.Tool != "" {
+		switch {
+		case s.State == conversation.Waiting && j.Tool != "":
 			s.Summary = "Needs approval: " + j.Tool
+		case s.State == conversation.Waiting:
+			s.Summary = "Needs an answer"
+		case s.Summary == "":
+			s.Summary = "Works on a job"
 		}
 	}
 	out := &model.ConversationStatus{

@@ -128,8 +128,7 @@ func (r *modelRun) request(ctx context.Context, m provider.Model, said []openai.
 	}
 	began := time.Now()
 	answer, err := r.answerShown(ctx, m.Chat, said, functions)
-	r.recordAnswer(ctx, began, answer, err)
-	attempt.AnsweredAt(answer.Usage, m.Price)
+	r.recordAnswer(ctx, began, answer, attempt.AnsweredAt(answer.Usage, m.Price), err)
 	r.begun = r.begun || err == nil
 	if len(answer.Omitted) > 0 && r.Log != nil {
 		r.Log.Warn("model_tools_refused", keySeat, r.req.Seat, "model", r.model, "tools", answer.Omitted,

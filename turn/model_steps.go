@@ -13,14 +13,14 @@ import (
 )
 
 // recordAnswer adds one request to the record.
-func (r *modelRun) recordAnswer(ctx context.Context, began time.Time, answer openai.ChatMessage, err error) {
+func (r *modelRun) recordAnswer(ctx context.Context, began time.Time, answer openai.ChatMessage, microUSD int64, err error) {
 	recorder := steps.From(ctx)
 	if recorder == nil {
 		return
 	}
 	s := events.TurnStep{Kind: events.StepAnswer, At: began, Took: events.MillisOf(time.Since(began)), Model: r.model}
 	if u := answer.Usage; u != nil && u.Reported {
-		s.Usage = events.Usage{Input: u.Input, Cached: u.Cached, Output: u.Output}
+		s.Usage = events.Usage{Input: u.Input, Cached: u.Cached, Output: u.Output, MicroUSD: microUSD}
 	} else if u != nil {
 		s.Usage.Unreported = 1
 	}

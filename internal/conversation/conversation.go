@@ -161,6 +161,7 @@ func after(v View, c projections.Completion) (Status, error) {
 	if answered {
 		s.State = Done
 	}
+	s.Summary = "Asked a colleague"
 	return s, err
 }
 

@@ -191,12 +191,13 @@ func (a *Attempt) Dollars() (left int64) {
 // Answered charges a request to a model, with the Usage of its answer.
 func (a *Attempt) Answered(u *openai.TokenUsage) { a.AnsweredAt(u, nil) }
 
-// AnsweredAt is Answered for a model that has a price of its own. If price is nil, the role's applies.
-func (a *Attempt) AnsweredAt(u *openai.TokenUsage, price *budget.Price) {
+// AnsweredAt is Answered for a model that has a price of its own. If price is nil, the role's applies. It returns the
+// estimated cost of the request, or 0 if that is not known.
+func (a *Attempt) AnsweredAt(u *openai.TokenUsage, price *budget.Price) (microUSD int64) {
 	known := false
 	defer func() { a.endStep(known) }()
 	if u == nil {
-		return
+		return 0
 	}
 	a.change(func() {
 		a.answered = true
@@ -205,12 +206,14 @@ func (a *Attempt) AnsweredAt(u *openai.TokenUsage, price *budget.Price) {
 			r.USD, r.Priced = u.USD, true
 		}
 		if u.Reported && r.Plausible() {
+			before := a.tally.Total().MicroUSD
 			a.tally.AddAt(r, cmp.Or(price, a.tally.Price))
-			a.final, known = true, true
+			a.final, known, microUSD = true, true, a.tally.Total().MicroUSD-before
 		} else {
 			a.gap = true
 		}
 	})
+	return microUSD
 }
 
 // Unreported notes that the attempt uses more than its figures will say.

@@ -1,6 +1,6 @@
 // One conversation, live.
-import type { ComponentChildren, JSX } from 'preact'
-import { useRef, useState } from 'preact/hooks'
+import type { ComponentChildren, JSX, RefObject } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { Button } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
@@ -100,17 +100,37 @@ function Heading({ c, erase }: { c: ConversationStatus; erase: Props['erase'] })
   )
 }
 
+/** useSteady keeps what was just opened where it is. The log otherwise holds on to its end, and would push it up. */
+function useSteady(): RefObject<HTMLDivElement | null> {
+  const log = useRef<HTMLDivElement>(null)
+  useEffect(() => {
+    const scroller = log.current!
+    let opened: { summary: Element; top: number; until: number } | undefined
+    scroller.addEventListener('click', (e) => {
+      const summary = (e.target as Element).closest('summary')
+      opened = summary ? { summary, top: summary.getBoundingClientRect().top, until: Date.now() + 2000 } : undefined // its content may have to load
+    })
+    const resized = new ResizeObserver(() => {
+      if (opened?.summary.isConnected && Date.now() < opened.until) scroller.scrollTop += opened.summary.getBoundingClientRect().top - opened.top
+    })
+    resized.observe(scroller.firstElementChild!)
+    return () => resized.disconnect()
+  }, [])
+  return log
+}
+
 const maxUnanswered = 50 // that are shown
 
 function Log({ c, turns, earlier }: { c: ConversationStatus } & Omit<Shown, 'c'>): JSX.Element {
   const { handle, job } = c
+  const log = useSteady()
   const latest = !param('before')
   const open = latest ? c.unanswered.filter((m) => !turns.some((t) => t.completion.eventIds.includes(m.id))) : []
   const running = open.filter((m) => m.state === 'WORKING')
   const waiting = open.filter((m) => !m.parked && m.state !== 'WORKING')
   const item = (m: Message): JSX.Element => <Unanswered key={`${m.id} ${m.parked}`} message={m} handle={handle} />
   return (
-    <div class="scroller" role="log" aria-label="Messages" tabIndex={0}>
+    <div ref={log} class="scroller" role="log" aria-label="Messages" tabIndex={0}>
       <div>
         <TurnPager earlier={earlier} />
         <ol class="turns">

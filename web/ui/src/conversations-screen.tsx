@@ -3,7 +3,7 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { gql } from './api'
-import { Badge, SeatLink } from './badge'
+import { Badge } from './badge'
 import { Conversation } from './conversation'
 import { Avatar, channels, states, titleOf } from './customer'
 import { type Erasable, EraseDialog } from './erase'
@@ -58,7 +58,7 @@ function ChannelErrors({ seat }: { seat: string | null }): ComponentChildren {
   const failing = nodesOf(got?.seats).filter((s) => s.load?.channelError && (!seat || s.handle === seat))
   return failing.length > 0 && (
     <ul class="troubles" aria-label="Failing channels" tabIndex={0}>
-      {failing.map((s) => <li key={s.handle}>A channel of <SeatLink handle={s.handle} /> fails: {s.load!.channelError}</li>)}
+      {failing.map((s) => <li key={s.handle}><b>A channel fails.</b> {s.load!.channelError}</li>)}
     </ul>
   )
 }

@@ -18,7 +18,7 @@ export function nameOf(sender: string | null, name: string | null): string {
 export const titleOf = (c: ConversationStatus): string => nameOf(c.customer, c.customerName) || (c.conversation ?? c.eventId!)
 
 export function Avatar({ name }: { name: string }): JSX.Element {
-  const initials = (name.replace(/@.*/, '').match(/(?<!\p{L})\p{L}/gu) ?? ['#']).slice(0, 2).join('').toUpperCase()
+  const initials = (name.replace(/@.*/, '').match(/(?<![\p{L}\p{M}\d])\p{L}/gu) ?? ['#']).slice(0, 2).join('').toUpperCase()
   const hue = [...name].reduce((sum, c) => (31 * sum + c.codePointAt(0)!) % 9973, 0) % 4
   return <span class={`avatar tint-${hue}`} aria-hidden="true" data-initials={initials} />
 }

@@ -73,12 +73,17 @@ function Found({ erasure: { found, seats }, lead }: { erasure: Erasure; lead: st
   return (
     <>
       <p>{lead}, on {seats.join(', ')}:</p>
-      <table class="found"><tbody>{found.map((f) => <tr><td>{f.count.toLocaleString('en')}</td><td>{f.what}</td></tr>)}</tbody></table>
+      <table class="found"><tbody>{found.map((f) => <tr><td>{f.what}</td><td>{f.count.toLocaleString('en')}</td></tr>)}</tbody></table>
     </>
   )
 }
 
-const Remnants = ({ list }: { list: Remnant[] }): JSX.Element => <ul class="remnants">{list.map((r) => <li><b>{r.place}</b>: {r.what}. <span class="soft">{r.stays}</span></li>)}</ul>
+const Remnants = ({ list }: { list: Remnant[] }): JSX.Element => (
+  <table class="remnants">
+    <thead><tr><th>What</th><th>Stays</th></tr></thead>
+    <tbody>{list.map((r) => <tr><td>{r.what}</td><td class="soft">{r.stays.split('`').map((part, i) => (i % 2 ? <code>{part}</code> : part))}</td></tr>)}</tbody>
+  </table>
+)
 
 function Receipt({ begun, close }: { begun: Erasure; close: () => void }): JSX.Element {
   const [erasure, setErasure] = useState(begun)

@@ -65,7 +65,7 @@ const endings: Record<string, Tone> = { completed: 'good', suspended: 'waits', f
 function Attempt({ record: { attempt, steps, missingSteps }, running }: { record: AttemptRecord; running: boolean }): JSX.Element {
   const [shown, show] = useState(atOnce)
   const began = Date.parse(attempt.began)
-  const length = steps.reduce((most, s) => Math.max(most, extent(s)[1] - began), 1)
+  const length = steps.reduce((most, s) => Math.max(most, extent(s)[1] - began), running && !attempt.outcome ? Math.max(1, Date.now() - began) : 1)
   const tick = tickOf(length)
   const ticks = Array.from({ length: Math.ceil(0.85 * length / tick) }, (_, i) => i * tick)
   const { outcome, usage: used } = attempt
@@ -111,6 +111,13 @@ function Step({ step, began, length }: { step: TurnStep; began: number; length: 
   )
 }
 
+/** unwrapped returns the text of an MCP result that has nothing else, since JSON within JSON is hard to read. */
+function unwrapped(output: unknown): unknown {
+  const { content, isError: _, ...rest } = (output ?? {}) as Record<string, unknown>
+  const plain = Array.isArray(content) && content.length === 1 && content[0]?.type === 'text' && Object.keys(rest).length === 0
+  return plain ? content[0].text ?? output : output
+}
+
 function Values({ step }: { step: TurnStep }): JSX.Element {
   const u = step.usage
   const facts = [
@@ -119,7 +126,7 @@ function Values({ step }: { step: TurnStep }): JSX.Element {
     u && `${count(u.inputTokens, 'token')} in${u.cachedTokens ? ` (${u.cachedTokens.toLocaleString('en')} cached)` : ''}, ${u.outputTokens.toLocaleString('en')} out`,
     step.cut && 'a long value was shortened', step.redacted && 'a secret was removed',
   ]
-  const values = { [step.tool ? 'Arguments' : 'Mail']: step.input, Text: step.text, [step.tool ? 'Result' : 'Reply']: step.output, Error: step.error }
+  const values = { [step.tool ? 'Arguments' : 'Mail']: step.input, Text: step.text, [step.tool ? 'Result' : 'Reply']: step.tool ? unwrapped(step.output) : step.output, Error: step.error }
   return (
     <div class="step-values">
       <p class="soft">{facts.filter(Boolean).join(' · ')}</p>

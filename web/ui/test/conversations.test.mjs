@@ -1,5 +1,5 @@
 // The screen Conversations, over a shop with a scripted model. With SCREENSHOTS=DIR, pictures are saved there. Those in
-// docs/img are `convert DIR/steps-light-1280.png -resize 1920 -quality 85 work-light.webp`, and the same in dark.
+// docs/img are steps-light-1280.png and steps-dark-1280.png as WebP, taken with Inter as the system's font.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -20,7 +20,7 @@ const released = new Promise((resolve) => (release = resolve))
 const scripts = {
   Thanks: ['You are welcome, Mia. Enjoy your tea!'],
   teapot: [call('get_order', { order: 'A-17' }), call('track_parcel', { order: 'A-17' }), 'I am sorry about the lid, Mia. A **new teapot** leaves our warehouse today, and you need not send anything back.'],
-  refund: [call('get_order', { order: 'A-23' }), call('refund', { order: 'A-23', eur: 64.9 }), 'I have refunded €64.90.'],
+  refund: [call('get_order', { order: 'A-23' }), call('refund', { order: 'A-23', eur: 64.9 })],
   Where: [['Your order left our warehouse ', 'this morning.']],
   gift: [['Gift wrapping is ', 'free.']],
   Saturday: ['Yes, from ten to four.'],
@@ -33,7 +33,9 @@ const outside = createServer(async (req, res) => {
   if (req.url === '/callback') return res.writeHead(503).end()
   const { messages, stream } = await json(req)
   const since = messages.slice(messages.findLastIndex((m) => m.role === 'user'))
-  const script = Object.entries(scripts).find(([word]) => JSON.stringify(since[0]).includes(word))?.[1]
+  const { content } = since[0] // in parts, if it has files
+  const { text } = JSON.parse((content[0].text ?? content).split('\n')[0]).events[0].data
+  const script = text ? Object.entries(scripts).find(([word]) => text.includes(word))?.[1] : ['I have refunded €64.90.'] // after the approval
   if (!script) return res.writeHead(400).end('{"error":{"message":"The prompt was refused."}}')
   const answer = script[since.filter((m) => m.role === 'assistant').length]
   const tool_calls = answer.name && [{ index: 0, id: `call${messages.length}`, type: 'function', function: answer }]
@@ -178,7 +180,7 @@ test('a reply opens into its steps, beside the message and its photo', async () 
   await look('steps')
   await step('shop__get_order').click()
   await step('shop__track_parcel failed').click()
-  for (const text of ['"order": "A-17"', 'Teapot, 1.2 l', 'the carrier has no parcel']) await see(text)
+  for (const text of ['"order": "A-17"', '"item":"Teapot, 1.2 l"', 'the carrier has no parcel']) await see(text)
   await look('values')
 })
 
@@ -278,7 +280,7 @@ test('a customer is erased after a dry run, and leaves the list and the search',
 test('a long list has pages, and a failing channel is named', async () => {
   for (let i = 0; i < 31; i++) fleet.tenure('send', 'report', '--id', `report-${i}`, ...(i === 30 ? ['--reply-to', 'callback:app', '--wait'] : []))
   await go(page, 'conversations?seat=report')
-  await see(/A channel of report fails: .*503/, page.getByRole('list', { name: 'Failing channels' }))
+  await see(/report cannot post to its callback.*503/, page.getByRole('list', { name: 'Failing channels' }))
   await button('Older').click()
   await rows().nth(1).waitFor({ state: 'detached' })
   await rows().getByRole('link').click()
