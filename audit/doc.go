@@ -27,7 +27,8 @@
 // Not guaranteed. The chain is not a signature: a person who can rewrite the
 // whole file can make new hashes. To notice that, keep Report.Chain elsewhere. The
 // order of events in two streams is known only by fleet-seq, so a finding that
-// depends on that order is a note and never a violation. Old renewals and takeovers
+// depends on that order is a note and never a violation. Events are not signed: a
+// forgery that contradicts nothing is not found. Old renewals and takeovers
 // of memories are pruned, and what they would prove is noted, too. A missing row of
 // memory proves nothing, since seats forget rows. Header and subject bytes that are
 // not UTF-8 are exported as U+FFFD.

@@ -45,13 +45,10 @@ var fleetForgeries = []forgery{
 	{audit.RuleRetirement, "a mailbox-retiring comes without", adds(events.MailboxRetiring{Handle: "dev", AgentID: "a", Saga: "dev.1"})},
 	{audit.RuleRetirement, "a mailbox-retired comes without", adds(events.MailboxRetired{Handle: "dev", AgentID: "a", Saga: "dev.1"})},
 	{audit.RuleRetirement, "a mailbox-registered comes without", func(s *shop) {
-		s.revise("handle: dev", "handle: ops")
-		b := events.RetirementBody{Handle: "dev", Number: 1, Step: events.RetireAbsent, By: alpha, Company: s.seq[events.StreamFleet], Grace: 1}
-		s.add(events.MailboxAbsent{RetirementBody: b})
-		b.Step, b.Epoch, b.Owner, b.Claimed, b.Marks, b.Now = events.RetireMarked, 1, alpha, 3, &events.Marks{}, true
-		s.add(events.RetirementMarked{RetirementBody: b}, events.MailboxRetiring{Handle: "dev", AgentID: "a", Saga: "dev.1"})
+		s.mark()
 		s.register("dev")
 	}},
+	{audit.RuleRetirement, "a mailbox-retiring comes without", func(s *shop) { s.mark(); s.add(events.MailboxRetiring{Handle: "dev", AgentID: "a", Saga: "dev.1"}) }},
 	{audit.RuleErasure, "requested a second time", adds(erasureRequest, erasureRequest)},
 	{audit.RuleErasure, "never requested", adds(events.ErasureCompleted{ID: "e1"})},
 	{audit.RuleErasure, "after its completion", adds(erasureRequest, events.ErasureCompleted{ID: "e1"}, events.ErasureFound{ID: "e1"})},
@@ -69,6 +66,10 @@ var estateForgeries = []forgery{
 	{audit.RuleRecord, "page a went back from version 2 to 1", adds(page(1, "a"), with(page(2, ""), func(r *record) { r.Deleted = true }), page(1, "a"))},
 	{audit.RuleRecord, "file a leaps from version 1 to 3", adds(recordOf(events.EstateFile, 1, ""), recordOf(events.EstateFile, 3, ""))},
 	{audit.RuleRecord, "node a went back", adds(recordOf(events.EstateNode, 2, ""), recordOf(events.EstateNode, 1, ""))},
+	{audit.RuleRecord, "page a has a second version 1", func(s *shop) { // a late write does not hide it
+		row := with(page(1, "a"), func(r *record) { r.Generation = 2 })
+		s.add(events.EstateAnchored{Generation: 2, CreatedAt: "t"}, row, page(3, "late"), row)
+	}},
 	{audit.RuleRecord, "generation 2, which never began", adds(with(page(1, "a"), func(r *record) { r.Generation = 2 }))},
 	{audit.RuleRecord, "which nobody ever held", adds(with(page(1, "a"), func(r *record) { r.By = "seat:ghost" }))},
 	{audit.RuleTask, "claimed for ops by person:ada, although it was doing and belonged to dev", adds(task(1, "doing", "dev", "c1"), task(2, "doing", "ops", "c2"))},
@@ -130,6 +131,8 @@ var approvalForgeries = []forgery{
 	{audit.RuleApproval, "under revision 2, which had not been applied", func(s *shop) { s.revision++; s.add(s.request(), s.approval("ada", "decide")) }},
 	{audit.RuleApproval, "decided by nobody", func(s *shop) { s.add(s.request(), s.approval("", "admin")) }},
 	{audit.RuleApproval, "never waited for a person", func(s *shop) { s.add(s.approval("ada", "decide")) }},
+	{audit.RuleApproval, "never waited for a person", func(s *shop) { s.add(note("a")); s.drop(); s.add(s.approval("ada", "decide")) }},
+	{audit.RuleApproval, "never waited for a person", func(s *shop) { s.add(with(s.spent(), cancel)) }},
 	{audit.RuleMemory, "decided a second time", changes(func(j *job) { j.By = "bob" })},
 	{audit.RuleMemory, "decided a second time", changes(func(j *job) { j.Authority.Access = "admin" })},
 	{audit.RuleMemory, "changed the call", changes(func(j *job) { j.Args.Bytes = []byte(`{"eur":9000}`) })},

@@ -127,8 +127,8 @@ func (f jobFacts) redecision(before jobFacts) string {
 	return ""
 }
 
-// requestsThere judges the approvals whose request the history lacks. The stream drops a job's oldest versions first,
-// and all of them once it has ended or is erased.
+// requestsThere judges the approvals whose request the history lacks. The stream drops a job's oldest versions first:
+// for newer ones, for foreign messages, and all of them after its end.
 func (a *Auditor) requestsThere() {
 	for _, handle := range slices.Sorted(maps.Keys(a.memories)) {
 		jobs, name := a.memories[handle].jobs, events.SeatLease(handle)
@@ -136,8 +136,8 @@ func (a *Auditor) requestsThere() {
 			h, id := jobs[key], job.Record{Key: key}.ID()
 			switch a.at = h.unasked; {
 			case h.unasked.seq == 0 || h.versions >= events.RowVersions:
-			case h.unasked.seq > a.firstGap && a.firstGap > 0 && (h.end != "" || a.lacks(events.StreamMemories, h.last)):
-				a.note(name, NoteEvidence, "%s is approved, and its request is not in the history: it was being erased, or it never waited for a person", id)
+			case 0 < a.firstGap && a.firstGap < h.unasked.seq && (h.end != "" || a.lacks(events.StreamMemories, h.last) || a.report.ForeignCount > 0):
+				a.note(name, NoteEvidence, "%s is approved, and its request is not in the history: that it waited for a person cannot be proven", id)
 			default:
 				a.violation(name, RuleApproval, "%s is approved, and never waited for a person", id)
 			}

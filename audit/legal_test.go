@@ -56,6 +56,31 @@ var lookalikes = map[string]func(*shop){
 	},
 	"an erasure stopped halfway [pruned_evidence]": func(s *shop) { s.add(s.request()); s.drop(); s.add(with(s.spent(), cancel)) },
 	"a job has expired [pruned_evidence]":          func(s *shop) { s.add(s.request()); s.drop(); s.add(note("a"), s.resume("r", refundArgs)) },
+	"a job is dropped during the export [pruned_evidence]": func(s *shop) {
+		for _, j := range []job{s.request(), s.spent(), with(s.spent(), cancel)} {
+			if s.add(j); j.State != events.JobResuming {
+				s.drop()
+			}
+		}
+		s.add(note("a"))
+	},
+	"foreign messages push the request out [foreign]pruned_evidence]": func(s *shop) {
+		s.add(s.request())
+		s.drop()
+		s.raw(events.Message{Stream: events.StreamMemories, Seq: s.seq[events.StreamMemories] + 1, Subject: fleet.Job("dev", s.request().Key), Data: []byte("{}")})
+		s.add(s.spent())
+	},
+	"arguments that are stored in parts": func(s *shop) {
+		long := func(j *job) { j.Args = events.JobData{Parts: []string{events.Digest(refundArgs)}} }
+		s.add(with(s.request(), long), with(s.approval("ada", "decide"), long), with(s.spent(), long), s.resume("r", refundArgs))
+	},
+	"mail joins a batch": func(s *shop) {
+		s.add(with(s.attempt("r", "m1"), func(e *events.TurnRecorded) { e.Part, e.Work, e.Steps = events.PartJoined, events.TurnToken("m2"), nil }))
+	},
+	"a revision is lost": func(s *shop) { s.revise(); s.drop(); s.revise() },
+	"a revision that this build cannot parse": func(s *shop) {
+		s.add(with(revisionOf(2), func(e *events.CompanyApplied) { e.Document = nil }), fired("new", 7))
+	},
 	"a call that is held": func(s *shop) {
 		s.add(s.attempt("r", "m1", with(refundStep(refundArgs, false), func(s *events.TurnStep) { s.Outcome = string(events.CallRefused) })))
 	},
@@ -125,6 +150,7 @@ func TestLookalikesAreLegal(t *testing.T) {
 // TestStreamsReadAfterFleet proves that a program which reads FLEET first gets no violation for what has happened since.
 func TestStreamsReadAfterFleet(t *testing.T) {
 	s := newShop()
+	s.add(s.request(), s.resume("r0", refundArgs))
 	s.revision, s.epoch, s.holder = 2, 2, beta
 	s.add(charge("a", 1, 10), with(page(1, "a"), func(r *record) { r.Generation, r.By = 2, "seat:new" }), s.attempt("r", "m1"))
 	a := audit.New(fleet)

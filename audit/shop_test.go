@@ -68,6 +68,15 @@ func (s *shop) move(to events.Incarnation) {
 	s.put(events.MemoryOpened{Handle: "dev", Epoch: s.epoch, Owner: to})
 }
 
+// mark removes dev, and begins to delete its mailbox.
+func (s *shop) mark() {
+	s.revise("handle: dev", "handle: ops")
+	b := events.RetirementBody{Handle: "dev", Number: 1, Step: events.RetireAbsent, By: alpha, Company: s.seq[events.StreamFleet], Grace: 1}
+	s.add(events.MailboxAbsent{RetirementBody: b})
+	b.Step, b.Epoch, b.Owner, b.Claimed, b.Marks, b.Now = events.RetireMarked, 1, alpha, 3, &events.Marks{}, true
+	s.add(events.RetirementMarked{RetirementBody: b}, events.MailboxRetiring{Handle: "dev", AgentID: "a", Saga: "dev.1"})
+}
+
 // newest returns the message that was written last.
 func (s *shop) newest() (last events.Message) {
 	for _, m := range s.all() {
