@@ -35,7 +35,7 @@ func (q queryResolver) Events(ctx context.Context, filter *model.EventFilter, fi
 	}
 	edges, err := q.shown.at(ctx, q.deps, page.Items)
 	if err == nil {
-		edges, err = q.deps.maskEdges(ctx, edges)
+		edges, err = q.deps.maskEdges(ctx, r.read, edges)
 	}
 	if err != nil {
 		return nil, err

@@ -57,7 +57,7 @@ func (q queryResolver) WaitingMail(ctx context.Context, handle string, first *in
 		return nil, err
 	}
 	masked := map[string]model.InboxCursor{handle: cursor}
-	q.deps.maskCursors(ctx, masked)
+	readingOf(ctx).maskCursors(ctx, masked)
 	seat, err := q.Seat(ctx, handle)
 	if err != nil {
 		seat = nil // the mail is shown whether or not the view can tell of the seat

@@ -18,7 +18,7 @@ func (r *reading) withCursors(ctx context.Context, seats ...*model.Seat) {
 	}
 	read := sync.OnceValues(func() (map[string]model.InboxCursor, error) {
 		cursors, err := r.deps.Inboxes.Cursors(ctx, handles)
-		r.deps.maskCursors(ctx, cursors)
+		r.maskCursors(ctx, cursors)
 		return cursors, err
 	})
 	loads := sync.OnceValue(func() map[string]*model.Load { return r.seatLoads(ctx, seats) })

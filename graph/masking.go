@@ -14,9 +14,12 @@ import (
 // Views mask their own rows. What the API reads from the streams is masked here: answers by the view's marks, and
 // exports, which need no view, by the log's.
 
+// A viewer reads the view: a query's snapshot, or a new one.
+type viewer func(context.Context, func(projections.Reader) error) error
+
 // masking calls fn with the view's mask, unless nothing was erased.
-func (d *Deps) masking(ctx context.Context, fn func(erasure.Mask)) error {
-	return d.Views.View(ctx, func(reader projections.Reader) error {
+func (view viewer) masking(ctx context.Context, fn func(erasure.Mask)) error {
+	return view(ctx, func(reader projections.Reader) error {
 		if erasures, ok := reader.(erasureReader); ok {
 			return erasures.Masking(fn)
 		}
@@ -26,12 +29,12 @@ func (d *Deps) masking(ctx context.Context, fn func(erasure.Mask)) error {
 
 // maskEdges returns events of FLEET as they may be shown now. Edges are cached and shared, so it reads those again that
 // a later erasure may have named.
-func (d *Deps) maskEdges(ctx context.Context, edges []*model.EventEdge) ([]*model.EventEdge, error) {
+func (d *Deps) maskEdges(ctx context.Context, view viewer, edges []*model.EventEdge) ([]*model.EventEdge, error) {
 	if !slices.ContainsFunc(edges, func(e *model.EventEdge) bool { return erasure.Maskable(e.Node.Type) }) {
 		return edges, nil
 	}
 	var upTo uint64
-	if err := d.Views.View(ctx, func(reader projections.Reader) (err error) {
+	if err := view(ctx, func(reader projections.Reader) (err error) {
 		if erasures, ok := reader.(erasureReader); ok {
 			upTo, err = erasures.ErasedUpTo()
 		}
@@ -51,7 +54,7 @@ func (d *Deps) maskEdges(ctx context.Context, edges []*model.EventEdge) ([]*mode
 		return edges, err
 	}
 	edges = slices.Clone(edges)
-	return edges, d.masking(ctx, func(mask erasure.Mask) {
+	return edges, view.masking(ctx, func(mask erasure.Mask) {
 		for _, r := range read {
 			r, _ = mask.Event(r)
 			edges[index[r.Seq]] = eventOf(d.Subjects, r)
@@ -61,7 +64,7 @@ func (d *Deps) maskEdges(ctx context.Context, edges []*model.EventEdge) ([]*mode
 
 // maskCursors masks the cursors of seats in place. If the view cannot tell what is erased, those that have an error
 // text become unknown.
-func (d *Deps) maskCursors(ctx context.Context, cursors map[string]model.InboxCursor) {
+func (r *reading) maskCursors(ctx context.Context, cursors map[string]model.InboxCursor) {
 	var failing []string
 	for handle, c := range cursors {
 		if c.Failed.Why != "" || len(c.Tried) > 0 {
@@ -71,7 +74,7 @@ func (d *Deps) maskCursors(ctx context.Context, cursors map[string]model.InboxCu
 	if len(failing) == 0 {
 		return
 	}
-	err := d.masking(ctx, func(mask erasure.Mask) {
+	err := viewer(r.read).masking(ctx, func(mask erasure.Mask) {
 		for _, handle := range failing {
 			c := cursors[handle]
 			c.CursorSnapshot, _ = mask.Cursor(handle, c.CursorSnapshot)

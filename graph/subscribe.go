@@ -186,7 +186,7 @@ func (s *subscriber) send(ctx context.Context, batch []*model.EventEdge, read ui
 	if !stillAdmitted(ctx) {
 		return errLeft
 	}
-	batch, err := s.deps.maskEdges(ctx, batch)
+	batch, err := s.deps.maskEdges(ctx, s.deps.Views.View, batch)
 	if err != nil {
 		return err
 	}

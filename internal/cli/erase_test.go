@@ -232,9 +232,9 @@ func TestAnErasedCustomerIsInNoAnswer(t *testing.T) {
 	f.await(down, 2, `{ erasures { edges { node { done } } } }`, "true")
 	f.sweep(down).wantNo(t, erasedMark, "on the node that was down")
 	newer := filepath.Join(t.TempDir(), "newer")
+	f.node.stop() // so that the restored seats wait for no lease
 	down.must(nil, "backup", "create", "--file", newer)
 	down.stop()
-	f.node.stop()
 	f.checkDisks()
 	f.checkRestores(older, newer)
 }
