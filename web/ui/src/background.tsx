@@ -35,12 +35,15 @@ export function Background({ job, withMessage }: { job: Job; withMessage?: boole
       )}
       <Fact label="Looked up">
         {b.earlierLookups > 0 && <p class="soft">{count(b.earlierLookups, 'earlier call')}, and then:</p>}
-        {b.lookups?.length ? b.lookups.map((l) => <Lookup lookup={l} open={b.lookups!.length <= 2} />) : <p class="soft">{b.lookups ? 'Nothing.' : 'Not known: there is no record of this turn.'}</p>}
+        {b.lookups?.length ? b.lookups.map((l, i, all) => <Lookup lookup={l} open={i >= all.length - 2 && isOutside(l)} />) : <p class="soft">{b.lookups ? 'Nothing.' : 'Not known: there is no record of this turn.'}</p>}
       </Fact>
       {b.reason && <Fact label="Its reason"><p class="verbatim prose" dir="auto" tabIndex={0}>{b.reason}</p></Fact>}
     </>
   )
 }
+
+/** isOutside tells what a tool server or a colleague said from the agent's own housekeeping. */
+const isOutside = (l: JobLookup): boolean => l.tool === 'ask' || l.tool.includes('__')
 
 function Lookup({ lookup: l, open }: { lookup: JobLookup; open: boolean }): JSX.Element {
   const name = <><code>{l.tool}</code> {l.failed && <><Badge status={['bad', 'failed']} /> </>}</>

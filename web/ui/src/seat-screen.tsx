@@ -29,12 +29,12 @@ const looking = gql`query($handle: ID!) {
 const explaining = gql`query($handle: ID!) { explainPlacement(handle: $handle) { verdict why eligible } }`
 const waiting = gql`query($handle: ID!, $after: String) {
   waitingMail(handle: $handle, first: 20, after: $after) {
-    edges { node { position type conversation source at state attempts data undecodable } } pageInfo { hasNextPage endCursor }
+    edges { node { position type conversation from at state attempts data undecodable } } pageInfo { hasNextPage endCursor }
   }
 }`
 type Seen = { seat?: Seat | null; sagas: { edges: { node: Saga }[] } | null }
 
-const parts = { work: 'Work', chat: 'Chat', mail: 'Mail', memory: 'Memory', calls: 'Outside calls', ownership: 'Ownership' }
+const parts = { work: 'Work', chat: 'Chat', mail: 'Mail', memory: 'Memory', calls: 'Calls', ownership: 'Ownership' }
 type Part = keyof typeof parts
 
 export function SeatScreen({ now }: { now: number }) {
@@ -61,7 +61,7 @@ export function SeatScreen({ now }: { now: number }) {
     <article class="seat">
       <header class="title">
         <h2>{seat.handle}</h2>
-        <span class="soft">{seat.title}</span>
+        <span class="soft roomy">{seat.title}</span>
         <Badge status={activityOf(seat, jobs)} />
         <div class="acts"><Button act={pause} /></div>
       </header>
@@ -169,7 +169,7 @@ function Mail({ handle }: { handle: string }) {
       <List<WaitingMail> title="Waiting mail" none="No mail waits." query={waiting} variables={{ handle }} every={3000} about={handle}>
         {(m, again) => (
           <Entry key={m.position} what={<p class="clip">{m.undecodable ? `It cannot be read: ${m.undecodable}` : said(m.data) || 'It says nothing.'}</p>}
-            about={<>{clock(m.at)}, {states[m.state]}{m.attempts > 0 && `, ${count(m.attempts, 'turn')}`}{m.source && `, from ${m.source}`}{m.conversation && `, conversation ${m.conversation}`}</>}
+            about={<>{clock(m.at)}, {states[m.state]}{m.attempts > 0 && `, ${count(m.attempts, 'turn')}`}{m.from && `, from ${m.from}`}{m.conversation && `, conversation ${m.conversation}`}</>}
             acts={m.state !== 'RUNNING' && <Button quiet act={{ name: 'Drop', on: `mail ${m.position} of ${handle}`, mutation: 'dropWaiting', args: { handle, positions: [m.position] }, done: again }} />}>
             <More title="All of it">{() => <pre>{JSON.stringify(m.data, null, 2)}</pre>}</More>
           </Entry>

@@ -282,7 +282,7 @@ test('hostile text in prompts, messages, steps and arguments runs nothing and lo
     assert.deepEqual(requests, [])
   }
   await go(page, 'seat?handle=trade')
-  for (const place of ['.prompt', '.quoted', '.lookup > summary', '.lookup > p', '.fact:has-text("Its reason")', '.values th', '.values td']) await see(page.locator(place), '-- hidden --')
+  for (const place of ['.prompt', '.quoted', '.lookup > summary', '.lookup[open] > p', '.fact:has-text("Its reason")', '.values th', '.values td']) await see(page.locator(place), '-- hidden --')
   await inert()
   await looksRight(page, 'hostile')
   await go(page, 'conversations?handle=trade&conversation=eve')
