@@ -45,6 +45,29 @@ func (d *day) conversations(api string) (map[string]conversation, error) {
 	return found, nil
 }
 
+// recorded reports whether each turn has its last step, which is stored after the completion. A killed node may have lost it.
+func (c conversation) recorded(killed string) bool {
+	var whole struct {
+		Conversation struct {
+			Turns struct {
+				Edges []struct {
+					Node struct {
+						Completion struct{ Node string }
+						Steps      []struct{ Kind string }
+					}
+				}
+			}
+		}
+	}
+	json.Unmarshal([]byte(c.whole), &whole)
+	for _, edge := range whole.Conversation.Turns.Edges {
+		if turn := edge.Node; turn.Completion.Node != killed && !slices.Contains(turn.Steps, struct{ Kind string }{"ended"}) {
+			return false
+		}
+	}
+	return true
+}
+
 // difference describes the first conversation that two sets disagree on, or returns "".
 func difference(got, want map[string]conversation) string {
 	for _, key := range slices.Sorted(maps.Keys(got)) {
@@ -71,7 +94,7 @@ func (d *day) settles(what string, problem func() string) {
 }
 
 // consoleShowsAll returns the conversations once each customer has one that is done, with her own answers.
-func (d *day) consoleShowsAll() (all map[string]conversation) {
+func (d *day) consoleShowsAll(killed int) (all map[string]conversation) {
 	d.settles("the console has each conversation", func() string {
 		var err error
 		if all, err = d.conversations(d.anyAPI()); err != nil || len(all) != shoppers {
@@ -80,9 +103,10 @@ func (d *day) consoleShowsAll() (all map[string]conversation) {
 		for _, c := range d.all {
 			channel := map[bool]string{true: "email", false: "web"}[c.chat == nil]
 			if !slices.ContainsFunc(slices.Collect(maps.Values(all)), func(v conversation) bool {
-				return v.State == "DONE" && v.Channel == channel && strings.Contains(v.whole, c.address()) && strings.Contains(v.whole, c.want[len(c.want)-1])
+				return strings.Contains(v.whole, c.address()) && strings.Contains(v.whole, c.want[len(c.want)-1]) &&
+					v.State == "DONE" && v.Channel == channel && v.recorded(d.nodes[killed].name)
 			}) {
-				return fmt.Sprintf("%s has no conversation that is done: %+v", c.name, all)
+				return fmt.Sprintf("%s has no conversation that is done", c.name)
 			}
 		}
 		return ""
@@ -121,7 +145,7 @@ func (d *day) erase(before map[string]conversation) (left map[string]conversatio
 	left = maps.Clone(before)
 	for key, c := range before {
 		if strings.Contains(c.whole, marker) {
-			d.t.Log(d.tenure(api, "erase", "--sender", c.Customer, "--reason", "she has asked for it", "--yes"))
+			d.tenure(api, "erase", "--sender", c.Customer, "--reason", "she has asked for it", "--yes")
 			delete(left, key)
 		}
 	}

@@ -35,7 +35,7 @@ func TestShop(t *testing.T) {
 	killed := d.killDuringAnswers()
 	d.ownerApproves()
 	d.allAreAnswered()
-	conversations := d.erase(d.consoleShowsAll())
+	conversations := d.erase(d.consoleShowsAll(killed))
 	d.start(killed) // its views are from before the erasure
 	for _, n := range d.nodes {
 		d.shows(n.name, n.api, conversations)
