@@ -81,13 +81,15 @@ func (g *gathering) work(ctx context.Context, asked explain.MailRef) error {
 // chain returns the mail that began the chain of asked, and the mail of the chain's completed turns, oldest first.
 func (g *gathering) chain(ctx context.Context, asked explain.MailRef) (first explain.MailRef, chain []explain.MailRef, _ error) {
 	first = asked
-	err := readingOf(ctx).read(ctx, func(r projections.Reader) error {
-		t := explain.TurnFacts{MailRef: asked}
-		err := settlementOf(r, &t)
-		id, root := t.Chain()
+	t, err := g.turn(ctx, asked)
+	id, root := t.Chain()
+	if err != nil || id == "" {
+		return first, nil, err
+	}
+	err = readingOf(ctx).read(ctx, func(r projections.Reader) error {
 		turns, lists := r.(turnReader)
-		if err != nil || !lists || id == "" {
-			return err
+		if !lists {
+			return nil
 		}
 		page, err := turns.Turns(projections.TurnFilter{Chain: id}, 0, maxExplainedTurns)
 		g.facts.More = page.More
@@ -117,6 +119,11 @@ func (g *gathering) follow(ctx context.Context, m explain.MailRef, sent bool) ([
 		return nil, err
 	}
 	g.turns++
+	for _, a := range t.Attempts {
+		for _, s := range a.Steps {
+			g.bytes += len(s.Text) + len(s.Input) + len(s.Output) + len(s.Message)
+		}
+	}
 	for _, id := range t.Mail() {
 		g.seen[explain.MailRef{Handle: m.Handle, ID: id}] = true
 	}
@@ -152,11 +159,6 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 	if g.hasSteps {
 		if t.Attempts, err = g.attemptsAt(ctx, m.Handle, m.ID); err != nil {
 			return t, err
-		}
-	}
-	for _, a := range t.Attempts {
-		for _, s := range a.Steps {
-			g.bytes += len(s.Text) + len(s.Input) + len(s.Output) + len(s.Message)
 		}
 	}
 	if t.OnRecord() && !t.Whole() {
@@ -228,15 +230,12 @@ func (g *gathering) remembered(ctx context.Context, t explain.TurnFacts) (calls 
 func (g *gathering) tenures(ctx context.Context) error {
 	g.facts.Tenures = map[string][]projections.Tenure{}
 	return readingOf(ctx).read(ctx, func(r projections.Reader) error {
-		for _, t := range g.facts.Turns {
-			if _, read := g.facts.Tenures[t.Handle]; read {
-				continue
-			}
-			page, err := r.Tenures(projections.TenureFilter{Handle: t.Handle}, 0, maxExplainedRows)
+		for _, handle := range g.facts.NeedTenures() {
+			page, err := r.Tenures(projections.TenureFilter{Handle: handle}, 0, maxExplainedRows)
 			if err != nil {
 				return err
 			}
-			g.facts.Tenures[t.Handle] = page.Items
+			g.facts.Tenures[handle] = page.Items
 		}
 		return nil
 	})

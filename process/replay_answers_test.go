@@ -28,7 +28,7 @@ func askerAt(l *memoryListener) replaytest.Asker {
 }
 
 // replayed serves an export until stop is called.
-func replayed(t *testing.T, history []byte) (ask replaytest.Asker, stop func()) {
+func replayed(t *testing.T, history []byte) (l *memoryListener, stop func()) {
 	r, err := replay.Open(t.Context(), bytes.NewReader(history), bytes.NewReader(history), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +36,7 @@ func replayed(t *testing.T, history []byte) (ask replaytest.Asker, stop func()) 
 	l, served := newMemoryListener(), make(chan error)
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() { served <- r.Serve(ctx, l, memoryToken, slog.New(slog.DiscardHandler)) }()
-	return askerAt(l), func() {
+	return l, func() {
 		cancel()
 		if err := errors.Join(<-served, r.Close()); err != nil {
 			t.Error(err)
@@ -44,52 +44,67 @@ func replayed(t *testing.T, history []byte) (ask replaytest.Asker, stop func()) 
 	}
 }
 
-// Every field of the schema has the same value on a live node and in a replay of its export, also long afterwards.
-func TestReplayAgreesWithALiveNode(t *testing.T) {
+// afterABusyDay runs test with the export and the live answers of a fleet that has had some of everything: a killed
+// node, an approval, a question that waits, parked mail and an erasure.
+func afterABusyDay(t *testing.T, test func(t *testing.T, history, answers []byte)) {
 	const keys = "    budget: {turns: {day: 100}}\n    schedules: [{name: s, every: 50s, data: {text: hello}}]\nestate: {}\n"
 	atFrontDesk(t, keys, func(t *testing.T, d *frontDesk) {
-		const post = "POST /seats/support/mail?wait=5s"
+		send := func(id, sender, text string) {
+			m := events.Mail{Handle: "support", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Time: time.Now(), Sender: sender}
+			m.Data, m.Baggage.ReplyTo = []byte(`{"text":"`+text+`"}`), "slack:C"+id[len(id)-1:]
+			if _, err := d.Op.Send(t.Context(), m); err != nil {
+				t.Fatal(err)
+			}
+			d.Advance(5 * time.Second)
+		}
 		d.graphql(`mutation {addTask(title: "Count the stock") {id} a: writePage(path: "returns", text: "30 days") {version}}`, `"version":1`)
 		d.graphql(`mutation {writePage(path: "returns", text: "60 days", version: 1) {version}}`, `"version":2`)
-		d.api("PUT /files/prices.csv", "a,1", `200`)
-		m := events.Mail{Handle: "support", Mailbox: events.Inbox, ID: "order-1", Type: events.TaskAssigned, Time: time.Now(), Sender: "shop:ines"}
-		m.Data, m.Baggage.ReplyTo = []byte(`{"text":"ask store"}`), "slack:C1"
-		if _, err := d.Op.Send(t.Context(), m); err != nil {
+		d.api("PUT /files/notes.txt", "a,1", `200`)
+		if _, err := d.node.Store.Stream(events.StreamMail).Append(t.Context(), events.Write{Subject: d.Subjects.Mail("store", events.Inbox), Data: []byte("?")}); err != nil {
 			t.Fatal(err)
 		}
-		d.Advance(5 * time.Second)
-		d.api("POST /seats/support/mail", `{"text":"slow"}`, `202`, "Idempotency-Key", "order-2")
-		d.Advance(time.Second)
+		send("order-1", "shop:ines", "ask store")
+		send("order-2", "shop:otto", "slow")
 		d.failOver()
 		d.decide(`approveJob(id: %q)`)
 		d.Advance(time.Minute)
-		d.api(post, `{"text":"ask ada"}`, `200`, "Idempotency-Key", "order-3")
-		d.Advance(5 * time.Second)
+		send("order-3", "shop:otto", "ask ada")
+		send("order-4", "shop:gone", "forget me")
+		d.graphql(`mutation {erase(sender: "shop:gone", reason: "asked for") {id}}`, `"id"`)
+		d.Advance(10 * time.Second)
+		d.graphql(`{erasures {edges {node {done}}}}`, `"done":true`)
 
-		api := d.node.API.Listener.(*memoryListener)
-		history, answers, err := replaytest.Record(askerAt(api), func() ([]byte, error) {
+		history, answers, err := replaytest.Record(askerAt(d.node.API.Listener.(*memoryListener)), func() ([]byte, error) {
 			return []byte(d.api("GET /events", "", `(?s)200 (.*)`)[1] + "\n"), nil
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
+		d.node.twin.Kill()
+		d.Advance(400 * 24 * time.Hour) // longer than anything is kept
+		test(t, history, answers)
+	})
+}
+
+// Every field of the schema has the same value on a live node and in a replay of its export, also long afterwards.
+func TestReplayAgreesWithALiveNode(t *testing.T) {
+	afterABusyDay(t, func(t *testing.T, history, answers []byte) {
 		for _, want := range []string{ // else the two could agree on nothing
-			`"title":"Count the stock"`, `"text":"30 days"`, `"excerpt":"60 days"`, `"path":"prices.csv","size":3`, `"lastOutcome":"sent"`,
-			`"state":"WAITING"`, `"turns":[1-9]\d*,"unpricedTokens"`, `"missingSteps":0`, `"tool":"ask","to":"store"`,
+			`"title":"Count the stock"`, `"text":"30 days"`, `"excerpt":"60 days"`, `"path":"notes.txt","size":3`, `"lastOutcome":"sent"`,
+			`"state":"WAITING"`, `"turns":[1-9]\d*,"unpricedTokens"`, `"missingSteps":0`, `"tool":"ask","to":"store"`, `the work of support was erased`,
 			`"sender":"shop:ines".*"movedFrom":"n1","moveReason":"lapsed".*"approvedBy":"ops".*"handle":"store".*"text":"re: in stock","to":"slack:C1","delivery":"posted"`,
+			`explainTurn\(handle: \\"store.*"sender":"shop:ines"`, // a colleague's turn leads back to who asked
 		} {
 			if !regexp.MustCompile(want).Match(answers) {
 				t.Errorf("no live answer has %s", want)
 			}
 		}
-		if refused := regexp.MustCompile(`(?m)^.*"errors".*$`).Find(answers); refused != nil {
-			t.Errorf("the live node refused %.100s: %s", refused, refused[bytes.Index(refused, []byte(`"errors"`)):])
+		for _, found := range regexp.MustCompile(`"errors".{0,300}|.{0,100}(shop:gone|forget me|slack:C4)`).FindAll(answers, 5) {
+			t.Errorf("a live answer has %s", found)
 		}
-		d.node.twin.Kill()
-		d.Advance(400 * 24 * time.Hour)
-		ask, stop := replayed(t, history)
+		l, stop := replayed(t, history)
 		defer stop()
-		if err := replaytest.Compare(ask, answers); err != nil {
+		if err := replaytest.Compare(askerAt(l), answers); err != nil {
 			t.Error(err)
 		}
 	})

@@ -130,6 +130,9 @@ func (a answers) Parked(ctx context.Context, position uint64) (events.Recorded, 
 
 // Ask implements graph.Memories: what a seat remembered when the history ended.
 func (a answers) Ask(ctx context.Context, handle string, q knowledge.Inquiry) (knowledge.Answer, error) {
+	if has, _ := a.HasSeat(ctx, handle); !has && a.company != nil { // no node held it
+		return knowledge.Answer{}, model.Unavailablef("the company had no seat %s when the history ended", handle)
+	}
 	a.remembering.Lock()
 	defer a.remembering.Unlock()
 	seat, err := a.memory(ctx, handle)
@@ -166,7 +169,7 @@ func (a answers) memory(ctx context.Context, handle string) (*knowledge.Seat, er
 		if err != nil {
 			return nil, err
 		}
-		if !m.Foreign() {
+		if !m.Foreign() && m.Subject != a.history.subjects.MemoryTenure(handle) {
 			newest[m.Subject] = m
 		}
 	}

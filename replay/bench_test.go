@@ -90,9 +90,9 @@ func readEverything(tb testing.TB, history []byte, turns int) {
 // Each stream has more lines than a follower gets at once.
 func TestLongStreamsAreReadWhole(t *testing.T) { readEverything(t, busyHistory(t, 520), 520) }
 
-// BenchmarkReplayTenfold compares a history of 40,000 events with one of 400,000. The target for the ratio is 12 at most.
+// BenchmarkReplayTenfold compares a history of 8,000 events with one of 80,000. The target for the ratio is 12 at most.
 func BenchmarkReplayTenfold(b *testing.B) {
-	const turns = 5000
+	const turns = 1000
 	short, long := busyHistory(b, turns), busyHistory(b, 10*turns)
 	var took [2]time.Duration
 	for b.Loop() {

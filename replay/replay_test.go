@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -112,6 +113,7 @@ func TestEveryHistoryOpens(t *testing.T) {
 	for name, text := range histories(t) {
 		t.Run(name, func(t *testing.T) {
 			url := serve(t, text)
+			seat := map[bool]string{true: "support", false: "ops"}[name == "shop"]
 			if status, page := send(t, http.MethodGet, url+"/", ""); status != http.StatusOK || !strings.Contains(page, "<html") {
 				t.Errorf("the console: %d %s", status, page)
 			}
@@ -124,7 +126,7 @@ func TestEveryHistoryOpens(t *testing.T) {
 				`{ memory(handle: "ops") { edges { node { id } } } calls(handle: "ops") { edges { node { tool } } } memoryOverview { edges { node { handle } } } }`,
 				`{ parkedMail(handle: "ops") { edges { node { id } } } }`,
 			} {
-				if answer := ask(t, url, query); strings.Contains(answer, `"errors"`) || !strings.Contains(answer, `"edges":[{`) && !strings.Contains(query, "parkedMail") {
+				if answer := ask(t, url, strings.ReplaceAll(query, `"ops"`, `"`+seat+`"`)); strings.Contains(answer, `"errors"`) || !strings.Contains(answer, `"edges":[{`) && !strings.Contains(query, "parkedMail") {
 					t.Errorf("%s\ngot %.600s", query, answer)
 				}
 			}
@@ -135,7 +137,11 @@ func TestEveryHistoryOpens(t *testing.T) {
 			if mail := ask(t, url, `{ waitingMail(handle: "ops") { edges { node { id } } } }`); !strings.Contains(mail, `an export does not have the mail`) {
 				t.Errorf("mail that waited: got %s", mail)
 			}
-			if status, export := send(t, http.MethodGet, url+"/events", ""); status != http.StatusOK || export != string(text) {
+			var streams []string
+			for _, found := range regexp.MustCompile(`"stream":"(\w+)"`).FindAllSubmatch(text[:bytes.IndexByte(text, '\n')], -1) {
+				streams = append(streams, "stream="+string(found[1]))
+			}
+			if status, export := send(t, http.MethodGet, url+"/events?"+strings.Join(streams, "&"), ""); status != http.StatusOK || export != string(text) {
 				t.Errorf("an export of it is another one: %d, %d bytes of %d", status, len(export), len(text))
 			}
 		})

@@ -86,6 +86,10 @@ func (c *cli) explainTurn(ctx context.Context, cmd *cobra.Command, cl *client.Cl
 	if out.format != formatText {
 		return out.json(x)
 	}
+	return out.table(nil, explanationRows(*x))
+}
+
+func explanationRows(x explain.TurnExplanation) [][]string {
 	rows := [][]string{{"asked", askedBy(x.Mail)}}
 	if x.Mail.Text != nil {
 		rows = append(rows, []string{"mail", quoted(*x.Mail.Text)})
@@ -97,7 +101,7 @@ func (c *cli) explainTurn(ctx context.Context, cmd *cobra.Command, cl *client.Cl
 	for _, gap := range x.Gaps {
 		rows = append(rows, []string{"unknown", plain.Text(gap)})
 	}
-	return out.table(nil, rows)
+	return rows
 }
 
 // quoted shows the beginning of somebody's words, on one line and apart from ours.
@@ -161,7 +165,11 @@ func turnRows(t explain.ExplainedTurn) (rows [][]string) {
 	}
 	for i, a := range t.Attempts {
 		if a.MovedFrom != nil {
-			rows = append(rows, []string{"moved", fmt.Sprintf("%s from %s to %s (%s)", seat, known(a.MovedFrom), known(a.Node), known(a.MoveReason))})
+			to := "to " + known(a.Node)
+			if a.Node != nil && *a.Node == *a.MovedFrom {
+				to = "and back"
+			}
+			rows = append(rows, []string{"moved", fmt.Sprintf("%s from %s %s (%s)", seat, known(a.MovedFrom), to, known(a.MoveReason))})
 		}
 		how := ended
 		if i < len(t.Attempts)-1 || t.Outcome == nil {
@@ -243,6 +251,10 @@ func explainedCost(c explain.ExplainedCost) string {
 }
 
 func explainedAnswer(a explain.ExplainedAnswer) string {
+	if a.To != nil {
+		address, _, _ := strings.Cut(*a.To, " ") // one of e-mail goes on with its thread
+		a.To = &address
+	}
 	var p phrases
 	switch {
 	case a.Outcome == nil:

@@ -54,8 +54,9 @@ func (r *replica) foldAll(ctx context.Context) error {
 	if a.Generation == 0 {
 		return errors.New("no data node had started it")
 	}
-	if _, err := r.verifyStream(ctx, a); err != nil {
-		return err
+	// Not verifyStream: FLEET is exported last, so its anchor may name a marker that came after the end of ESTATE.
+	if info, err := r.stream().Info(ctx); err != nil || a.Open || createdAt(info) != a.CreatedAt {
+		return cmp.Or(err, errWrongStream)
 	}
 	if err := r.open(ctx); err != nil {
 		return err

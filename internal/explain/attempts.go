@@ -53,7 +53,7 @@ func attemptsOf(f WorkFacts, t TurnFacts) []ExplainedAttempt {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b ExplainedAttempt) int { return cmp.Compare(a.Epoch, b.Epoch) })
-	nameApprover(all, f.job(t.Handle, jobResumedBy(t.ID)))
+	nameApprover(all, f, t)
 	return all
 }
 
@@ -93,9 +93,10 @@ func recordedAttempt(a steps.Attempt) ExplainedAttempt {
 	return out
 }
 
-// nameApprover credits the call that the resumed job j held. The node makes it before the agent runs, so if its step is
+// nameApprover credits the call that the job held which t resumes. The node makes it before the agent runs, so if its step is
 // lost it is the first call of that tool.
-func nameApprover(attempts []ExplainedAttempt, j *ExplainedJob) {
+func nameApprover(attempts []ExplainedAttempt, f WorkFacts, t TurnFacts) {
+	j := f.job(t.Handle, jobResumedBy(t.ID))
 	if j == nil {
 		return
 	}
@@ -111,8 +112,8 @@ func nameApprover(attempts []ExplainedAttempt, j *ExplainedJob) {
 			}
 		}
 	}
-	mayBeMade := []events.JobOutcome{events.JobMade, events.JobUnknown}
-	if first != nil && j.Outcome != nil && slices.Contains(mayBeMade, events.JobOutcome(*j.Outcome)) {
+	spent := slices.ContainsFunc(f.Turns, func(t TurnFacts) bool { return t.Job != nil && t.Job.ID() == j.ID && t.Job.Spent })
+	if first != nil && (spent || j.Outcome != nil && *j.Outcome == string(events.JobMade)) {
 		first.Approved, first.ApprovedBy = true, j.By
 	}
 }

@@ -65,10 +65,24 @@ func mailOf(t TurnFacts) ExplainedMail {
 	if _, madeUp := events.JobKey(m.Conversation); madeUp {
 		m.Conversation = ""
 	}
+	if m.Sender+m.Actor+m.Source == "" && t.Origin == (events.MailOrigin{}) && !t.Erased() {
+		m.Source = triggerOf(t.ID)
+	}
 	return ExplainedMail{
 		Handle: t.Handle, ID: t.ID, Conversation: text(m.Conversation), Sent: stamped(m.Time), Text: textOf(m.Data),
 		Sender: text(cmp.Or(m.Sender, t.Origin.Sender)), Actor: text(cmp.Or(m.Actor, t.Origin.Actor)), Source: text(cmp.Or(m.Source, t.Origin.Source)),
 	}
+}
+
+// triggerOf returns the schedule, webhook or task that the id of mail from a node names, or "".
+func triggerOf(id string) string {
+	if task, _, assigned := strings.Cut(id, ".assigned."); assigned {
+		return "task:" + task
+	}
+	if parts := strings.SplitN(id, ":", 3); len(parts) == 3 && (parts[0] == "schedule" || parts[0] == "hook") {
+		return parts[0] + ":" + parts[1]
+	}
+	return ""
 }
 
 // outcome returns "" if the turn has no end on record. A failed attempt is none, since the mail is tried again.
@@ -182,8 +196,9 @@ func (f WorkFacts) usedSandbox(t TurnFacts) bool {
 
 // beginningLost reports whether other work led to the first turn.
 func (f WorkFacts) beginningLost() bool {
-	chain, root := f.Turns[0].Chain()
-	return jobResumedBy(f.Turns[0].ID) != "" || chain != "" && !root
+	first := f.Turns[0]
+	chain, root := first.Chain()
+	return jobResumedBy(first.ID) != "" || chain != "" && !root && (first.Completion != nil || first.Parked != nil) // steps do not tell
 }
 
 func answerOf(f WorkFacts) (a ExplainedAnswer) {

@@ -21,7 +21,7 @@ type MailRef struct{ Handle, ID string }
 type WorkFacts struct {
 	Turns   []TurnFacts                     // not empty; the first began the work, as far as that is on record
 	More    bool                            // the work has further turns
-	Tenures map[string][]projections.Tenure // the newest of each seat
+	Tenures map[string][]projections.Tenure // the newest of each seat in NeedTenures
 	Post    events.Event                    // the newest step of the post of Last's reply; nil for none
 }
 
@@ -65,13 +65,16 @@ func (t TurnFacts) Mail() []string {
 	return []string{t.ID}
 }
 
-// Chain returns the chain that the turn continues, "" if that is not on record, and whether its mail began the chain.
+// Chain returns the chain that the turn continues, "" if that is not on record, and whether its mail is known to have
+// begun the chain.
 func (t TurnFacts) Chain() (id string, root bool) {
 	switch c := t.Completion; {
 	case c != nil && c.Detail != nil && len(c.Detail.Chains) > 0:
 		return c.Detail.Chains[0], c.Detail.Root
 	case c == nil && t.Parked != nil:
 		return t.Parked.Chain, false // it has none if the mail began one
+	case len(t.Attempts) > 0 && len(t.Attempts[0].Chains) > 0:
+		return t.Attempts[0].Chains[0], false
 	}
 	return "", false
 }
@@ -202,6 +205,20 @@ func (f WorkFacts) Last() TurnFacts {
 		last = next
 	}
 	return last
+}
+
+// NeedTenures lists the seats that moved during the work, or whose node no other record names.
+func (f WorkFacts) NeedTenures() (handles []string) {
+	epochs := map[string]uint{}
+	for _, t := range f.Turns {
+		for _, a := range attemptsOf(f, t) {
+			if first, ran := epochs[t.Handle]; !slices.Contains(handles, t.Handle) && (a.Node == nil || ran && first != a.Epoch) {
+				handles = append(handles, t.Handle)
+			}
+			epochs[t.Handle] = a.Epoch
+		}
+	}
+	return handles
 }
 
 // began returns when the turn began, or else when it ended; the zero time if neither is known.

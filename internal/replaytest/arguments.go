@@ -64,6 +64,11 @@ func survey(ask Asker) (have inventory, failed error) {
 			}
 		})
 	})
+	each("mailboxes", "handle pending", func(n map[string]any) {
+		if pending, _ := n["pending"].(float64); pending == 0 { // mail that waits changes the list, and no export has it
+			add("findConversations", "handle: %q", n["handle"])
+		}
+	})
 	each("tenures(first: 5)", "handle nodeId claimedPosition", func(n map[string]any) {
 		add("node", "id: %q", n["nodeId"])
 		add("holderAt", "handle: %q at: {position: %q}", n["handle"], n["claimedPosition"])
@@ -100,7 +105,7 @@ func survey(ask Asker) (have inventory, failed error) {
 }
 
 // byField are the fields for which survey finds arguments, if the fleet has what they ask for.
-const byField = "recall pausedTurn memoryRow parkedContent node holderAt explainTurn conversation erasure job jobLog task search page file"
+const byField = "recall pausedTurn memoryRow parkedContent node holderAt explainTurn findConversations conversation erasure job jobLog task search page file"
 
 // arguments returns the arguments with which to ask a field of Query, once each.
 func (have inventory) arguments(f *ast.FieldDefinition) ([]string, error) {

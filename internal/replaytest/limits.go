@@ -12,6 +12,11 @@ var Unknown = map[string]string{
 	"Query.caller":  "it describes who asks",
 	"Job.mayDecide": "it describes who asks",
 
+	"Erasure.masked":    "it is the wording of the build that answers",
+	"Erasure.unreached": "it is the wording of the build that answers",
+	"ErasedCount.what":  "it is the wording of the build that answers",
+	"Seat.prompt":       "it is the wording of the build that answers",
+
 	"Query.pausedTurn":                       "only the node that ran the turn knows of its processes",
 	"Mailbox.pending":                        "an export does not have the mail that waited",
 	"Mailbox.oldestAge":                      "an export does not have the mail that waited",
@@ -21,6 +26,7 @@ var Unknown = map[string]string{
 	"Fleet.load":                             "only running nodes know it",
 	"Node.load":                              "only running nodes know it",
 	"Seat.load":                              "only running nodes know it",
+	"Seat.unknownCalls":                      "only its node knows that a call without a result still runs",
 	"Seat.working":                           "only running nodes know it",
 	"Node.posture":                           "only running nodes know it",
 	"Fleet.logReplicas":                      "the broker's servers are no events",

@@ -101,6 +101,8 @@ func difference(path string, want, got any) error {
 				return err
 			}
 		}
+	case strings.HasSuffix(path, ".outcome") && (want == "RUNNING" && got == "UNKNOWN" || want == "running" && got == "unknown"):
+		// Only its node knows that a call without a result still runs.
 	case !reflect.DeepEqual(want, got):
 		a, _ := json.Marshal(want) // both were JSON
 		b, _ := json.Marshal(got)
@@ -126,11 +128,11 @@ func Queries(ask Asker, unknownToo bool) (queries []string, _ error) {
 			return nil, err
 		}
 		for _, args := range variants {
-			query, err := w.query(ask, f, args)
+			some, err := w.queries(ask, f, args)
 			if err != nil {
 				return nil, err
 			}
-			queries = append(queries, query)
+			queries = append(queries, some...)
 		}
 	}
 	return append(queries, have[past]...), nil
@@ -149,18 +151,31 @@ func (w walker) skips(of *ast.Definition, f *ast.FieldDefinition) bool {
 
 var tooMany = regexp.MustCompile(`"code":"TOO_COMPLEX"|"argument":"first"`)
 
-// query asks a field of Query, a list for as much as the API's limit of cost allows.
-func (w walker) query(ask Asker, f *ast.FieldDefinition, args string) (query string, _ error) {
-	if f.Arguments.ForName("first") == nil {
-		return "{" + w.field(f, args, nil) + "}", nil
-	}
+// queries asks a field of Query within the API's limit of cost: for a shorter list, or else for one subfield at a time.
+func (w walker) queries(ask Asker, f *ast.FieldDefinition, args string) (queries []string, _ error) {
 	for _, size := range []int{50, 20, 10, 4, 1} {
-		query = "{" + w.field(f, fmt.Sprint(args, " first: ", size), nil) + "}"
+		query := "{" + w.field(f, args, nil) + "}"
+		if f.Arguments.ForName("first") != nil {
+			query = "{" + w.field(f, fmt.Sprint(args, " first: ", size), nil) + "}"
+		}
 		if body, err := ask(query); err != nil || !tooMany.Match(body) {
-			return query, err
+			return []string{query}, err
 		}
 	}
-	return query, nil
+	def := w.schema.Types[f.Type.Name()]
+	for _, sub := range def.Fields {
+		if !w.skips(def, sub) {
+			queries = append(queries, "{"+head(f, args)+" {"+w.field(sub, "", []string{def.Name})+"}}")
+		}
+	}
+	return queries, nil
+}
+
+func head(f *ast.FieldDefinition, args string) string {
+	if args == "" {
+		return f.Name
+	}
+	return f.Name + "(" + strings.TrimSpace(args) + ")"
 }
 
 // field selects f with everything below it, but no type that is above it already. It returns "" if that leaves nothing.
@@ -168,13 +183,9 @@ func (w walker) field(f *ast.FieldDefinition, args string, above []string) strin
 	if f.Arguments.ForName("first") != nil && len(above) > 0 {
 		args = "first: 3"
 	}
-	head := f.Name
-	if args != "" {
-		head += "(" + strings.TrimSpace(args) + ")"
-	}
 	def := w.schema.Types[f.Type.Name()]
 	if def.IsLeafType() {
-		return head
+		return head(f, args)
 	}
 	if slices.Contains(above, def.Name) {
 		return ""
@@ -197,5 +208,5 @@ func (w walker) field(f *ast.FieldDefinition, args string, above []string) strin
 	if len(below) == 0 {
 		return ""
 	}
-	return head + " {" + strings.Join(below, " ") + "}"
+	return head(f, args) + " {" + strings.Join(below, " ") + "}"
 }
