@@ -35,9 +35,9 @@ const screens: Record<Screen, [title: string, screen: ComponentType<{ now: numbe
 const workMenu: Screen[] = ['home', 'conversations', 'jobs', 'tasks', 'pages', 'usage']
 const fleetMenu: Screen[] = ['fleet', 'timeline', 'mail', 'events', 'company']
 
-// A replay has no jobs, usage or schedules, so it opens on the fleet.
+// A replay opens on the fleet, which every export has.
 effect(() => {
-  if (ended.value && place.value.screen === 'home') place.value = { ...place.value, screen: 'fleet' }
+  if (ended.value && place.peek().screen === 'home') place.value = { ...place.peek(), screen: 'fleet' }
 })
 
 effect(() => { document.title = `${screens[place.value.screen][0]} · Tenure` })
@@ -51,7 +51,7 @@ function Page() {
       <header class="top">
         <a class="name" href="#">Tenure</a>
         <nav aria-label="Screens">
-          {(ended.value ? [fleetMenu] : [workMenu, fleetMenu]).map((menu) => menu.filter(mayOpen)).map((menu) => menu.length > 0 && (
+          {[workMenu, fleetMenu].map((menu) => menu.filter(mayOpen)).map((menu) => menu.length > 0 && (
             <div>{menu.map((id) => <a href={link(id)} aria-current={id === here ? 'page' : undefined}>{screens[id][0]}{id === 'home' && id !== here && asOf.value && !lost.value && <WaitingCount />}</a>)}</div>
           ))}
         </nav>

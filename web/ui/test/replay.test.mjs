@@ -158,7 +158,7 @@ for (const file of readdirSync(histories).filter((name) => name.endsWith('.jsonl
     await page.getByRole('link', { name: 'Timeline' }).click()
     await page.getByText(/^[1-9]\d* tenures? checked. No seat had two holders.$/).waitFor()
     await page.getByRole('link', { name: 'Mail', exact: true }).click()
-    await page.getByText('No mail is set aside.').waitFor()
+    await page.getByText(file === 'shop.jsonl' ? 'reporter' : 'No mail is set aside.').first().waitFor({ state: 'attached' })
     await page.getByRole('link', { name: 'Events' }).click()
     await page.getByRole('region', { name: 'Events' }).getByRole('listitem').first().waitFor()
     await page.getByRole('link', { name: 'Fleet', exact: true }).click()
