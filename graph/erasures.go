@@ -19,6 +19,7 @@ import (
 const (
 	cursorErasure = "erasure:"
 	eraseWait     = 20 * time.Second // less than clients and proxies wait for an answer
+	minNamed      = 4                // bytes of a name that a reason is searched for; shorter ones occur by chance
 )
 
 // eraser starts an erasure, or joins the one that runs. It returns when that is done, or shortly before ctx ends.
@@ -39,6 +40,9 @@ func (m mutationResolver) Erase(ctx context.Context, sender, conversation *strin
 	request, err := erasureRequest(sender, conversation, reason)
 	if err != nil {
 		return nil, err
+	}
+	if !is(dryRun) && mentions(reason, request.Name) {
+		return nil, model.Badf("reason", "it names the %s, and the log keeps it for good; write the number of the request instead", request.Kind)
 	}
 	if m.deps.Eraser == nil {
 		return nil, model.Unavailablef("only a running node can erase")
@@ -75,6 +79,14 @@ func erasureRequest(sender, conversation *string, reason string) (erasure.Reques
 		r.Kind = events.EraseConversation
 	}
 	return r, cmp.Or(line(string(r.Kind), r.Name, maxConversation), line("reason", reason, maxReason))
+}
+
+// mentions reports whether a text has a name, also without its scheme, such as "email:".
+func mentions(text, name string) bool {
+	if bare := name[strings.LastIndexByte(name, ':')+1:]; len(bare) >= minNamed {
+		name = bare
+	}
+	return len(name) >= minNamed && strings.Contains(strings.ToLower(text), strings.ToLower(name))
 }
 
 // readErasures refuses callers who are not admins, except in a replay, whose reader has the whole file anyway.

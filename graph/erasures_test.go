@@ -45,13 +45,15 @@ func TestEraseAnswers(t *testing.T) {
 	for arguments, want := range map[string]string{
 		`sender: "ada"`:                     `{"id":"e1","kind":"sender","by":"ann","done":false}`,
 		`conversation: "c" dryRun: true`:    `{"id":null,"kind":"conversation","by":"ann","done":true}`,
+		`sender: "email:Bob@x.org"`:         "it names the sender",
+		`sender: "web:shop:user:42"`:        `"id":"e1"`,
 		`sender: "lost"`:                    `"outcome":"unknown"`,
 		``:                                  "write either sender or conversation",
 		`sender: "ada" conversation: "c"`:   "write either sender or conversation",
 		`sender: ""`:                        "0 bytes are not between",
 		`conversation: "ada\nand the rest"`: "without control characters",
 	} {
-		if got := post(graph.New(deps), request(`mutation { erase(reason: "r" `+arguments+`) { id kind by done } }`, nil)); !strings.Contains(got.Raw, want) {
+		if got := post(graph.New(deps), request(`mutation { erase(reason: "request 42 of bob@x.org" `+arguments+`) { id kind by done } }`, nil)); !strings.Contains(got.Raw, want) {
 			t.Errorf("%s: got %s, want %s", arguments, got.Raw, want)
 		}
 	}

@@ -241,7 +241,7 @@ func TestAnErasedCustomerIsInNoAnswer(t *testing.T) {
 
 func (f *markedFleet) eraseAndCheckReceipts(visitor string) {
 	var e model.Erasure
-	f.node.must(&e, "erase", "--sender", "email:"+erasedMark+"@example.org", "--reason", "request 1 of "+erasedMark+"@example.org", "-o", "json")
+	f.node.must(&e, "erase", "--sender", "email:"+erasedMark+"@example.org", "--reason", "request 1", "-o", "json")
 	f.node.must(nil, "erase", "--conversation", visitor, "--reason", "request 2")
 	for _, want := range []string{"memory", "records", "attachments", "waiting", "parked", "jobs", "completions"} {
 		if !slices.ContainsFunc(e.Found, func(c *model.ErasedCount) bool { return c.Place == want }) {
