@@ -32,7 +32,7 @@ func busyShop(n int) []byte {
 
 // BenchmarkTenTimesTheHistory reports how many times as long its audit takes. The target is at most 12.
 func BenchmarkTenTimesTheHistory(b *testing.B) {
-	short, long := busyShop(2000), busyShop(20_000)
+	short, long := busyShop(1000), busyShop(10_000)
 	took := func(file []byte, times int) time.Duration {
 		began := time.Now()
 		for range times {

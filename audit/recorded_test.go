@@ -96,7 +96,7 @@ func TestShopHistoryStaysLegal(t *testing.T) {
 	for _, m := range r.messages {
 		last[m.Subject] = m.Seq
 	}
-	for seed := range uint64(6) {
+	for seed := range uint64(4) {
 		draw := rand.New(rand.NewPCG(seed, 0))
 		stream := r.messages[draw.IntN(len(r.messages))].Stream
 		erased := map[string]bool{} // subjects

@@ -142,7 +142,8 @@ func (f *fleet) serveCustomers() {
 	f.customer("dora", "Order D-44 is late. May I have a discount?")
 	f.decide("ada", "answer", f.job("support", "dora", events.JobWaiting), `text: "Ten percent."`)
 
-	f.customer("emil", "Order E-55 arrived broken.") // he is erased later
+	// He is erased later. The id of his mail will stay, so it does not name him.
+	f.do(`sendMessage(handle: "support", id: "message-5", conversation: "ticket-emil", sender: {platform: "site", id: "emil"}, type: "external_notification", data: {text: "Order E-55 arrived broken."})`)
 	f.decide("ada", "approve", f.job("support", "emil", events.JobWaiting), `reason: "see the photo"`)
 	f.customer("finn", "Order F-66 arrived broken.") // nobody decides
 	f.job("support", "finn", events.JobWaiting)
