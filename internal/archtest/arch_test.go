@@ -274,7 +274,7 @@ var thirdParty = []thirdPartyRule{
 	{"golang.org/x/net/html", []string{"internal/email"}, nil, "only e-mail comes as HTML"},
 	{"golang.org/x/text", []string{"internal/conversation", "internal/notify", "internal/email", "internal/attach", "recall"}, nil, "a search treats equivalent Unicode spellings as equal"},
 	{"github.com/blevesearch/", []string{"recall"}, nil, "word breaking and stems are for searching texts, and nothing else reads them"},
-	{"github.com/modelcontextprotocol/", []string{"internal/mcpapi", "gateway", "servers", "cmd", "internal/cli"}, []string{"turn", "internal/email", "internal/realmodel"}, "gateway/ speaks MCP with agents, and servers/ with servers; the demo company in cmd/ has one"},
+	{"github.com/modelcontextprotocol/", []string{"internal/mcpapi", "gateway", "servers", "cmd", "internal/cli"}, []string{"turn", "sim", "internal/email", "internal/realmodel"}, "gateway/ speaks MCP with agents, and servers/ with servers; the demo company in cmd/ has one"},
 	{"golang.org/x/oauth2", []string{"internal/mcpclient", "internal/signin"}, nil, "only MCP servers and the sign-in take access tokens"},
 	{"golang.org/x/oauth2", []string{"internal/mcpclient"}, nil, "only MCP servers take access tokens"},
 	{"golang.org/x/oauth2", []string{"internal/mcpclient", "internal/signin"}, nil, "only MCP servers and sign-in take access tokens"},
