@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/seat-tenure/tenure/events"
 )
 
 func (w *rightsWorld) conversations(caller, args string) string {
@@ -99,5 +101,34 @@ func TestAttachmentIsServedAsBytesWithinRights(t *testing.T) {
 		w.want(w.call("site", "GET "+paths["shop"], ""), "^403")
 		w.want(w.call("viewer", "GET /seats/shop/attachments/*?mail=*", ""), "^404")
 		w.want(w.call("viewer", "GET /seats/shop/attachments/0", ""), "^400")
+	})
+}
+
+func TestFailingConversations(t *testing.T) {
+	atFrontDesk(t, "", func(t *testing.T, d *frontDesk) {
+		failed := func(search, pattern string) {
+			t.Helper()
+			d.graphql(`{findConversations(state: FAILED, search: "`+search+`") {edges {node {customer summary unanswered {why parked}}}}}`, pattern)
+		}
+		d.api("POST /seats/support/mail?conversation=c&from=chat:mia", `{"text":"fail"}`, `202`)
+		d.Advance(time.Second / 4)
+		failed("mia", `"customer":"chat:mia","summary":"fail","unanswered":\[{"why":"the agent fails","parked":null}\]`)
+		d.failOver()
+		d.Advance(5 * time.Second)
+		d.graphql(`{conversation(handle: "support", conversation: "c") {customer state}}`, `"chat:mia","state":"DONE"`)
+
+		// Retries would take six hours to park it.
+		subjects := d.node.Store.Subjects()
+		mail, badMail := events.EncodeMail(subjects, events.Mail{
+			Handle: "support", Mailbox: events.Inbox, ID: "p", Type: events.TaskAssigned, Conversation: "d", Sender: "chat:tom", Data: []byte(`"help"`),
+		}, "1")
+		record, badRecord := events.Encode(subjects, events.Meta{ID: "1", Command: "1", Source: "n1:00000001", Time: time.Now()}, events.MailParked{
+			Handle: "support", Mailbox: events.Inbox, EventID: "p", MailSeq: 1, Epoch: 1, Owner: "n1:00000001", Reason: "tried enough", Header: mail.Header, Data: mail.Data,
+		})
+		if _, err := d.node.Store.Stream(events.StreamDead).Append(t.Context(), record); err != nil {
+			t.Fatal(badMail, badRecord, err)
+		}
+		d.Advance(time.Second)
+		failed("tom", `"customer":"chat:tom","summary":"help","unanswered":\[{"why":"tried enough","parked":"\d+"}\]`)
 	})
 }

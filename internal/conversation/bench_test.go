@@ -27,6 +27,11 @@ func (all turns) Follow(ctx context.Context, _ uint64, fn func(badgerstore.Batch
 	return context.Cause(ctx)
 }
 
+// onlyWork is a view of a store that does not follow FLEET.
+type onlyWork struct{ projections.View }
+
+func (onlyWork) ErasedUpTo() (uint64, error) { return 0, nil }
+
 func storeOf(b *testing.B, conversations uint64) *badgerstore.Store {
 	b.Helper()
 	var all turns
@@ -51,28 +56,28 @@ func BenchmarkFind(b *testing.B) {
 	page, search := conversation.Query{Seats: every, Limit: 30}, conversation.Query{Seats: every, Limit: 30, Search: "customer-17@"}
 	for _, size := range []uint64{1000, 100_000} {
 		s, warm := storeOf(b, size), new(conversation.Index)
-		run := func(name string, fn func(*testing.B, projections.View)) {
+		run := func(name string, fn func(*testing.B, conversation.View)) {
 			b.Run(fmt.Sprint(name, "/", size), func(b *testing.B) {
 				for b.Loop() {
-					if err := s.View(func(v projections.View) error { fn(b, v); return nil }); err != nil {
+					if err := s.View(func(v projections.View) error { fn(b, onlyWork{v}); return nil }); err != nil {
 						b.Fatal(err)
 					}
 				}
 			})
 		}
-		run("first page, cold", func(b *testing.B, v projections.View) {
+		run("first page, cold", func(b *testing.B, v conversation.View) {
 			if found, err := new(conversation.Index).Find(v, conversation.Open{}, page); err != nil || len(found.Items) != page.Limit {
 				b.Fatal(found, err)
 			}
 		})
-		find := func(b *testing.B, v projections.View) {
+		find := func(b *testing.B, v conversation.View) {
 			if all := list(b, warm, v, conversation.Open{}, search); len(all) != 1 {
 				b.Fatal(all)
 			}
 		}
-		run("search, cold", func(b *testing.B, v projections.View) { warm = new(conversation.Index); find(b, v) })
+		run("search, cold", func(b *testing.B, v conversation.View) { warm = new(conversation.Index); find(b, v) })
 		run("search", find)
-		run("no failures", func(b *testing.B, v projections.View) {
+		run("no failures", func(b *testing.B, v conversation.View) {
 			list(b, warm, v, conversation.Open{}, conversation.Query{State: conversation.Failed})
 		})
 	}

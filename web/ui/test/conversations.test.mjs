@@ -1,6 +1,7 @@
 // The screen Conversations, over a shop with a scripted model. With SCREENSHOTS=DIR, pictures are saved there. Those in
 // docs/img are steps-light-1280.png and steps-dark-1280.png as WebP, taken with Inter as the system's font.
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -8,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { json } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
 import { setTimeout } from 'node:timers/promises'
-import { accessible, go, patience, start } from './fleet.mjs'
+import { accessible, firstMatch, go, patience, start, tenure } from './fleet.mjs'
 
 const dir = mkdtempSync(tmpdir() + '/tenure-conversations-')
 const hostile = '<img src=/loaded onerror=window.ran=1><script>window.ran=1</script>![x](/loaded) \u202egpj.exe'
@@ -216,6 +217,24 @@ test('a running turn shows its preview, and can be stopped', async () => {
   await see('This would', page.getByRole('dialog'))
   await button('Approve', page.getByRole('dialog')).click()
   await see('I have refunded')
+})
+
+test('a replay shows the same conversation, and offers nothing to do', async (t) => {
+  fleet.tenure('event', 'export', '--file', dir + '/history.jsonl')
+  const replay = spawn(tenure, ['replay', dir + '/history.jsonl'], { stdio: ['ignore', 'pipe', 'ignore'] })
+  const live = page
+  t.after(async () => { await page.close(); page = live; replay.kill() })
+  page = await fleet.browser.newPage()
+  page.setDefaultTimeout(patience)
+  await page.goto(await firstMatch(replay.stdout, /(http\S+)\s/))
+  await page.getByText('A replay of the history').waitFor()
+  await open('Mia Müller')
+  await see('its lid is broken')
+  await page.getByText('Steps', { exact: true }).click()
+  await step('shop__track_parcel failed').waitFor()
+  await page.getByRole('button', { name: 'lid.png' }).click()
+  await see('this is a replay')
+  assert.equal(await button('Erase').count(), 0)
 })
 
 test('a phone shows the list or one conversation', async () => {
