@@ -36,7 +36,7 @@ roles:
 		got = node.must(nil, "job", "show", id)
 		return strings.Contains(got, "It broke")
 	})
-	if !regexp.MustCompile(`(?s)\nsender +chat:mia\n.*message +It broke`).MatchString(got) || strings.Contains(got, "\x1b") {
+	if !regexp.MustCompile(`(?s)\nsender +chat:mia\n.*message +"It broke`).MatchString(got) || strings.Contains(got, "\x1b") {
 		t.Errorf("job show prints:\n%q", got)
 	}
 }
