@@ -46,6 +46,7 @@ type sagaShop struct {
 	nodes  map[string]*hosted
 	resume chan struct{} // ends the turns that hang
 
+	hanging atomic.Int64
 	steps  atomic.Int64 // of erasures: their events and removals
 	atStep func(n int64)
 
@@ -134,6 +135,8 @@ func (s *sagaShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) 
 	case "fail":
 		return turn.Reply{}, fmt.Errorf("cannot do %s", rest)
 	case "hang":
+		s.hanging.Add(1)
+		defer s.hanging.Add(-1)
 		select {
 		case <-ctx.Done():
 		case <-s.resume:
@@ -195,10 +198,12 @@ func (s *sagaShop) spread(customers ...string) {
 	}
 }
 
-func (s *sagaShop) graphql(node, query string) string {
+func (s *sagaShop) graphql(node, query string) string { return s.graphqlOn(s.nodes[node], query) }
+
+func (s *sagaShop) graphqlOn(node *hosted, query string) string {
 	body, _ := json.Marshal(map[string]string{"query": query})
 	h := http.Header{"Authorization": {"Bearer " + memoryToken}, "Content-Type": {"application/json"}}
-	return s.nodes[node].API.Listener.(*memoryListener).request("POST /graphql", string(body), h)
+	return node.API.Listener.(*memoryListener).request("POST /graphql", string(body), h)
 }
 
 func (s *sagaShop) mutate(node, field string) string {
@@ -212,12 +217,22 @@ func (s *sagaShop) mutate(node, field string) string {
 
 const sagaReceipt = `reason: "asked") { done seats found { place count } shared { handle id } }`
 
-func (s *sagaShop) erased() bool {
-	return slices.ContainsFunc(s.History(events.StreamFleet), func(r events.Recorded) bool {
-		_, is := r.Event.(events.ErasureCompleted)
-		return is
-	})
+// count counts the events of FLEET and WORK with a name.
+func (s *sagaShop) count(name string) (n int) {
+	for st, filter := range map[events.Stream]string{events.StreamFleet: s.Subjects.Erasure("*"), events.StreamWork: "acme.work.>"} {
+		if strings.HasPrefix(name, "erasure") != (st == events.StreamFleet) {
+			continue
+		}
+		for r := range broker.FactsOf(s.Conn, st).After(s.t.Context(), filter, 0) {
+			if r.Event != nil && events.Name(r.Event) == name {
+				n++
+			}
+		}
+	}
+	return n
 }
+
+func (s *sagaShop) erased() bool { return s.count("erasure-completed") > 0 }
 
 var sagaBase64 = regexp.MustCompile(`"[A-Za-z0-9+/]{8,}={0,2}"`)
 
@@ -243,14 +258,17 @@ func (s *sagaShop) holding(name string) (found []string) {
 	return found
 }
 
+func (s *sagaShop) export(node string) string {
+	return s.nodes[node].API.Listener.(*memoryListener).request("GET /events", "", http.Header{"Authorization": {"Bearer " + memoryToken}})
+}
+
 // expectGone fails if a stream, an export or the memory of a holder has the name.
 func (s *sagaShop) expectGone(node, name string) {
 	s.t.Helper()
 	if left := s.holding(name); len(left) > 0 {
 		s.t.Errorf("%s is still in %q", name, left)
 	}
-	h := http.Header{"Authorization": {"Bearer " + memoryToken}}
-	answers := []string{s.nodes[node].API.Listener.(*memoryListener).request("GET /events", "", h)}
+	answers := []string{s.export(node)}
 	for _, seat := range []string{"support", "billing", "night"} {
 		answers = append(answers, s.graphql(node, fmt.Sprintf(`{ recall(handle: %q, query: %q) { hits { row { text } } } }`, seat, "Heard "+name)))
 	}
@@ -261,10 +279,14 @@ func (s *sagaShop) expectGone(node, name string) {
 	}
 }
 
-func (s *sagaShop) expectKept(before []string, name string) {
+// expectKept fails if a message is gone, unless its subject has one of the parts that time or the seat's work removes.
+func (s *sagaShop) expectKept(before []string, name string, except ...string) {
 	s.t.Helper()
 	now := s.holding(name)
-	kept := func(m string) bool { return slices.Contains(now, m) || strings.Contains(m, ".agent.support.") } // her mail held up the purge of settled mail
+	except = append(except, ".agent.support.") // her mail held up the purge of settled mail
+	kept := func(m string) bool {
+		return slices.Contains(now, m) || slices.ContainsFunc(except, func(part string) bool { return strings.Contains(m, part) })
+	}
 	if lost := slices.DeleteFunc(slices.Clone(before), kept); len(lost) > 0 {
 		s.t.Errorf("%s has lost %q", name, lost)
 	}

@@ -41,6 +41,17 @@ func TestEraseASender(t *testing.T) {
 			}
 			s.expectGone("b", "zelda")
 			s.expectKept(his, "boris")
+			if n := s.hanging.Load(); n != 1 {
+				t.Errorf("%d turns still run, want his alone", n)
+			}
+			if n := s.cancelledJobs(); n != 2 {
+				t.Errorf("the ledger has the end of %d jobs, want that of support and of archive", n)
+			}
+			for _, r := range s.History(events.StreamFleet) {
+				if strings.Contains(r.Subject, ".erasure.") && r.Meta.Source.NodeID() != "a" {
+					t.Errorf("%s took over from a live driver", r.Meta.Source)
+				}
+			}
 
 			// Her mail does not run, also if it is delivered again. His does.
 			failed, retried := s.runs(sagaID("zelda", "fail")), s.runs(sagaID("boris", "fail"))
@@ -60,6 +71,8 @@ func TestEraseASender(t *testing.T) {
 			if n := s.nodes["b"].logs.Count("mail_unread|mail_gone") + s.nodes["a"].logs.Count("erasure_delayed"); n > 0 {
 				t.Errorf("%d warnings", n)
 			}
+
+			s.expectGone("a", "zelda")
 
 			// If she comes back, she is a new customer.
 			s.write("zelda", "support", "again", "meet")
@@ -106,6 +119,7 @@ func killErasure(t *testing.T, victim string, step int64) (steps int64) {
 	s.expectGone("a", "zelda")
 	s.expectGone("b", "zelda")
 	s.expectKept(his, "boris")
+	s.expectLegal()
 	if n := s.runs(sagaID("zelda", "hang")); n != 1 {
 		t.Errorf("her running mail ran %d times", n)
 	}
@@ -159,6 +173,9 @@ func TestErasureSplitsABatch(t *testing.T) {
 		s.write("zelda", "support", "pool", "pool hang")
 		s.mutate("a", `resumeSeat(handle: "night", reason: "open") { ... on Accepted { position } }`)
 		s.Advance(2 * time.Second)
+		if got := s.holding("Heard: hang boris; hang zelda"); len(got) == 0 {
+			t.Fatalf("no turn has both: %q", s.holding("hang boris"))
+		}
 		s.mutate("a", `erase(sender: "email:zelda@c.example", `+sagaReceipt)
 		close(s.resume)
 		s.Advance(time.Minute)
@@ -229,6 +246,35 @@ func TestForgottenRowKeepsOnlyADigestOfItsScope(t *testing.T) {
 		if s.mutate("a", `erase(sender: "email:zelda@c.example", `+sagaReceipt); tombstones() != 0 {
 			t.Errorf("%d tombstones are left", tombstones())
 		}
+	})
+}
+
+func (s *sagaShop) cancelledJobs() (n int) {
+	for _, r := range s.History(events.StreamWork) {
+		if c, _ := r.Event.(events.TurnCompleted); c.Detail != nil && c.Detail.Type == events.JobFinished && c.Outcome == events.OutcomeStopped {
+			n++
+		}
+	}
+	return n
+}
+
+// Mail that waited for a retry, and mail that a colleague sends late, leave the inbox without a turn.
+func TestErasedMailLeavesTheInbox(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSagaShop(t, 1, "sender")
+		s.write("zelda", "support", "fail", "fail")
+		s.mutate("a", `erase(sender: "email:zelda@c.example", `+sagaReceipt)
+		chain := events.Mail{Handle: "support", ID: sagaID("zelda", "fail")}.ChainAt(s.waitedAt())
+		s.write("zelda", "support", "late", "late", func(m *events.Mail) { m.Sender, m.Baggage.Chain = "", chain })
+		s.Advance(20 * time.Second)
+		cursors := s.History(events.StreamCursor, s.Subjects.Cursor("support", events.Inbox))
+		_, _, cursor := cursors[0].Event.(events.CursorEvent).Cursor()
+		done, _, _ := s.Op.Completed(t.Context(), "support", sagaID("zelda", "late"))
+		if len(cursor.Open) > 0 || s.runs(sagaID("zelda", "late")) > 0 || done.Outcome != events.OutcomeStopped {
+			t.Errorf("open: %+v; the late mail: %+v", cursor.Open, done)
+		}
+		s.expectGone("a", "zelda")
 	})
 }
 

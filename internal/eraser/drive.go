@@ -44,7 +44,7 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 			if len(traces) == 0 && maps.Equal(found.Counts, before.Counts) {
 				break
 			}
-			if err := e.record(ctx, id, part); err != nil {
+			if err := e.advance(ctx, part); err != nil {
 				return err
 			}
 		}
@@ -58,6 +58,9 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 // insist repeats a round's steps for a while, which spares the next attempt its search.
 func (s *scan) insist(ctx context.Context, id string, traces []erasure.Trace) error {
 	for began, first := time.Now(), true; ; first = false {
+		if _, err := s.driven(id); err != nil {
+			return err
+		}
 		err := s.remove(ctx, id, traces, nil)
 		if err == nil || time.Since(began) > 3*s.Store.LeaseTTL() || !retry.Sleep(ctx, retryEvery) {
 			return err
@@ -69,13 +72,16 @@ func (s *scan) insist(ctx context.Context, id string, traces []erasure.Trace) er
 }
 
 func (s *scan) complete(ctx context.Context, id string) error {
-	if err := s.Files.EraseVisitor(ctx, s.Name); err != nil { // a reply may have been on its way
+	_, err := s.driven(id)
+	if err == nil {
+		err = s.Files.EraseVisitor(ctx, s.Name) // a reply may have been on its way
+	}
+	if err == nil {
+		err = s.advance(ctx, erasure.Completion(id, s.Shared()))
+	}
+	if err != nil {
 		return err
 	}
-	if err := s.record(ctx, id, erasure.Completion(id, s.Shared())); err != nil {
-		return err
-	}
-	s.names.Delete(id)
 	if s.unread > 0 {
 		s.Log.Warn("erasure_passed_over", "erasure", id, "messages", s.unread, "do", "update this node, or drop the rows that `memory_row_unread` names; then erase again")
 	}

@@ -137,7 +137,7 @@ func (e *Eraser) Erase(ctx context.Context, r erasure.Request) (erasure.State, e
 	_, _ = rand.Read(random[:]) // it never fails
 	requested.ID = "era-" + hex.EncodeToString(random[:])
 	e.names.Store(requested.ID, r.Name)
-	if err := e.record(ctx, requested.ID, requested); err != nil {
+	if err := e.record(ctx, erasure.State{}, requested); err != nil {
 		return erasure.State{}, err
 	}
 	select {
@@ -169,10 +169,30 @@ func (e *Eraser) await(ctx context.Context, id string) (erasure.State, error) {
 	}
 }
 
-// record appends the next event of an erasure.
-func (e *Eraser) record(ctx context.Context, id string, event events.Event) error {
-	err := e.Shell.RecordErasure(ctx, id, event, e.state(id).Last)
+// record appends the event that follows a state of an erasure.
+func (e *Eraser) record(ctx context.Context, after erasure.State, event events.Event) error {
+	err := e.Shell.RecordErasure(ctx, erasure.IDOf(event), event, after.Last)
 	return cmp.Or(err, e.load(ctx))
+}
+
+var errSuperseded = errors.New("another node has taken the erasure over")
+
+// driven returns the state of an erasure that this process still drives.
+func (e *Eraser) driven(id string) (erasure.State, error) {
+	s := e.state(id)
+	if s.Driver != e.Self || s.Done() {
+		return s, errSuperseded
+	}
+	return s, nil
+}
+
+// advance appends the next event of an erasure that this process drives.
+func (e *Eraser) advance(ctx context.Context, event events.Event) error {
+	s, err := e.driven(erasure.IDOf(event))
+	if err != nil {
+		return err
+	}
+	return e.record(ctx, s, event)
 }
 
 // Start reads the erasures so far. Call it before the node runs a turn.
@@ -221,6 +241,12 @@ func (e *Eraser) look(ctx context.Context) (pending bool) {
 		pending = true
 		e.attempt(ctx, s.ID, func() error { return e.resume(ctx, s) })
 	}
+	e.names.Range(func(id, _ any) bool {
+		if id, _ := id.(string); e.state(id).Done() {
+			e.names.Delete(id)
+		}
+		return true
+	})
 	for _, id := range e.missed() {
 		pending = true
 		e.attempt(ctx, id, func() error { return e.catchUp(ctx, id) })
@@ -235,7 +261,7 @@ func (e *Eraser) attempt(ctx context.Context, id string, do func() error) {
 		return
 	}
 	err := do()
-	if delete(e.failures, id); err != nil && ctx.Err() == nil {
+	if delete(e.failures, id); err != nil && ctx.Err() == nil && !errors.Is(err, errSuperseded) {
 		e.failures[id] = failure{time.Now(), min(max(retryEvery, 2*last.backoff), maxBackoff)}
 		e.delayed(id, err)
 	}
@@ -252,7 +278,7 @@ func (e *Eraser) resume(ctx context.Context, s erasure.State) error {
 		if err != nil || slices.Contains(alive, s.Driver) {
 			return err
 		}
-		if err := e.record(ctx, s.ID, events.ErasureFound{ID: s.ID}); errors.Is(err, events.ErrConflict) { // another node was first
+		if err := e.record(ctx, s, events.ErasureFound{ID: s.ID}); errors.Is(err, events.ErrConflict) { // another node was first
 			return nil
 		} else if err != nil {
 			return err

@@ -119,7 +119,7 @@ func (s *store) expect(t *testing.T, found []erasure.Trace, customer string) {
 
 func TestSearchFindsAllOfHersAndNothingElse(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(60) {
+	for seed := range uint64(18) {
 		rng, s := rand.New(rand.NewPCG(seed, 1)), newStore()
 		mode := []events.ScopeMode{events.ScopeSeat, events.ScopeSender, events.ScopeConversation}[seed%3]
 		for i := range 12 {
@@ -145,13 +145,16 @@ func TestSearchFindsAllOfHersAndNothingElse(t *testing.T) {
 			t.Fatalf("the event names her: %s", record)
 		}
 
-		// The driver dies after some removals, and the completions have expired.
-		for _, trace := range found[:rng.IntN(len(found))] {
-			delete(s.msgs, trace.Ref)
+		// The driver dies after some removals, and the completions, or the records too, have expired.
+		maps.DeleteFunc(s.msgs, func(ref erasure.Ref, _ events.Message) bool {
+			return ref.Stream == events.StreamWork || ref.Stream == events.StreamTurns && seed%2 == 0
+		})
+		for _, trace := range found {
+			if delete(s.msgs, trace.Ref); rng.IntN(8) == 0 || seed == 2 {
+				_, left, _ := s.search(t, rng, erasure.Split(e), events.EraseSender, her)
+				s.expect(t, left, her)
+			}
 		}
-		maps.DeleteFunc(s.msgs, func(ref erasure.Ref, _ events.Message) bool { return ref.Stream == events.StreamWork })
-		_, found, _ = s.search(t, rng, erasure.Split(e), events.EraseSender, her)
-		s.expect(t, found, her)
 	}
 }
 
