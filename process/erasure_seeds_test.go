@@ -96,7 +96,10 @@ func TestErasureCancelsAReply(t *testing.T) {
 			t.Fatalf("no reply waits: %s", applied)
 		}
 		s.mutate("a", `erase(sender: "`+visitor+`", `+sagaReceipt)
-		s.Advance(10 * time.Minute)
+		if got := s.graphql("b", `{ seat(handle: "support") { channelError } }`); !strings.Contains(got, `"channelError":null`) {
+			t.Errorf("the post is still retried: %s", got)
+		}
+		s.Advance(2 * time.Minute)
 		s.expectGone("a", "zelda")
 	})
 }

@@ -26,7 +26,7 @@ func (n *Node) wireErasure(worker *turn.Worker) module {
 		Store: n.Store, Shell: n.shell, Self: n.self, Bus: n.bus, Views: n.Views, Files: here, Fleet: here, Here: here, Log: n.Log,
 		Key: fleetstate.Cell[erasure.Key]{Broker: n.Store, Name: "erasure-key", Gate: n.gate.Pass},
 	})
-	worker.Erasures = e
+	worker.Erasures, n.channels.Erased = e, e.HasChain
 	n.memories.Forgotten = func(ctx context.Context) (func(string) string, error) {
 		key, err := e.LoadKey(ctx)
 		return key.Forgotten, err
@@ -91,7 +91,7 @@ func (x erasing) IsSeat(handle string) bool {
 
 // Stop implements eraser.Node.
 func (x erasing) Stop(ctx context.Context) error {
-	if err := x.n.inboxes.StopErased(ctx); err != nil {
+	if err := errors.Join(x.n.inboxes.StopErased(ctx), x.n.channels.Outbox.StopErased(ctx)); err != nil {
 		return err
 	}
 	return x.worker.Records.Writer.Flush(ctx)

@@ -13,7 +13,7 @@ import (
 
 // Erasures knows the work of customers who were erased. Its methods must not block.
 type Erasures interface {
-	// HasChain reports whether the mail of a chain is to get no turn and no reply.
+	// HasChain reports whether the mail of a chain is to get no turn.
 	HasChain(chain string) bool
 	// HasPosition reports whether an erasure has removed the message at a position of MAIL.
 	HasPosition(seq uint64) bool

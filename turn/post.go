@@ -15,7 +15,6 @@ import (
 // this node does not.
 type post struct {
 	Delivery
-	chain string
 	seqs  []uint64
 	due   time.Time
 }
@@ -46,7 +45,8 @@ func (b *mailbox) enqueue(t trigger, d Delivery) {
 	i := slices.IndexFunc(b.posts, func(p *post) bool { return slices.Equal(p.Completion.EventIDs, d.Completion.EventIDs) })
 	if i < 0 {
 		d.Tenure, d.ReplyTo, d.For, d.Conversation = b.m.Tenure, t.mail.Baggage.ReplyTo, t.mail.Baggage.ReplyFor, t.mail.Conversation
-		i, b.posts = len(b.posts), append(b.posts, &post{Delivery: d, chain: t.mail.Baggage.Chain, due: time.Now()})
+		d.Chain = t.mail.Baggage.Chain
+		i, b.posts = len(b.posts), append(b.posts, &post{Delivery: d, due: time.Now()})
 	}
 	b.posts[i].seqs = append(b.posts[i].seqs, t.seq)
 	b.block(b.posts[i], t.seq)
@@ -88,11 +88,7 @@ func (b *mailbox) deliver(ctx context.Context) disposition {
 		return v
 	}
 	w, p := b.worker, b.nextPost()
-	var retry time.Time
-	var failed error
-	if !w.erased(p.chain) {
-		retry, failed = w.Deliver(ctx, p.Delivery)
-	}
+	retry, failed := w.Deliver(ctx, p.Delivery)
 	if failed == nil && !retry.IsZero() {
 		p.due = retry
 		return held

@@ -26,7 +26,7 @@ var shell = []string{
 	"internal/sandbox", "internal/isolation", "internal/jobhost", "internal/platform",
 	"internal/hook", "internal/schedule", "internal/slack", "internal/channel",
 	"internal/hook", "internal/schedule", "internal/slack",
-	"internal/steps",
+	"internal/steps", "internal/eraser",
 	"internal/webchat",
 	"internal/signin", "internal/alert",
 	"internal/notify", "internal/links",

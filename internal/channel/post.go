@@ -2,6 +2,7 @@ package channel
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -56,6 +57,8 @@ type Post struct {
 
 	// Fence fails once this node may not act for the seat. If it is nil, any node may post.
 	Fence func() error
+
+	erased func() bool // nil unless it is about some work
 }
 
 // Key returns an id in hex that is the same for every attempt on every node, and differs between the posts of a fleet.
@@ -75,11 +78,16 @@ func (p Post) step(n int) events.ReplyBody {
 }
 
 func (p Post) fence() error {
+	if p.isErased() {
+		return errors.New("its customer was erased")
+	}
 	if p.Fence == nil {
 		return nil
 	}
 	return p.Fence()
 }
+
+func (p Post) isErased() bool { return p.erased != nil && p.erased() }
 
 // ReplyText returns what people get of a reply: the reply if it is a string, else its text. "" is nothing.
 func ReplyText(reply json.RawMessage) string {

@@ -28,6 +28,8 @@ type Router struct {
 	Self   events.Incarnation
 	Role   func(ctx context.Context, handle string) (_ company.Role, known bool) // see LastRole
 	Fence  func(handle string, epoch uint64) error
+	// Erased, if not nil, reports whether the work of a chain is that of an erased customer, who gets no more posts.
+	Erased func(chain string) bool
 
 	channels map[string]Channel // by scheme
 }
@@ -74,10 +76,11 @@ func (r *Router) SecondKey(mailID string) string {
 // Deliver implements turn.Worker.Deliver.
 func (r *Router) Deliver(ctx context.Context, d turn.Delivery) (again time.Time, failed error) {
 	c, ids := r.of(d.ReplyTo), d.Completion.EventIDs
-	if c == nil || len(ids) == 0 {
+	erased := func() bool { return r.Erased != nil && r.Erased(d.Chain) }
+	if c == nil || len(ids) == 0 || erased() {
 		return time.Time{}, nil
 	}
-	p := Post{Seat: d.Tenure.Lease.ID, Kind: kindOf(d), ID: ids[len(ids)-1], To: d.ReplyTo, For: d.For, Completion: d.Completion}
+	p := Post{Seat: d.Tenure.Lease.ID, erased: erased, Kind: kindOf(d), ID: ids[len(ids)-1], To: d.ReplyTo, For: d.For, Completion: d.Completion}
 	if threader, ok := c.(Threader); ok {
 		p.ID = threader.Waking(ids)
 	}

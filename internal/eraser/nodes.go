@@ -24,7 +24,7 @@ type Fleet interface {
 
 // Node does on one node what an erasure needs. Each method can be repeated.
 type Node interface {
-	// Stop ends the turns on erased mail, and returns once all that they write is stored.
+	// Stop ends the turns and posts of erased work, and returns once all that they write is stored.
 	Stop(ctx context.Context) error
 	// Settle ends the set's jobs on a seat that the node holds, and completes that mail.
 	Settle(ctx context.Context, seat string, epoch uint64, set erasure.Set, mail []string) error

@@ -34,10 +34,12 @@ type Search struct {
 	Name string
 }
 
+var searched = streams.Searched()
+
 type indexed struct {
 	hash   uint64
 	seq    uint64
-	stream uint8 // of Searched
+	stream uint8 // its index in searched
 }
 
 type candidate struct {
@@ -111,7 +113,7 @@ func (s *Search) Add(t Trace) {
 	case c.own || c.named:
 		s.candidates[t.Ref] = c
 	case !c.foreign:
-		stream := uint8(slices.Index(Searched[:], t.Stream)) //nolint:gosec // there are six
+		stream := uint8(slices.Index(searched, t.Stream)) //nolint:gosec // there are few
 		for _, l := range slices.Concat(t.allLinks(), t.sources) {
 			s.index = append(s.index, indexed{s.hash(l), t.Seq, stream})
 		}
@@ -134,7 +136,7 @@ func (s *Search) Wanted() (wanted []Ref) {
 		if !hashes[x.hash] {
 			continue
 		}
-		if ref := (Ref{Searched[x.stream], x.seq}); s.candidates[ref] == nil {
+		if ref := (Ref{searched[x.stream], x.seq}); s.candidates[ref] == nil {
 			s.candidates[ref], wanted = &candidate{taken: true}, append(wanted, ref) // until it is read; it may be gone
 		}
 	}

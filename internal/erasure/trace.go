@@ -80,7 +80,7 @@ func Filter(s events.Subjects, st events.Stream) []string {
 	return nil
 }
 
-// TraceOf reads a message of one of the Searched streams. The trace has no Seat if the message is about no customer.
+// TraceOf reads a message of one of streams.Searched. The trace has no Seat if the message is about no customer.
 func (s Set) TraceOf(subjects events.Subjects, m events.Message) (Trace, error) {
 	t, tokens := Trace{Ref: Ref{m.Stream, m.Seq}, Unit: m.Subject, key: s.key}, strings.Split(m.Subject, ".")
 	switch {
@@ -110,11 +110,6 @@ func (s Set) TraceOf(subjects events.Subjects, m events.Message) (Trace, error) 
 	t.Seat = tokens[2]
 	t.event(r.Event)
 	return t, nil
-}
-
-// Searched lists the streams in which an erasure searches. MAIL comes first, because work leaves it for the others.
-var Searched = [...]events.Stream{
-	events.StreamMail, events.StreamDead, events.StreamWork, events.StreamMemories, events.StreamTurns, events.StreamBlobs,
 }
 
 // mail reads the headers alone, so it also finds mail on which no turn can run.

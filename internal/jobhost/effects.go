@@ -213,7 +213,7 @@ func (d *Deps) post(ctx context.Context, t commands.Tenure, j job.Record, e job.
 	if d.Worker.Deliver == nil {
 		return nil
 	}
-	delivery := turn.Delivery{Tenure: t, ReplyTo: j.Baggage.ReplyTo, For: j.Baggage.ReplyFor, Conversation: j.Conversation, Notice: e.Notice()}
+	delivery := turn.Delivery{Tenure: t, ReplyTo: j.Baggage.ReplyTo, For: j.Baggage.ReplyFor, Conversation: j.Conversation, Chain: j.Baggage.Chain, Notice: e.Notice()}
 	if delivery.Completion, err = d.result(ctx, t, j, e.ID); err != nil {
 		return err
 	}

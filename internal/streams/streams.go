@@ -16,6 +16,7 @@ type Traits struct {
 	Exported  bool // it holds events, so exports include it by default and it can be tailed
 	Projected bool // every node folds it into its views; it must exist at the base level
 	Compacted bool // a message may replace an earlier one of its subject
+	Searched bool // an erasure reads it for a customer's messages
 }
 
 // table is in the order of an export, which is released: add rows at the end. FLEET comes first, so that
@@ -23,15 +24,15 @@ type Traits struct {
 var table = []Traits{
 	{Name: events.StreamFleet, Level: level.Base, Exported: true, Projected: true},
 	{Name: events.StreamCursor, Level: level.Base, Exported: true, Compacted: true},
-	{Name: events.StreamWork, Level: level.Base, Exported: true, Projected: true},
-	{Name: events.StreamDead, Level: level.Base, Exported: true, Projected: true},
-	{Name: events.StreamMail, Level: level.Base},
-	{Name: events.StreamMemories, Level: level.Base, Exported: true, Compacted: true},
+	{Name: events.StreamWork, Level: level.Base, Exported: true, Projected: true, Searched: true},
+	{Name: events.StreamDead, Level: level.Base, Exported: true, Projected: true, Searched: true},
+	{Name: events.StreamMail, Level: level.Base, Searched: true},
+	{Name: events.StreamMemories, Level: level.Base, Exported: true, Compacted: true, Searched: true},
 	{Name: events.StreamUsage, Level: level.Two, Exported: true},
 	{Name: events.StreamEstate, Level: level.Two, Exported: true},
 	{Name: events.StreamVectors, Level: level.Two, Compacted: true},
-	{Name: events.StreamTurns, Level: level.Three, Exported: true},
-	{Name: events.StreamBlobs, Level: level.Three, Compacted: true},
+	{Name: events.StreamTurns, Level: level.Three, Exported: true, Searched: true},
+	{Name: events.StreamBlobs, Level: level.Three, Compacted: true, Searched: true},
 	{Name: Chats, Level: level.Three, Compacted: true},
 }
 
@@ -59,6 +60,11 @@ func Exported(fleet int) []events.Stream {
 
 // Projected lists the streams that views are built from.
 func Projected() []events.Stream { return where(func(r Traits) bool { return r.Projected }) }
+
+// Searched lists the streams in which an erasure searches. MAIL comes first, because work leaves it for the others.
+func Searched() []events.Stream {
+	return slices.Insert(where(func(r Traits) bool { return r.Searched && r.Name != events.StreamMail }), 0, events.StreamMail)
+}
 
 // Strings returns the names of the streams.
 func Strings(list []events.Stream) []string {
