@@ -96,7 +96,7 @@ func TestErasureCancelsAReply(t *testing.T) {
 			t.Fatalf("no reply waits: %s", applied)
 		}
 		s.mutate("a", `erase(sender: "`+visitor+`", `+sagaReceipt)
-		if got := s.graphql("b", `{ seat(handle: "support") { channelError } }`); !strings.Contains(got, `"channelError":null`) {
+		if got := s.graphql("b", `{ seat(handle: "support") { load { channelError } } }`); !strings.Contains(got, `"channelError":null`) {
 			t.Errorf("the post is still retried: %s", got)
 		}
 		s.Advance(2 * time.Minute)
