@@ -262,7 +262,7 @@ func (f *markedFleet) eraseAndCheckReceipts(visitor string) {
 
 // checkComingBack checks that erased mail neither runs again nor gives its reply away, and that new mail is served.
 func (f *markedFleet) checkComingBack() {
-	f.node.must(nil, "send", "desk", "--id", "note-a", "--conversation", "again", "--data", `{"text":"second try"}`, "--reply-to", "callback:shop")
+	f.node.must(nil, "send", "desk", "--id", "pass-a", "--conversation", "again", "--data", `{"text":"second try"}`, "--reply-to", "callback:shop")
 	f.node.must(nil, "send", "desk", "--conversation", "again", "--data", `{"text":"afterwards"}`, "--reply-to", "callback:shop")
 	fleettest.Eventually(f.t, time.Minute, "later mail is answered", func() bool { return f.posted.Count("afterwards") > 0 })
 	if posted, _ := f.posted.From(0); f.posted.Count(erasedMark) != 1 || len(posted) != 3 {
