@@ -2,6 +2,8 @@ package cli
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -75,7 +77,11 @@ func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args []st
 		return err
 	}
 	ctx, mutation := cmd.Context(), cmd.Name()+"Job"
-	j, err := getJob(ctx, cl, args[0])
+	var j apiJob
+	err := throughFailover(ctx, cl, "the job cannot be read now", func() (err error) {
+		j, err = getJob(ctx, cl, args[0])
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -101,20 +107,32 @@ func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args []st
 		return c.would(cmd, cl, mutation, arguments)
 	}
 	var accepted client.Accepted
+	err = throughFailover(ctx, cl, "no node answers for seat "+j.Handle, func() (err error) {
+		accepted, err = cl.Operate(ctx, mutation, arguments)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return c.output(cmd).accepted(what, accepted)
+}
+
+// throughFailover repeats a request while it fails as it does after a node's death: the servers elect a leader, and the
+// seat has no holder. It warns once, with why.
+func throughFailover(ctx context.Context, cl *client.Client, why string, request func() error) error {
+	var err error
 	warned := false
 	interrupted := repeatUntil(ctx, time.After(holderTimeout), func() bool {
-		accepted, err = cl.Operate(ctx, mutation, arguments)
-		retry := refusal.Is(err, refusal.NoHolder, refusal.HolderUnavailable)
+		err = request()
+		var said *client.APIError
+		retry := refusal.Is(err, refusal.NoHolder, refusal.HolderUnavailable) || errors.As(err, &said) && said.Extensions.Code == client.CodeUnavailable
 		if retry && !warned {
-			cl.Warn(fmt.Sprintf("no node answers for seat %s; retrying for up to %s", j.Handle, human(holderTimeout)))
+			cl.Warn(fmt.Sprintf("%s; retrying for up to %s", why, human(holderTimeout)))
 			warned = true
 		}
 		return !retry
 	})
-	if err := cmp.Or(interrupted, err); err != nil {
-		return err
-	}
-	return c.output(cmd).accepted(what, accepted)
+	return cmp.Or(interrupted, err)
 }
 
 func answerText(cmd *cobra.Command, arg string) (string, error) {
