@@ -57,6 +57,8 @@ func TestEraseASender(t *testing.T) {
 			failed, retried := s.runs(sagaID("zelda", "fail")), s.runs(sagaID("boris", "fail"))
 			close(s.resume)
 			s.mutate("a", `resumeSeat(handle: "night", reason: "open") { ... on Accepted { position } }`)
+			s.Advance(20 * time.Second)
+			s.expectGone("a", "zelda")
 			s.write("zelda", "night", "night", "later")
 			s.write("zelda", "support", "odd", "now of a good type")
 			s.Advance(time.Minute)
@@ -72,7 +74,6 @@ func TestEraseASender(t *testing.T) {
 				t.Errorf("%d warnings", n)
 			}
 
-			s.expectGone("a", "zelda")
 
 			// If she comes back, she is a new customer.
 			s.write("zelda", "support", "again", "meet")
@@ -172,7 +173,7 @@ func TestErasureSplitsABatch(t *testing.T) {
 		s.write("boris", "support", "pool", "pool hang")
 		s.write("zelda", "support", "pool", "pool hang")
 		s.mutate("a", `resumeSeat(handle: "night", reason: "open") { ... on Accepted { position } }`)
-		s.Advance(2 * time.Second)
+		s.Until(func() bool { return s.hanging.Load() == 1 })
 		if got := s.holding("Heard: hang boris; hang zelda"); len(got) == 0 {
 			t.Fatalf("no turn has both: %q", s.holding("hang boris"))
 		}
