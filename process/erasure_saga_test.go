@@ -170,6 +170,7 @@ func TestErasureSplitsABatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSagaShop(t, 1, "seat")
 		s.mutate("a", `pauseSeat(handle: "night", reason: "closed") { ... on Accepted { position } }`)
+		s.Advance(time.Second) // until the holder has read the pause
 		s.write("boris", "support", "pool", "pool hang")
 		s.write("zelda", "support", "pool", "pool hang")
 		s.mutate("a", `resumeSeat(handle: "night", reason: "open") { ... on Accepted { position } }`)
