@@ -80,7 +80,7 @@ type Eraser struct {
 // New returns an Eraser that knows no erasure yet.
 func New(d Deps) *Eraser {
 	e := &Eraser{Deps: d, wake: make(chan struct{}, 1)}
-	e.ledger.init(d.Store)
+	e.init(d.Store)
 	return e
 }
 

@@ -229,9 +229,10 @@ func (s *Search) Take() (found []Trace, e events.ErasureFound) {
 		for _, key := range c.work {
 			e.Work = append(e.Work, s.key.work(c.Seat, key))
 		}
-		if c.Place == streams.Waiting {
+		switch c.Place {
+		case streams.Waiting:
 			e.Waiting = append(e.Waiting, c.Seq)
-		} else if c.Place == streams.Parked {
+		case streams.Parked:
 			e.Parked = append(e.Parked, c.Seq)
 		}
 		s.Count(c.Place, c.Unit)
