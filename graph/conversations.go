@@ -168,6 +168,8 @@ func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status
 			s.Summary = "Needs approval: " + j.Tool
 		case s.State == conversation.Waiting:
 			s.Summary = "Needs an answer"
+		case s.Summary == "" && s.State == conversation.Queued:
+			s.Summary = "Waits to continue"
 		case s.Summary == "":
 			s.Summary = "Works on a job"
 		}

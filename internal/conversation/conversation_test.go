@@ -120,12 +120,12 @@ func TestStates(t *testing.T) {
 	d.mail("runs", "f", conversation.Working, 0)
 	d.mail("runs", "g", conversation.Queued, 0)
 	d.mail("approval", "h", conversation.Queued, 0)
-	for i, j := range [][2]string{{"approval", "waiting"}, {"sandbox", "running"}, {"stuck", "stuck"}, {"cancelled", "ended"}} {
+	for i, j := range [][2]string{{"approval", "waiting"}, {"sandbox", "running"}, {"stuck", "stuck"}, {"cancelled", "ended"}, {"decided", "ready"}} {
 		d.open.AddJob(&job.Summary{Handle: "shop", Key: "1", State: events.JobState(j[1]), Thread: job.Thread{Conversation: j[0]}, Created: at(100 + uint64(i))})
 	}
-	d.want(conversation.Query{}, name, "stuck sandbox approval runs again retried parked cancelled answered m8 asks recovered broke unsettled")
+	d.want(conversation.Query{}, name, "decided stuck sandbox approval runs again retried parked cancelled answered m8 asks recovered broke unsettled")
 	for state, want := range map[conversation.State]string{
-		conversation.Working: "sandbox runs asks", conversation.Waiting: "approval", conversation.Queued: "again",
+		conversation.Working: "sandbox runs asks", conversation.Waiting: "approval", conversation.Queued: "decided again",
 		conversation.Failed: "stuck retried parked broke", conversation.Done: "cancelled answered m8 recovered unsettled",
 	} {
 		d.want(conversation.Query{State: state}, name, want)

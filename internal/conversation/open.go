@@ -57,6 +57,9 @@ func (o *Open) AddJob(j *job.Summary) {
 // precedence says which state a conversation with several kinds of open work has: the last.
 var precedence = []State{"", Queued, Failed, Waiting, Working}
 
+// jobStates has the states of jobs in which nothing runs. A ready job waits for a turn, for hours if its seat is at a cap.
+var jobStates = map[events.JobState]State{events.JobWaiting: Waiting, events.JobReady: Queued, events.JobStuck: Failed}
+
 func (s *Status) note(state State, at time.Time) {
 	if slices.Index(precedence, state) > slices.Index(precedence, s.State) {
 		s.State = state
@@ -86,7 +89,7 @@ func (w *work) status(v View, id ID) (Status, error) {
 	slices.SortStableFunc(s.Unanswered, func(a, b Message) int { return a.At.Compare(b.At) })
 	for _, j := range w.jobs {
 		s.Job = j.ID()
-		s.note(cmp.Or(map[events.JobState]State{events.JobWaiting: Waiting, events.JobStuck: Failed}[j.State], Working), j.Created)
+		s.note(cmp.Or(jobStates[j.State], Working), j.Created)
 	}
 	if s.State != "" || parked.IsZero() {
 		return s, nil

@@ -27,7 +27,7 @@ var Places = []struct {
 	{Records, "records of turns"},
 	{Sessions, "sessions of coding agents"},
 	{Attachments, "mails with attachments"},
-	{Waiting, "waiting mails"},
+	{Waiting, "mails in inboxes"},
 	{Parked, "parked mails"},
 	{Jobs, "jobs"},
 	{WebChats, "transcripts of web chats"},

@@ -115,7 +115,7 @@ function Form({ act }: { act: Act }) {
           ? <label>{act.choice.label} <select value={option} onChange={(e) => choose(e.currentTarget.value)}>{act.choice.among.map((id) => <option>{id}</option>)}</select></label>
           : <p>{act.choice.none}</p>)}
         {act.tick && <label><input type="checkbox" onChange={(e) => choose(e.currentTarget.checked ? 'yes' : '')} /> {act.tick.label}</label>}
-        <p class={would?.__typename === 'Refused' ? 'warn' : ''} role="status">{would?.message ?? (would?.dryRun ? `This would ${would.dryRun.would.replace(`${act.on}: `, '').replace(/^\w+ job-\w+: /, '')}.` : '')}</p>
+        <p class={would?.__typename === 'Refused' ? 'warn' : ''} role="status">{would?.message ?? (would?.dryRun ? `This would ${would.dryRun.would.replace(`${act.on}: `, '').replace(/^[\w-]+( job-\w+)?: /, '')}.` : '')}</p>
         <label>Reason{act.optionalReason && ' (optional)'}, which the log keeps <input name="reason" required={!act.optionalReason} maxLength={500} autocomplete="off" /></label>
         {failed && <p class="warn" role="alert">{failed}</p>}
         <footer>

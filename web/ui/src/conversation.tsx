@@ -15,7 +15,7 @@ import { nodesOf } from './pages'
 import { link } from './place'
 import { LiveReply } from './preview'
 import { may } from './rights'
-import type { ConversationStatus, Message, Turn } from './schema'
+import type { ConversationStatus, Message, Seat, Turn } from './schema'
 import { Steps } from './steps'
 import { distinct, inOrder, jobOf, MessageView, progressOf, type Timed, TurnPager, TurnView } from './turn'
 import { count } from './words'
@@ -38,6 +38,7 @@ const history = gql`query($handle: ID!, $conversation: String, $eventId: ID, $af
     }
   }
 }`
+const budget = gql`query($handle: ID!) { seat(handle: $handle) { budgetWait } }`
 
 export interface Which { handle: string; conversation: string | null; eventId: string | null }
 type Answered = { conversation: ConversationStatus | null }
@@ -144,10 +145,16 @@ function Log({ c, turns, earlier }: { c: ConversationStatus } & Omit<Shown, 'c'>
           {waiting.slice(0, maxUnanswered).map(item)}
         </ol>
         {waiting.length > maxUnanswered && <p class="soft">{count(waiting.length - maxUnanswered, 'more message')} queued.</p>}
+        {latest && c.state === 'QUEUED' && !ended.value && <BudgetWait handle={handle} />}
         {!c.openKnown && !ended.value && <p class="warn">More may wait in <a class="link" href={link('seat', { handle, part: 'mail' })}>the seat’s inbox</a>, which is too long to search.</p>}
       </div>
     </div>
   )
+}
+
+function BudgetWait({ handle }: { handle: string }): ComponentChildren {
+  const why = useAnswer<{ seat: Pick<Seat, 'budgetWait'> | null }>(budget, { handle }, 3000).got?.seat?.budgetWait
+  return why && <p class="warn">It waits: {why}.</p>
 }
 
 function Unanswered({ message: m, handle }: { message: Message; handle: string }): ComponentChildren {

@@ -99,8 +99,8 @@ function ofNodes(now: number): Need[] {
 }
 
 function problemOf(s: Seat): string | null {
+  if (s.startError !== null) return `could not be started: ${s.startError.slice(0, 600)}.`
   if (s.state === 'UNPLACEABLE') return 'has no node that may run it. Start one that fits its placement, or change the placement.'
-  if (s.startError !== null) return `could not be started: ${s.startError.slice(0, 200)}.`
   if (s.unprovenSeconds !== null) return `cannot be torn down, for ${span(1000 * s.unprovenSeconds)} now${s.unprovenWhy ? ': ' + s.unprovenWhy : '.'}`
   return null
 }

@@ -13,7 +13,7 @@ import { may, mayOpen } from './rights'
 import type { Job, JobMarkKind, JobOutcome, JobState } from './schema'
 import { clock, excerpt, took } from './words'
 
-const fields = `id handle kind state outcome end why to by brief question answer tool argumentsText exitCode launch node chain created ended mayDecide marks { kind job text }`
+const fields = `id handle kind state outcome end why to by brief question answer tool argumentsText exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }`
 const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
   jobs(handle: $handle, states: $states, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
@@ -78,6 +78,17 @@ function statusOf(job: Job): Status {
   return job.end === 'COMPLETED' && job.outcome ? outcomes[job.outcome] : ['plain', job.end === 'SEAT_REMOVED' ? 'seat removed' : 'cancelled']
 }
 
+function decisionOf({ kind, state, outcome }: Job): string {
+  if (outcome === 'ANSWERED') return 'answered'
+  if (outcome === 'DENIED') return 'denied'
+  return kind === 'APPROVAL' && state === 'READY' && !outcome ? 'approved' : 'decided'
+}
+
+/** conversationOf returns where the customer wrote. If her mail had no conversation, the job's is its own id. */
+function conversationOf({ id, handle, conversation, eventIds: [mail] }: Job): string {
+  return link('conversations', conversation === id && mail ? { handle, mail } : { handle, conversation })
+}
+
 /** JobCard shows what a person decides on as written: Markdown can hide text, as in the title of a link. */
 function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; standalone?: boolean }): JSX.Element {
   const asks = job.state === 'WAITING' ? 'asks' : 'asked'
@@ -102,8 +113,8 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
           {job.ended && <span>took {took(Date.parse(job.ended) - Date.parse(job.created))}</span>}
           {job.node && <span>on {job.node}</span>}
           {job.exitCode !== null && <span>exit code {job.exitCode}</span>}
-          {job.by && <span>{job.outcome === 'ANSWERED' ? 'answered' : 'decided'} by {job.by}</span>}
-          {standalone && mayOpen('conversations') && <a class="link" href={link('conversations', { handle: job.handle, conversation: job.conversation })}>Conversation</a>}
+          {job.by && <span>{decisionOf(job)} by {job.by}</span>}
+          {standalone && mayOpen('conversations') && <a class="link" href={conversationOf(job)}>Conversation</a>}
           {standalone && <ThreadLink chain={job.chain} handle={job.handle} />}
         </p>
       </Decisions>

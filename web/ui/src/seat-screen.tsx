@@ -154,7 +154,7 @@ function LastError({ e, now }: { e: Seat['lastError']; now: number }) {
       <pre>{e.why ?? 'It is not known.'}</pre>
       <p class="soft">
         {e.at && `${span(now - Date.parse(e.at))} ago, attempt ${e.attempt}. `}
-        {e.state === 'SETTLED' ? 'The mail is not tried again.' : e.state === 'RUNNING' ? 'It is being tried again.' : e.nextAttempt && `Next attempt at ${clock(e.nextAttempt)}.`}
+        {e.state === 'SETTLED' ? 'The mail is not tried again.' : e.state === 'RUNNING' ? 'It is being tried again.' : e.nextAttempt && (Date.parse(e.nextAttempt) > now ? `Next attempt at ${clock(e.nextAttempt)}.` : 'The next attempt is due.')}
       </p>
     </section>
   )

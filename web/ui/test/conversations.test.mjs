@@ -189,7 +189,9 @@ test('a failure says why, and an approval is decided in its conversation', async
   await open('Priya Nair')
   await see('The prompt was refused')
   await look('failed')
-  await open('Noah Okafor')
+  await go(page, 'jobs')
+  await page.getByRole('link', { name: 'Conversation', exact: true }).click()
+  await region('Conversation').getByRole('heading', { name: 'Noah Okafor' }).waitFor()
   await button('Approve').waitFor()
   await look('approval')
 })
@@ -198,7 +200,7 @@ test('a running turn shows its preview, and can be stopped', async () => {
   await open('Visitor 3fa9c1')
   await see('Gift wrapping is')
   await button('Stop').click()
-  await see('This would', page.getByRole('dialog'))
+  await see('This would end the turn', page.getByRole('dialog'))
   await page.getByLabel('Reason').fill('it hangs')
   await button('Stop', page.getByRole('dialog')).click()
   await see(/^stopped$/)
@@ -306,6 +308,20 @@ test('a long list has pages, and a failing channel is named', async () => {
   await see('Steps')
   assert.match(page.url(), /mail=report-0$/)
   await look('channel')
+})
+
+test('a seat at its cap, and one that cannot start, say why', async () => {
+  const company = JSON.parse(readFileSync(dir + '/company.yaml'))
+  company.roles.find((r) => r.handle === 'support').budget = { turns: { day: 1 } }
+  company.roles.push({ handle: 'dev', runner: { exec: ['no-such-program'] } })
+  writeFileSync(dir + '/capped.yaml', JSON.stringify(company))
+  fleet.tenure('company', 'apply', dir + '/capped.yaml', '--reason', 'a cap', '--yes')
+  await go(page, 'home')
+  await see(/dev could not be started: .*no-such-program/, region('Needs a person'))
+  await see('waits for budget', region('Seats'))
+  write('email:lea@example.org', 'Lea Roth', { text: 'Are you open on Saturday?' })
+  await open('Lea Roth')
+  await see(/It waits: the budget of support is exhausted/)
 })
 
 test('a list that cannot be read is not shown as empty', async () => {
