@@ -177,8 +177,11 @@ func TestEstateFilesAndVectors(t *testing.T) {
 		for name, data := range content {
 			f.check(broker.ObjectsOf(f.Conn).Put(ctx, name, data))
 		}
+		must(f.Op.RecordEstate(ctx, events.EstateAnchored{Generation: 1, CreatedAt: "2000-01-01T00:00:00Z"}, 0))
+		versions := map[string]int{}
 		for _, r := range [][2]string{{"a", "replaced"}, {"a", "large"}, {"b", "json"}, {"c", "empty"}, {"d", "lost"}} {
-			f.check(f.Op.AppendEstate(ctx, events.StreamEstate, events.EstateRecord{Kind: events.EstateFile, ID: r[0], Generation: 1, Version: 1, Object: r[1]}))
+			versions[r[0]]++
+			f.check(f.Op.AppendEstate(ctx, events.StreamEstate, events.EstateRecord{Kind: events.EstateFile, ID: r[0], Generation: 1, Version: versions[r[0]], Object: r[1]}))
 		}
 		f.check(f.Op.AppendEstate(ctx, events.StreamEstate, events.EstateRecord{Kind: events.EstateNode, ID: "old", Generation: 1, Version: 1}))
 		f.check(f.Op.AppendEstate(ctx, events.StreamVectors, events.RecordEmbedded{Kind: events.EstatePage, ID: "p", Digest: "d"}))

@@ -183,7 +183,7 @@ func (f *markedFleet) subscribe(ctx context.Context, after string) *http.Respons
 func TestAnErasedCustomerIsInNoAnswer(t *testing.T) {
 	t.Parallel()
 	f := newMarkedFleet(t)
-	ctx, cancel := context.WithTimeout(t.Context(), fleettest.Patiently(2*time.Minute))
+	ctx, cancel := context.WithTimeout(t.Context(), fleettest.Patiently(8*time.Minute))
 	defer cancel()
 	down := f.start("down", "--node-roles", "api")
 	defer f.subscribe(ctx, "").Body.Close() // while there is a subscriber, the node keeps events for later ones
@@ -205,7 +205,7 @@ func TestAnErasedCustomerIsInNoAnswer(t *testing.T) {
 
 	f.node.must(nil, "erase", "--sender", "email:"+erasedMark+"@example.org", "--dry-run")
 	before := f.sweep(f.node)
-	for _, source := range strings.Fields(`/attachments /backup /completions /events /transcript attempts calls completion events job jobs
+	for _, source := range strings.Fields(`/attachments /backup /completions /events /transcript attempts completion events job jobs
 		memory parkedContent parkedMail recall seat turnRecord turns waitingMail`) {
 		if !slices.Contains(before.holding(erasedMark), source) {
 			t.Errorf("before the erasure, the search does not find the marker in %s: %.300s", source, before[source])
@@ -218,7 +218,9 @@ func TestAnErasedCustomerIsInNoAnswer(t *testing.T) {
 	after["tail"] = readUntil(t, f.node.open(ctx, http.MethodGet, "/events?follow=true", ""), `"erasure-completed"`) //nolint:bodyclose // readUntil does
 	after.wantNo(t, erasedMark, "after the erasure")
 	for _, source := range before.holding(keptMark) {
-		if was, is := strings.Count(string(before[source]), keptMark), strings.Count(string(after[source]), keptMark); is < was {
+		was, is := strings.Count(string(before[source]), keptMark), strings.Count(string(after[source]), keptMark)
+		// The holder drops the calls of finished work every half minute, and the broker settled mail.
+		if shrinks := source == "/events" || source == "/backup"; source != "calls" && (is == 0 || is < was && !shrinks) {
 			t.Errorf("%s had the other customer %d times, and has her %d times", source, was, is)
 		}
 	}

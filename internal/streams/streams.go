@@ -16,7 +16,7 @@ type Traits struct {
 	Exported  bool // it holds events, so exports include it by default and it can be tailed
 	Projected bool // every node folds it into its views; it must exist at the base level
 	Compacted bool // a message may replace an earlier one of its subject
-	Searched bool // an erasure reads it for a customer's messages
+	Searched  bool // an erasure reads it for a customer's messages
 }
 
 // table is in the order of an export, which is released: add rows at the end. FLEET comes first, so that

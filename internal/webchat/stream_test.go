@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/identity"
 	"github.com/seat-tenure/tenure/internal/preview"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -77,7 +78,7 @@ func TestAReplyThatOvertakesItsMessageEndsTheWait(t *testing.T) {
 	withRig(t, "", func(r *rig) {
 		n := r.boot()
 		b := n.user("support", "192.0.2.1", "1")
-		n.post(events.Mail{Handle: "support", ID: "web:support:user:1/m", Baggage: events.Baggage{ReplyTo: "web:support:user:1"}}, channel.KindReply, "quick")
+		n.post(events.Mail{Handle: "support", ID: identity.OfVisitor("web:support:user:1").MailID("m"), Baggage: events.Baggage{ReplyTo: "web:support:user:1"}}, channel.KindReply, "quick")
 		b.say("m", "hi")
 		r.same(b.open().news(), "agent: quick", "visitor: hi", "ready")
 	})
