@@ -47,8 +47,8 @@ type sagaShop struct {
 	resume chan struct{} // ends the turns that hang
 
 	hanging atomic.Int64
-	steps  atomic.Int64 // of erasures: their events and removals
-	atStep func(n int64)
+	steps   atomic.Int64 // of erasures: their events and removals
+	atStep  func(n int64)
 
 	mu  sync.Mutex
 	ran []string // the ids of mail that got a turn

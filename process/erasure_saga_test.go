@@ -74,7 +74,6 @@ func TestEraseASender(t *testing.T) {
 				t.Errorf("%d warnings", n)
 			}
 
-
 			// If she comes back, she is a new customer.
 			s.write("zelda", "support", "again", "meet")
 			if s.runs(sagaID("zelda", "again")) != 1 || len(s.holding("zelda")) == 0 {

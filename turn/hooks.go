@@ -31,7 +31,7 @@ type Delivery struct {
 	ReplyTo      string
 	For          string // the id of the mail that named a callback as ReplyTo
 	Conversation string // of the work
-	Chain string // likewise
+	Chain        string // likewise
 	// Completion has the reply, unless the work failed. The last of its EventIDs identifies the message.
 	Completion events.TurnCompleted
 	Notice     bool // the work waits for a person, and has no reply yet

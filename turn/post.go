@@ -15,8 +15,8 @@ import (
 // this node does not.
 type post struct {
 	Delivery
-	seqs  []uint64
-	due   time.Time
+	seqs []uint64
+	due  time.Time
 }
 
 // outbox holds the posts of a mailbox.
