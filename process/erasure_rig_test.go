@@ -49,6 +49,7 @@ type sagaShop struct {
 	hanging atomic.Int64
 	steps   atomic.Int64 // of erasures: their events and removals
 	atStep  func(n int64)
+	stuck   atomic.Bool // support cannot end erased work
 
 	mu  sync.Mutex
 	ran []string // the ids of mail that got a turn
@@ -96,6 +97,9 @@ func (w steppingStream) Erase(ctx context.Context, seq uint64) error {
 }
 
 func (w steppingStream) Append(ctx context.Context, write events.Write) (uint64, error) {
+	if w.s.stuck.Load() && strings.Contains(write.Subject, ".support.") && strings.Contains(string(write.Data), "customer was erased") {
+		return 0, events.ErrUnavailable
+	}
 	if strings.Contains(write.Subject, ".erasure.") || strings.Contains(string(write.Data), "customer was erased") {
 		defer w.step()
 	}
@@ -125,6 +129,11 @@ func (s *sagaShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) 
 		call("send", `{"to":%q,"data":{"text":%q}}`, to, what)
 	case "pool": // in one conversation for all customers
 		call("send", `{"to":"night","conversation":"pool","data":{"text":%q}}`, rest)
+	case "each": // in a conversation for each customer
+		what, names, _ := strings.Cut(rest, ":")
+		for who := range strings.FieldsSeq(names) {
+			call("send", `{"to":"support","conversation":%q,"data":{"text":%q}}`, who+"-news", what+" to-"+who)
+		}
 	case "ask":
 		to, what, _ := strings.Cut(rest, " ")
 		call("ask", `{"to":%q,"question":%q}`, to, what)

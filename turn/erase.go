@@ -15,6 +15,8 @@ import (
 type Erasures interface {
 	// HasChain reports whether the mail of a chain is to get no turn.
 	HasChain(chain string) bool
+	// HasMail reports the same of one mail, whose chain may go on elsewhere.
+	HasMail(handle, id string) bool
 	// HasPosition reports whether an erasure has removed the message at a position of MAIL.
 	HasPosition(seq uint64) bool
 }
@@ -22,8 +24,9 @@ type Erasures interface {
 // whyErased is all that the completion of erased mail says.
 const whyErased = "its customer was erased"
 
-func (w *Worker) erased(chains ...string) bool {
-	return w.Erasures != nil && slices.ContainsFunc(chains, w.Erasures.HasChain)
+func (w *Worker) erased(handle string, mail, chains []string) bool {
+	return w.Erasures != nil && (slices.ContainsFunc(chains, w.Erasures.HasChain) ||
+		slices.ContainsFunc(mail, func(id string) bool { return w.Erasures.HasMail(handle, id) }))
 }
 
 // chains lists those of the turn's mail.
@@ -44,7 +47,7 @@ func (x *Inboxes) StopErased(ctx context.Context) error {
 	for _, b := range all {
 		b.gate.mu.Lock()
 		for _, f := range b.gate.flights {
-			if b.main.worker.erased(f.chains...) {
+			if b.main.worker.erased(b.main.m.Tenure.Lease.ID, f.mail, f.chains) {
 				found = append(found, f)
 			}
 		}
@@ -92,7 +95,7 @@ func Discard(ctx context.Context, ledger Ledger, t commands.Tenure, ids []string
 func (w *Worker) skipErased(ctx context.Context, in *mailbox, all []trigger, read []uint64) (rest []trigger, v disposition) {
 	var gone []trigger
 	for _, t := range all {
-		if w.erased(t.mail.Baggage.Chain) {
+		if w.erased(t.mail.Handle, []string{t.mail.ID}, []string{t.mail.Baggage.Chain}) {
 			gone = append(gone, t)
 		} else {
 			rest = append(rest, t)

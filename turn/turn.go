@@ -98,7 +98,7 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 	a.log.Info(logTurnStarted, "attempt", a.turn.Attempt, "type", a.todo[0].mail.Type)
 	running, flight := a.box.gate.begin(ctx, a.turn, a.agent.Runner)
 	defer a.box.gate.land(flight)
-	if w.erased(flight.chains...) { // since the mail was read; from now on an erasure finds the flight
+	if w.erased(a.todo[0].mail.Handle, flight.mail, flight.chains) { // since the mail was read; from now on an erasure finds the flight
 		flight.over(ErrStoppedByPerson)
 		a.err = ErrStoppedByPerson
 		return w.finish(ctx, a, outcomeOf(result{Erased: true}))
@@ -112,7 +112,7 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 		a.box.run.leftover = flight.left != nil
 	}
 	r := a.result(context.Cause(ctx))
-	r.Erased = w.erased(flight.chains...)
+	r.Erased = w.erased(a.todo[0].mail.Handle, flight.mail, flight.chains)
 	o := outcomeOf(r)
 	if r.Erased {
 		a.err = ErrStoppedByPerson // the agent's own error may quote the mail

@@ -104,20 +104,28 @@ func (s *scan) remove(ctx context.Context, id string, traces []erasure.Trace, un
 			jobs[t.Seat] = true
 		}
 	}
+	// A job whose sandbox is on a dead node takes long to end. Only its seat's jobs and mail wait for that.
+	var unsettled error
 	for _, seat := range state.Seats {
 		if err := s.settle(ctx, call{Step: stepSettle, ID: id, Seat: seat, Mail: mail[seat]}, jobs[seat]); err != nil {
-			return fmt.Errorf("end the work on %s: %w", seat, err)
+			unsettled = errors.Join(unsettled, fmt.Errorf("end the work on %s: %w", seat, err))
+			traces = slices.DeleteFunc(slices.Clone(traces), func(t erasure.Trace) bool { return t.Seat == seat && t.Pending })
 		}
 	}
+	return errors.Join(unsettled, s.drop(ctx, state, traces, unrecorded))
+}
+
+// drop removes messages, and what nodes keep of them.
+func (s *scan) drop(ctx context.Context, state erasure.State, traces []erasure.Trace, unrecorded []string) error {
 	if err := s.purge(ctx, traces); err != nil {
 		return err
 	}
-	if err := s.onNodes(ctx, call{Step: stepForget, ID: id}); err != nil {
+	if err := s.onNodes(ctx, call{Step: stepForget, ID: state.ID}); err != nil {
 		return err
 	}
 	// A seat that has no holder now reads its memory from the log.
 	for _, seat := range state.Seats {
-		if _, err := s.onHolder(ctx, call{Step: stepReread, ID: id, Seat: seat, Work: unrecorded}); err != nil {
+		if _, err := s.onHolder(ctx, call{Step: stepReread, ID: state.ID, Seat: seat, Work: unrecorded}); err != nil {
 			return fmt.Errorf("update the memory of %s: %w", seat, err)
 		}
 	}

@@ -29,7 +29,8 @@ type ledger struct {
 	states  map[string]erasure.State
 	chains  map[string]bool
 	waiting map[uint64]bool
-	changed chan struct{} // closed and replaced at every change
+	mail    map[string]string // tokens of a conversation's mail, with their erasure until that ends: ids may be used again
+	changed chan struct{}     // closed and replaced at every change
 }
 
 type failure struct {
@@ -39,6 +40,7 @@ type failure struct {
 
 func (l *ledger) init(store broker.Store) {
 	l.store, l.loading, l.failures, l.changed = store, semaphore.NewWeighted(1), map[string]failure{}, make(chan struct{})
+	l.mail = map[string]string{}
 	l.running, l.states, l.chains, l.waiting = map[string]bool{}, map[string]erasure.State{}, map[string]bool{}, map[uint64]bool{}
 }
 
@@ -78,8 +80,14 @@ func (l *ledger) apply(r events.Recorded) {
 		for _, seq := range e.Waiting {
 			l.waiting[seq] = true
 		}
+		if l.states[id].Kind == events.EraseConversation {
+			for _, token := range e.Mail {
+				l.mail[token] = id
+			}
+		}
 		l.running[id] = false
 	case events.ErasureCompleted:
+		maps.DeleteFunc(l.mail, func(_, of string) bool { return of == id })
 		if l.running[id] || len(l.states[id].Seats) == 0 {
 			delete(l.running, id)
 		}
@@ -94,6 +102,13 @@ func (l *ledger) HasChain(chain string) bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return len(l.chains) > 0 && l.chains[events.ChainToken(chain)]
+}
+
+// HasMail implements turn.Erasures.
+func (l *ledger) HasMail(handle, id string) bool {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return len(l.mail) > 0 && l.mail[events.MailToken(handle, id)] != ""
 }
 
 // HasPosition implements turn.Erasures.

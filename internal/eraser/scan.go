@@ -25,7 +25,7 @@ type scan struct {
 
 func (e *Eraser) newScan(set erasure.Set, kind events.ErasureKind, subject, name string) *scan {
 	s := &scan{Eraser: e, Search: erasure.NewSearch(set, kind, subject), set: set, read: map[events.Stream]uint64{}}
-	s.Name = name
+	s.Name, s.IsSeat = name, e.Fleet.IsSeat
 	return s
 }
 

@@ -32,6 +32,8 @@ type Search struct {
 
 	// Name is that of the sender or conversation, once a message has shown it.
 	Name string
+	// IsSeat, if set, tells the senders that are seats.
+	IsSeat func(handle string) bool
 }
 
 var searched = streams.Searched()
@@ -175,7 +177,7 @@ func (s *Search) knowsAny(links []link) bool {
 // adopt makes the chains of the customer's own message hers, and its conversation's scope if nobody else has written
 // there. A colleague's turn may be in the chains of two customers, so those are not followed further.
 func (s *Search) adopt(c *candidate) {
-	if !c.own || c.merged {
+	if !c.own || c.merged || s.relayed(c) {
 		return
 	}
 	for _, chain := range c.Chains {
@@ -184,6 +186,15 @@ func (s *Search) adopt(c *candidate) {
 	if scope := scopeLink(conversationScope(c.Conversation)); c.named && c.Conversation != "" && !s.strangers[s.hash(scope)] {
 		s.known[scope] = true
 	}
+}
+
+// relayed reports whether a seat has brought a message's chain into the conversation. That chain began elsewhere, and may
+// have reached the conversations of other customers too, as when a seat writes to each of them.
+func (s *Search) relayed(c *candidate) bool {
+	if s.kind != events.EraseConversation || s.IsSeat == nil {
+		return false
+	}
+	return c.follows || len(c.Senders) > 0 && !slices.ContainsFunc(c.Senders, func(sender string) bool { return !s.IsSeat(sender) })
 }
 
 // chainsOf returns the tokens of those of a message's chains that are the customer's.
@@ -198,7 +209,8 @@ func (s *Search) chainsOf(c *candidate) (tokens []string) {
 
 // mailOf returns the tokens of a message's mail, unless some of that is another customer's and may yet run.
 func (s *Search) mailOf(c *candidate) (tokens []string) {
-	if c.running && len(s.chainsOf(c)) < len(c.Chains) {
+	whole := c.own && s.kind == events.EraseConversation // a batch has one conversation
+	if c.running && !whole && len(s.chainsOf(c)) < len(c.Chains) {
 		return nil
 	}
 	for _, id := range c.Mail {
