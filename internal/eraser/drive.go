@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -109,10 +110,15 @@ func (s *scan) remove(ctx context.Context, id string, traces []erasure.Trace, un
 	for _, seat := range state.Seats {
 		if err := s.settle(ctx, call{Step: stepSettle, ID: id, Seat: seat, Mail: mail[seat]}, jobs[seat]); err != nil {
 			unsettled = errors.Join(unsettled, fmt.Errorf("end the work on %s: %w", seat, err))
-			traces = slices.DeleteFunc(slices.Clone(traces), func(t erasure.Trace) bool { return t.Seat == seat && t.Pending })
+			traces = slices.DeleteFunc(slices.Clone(traces), func(t erasure.Trace) bool { return t.Seat == seat && pending(t) })
 		}
 	}
 	return errors.Join(unsettled, s.drop(ctx, state, traces, unrecorded))
+}
+
+// pending reports whether a message is mail or belongs to a job. Those have to be ended before they are removed.
+func pending(t erasure.Trace) bool {
+	return t.Place == streams.Waiting || t.Place == streams.Parked || t.Place == streams.Jobs || strings.Contains(t.Unit, "._jobs.")
 }
 
 // drop removes messages, and what nodes keep of them.

@@ -194,7 +194,13 @@ func (s *Search) relayed(c *candidate) bool {
 	if s.kind != events.EraseConversation || s.IsSeat == nil {
 		return false
 	}
-	return c.follows || len(c.Senders) > 0 && !slices.ContainsFunc(c.Senders, func(sender string) bool { return !s.IsSeat(sender) })
+	switch {
+	case c.Place == streams.Waiting || c.Place == streams.Parked:
+		return len(c.Chains) > 1 // it carries one beside its own
+	case c.Place == streams.Completions && len(c.Senders) == 0:
+		return true // those of jobs name nobody; the turn's record and episode decide
+	}
+	return len(c.Senders) > 0 && !slices.ContainsFunc(c.Senders, func(sender string) bool { return !s.IsSeat(sender) })
 }
 
 // chainsOf returns the tokens of those of a message's chains that are the customer's.
