@@ -126,7 +126,7 @@ func awaitErasure(cmd *cobra.Command, cl *client.Client, id string) (model.Erasu
 		case err != nil && ctx.Err() == nil:
 			return model.Erasure{}, fmt.Errorf("%w; the erasure goes on, and %s", err, later)
 		case !retry.Sleep(ctx, erasurePoll):
-			return model.Erasure{}, &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the erasure has not ended yet; %s", later)}
+			return model.Erasure{}, &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the erasure has not ended yet, and the nodes log why as erasure_delayed; %s", later)}
 		}
 	}
 }
