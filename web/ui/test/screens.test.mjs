@@ -241,7 +241,7 @@ for (const [name, [menu, buttons]] of Object.entries(allowed)) {
     for (const [hash, ...texts] of Object.values(screens())) {
       const asked = open.includes(screenOf(hash))
       await visit(page, [hash, ...(!asked ? ['stoneware teapot'] : menu === whole ? texts : texts.slice(0, 1))]) // or else the first screen
-      for (const text of await page.getByRole('button').allInnerTexts()) if (changing.test(text)) found.add(hash === 'company' ? `${text} company` : text)
+      for (const text of await page.getByRole('button').allInnerTexts()) if (changing.test(text)) found.add(asked && hash === 'company' ? `${text} company` : text)
       const links = await page.locator('a[href^="#"]:not(.name)').evaluateAll((all) => all.map((a) => a.getAttribute('href')))
       assert.deepEqual(links.filter((href) => !open.includes(screenOf(href))), [], hash)
       assert.doesNotMatch(await page.locator('main').innerText(), /cannot be seen|may only|Sign in with/, hash)
