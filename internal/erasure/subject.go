@@ -1,7 +1,6 @@
 package erasure
 
 import (
-	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
 	"strings"
@@ -17,9 +16,10 @@ func (k Key) Digest(kind events.ErasureKind, name string) string {
 	if kind == events.EraseSender {
 		name = canonical(name)
 	}
-	mac := hmac.New(sha256.New, k)
-	mac.Write([]byte(string(kind) + ":" + name))
-	return hex.EncodeToString(mac.Sum(nil)[:16])
+	// A search makes millions of these, and HMAC takes three times as long. Half of a hash cannot be extended.
+	var room [256]byte
+	sum := sha256.Sum256(append(append(append(append(room[:0], k...), kind...), ':'), name...))
+	return hex.EncodeToString(sum[:16])
 }
 
 // work returns the token of a seat's row, job or turn. The key of a row may be the plain digest of a name.

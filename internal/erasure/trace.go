@@ -100,16 +100,32 @@ func (s Set) TraceOf(subjects events.Subjects, m events.Message) (Trace, error) 
 		t.linkWork(tokens[4])
 		return t, nil
 	}
-	r, err := events.Decode(subjects, m)
-	if err != nil {
-		if errors.As(err, new(*events.ForeignError)) {
-			err = nil
-		}
-		return t, err
+	e, err := decode(subjects, m)
+	if err == nil {
+		t.Seat = tokens[2]
+		t.event(e)
+	} else if errors.As(err, new(*events.ForeignError)) {
+		err = nil
 	}
-	t.Seat = tokens[2]
-	t.event(r.Event)
-	return t, nil
+	return t, err
+}
+
+// decode is events.Decode, which takes three times as long, but for the two events that every turn leaves.
+func decode(subjects events.Subjects, m events.Message) (events.Event, error) {
+	switch name := m.Header.Get(events.HeaderType); {
+	case m.Header.Get(events.HeaderVersion) != "1":
+	case name == "turn-completed":
+		var e events.TurnCompleted
+		err := json.Unmarshal(m.Data, &e)
+		return e, err
+	case name == "episode-recorded":
+		var e events.EpisodeRecorded
+		err := json.Unmarshal(m.Data, &e)
+		e.Key = m.Subject[strings.LastIndexByte(m.Subject, '.')+1:]
+		return e, err
+	}
+	r, err := events.Decode(subjects, m)
+	return r.Event, err
 }
 
 // mail reads the headers alone, so it also finds mail on which no turn can run.
