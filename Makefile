@@ -188,6 +188,10 @@ mail: build ## real nodes against Dovecot and Mailpit (Debian: dovecot-imapd; mi
 shop: build web/ui/node_modules ## a day of examples/shop on three nodes: 50 customers, a kill, an approval, an erasure (as mail and web-test; bubblewrap)
 	@tools/mail $(CURDIR)/.cache/mail $(CURDIR)/bin/tenure -run '^TestShop$$'
 
+.PHONY: erasure
+erasure: ## erasures with a node killed after each of their writes, and under seeded faults
+	@CGO_ENABLED=0 TENURE_CASES=full go test -count=1 -v -run '^TestErasure(SurvivesAKillAtEachStep|sUnderFaults)$$' ./process | $(QUIET) | tools/expect '^--- PASS: TestErasureSurvives'
+
 # Each part is a target interop-NAME. They take too long for CI.
 INTEROP := adapters agents frameworks acp webhooks
 
@@ -346,7 +350,7 @@ ci: ## all that must pass before a change lands, in less than 70 minutes
 	@$(STAGE) agents $(CI_AGENTS) $(MAKE) --no-print-directory agents sdk
 	@$(STAGE) mail $(CI_MAIL) $(MAKE) --no-print-directory mail
 	@$(STAGE) web $(CI_WEB) $(MAKE) --no-print-directory web-test
-	@$(STAGE) shop $(CI_SHOP) $(MAKE) --no-print-directory shop
+	@$(STAGE) shop $(CI_SHOP) $(MAKE) --no-print-directory shop erasure
 	@$(STAGE) compat $(CI_COMPAT) $(MAKE) --no-print-directory compat portable
 
 .PHONY: clean

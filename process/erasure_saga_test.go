@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
 func inBubble(t *testing.T, name string, test func(*testing.T)) {
@@ -88,9 +89,9 @@ func TestErasureSurvivesAKillAtEachStep(t *testing.T) {
 	t.Parallel()
 	var steps int64
 	synctest.Test(t, func(t *testing.T) { steps = killErasure(t, "", 0) })
-	stride := int64(1)
-	if testing.Short() {
-		stride = 23
+	stride := int64(23)
+	if fleettest.Full { // as in `make erasure`
+		stride = 1
 	}
 	for step := int64(1); step <= steps; step += stride {
 		for _, victim := range []string{"a", "b"} {

@@ -12,14 +12,15 @@ import (
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
 // Two erasures run at once, while nodes die or are cut off, and writes are lost or land late.
 func TestErasuresUnderFaults(t *testing.T) {
 	t.Parallel()
-	seeds := uint64(12)
-	if testing.Short() {
-		seeds = 2
+	seeds := uint64(3)
+	if fleettest.Full {
+		seeds = 12
 	}
 	for seed := range seeds {
 		inBubble(t, fmt.Sprint(seed), func(t *testing.T) {
