@@ -48,7 +48,10 @@ type memoryAsOf struct {
 }
 
 func (a memoryAsOf) String() string {
-	text := fmt.Sprintf("answered by %s, which holds the seat (epoch %s)", plain.Text(a.Holder), plain.Text(a.Epoch))
+	text := "answered by " + plain.Text(a.Holder)
+	if a.Epoch != "0" { // a replay holds no seat
+		text += fmt.Sprintf(", which holds the seat (epoch %s)", plain.Text(a.Epoch))
+	}
 	if a.Position == "0" { // an empty list has no position
 		return text
 	}
