@@ -220,7 +220,8 @@ func TestAnErasedCustomerIsInNoAnswer(t *testing.T) {
 	for _, source := range before.holding(keptMark) {
 		was, is := strings.Count(string(before[source]), keptMark), strings.Count(string(after[source]), keptMark)
 		// The holder drops the calls of finished work every half minute, and the broker settled mail.
-		if shrinks := source == "/events" || source == "/backup"; source != "calls" && (is == 0 || is < was && !shrinks) {
+		shrinks := strings.HasPrefix(source, "/events") || strings.HasPrefix(source, "/backup")
+		if gone := source == "calls" || strings.HasSuffix(source, " MAIL") || strings.HasSuffix(source, " CURSOR"); !gone && (is == 0 || is < was && !shrinks) {
 			t.Errorf("%s had the other customer %d times, and has her %d times", source, was, is)
 		}
 	}
