@@ -124,7 +124,7 @@ test-race: export GOGC := 200
 test-race: ## every package at its default depth, with the race detector (gcc); NO_CONFINE as for test
 	$(if $(NO_CONFINE),@echo 'test-race: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test-race: compiling and testing with the race detector; with a cold cache the first result takes minutes'
-	@CGO_ENABLED=1 tools/race '-shuffle=on -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)' $(LONGEST) ./...
+	@CGO_ENABLED=1 tools/race '-shuffle=on -race -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)' $(LONGEST) ./...
 
 # Without the race detector, under which 20 nodes in one process come to nothing on
 # two cores. It selects no tests by name, so that none with a full form is left out.
