@@ -1,5 +1,5 @@
 # House rules that a linter can see. The rules about packages, which need the
-# whole table of design §8, are in internal/archtest; depguard here repeats the two
+# whole table of design §8, are in internal/check/archtest; depguard here repeats the two
 # that cost most when broken, so that an editor shows them while typing.
 version: "2"
 
@@ -111,7 +111,7 @@ linters:
       - path: ^(cmd|internal/cli|process/fleettest)/
         linters: [forbidigo]
         text: fmt\.Print
-      # internal/archtest judges sleeps in tests: it can tell one inside a synctest
+      # internal/check/archtest judges sleeps in tests: it can tell one inside a synctest
       # bubble, which only moves fake time, from one on the real clock.
       - path: _test\.go$
         linters: [forbidigo]

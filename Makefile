@@ -102,7 +102,7 @@ PARALLEL      ?= 8
 RACE_PARALLEL ?= 3
 
 # Packages whose tests wait the longest, to begin with: others compute meanwhile.
-LONGEST := ./internal/cli ./broker ./process ./sim ./turn ./internal/jobhost ./seat ./duty
+LONGEST := ./internal/cli ./broker ./process ./sim ./turn ./internal/job/jobhost ./seat ./duty
 
 # Without cgo, to share what `make build` compiled. Compiling and linking yield to running tests, whose leases are short.
 .PHONY: test
@@ -150,11 +150,11 @@ PROOF_PARALLEL ?= 2
 
 .PHONY: proof
 proof: export FAULT := $(value FAULT)
-proof: ## puts each fault of internal/proof/ into a build of its own, and shows what notices it; FAULT=pattern chooses
-	@GOGC=400 go test -count=1 -v -parallel $(PROOF_PARALLEL) -timeout 120m ./internal/proof -proof.run -proof.only="$$FAULT" | $(QUIET)
+proof: ## puts each fault of internal/check/proof/ into a build of its own, and shows what notices it; FAULT=pattern chooses
+	@GOGC=400 go test -count=1 -v -parallel $(PROOF_PARALLEL) -timeout 120m ./internal/check/proof -proof.run -proof.only="$$FAULT" | $(QUIET)
 
 ROBUST_RUN = $(BIN)/robust -test.run '^TestRobust$$' -test.timeout 0 2>&1 | tools/expect '[0-9] violations'
-ROBUST = CGO_ENABLED=0 go test -c -o $(BIN)/robust ./internal/robust && ROBUST_SEED=$(SEED) ROBUST_KEEP=$(if $(KEEP),$(abspath $(KEEP)))
+ROBUST = CGO_ENABLED=0 go test -c -o $(BIN)/robust ./internal/check/robust && ROBUST_SEED=$(SEED) ROBUST_KEEP=$(if $(KEEP),$(abspath $(KEEP)))
 
 .PHONY: robust
 robust: ## real processes killed, stopped, cut off, with clocks stepped and disks full: SEED=1; LONG=1 for half an hour; KEEP=dir; LESS=1 without a network (Debian: iproute2, nftables)
@@ -230,12 +230,12 @@ OLLAMA ?= ollama
 # Outside CI: it downloads models from Hugging Face, and computes for a long time.
 .PHONY: real-model
 real-model: build ## a small open model in Tenure and in a bare loop, and recall with embeddings (Ollama, or OLLAMA=path); ONLY=Conversations, Protocols, Cache or Recall; ARGS=-real.threads=1
-	@CGO_ENABLED=0 go test -count=1 -v -timeout 0 $(if $(ONLY),-run '$(ONLY)') ./internal/realmodel -real.tenure=$(CURDIR)/bin/tenure \
+	@CGO_ENABLED=0 go test -count=1 -v -timeout 0 $(if $(ONLY),-run '$(ONLY)') ./internal/model/realmodel -real.tenure=$(CURDIR)/bin/tenure \
 		-real.cache=$(CURDIR)/.cache/real-model -real.ollama='$(if $(findstring /,$(OLLAMA)),$(abspath $(OLLAMA)),$(OLLAMA))' $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
 
 .PHONY: sdk-check
 sdk-check: ## the model client against the makers' Go SDKs
-	cd internal/modeltest/sdkcheck && go test ./...
+	cd internal/model/modeltest/sdkcheck && go test ./...
 
 # Outside CI, since a new advisory would fail a commit that changed nothing.
 .PHONY: govulncheck
@@ -322,7 +322,7 @@ generate-check: ## fail when the generated code is not what the schema gives
 
 # Committed, since go install has no Node.
 .PHONY: web
-web: web/ui/node_modules ## the console and the web chat, from web/ui into web/dist and internal/webchat/dist (Debian: nodejs, npm)
+web: web/ui/node_modules ## the console and the web chat, from web/ui into web/dist and internal/channel/webchat/dist (Debian: nodejs, npm)
 	cd web/ui && npm run --silent build
 
 web/ui/node_modules: web/ui/package-lock.json
@@ -332,7 +332,7 @@ web/ui/node_modules: web/ui/package-lock.json
 .PHONY: web-check
 web-check: ## fail when web/dist is not what web/ui gives; without npm and Node.js 20.19 it checks nothing
 	@if command -v npm >/dev/null && printf 'v20.19\n%s\n' "$$(node --version)" | sort -VC; then \
-		tools/unchanged "tools/unchanged '$(MAKE) --no-print-directory web' web/dist" internal/webchat/dist; \
+		tools/unchanged "tools/unchanged '$(MAKE) --no-print-directory web' web/dist" internal/channel/webchat/dist; \
 		else echo 'web-check: left out, so web/dist was not built again; install npm and Node.js 20.19 or newer'; fi
 
 .PHONY: web-lint

@@ -9,8 +9,8 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/records"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/sagas"
 )
 

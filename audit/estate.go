@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 // estate is what the auditor knows of tasks, pages, files and copies.

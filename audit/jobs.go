@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/approval"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/approval"
 )
 
 // jobFacts are the parts of a job's record that no later version may take back. The stream keeps only the newest

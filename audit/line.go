@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
 // MaxLine bounds a line in bytes, its line break not counted: above what the

@@ -10,7 +10,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // ErrFewCopies is what Open returns if it would found a fleet whose log has fewer copies than there are servers.

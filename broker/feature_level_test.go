@@ -9,9 +9,9 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/level/leveltest"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
 func TestStreamTableMatchesSettings(t *testing.T) {

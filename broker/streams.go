@@ -9,7 +9,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
 // What every stream of a fleet has in common.

@@ -25,7 +25,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/platform"
+	"github.com/seat-tenure/tenure/internal/support/platform"
 )
 
 const (

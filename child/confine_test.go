@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/isolation/isolationtest"
+	"github.com/seat-tenure/tenure/internal/agent/isolation/isolationtest"
 )
 
 // TestCIKeepsProgramsApart: the tests that confine programs, or run them as other users, leave that out where the

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/seat-tenure/tenure/internal/platform"
+	"github.com/seat-tenure/tenure/internal/support/platform"
 )
 
 // A keeper is a small process between the node and one program at a time. It is this same

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/isolation/isolationtest"
+	"github.com/seat-tenure/tenure/internal/agent/isolation/isolationtest"
 )
 
 // confinable returns a folder with these files, see isolationtest.Write.

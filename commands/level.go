@@ -8,8 +8,8 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
 // knownLevel is the highest feature level that a shell has seen. Levels only rise, so it is a lower bound.

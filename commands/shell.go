@@ -9,7 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // Log is what the shell needs of the event log. Append and AppendBatch settle

@@ -2,7 +2,7 @@ package company
 
 import (
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/identity"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 )
 
 const maxAccessSeats = 1000

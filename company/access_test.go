@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/identity"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 )
 
 func withAccess(keys string) []byte {

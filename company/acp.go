@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/runners"
+	"github.com/seat-tenure/tenure/internal/agent/runners"
 )
 
 // Permit returns the kinds of its own tools that an agent of the Agent Client Protocol may use when it asks.

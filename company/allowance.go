@@ -8,7 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/allowance"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/budget"
-	"github.com/seat-tenure/tenure/internal/units"
+	"github.com/seat-tenure/tenure/internal/support/units"
 )
 
 // Budgets returns the caps of each seat, and those of the company under "".

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/maildomain"
-	"github.com/seat-tenure/tenure/internal/units"
+	"github.com/seat-tenure/tenure/internal/support/maildomain"
+	"github.com/seat-tenure/tenure/internal/support/units"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // Limits of hooks.

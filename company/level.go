@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // CheckLevel returns a refusal with the code NEEDS_UPGRADE if a document uses keys or spellings above the

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -18,7 +18,7 @@ func TestEveryKeyDeclaresItsLevel(t *testing.T) {
 			return strings.HasPrefix(key, parent+".") || strings.HasPrefix(key, parent+"[")
 		})
 		if !declared && !covered {
-			t.Errorf("add `key %s` to a file in internal/level/features/%d", key, level.Max)
+			t.Errorf("add `key %s` to a file in internal/fleet/level/features/%d", key, level.Max)
 		}
 	}
 	for _, key := range keys {

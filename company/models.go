@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/agent/runners"
 	"github.com/seat-tenure/tenure/internal/budget"
-	"github.com/seat-tenure/tenure/internal/runners"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/units"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/units"
 )
 
 // readProgramOf reads what a role says of its program: what it gets, which user runs it, and where.

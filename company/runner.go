@@ -2,7 +2,7 @@ package company
 
 import (
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/runners"
+	"github.com/seat-tenure/tenure/internal/agent/runners"
 )
 
 // Traits returns what kind of runner this is. One that names no kind, as in a document with problems, is taken for a

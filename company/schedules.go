@@ -8,8 +8,8 @@ import (
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/cron"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/cron"
 )
 
 // Limits of schedules.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/jsonschema-go/jsonschema"
 
-	"github.com/seat-tenure/tenure/internal/companyschema"
+	"github.com/seat-tenure/tenure/internal/api/companyschema"
 )
 
 // schemaKeys lists the keys below path, and reports those that an editor could not explain.
@@ -20,7 +20,7 @@ func schemaKeys(t *testing.T, path string, s *jsonschema.Schema) (all []string) 
 	for key, child := range s.Properties {
 		at := strings.TrimPrefix(path+"."+key, ".")
 		if child.Description == "" {
-			t.Errorf("%s has no description in internal/companyschema", at)
+			t.Errorf("%s has no description in internal/api/companyschema", at)
 		}
 		all = append(append(all, at), schemaKeys(t, at, child)...)
 	}
@@ -35,12 +35,12 @@ func TestJSONSchemaHasTheKeysOfTheParser(t *testing.T) {
 	described, parsed := schemaKeys(t, "", &s), allKeys(t, "", "%")
 	for _, key := range parsed {
 		if !slices.Contains(described, key) {
-			t.Errorf("add %s to internal/companyschema, and run make golden", key)
+			t.Errorf("add %s to internal/api/companyschema, and run make golden", key)
 		}
 	}
 	for _, key := range described {
 		if !slices.Contains(parsed, key) {
-			t.Errorf("internal/companyschema has %s, which the parser does not know", key)
+			t.Errorf("internal/api/companyschema has %s, which the parser does not know", key)
 		}
 	}
 }

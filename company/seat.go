@@ -9,8 +9,8 @@ import (
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/runners"
+	"github.com/seat-tenure/tenure/internal/agent/runners"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // TokenRule says in words what a handle or a node id may be.

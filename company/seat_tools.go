@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // seatTools lists the built-in tools, without the calls that belong to a runner's own protocol.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // secretPattern matches ${secret:NAME}.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // CallsAtOnce returns how many calls a seat of the role may have under way on the server. Unless the file says so, a

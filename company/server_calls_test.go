@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 func TestCallsAtOnce(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // seatWith returns a document whose seat a has these keys, and can name the server shop.

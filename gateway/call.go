@@ -13,7 +13,7 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
-	"github.com/seat-tenure/tenure/internal/inbound"
+	"github.com/seat-tenure/tenure/internal/support/inbound"
 	"github.com/seat-tenure/tenure/tool"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/identity"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 )
 
 type callerKey struct{}

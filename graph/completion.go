@@ -5,7 +5,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/intake"
+	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/projections"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/conversation"
+	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/projections"
 )
 

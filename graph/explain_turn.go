@@ -9,7 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
-	"github.com/seat-tenure/tenure/internal/explain"
+	"github.com/seat-tenure/tenure/internal/work/explain"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"

@@ -43,33 +43,33 @@ models:
   Refused:
     model: github.com/seat-tenure/tenure/graph/model.Refusal
   Task:
-    model: github.com/seat-tenure/tenure/internal/records.Task
+    model: github.com/seat-tenure/tenure/internal/estate/records.Task
   Page:
-    model: github.com/seat-tenure/tenure/internal/records.Page
+    model: github.com/seat-tenure/tenure/internal/estate/records.Page
   File:
-    model: github.com/seat-tenure/tenure/internal/records.File
+    model: github.com/seat-tenure/tenure/internal/estate/records.File
   Path:
-    model: github.com/seat-tenure/tenure/internal/records.Path
+    model: github.com/seat-tenure/tenure/internal/estate/records.Path
   SearchHit:
-    model: github.com/seat-tenure/tenure/internal/records.SearchHit
+    model: github.com/seat-tenure/tenure/internal/estate/records.SearchHit
   SearchResult:
-    model: github.com/seat-tenure/tenure/internal/records.Result
+    model: github.com/seat-tenure/tenure/internal/estate/records.Result
   TurnExplanation:
-    model: github.com/seat-tenure/tenure/internal/explain.TurnExplanation
+    model: github.com/seat-tenure/tenure/internal/work/explain.TurnExplanation
   ExplainedMail:
-    model: github.com/seat-tenure/tenure/internal/explain.ExplainedMail
+    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedMail
   ExplainedTurn:
-    model: github.com/seat-tenure/tenure/internal/explain.ExplainedTurn
+    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedTurn
   ExplainedAttempt:
-    model: github.com/seat-tenure/tenure/internal/explain.ExplainedAttempt
+    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedAttempt
   ExplainedCall:
-    model: github.com/seat-tenure/tenure/internal/explain.ExplainedCall
+    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedCall
   ExplainedJob:
-    model: github.com/seat-tenure/tenure/internal/explain.ExplainedJob
+    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedJob
   ExplainedCost:
-    model: github.com/seat-tenure/tenure/internal/explain.ExplainedCost
+    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedCost
   ExplainedAnswer:
-    model: github.com/seat-tenure/tenure/internal/explain.ExplainedAnswer
+    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedAnswer
   TaskNote:
     model: github.com/seat-tenure/tenure/events.TaskNote
   Caller:

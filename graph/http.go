@@ -15,7 +15,7 @@ import (
 
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/spool"
+	"github.com/seat-tenure/tenure/internal/support/spool"
 )
 
 // api is the handler's state.

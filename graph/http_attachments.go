@@ -12,9 +12,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/attach"
-	"github.com/seat-tenure/tenure/internal/inbound"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/inbound"
+	"github.com/seat-tenure/tenure/internal/work/attach"
 	"github.com/seat-tenure/tenure/refusal"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/spool"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/support/spool"
 )
 
 // export collects the streams, then sends them.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/refusal"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 // stalledDownloads is an estate whose downloads last until their callers leave.

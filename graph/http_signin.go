@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/identity"
-	"github.com/seat-tenure/tenure/internal/signin"
+	"github.com/seat-tenure/tenure/internal/api/signin"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 )
 
 // maxSignInBody has room for a provider's code, which can take kilobytes.

@@ -14,7 +14,7 @@ import (
 	"github.com/vektah/gqlparser/v2/ast"
 	"github.com/vektah/gqlparser/v2/gqlerror"
 
-	"github.com/seat-tenure/tenure/internal/inbound"
+	"github.com/seat-tenure/tenure/internal/support/inbound"
 )
 
 // protocolSocket is https://github.com/enisdenjo/graphql-ws/blob/master/PROTOCOL.md.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/intake"
-	"github.com/seat-tenure/tenure/internal/live"
-	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/live"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
 )
 

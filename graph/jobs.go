@@ -13,9 +13,9 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/approval"
-	"github.com/seat-tenure/tenure/internal/identity"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/refusal"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/budget"
-	"github.com/seat-tenure/tenure/internal/schedule"
+	"github.com/seat-tenure/tenure/internal/channel/schedule"
 )
 
 // The answers in this file stay short however many seats the company has.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/intake"
-	"github.com/seat-tenure/tenure/internal/preview"
-	"github.com/seat-tenure/tenure/internal/retry"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 )
 
 // Server-sent events beside the kinds of previews.

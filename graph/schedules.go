@@ -13,7 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/schedule"
+	"github.com/seat-tenure/tenure/internal/channel/schedule"
 )
 
 const (

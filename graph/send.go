@@ -14,8 +14,8 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/intake"
-	"github.com/seat-tenure/tenure/internal/tracing"
+	"github.com/seat-tenure/tenure/internal/support/tracing"
+	"github.com/seat-tenure/tenure/internal/work/intake"
 )
 
 // Why a message is refused, in extensions.refusal.

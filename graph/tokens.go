@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/identity"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 )
 
 // minToken is the least length of a token, in bytes: what a random one of 96

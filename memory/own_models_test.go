@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/provider"
+	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/tracing"
+	"github.com/seat-tenure/tenure/internal/support/tracing"
 )
 
 // Endpoint is a URL that answers questions about one model. It is safe for concurrent use.

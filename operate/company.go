@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/upgrade"
+	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/roster"
 )

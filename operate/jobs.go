@@ -9,9 +9,9 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/approval"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/retry"
+	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
 

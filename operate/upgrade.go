@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/upgrade"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
 )
 
 func (o *Operator) upgradeFleet(ctx context.Context, _ graph.Act, _ busArgs) (graph.Done, error) {

@@ -17,7 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/modeltest"
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/turn"

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/email"
-	"github.com/seat-tenure/tenure/internal/email/emailtest"
+	"github.com/seat-tenure/tenure/internal/channel/email"
+	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/seat/seattest"
 	"github.com/seat-tenure/tenure/turn"

@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/peer"
+	"github.com/seat-tenure/tenure/internal/fleet/peer"
 )
 
 // dutyHolderTimeout bounds the wait for a duty's holder.

@@ -11,7 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/coalesce"
+	"github.com/seat-tenure/tenure/internal/support/coalesce"
 )
 
 // What the API asks about mail is read from the leaders of MAIL, CURSOR and DEAD.

@@ -11,7 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/sandbox/sandboxtest"
+	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/seat/seattest"
 	"github.com/seat-tenure/tenure/turn"

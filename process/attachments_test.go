@@ -20,7 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/attach"
+	"github.com/seat-tenure/tenure/internal/work/attach"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/nodetest"
 	"github.com/seat-tenure/tenure/seat/seattest"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/client"
-	"github.com/seat-tenure/tenure/internal/email/emailtest"
+	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
 )
 
 // expectChannelError checks what the API says of support and of the fleet after two minutes; "" is no error.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/slack/slacktest"
+	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 )
 
 // withRoleKeys runs a test on a seat with further keys, both with one turn at a time and with lanes.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
-	"github.com/seat-tenure/tenure/internal/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/config"

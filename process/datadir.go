@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/internal/platform"
+	"github.com/seat-tenure/tenure/internal/support/platform"
 	"github.com/seat-tenure/tenure/plain"
 )
 

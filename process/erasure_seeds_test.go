@@ -11,7 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/tracing"
+	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/roster"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/fleettest"
 	"github.com/seat-tenure/tenure/refusal"

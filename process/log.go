@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/platform"
+	"github.com/seat-tenure/tenure/internal/support/platform"
 	"github.com/seat-tenure/tenure/lines"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/process/config"

@@ -17,7 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/clock"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/gateway"
-	"github.com/seat-tenure/tenure/internal/restart"
+	"github.com/seat-tenure/tenure/internal/fleet/restart"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"

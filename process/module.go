@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/hook"
+	"github.com/seat-tenure/tenure/internal/channel/hook"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/seat"
 	"github.com/seat-tenure/tenure/tool"

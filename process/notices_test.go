@@ -12,8 +12,8 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/email/emailtest"
-	"github.com/seat-tenure/tenure/internal/slack/slacktest"
+	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
+	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/refusal"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/plain"

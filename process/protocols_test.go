@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/modeltest"
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/process"
 )

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/replaytest"
+	"github.com/seat-tenure/tenure/internal/check/replaytest"
 	"github.com/seat-tenure/tenure/replay"
 )
 

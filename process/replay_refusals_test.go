@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/internal/replaytest"
+	"github.com/seat-tenure/tenure/internal/check/replaytest"
 )
 
 // notReplayed lists the routes whose reads a replay refuses, each with its reason.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/platform"
-	"github.com/seat-tenure/tenure/internal/restart"
+	"github.com/seat-tenure/tenure/internal/fleet/restart"
+	"github.com/seat-tenure/tenure/internal/support/platform"
 	"github.com/seat-tenure/tenure/process/config"
 )
 

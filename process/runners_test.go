@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/runners"
+	"github.com/seat-tenure/tenure/internal/agent/runners"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/turn"
 )

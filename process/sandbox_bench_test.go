@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
 )
 
 // timingAgent suspends as its mail says. Resumed, it replies with the time in nanoseconds.

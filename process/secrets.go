@@ -7,7 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/isolation"
+	"github.com/seat-tenure/tenure/internal/agent/isolation"
 	"github.com/seat-tenure/tenure/secret"
 	"github.com/seat-tenure/tenure/turn"
 )

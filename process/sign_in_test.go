@@ -13,7 +13,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/signin/signintest"
+	"github.com/seat-tenure/tenure/internal/api/signin/signintest"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/seat/seattest"

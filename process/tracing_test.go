@@ -7,7 +7,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
-	"github.com/seat-tenure/tenure/internal/tracing"
+	"github.com/seat-tenure/tenure/internal/support/tracing"
 )
 
 func TestApprovedCallIsASpanOfTheResume(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 
-	"github.com/seat-tenure/tenure/internal/slack/slacktest"
+	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
 

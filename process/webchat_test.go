@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/streams"
-	"github.com/seat-tenure/tenure/internal/webchat"
+	"github.com/seat-tenure/tenure/internal/channel/webchat"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
 const webChatKeys = "    web: {}\n    memory: {scope: sender}\n    budget: {turns: {day: 100}}\n    concurrency: 4\n"

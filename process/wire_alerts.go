@@ -6,9 +6,9 @@ import (
 
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/alert"
-	"github.com/seat-tenure/tenure/internal/fleetstate"
+	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/notify"
+	"github.com/seat-tenure/tenure/internal/notify/alert"
 	"github.com/seat-tenure/tenure/projections"
 )
 

@@ -1,8 +1,8 @@
 package process
 
 import (
-	"github.com/seat-tenure/tenure/internal/allowance"
-	"github.com/seat-tenure/tenure/internal/parties"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
+	"github.com/seat-tenure/tenure/internal/budget/parties"
 )
 
 // wireAllowances names the parties from outside, and records the allowances that they reach.

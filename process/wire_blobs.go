@@ -6,10 +6,10 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/attach"
-	"github.com/seat-tenure/tenure/internal/blob"
-	"github.com/seat-tenure/tenure/internal/jobhost"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/blob"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/work/attach"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/turn"
 )

@@ -2,7 +2,7 @@ package process
 
 import (
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/turn"
 )
 

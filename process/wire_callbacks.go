@@ -1,6 +1,6 @@
 package process
 
-import "github.com/seat-tenure/tenure/internal/callback"
+import "github.com/seat-tenure/tenure/internal/channel/callback"
 
 // wireCallbacks posts the results of work to the company's callbacks.
 func (n *Node) wireCallbacks() module {

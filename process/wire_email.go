@@ -5,7 +5,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/email"
+	"github.com/seat-tenure/tenure/internal/channel/email"
 	"github.com/seat-tenure/tenure/part"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/seat-tenure/tenure/internal/hook"
+	"github.com/seat-tenure/tenure/internal/channel/hook"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/reload"

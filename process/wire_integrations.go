@@ -9,8 +9,8 @@ import (
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/integration"
-	"github.com/seat-tenure/tenure/internal/posture"
+	"github.com/seat-tenure/tenure/internal/channel/integration"
+	"github.com/seat-tenure/tenure/internal/fleet/posture"
 )
 
 // workerOwner, followed by the name of a worker lease, owns the programs that run under that lease. No handle has a dot.

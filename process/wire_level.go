@@ -6,9 +6,9 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/streams"
-	"github.com/seat-tenure/tenure/internal/upgrade"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
 	"github.com/seat-tenure/tenure/tool"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/replicas"
+	"github.com/seat-tenure/tenure/internal/fleet/replicas"
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"

@@ -5,7 +5,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/eraser"
+	"github.com/seat-tenure/tenure/internal/erasure/eraser"
 	"github.com/seat-tenure/tenure/turn"
 )
 

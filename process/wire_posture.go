@@ -5,7 +5,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/posture"
+	"github.com/seat-tenure/tenure/internal/fleet/posture"
 )
 
 // wirePosture judges how this node stands to the newest revision of the company.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/preflight"
+	"github.com/seat-tenure/tenure/internal/agent/preflight"
 	"github.com/seat-tenure/tenure/part"
 )
 

@@ -2,7 +2,7 @@ package process
 
 import (
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/live"
+	"github.com/seat-tenure/tenure/internal/work/live"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/turn"
 )

@@ -4,7 +4,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/provider"
+	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/secret"
 )

@@ -6,8 +6,8 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/secret"
 	"github.com/seat-tenure/tenure/turn"
 )

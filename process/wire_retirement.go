@@ -6,7 +6,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
 )
 
 // wireRetirement retires the mailboxes of removed seats, and ends their jobs. It claims seats as self, an incarnation of

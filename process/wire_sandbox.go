@@ -10,8 +10,8 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/jobhost"
-	"github.com/seat-tenure/tenure/internal/sandbox"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/projections"
 )
 

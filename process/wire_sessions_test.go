@@ -12,7 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/session"
+	"github.com/seat-tenure/tenure/internal/agent/session"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/seat/seattest"
 	"github.com/seat-tenure/tenure/turn"

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/fleetstate"
-	"github.com/seat-tenure/tenure/internal/signin"
+	"github.com/seat-tenure/tenure/internal/api/signin"
+	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/reload"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/slack"
+	"github.com/seat-tenure/tenure/internal/channel/slack"
 	"github.com/seat-tenure/tenure/turn"
 )
 

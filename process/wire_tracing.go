@@ -8,7 +8,7 @@ import (
 	"runtime/debug"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/tracing/otlp"
+	"github.com/seat-tenure/tenure/internal/support/tracing/otlp"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/reload"

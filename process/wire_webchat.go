@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"sync"
 
-	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/webchat"
+	"github.com/seat-tenure/tenure/internal/channel/webchat"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // wireWebChat serves the seats' web chats on the hooks listener. A node without one still posts their replies.

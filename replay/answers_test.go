@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/internal/replaytest"
+	"github.com/seat-tenure/tenure/internal/check/replaytest"
 )
 
 // A replay of a recorded history gives the answers that its fleet gave.

@@ -16,11 +16,11 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/channel/integration"
 	"github.com/seat-tenure/tenure/internal/estate"
-	"github.com/seat-tenure/tenure/internal/integration"
-	"github.com/seat-tenure/tenure/internal/jobhost"
-	"github.com/seat-tenure/tenure/internal/meter"
-	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
 // fold reads USAGE and ESTATE. A stream that is missing or cannot be folded fails only its own reads.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/projections"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
-	"github.com/seat-tenure/tenure/internal/mcpclient/mcptest"
+	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
 	"github.com/seat-tenure/tenure/servers"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/mcpclient"
+	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
 )
 
 // probeTimeout is the least time that a server gets to show that it does not hang.

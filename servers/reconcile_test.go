@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/internal/mcpclient/mcptest"
+	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/servers"
 	"github.com/seat-tenure/tenure/tool"

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/mcpclient"
-	"github.com/seat-tenure/tenure/internal/oauth"
+	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
+	"github.com/seat-tenure/tenure/internal/support/oauth"
 )
 
 // server is one server of a seat. It reconnects on demand after the server has exited, hung or lost its session.

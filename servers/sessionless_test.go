@@ -13,7 +13,7 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
-	"github.com/seat-tenure/tenure/internal/mcpclient"
+	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
 )
 
 const routedSchema = `{"type":"object","properties":{"region":{"type":"string","x-mcp-header":"Region"},

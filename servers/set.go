@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/mcpclient"
+	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
 	"github.com/seat-tenure/tenure/tool"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/mcpclient/mcptest"
+	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
 	"github.com/seat-tenure/tenure/servers"
 	"github.com/seat-tenure/tenure/tool"
 )

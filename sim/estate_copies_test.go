@@ -16,7 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/badgerstore"
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 	node "github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"

@@ -16,7 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 	node "github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/nodetest"
 	"github.com/seat-tenure/tenure/projections"

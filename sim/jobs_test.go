@@ -9,8 +9,8 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/sandbox"
-	"github.com/seat-tenure/tenure/internal/sandbox/sandboxtest"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/level/leveltest"
-	"github.com/seat-tenure/tenure/internal/restart"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/fleet/restart"
 	"github.com/seat-tenure/tenure/part"
 	node "github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/nodetest"

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/modeltest"
-	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
 	node "github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/nodetest"

@@ -12,8 +12,8 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/slack"
-	"github.com/seat-tenure/tenure/internal/slack/slacktest"
+	"github.com/seat-tenure/tenure/internal/channel/slack"
+	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	node "github.com/seat-tenure/tenure/process"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/sandbox/sandboxtest"
+	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
 	"github.com/seat-tenure/tenure/process/nodetest"
 	"github.com/seat-tenure/tenure/seat/seattest"
 	"github.com/seat-tenure/tenure/sim"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // Leveled returns t with a check before each call that the fleet has the tool's feature level. Tools of MCP

@@ -16,11 +16,11 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/gateway"
-	"github.com/seat-tenure/tenure/internal/acp"
-	"github.com/seat-tenure/tenure/internal/meter"
-	"github.com/seat-tenure/tenure/internal/preview"
-	"github.com/seat-tenure/tenure/internal/session"
-	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/internal/agent/acp"
+	"github.com/seat-tenure/tenure/internal/agent/session"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/work/preview"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
 // ACP runs an agent that speaks the Agent Client Protocol, such as Gemini CLI. Each turn has a process of its own. The

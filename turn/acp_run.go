@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/acp"
+	"github.com/seat-tenure/tenure/internal/agent/acp"
+	"github.com/seat-tenure/tenure/internal/agent/session"
 	"github.com/seat-tenure/tenure/internal/budget"
-	"github.com/seat-tenure/tenure/internal/preview"
-	"github.com/seat-tenure/tenure/internal/session"
-	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/internal/work/preview"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
 // acpRun is one run of an ACP agent. It implements acp.Observer.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/gateway"
-	"github.com/seat-tenure/tenure/internal/acp/acptest"
-	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/internal/agent/acp/acptest"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/allowance"
-	"github.com/seat-tenure/tenure/internal/attach"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
+	"github.com/seat-tenure/tenure/internal/work/attach"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/turn"
 )

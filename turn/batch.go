@@ -9,7 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/lane"
+	"github.com/seat-tenure/tenure/internal/work/lane"
 )
 
 // Bounds of a batch, beside those of package lane.

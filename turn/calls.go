@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/tracing"
+	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )

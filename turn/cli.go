@@ -18,9 +18,9 @@ import (
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/gateway"
-	"github.com/seat-tenure/tenure/internal/meter"
-	"github.com/seat-tenure/tenure/internal/preview"
-	"github.com/seat-tenure/tenure/internal/session"
+	"github.com/seat-tenure/tenure/internal/agent/session"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )

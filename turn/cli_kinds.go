@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/session"
+	"github.com/seat-tenure/tenure/internal/agent/session"
 )
 
 // CLIKinds are the agents that a company document can name.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/seat-tenure/tenure/internal/session"
+	"github.com/seat-tenure/tenure/internal/agent/session"
 )
 
 // runInSession continues the conversation's session. If the agent cannot, it runs once more with a new one. That replaces

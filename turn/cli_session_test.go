@@ -17,10 +17,10 @@ import (
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/gateway"
-	"github.com/seat-tenure/tenure/internal/blob"
+	"github.com/seat-tenure/tenure/internal/agent/session"
+	"github.com/seat-tenure/tenure/internal/fleet/blob"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/session"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )

@@ -14,7 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
-	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/preview"
-	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/internal/work/preview"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
 // maxOpenUses bounds the uses of tools whose result is awaited.

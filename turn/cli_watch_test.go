@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/turn"
 )
 

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/preview"
-	"github.com/seat-tenure/tenure/internal/tracing"
+	"github.com/seat-tenure/tenure/internal/support/tracing"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 )
 
 // DefaultTimeout is how long a program may take when its role says nothing.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/tracing"
+	"github.com/seat-tenure/tenure/internal/support/tracing"
 )
 
 // KeptExec is an Exec whose program stays after a done line, and reads the seat's next turn. Unlike other runners it

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 
-	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 )
 
 // Lines that a program may write at any time of a turn. They are previews, and get no answer.

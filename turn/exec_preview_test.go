@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/turn"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 )
 
 // How much a multiplexed program may write for one turn ahead of the node. Its pipe cannot hold it back as it does

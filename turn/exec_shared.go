@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/attach"
+	"github.com/seat-tenure/tenure/internal/work/attach"
 )
 
 // filesPrefix and a random text name the folder with the files of one turn.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/lane"
+	"github.com/seat-tenure/tenure/internal/work/lane"
 )
 
 // maxCached bounds the bytes of the messages that a seat's lanes keep. The others are read again for their turns.

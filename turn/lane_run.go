@@ -7,7 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/lane"
+	"github.com/seat-tenure/tenure/internal/work/lane"
 )
 
 // laneRun is one run of a lane. Its goroutine owns it until it is among the results.

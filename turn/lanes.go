@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/lane"
+	"github.com/seat-tenure/tenure/internal/work/lane"
 )
 
 // ConversationRuns is what Runs also implements if a seat is to run several turns at once. Then a run holds its

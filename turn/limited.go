@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/provider"
+	"github.com/seat-tenure/tenure/internal/model/provider"
 )
 
 const (

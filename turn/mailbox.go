@@ -11,7 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/lane"
+	"github.com/seat-tenure/tenure/internal/work/lane"
 )
 
 // Mail reads a seat's mail from the stream's leader. Reading settles nothing; only the cursor

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/meter"
-	"github.com/seat-tenure/tenure/internal/modeltext"
-	"github.com/seat-tenure/tenure/internal/provider"
-	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/model/modeltext"
+	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/modeltext"
+	"github.com/seat-tenure/tenure/internal/model/modeltext"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/tool"
 )

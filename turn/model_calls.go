@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"

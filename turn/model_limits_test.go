@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/provider"
+	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/turn"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/seat-tenure/tenure/internal/meter"
-	"github.com/seat-tenure/tenure/internal/provider"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/openai"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync"
 
-	"github.com/seat-tenure/tenure/internal/modeltext"
-	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/internal/model/modeltext"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/openai"
 )
 

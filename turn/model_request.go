@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/meter"
-	"github.com/seat-tenure/tenure/internal/provider"
-	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
 )
 

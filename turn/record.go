@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )

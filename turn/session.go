@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/session"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/session"
 )
 
 // sessionRetry is how long a seat waits for a session that cannot be read.

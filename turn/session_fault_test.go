@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/acp/acptest"
-	"github.com/seat-tenure/tenure/internal/session"
+	"github.com/seat-tenure/tenure/internal/agent/acp/acptest"
+	"github.com/seat-tenure/tenure/internal/agent/session"
 	"github.com/seat-tenure/tenure/turn"
 )
 

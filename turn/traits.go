@@ -3,7 +3,7 @@ package turn
 import (
 	"errors"
 
-	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/tool"
 )

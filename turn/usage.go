@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
-	"github.com/seat-tenure/tenure/internal/meter"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )

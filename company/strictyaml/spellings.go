@@ -8,8 +8,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/units"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/units"
 )
 
 // This file has the readers of values that people spell in several ways. Each records the feature level of a spelling,

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/client"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 func TestNoFileGoesToAnOlderNode(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"github.com/vektah/gqlparser/v2/validator"
 
 	"github.com/seat-tenure/tenure/graph/client"
-	"github.com/seat-tenure/tenure/internal/level"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // validatingNode validates requests as a node does, and answers valid ones with their query.

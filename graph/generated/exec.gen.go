@@ -16,8 +16,8 @@ import (
 	"github.com/99designs/gqlgen/graphql/introspection"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/explain"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/work/explain"
 	gqlparser "github.com/vektah/gqlparser/v2"
 	"github.com/vektah/gqlparser/v2/ast"
 )
@@ -21656,7 +21656,7 @@ func (ec *executionContext) _ExplainedAttempt_calls(ctx context.Context, field g
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v []explain.ExplainedCall) graphql.Marshaler {
-			return ec.marshalNExplainedCall2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedCallᚄ(ctx, selections, v)
+			return ec.marshalNExplainedCall2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedCallᚄ(ctx, selections, v)
 		},
 		true,
 		true,
@@ -22332,7 +22332,7 @@ func (ec *executionContext) _ExplainedTurn_attempts(ctx context.Context, field g
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v []explain.ExplainedAttempt) graphql.Marshaler {
-			return ec.marshalNExplainedAttempt2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedAttemptᚄ(ctx, selections, v)
+			return ec.marshalNExplainedAttempt2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedAttemptᚄ(ctx, selections, v)
 		},
 		true,
 		true,
@@ -22410,7 +22410,7 @@ func (ec *executionContext) _ExplainedTurn_job(ctx context.Context, field graphq
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *explain.ExplainedJob) graphql.Marshaler {
-			return ec.marshalOExplainedJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedJob(ctx, selections, v)
+			return ec.marshalOExplainedJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedJob(ctx, selections, v)
 		},
 		true,
 		false,
@@ -28008,7 +28008,7 @@ func (ec *executionContext) _Mutation_addTask(ctx context.Context, field graphql
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Task) graphql.Marshaler {
-			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐTask(ctx, selections, v)
+			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx, selections, v)
 		},
 		true,
 		false,
@@ -28052,7 +28052,7 @@ func (ec *executionContext) _Mutation_updateTask(ctx context.Context, field grap
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Task) graphql.Marshaler {
-			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐTask(ctx, selections, v)
+			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx, selections, v)
 		},
 		true,
 		false,
@@ -28096,7 +28096,7 @@ func (ec *executionContext) _Mutation_claimTask(ctx context.Context, field graph
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Task) graphql.Marshaler {
-			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐTask(ctx, selections, v)
+			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx, selections, v)
 		},
 		true,
 		false,
@@ -28140,7 +28140,7 @@ func (ec *executionContext) _Mutation_writePage(ctx context.Context, field graph
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Page) graphql.Marshaler {
-			return ec.marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐPage(ctx, selections, v)
+			return ec.marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐPage(ctx, selections, v)
 		},
 		true,
 		false,
@@ -30066,7 +30066,7 @@ func (ec *executionContext) _PathEdge_node(ctx context.Context, field graphql.Co
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Path) graphql.Marshaler {
-			return ec.marshalNPath2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐPath(ctx, selections, v)
+			return ec.marshalNPath2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐPath(ctx, selections, v)
 		},
 		true,
 		true,
@@ -31432,7 +31432,7 @@ func (ec *executionContext) _Query_explainTurn(ctx context.Context, field graphq
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *explain.TurnExplanation) graphql.Marshaler {
-			return ec.marshalOTurnExplanation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐTurnExplanation(ctx, selections, v)
+			return ec.marshalOTurnExplanation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐTurnExplanation(ctx, selections, v)
 		},
 		true,
 		false,
@@ -32804,7 +32804,7 @@ func (ec *executionContext) _Query_task(ctx context.Context, field graphql.Colle
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Task) graphql.Marshaler {
-			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐTask(ctx, selections, v)
+			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx, selections, v)
 		},
 		true,
 		false,
@@ -32892,7 +32892,7 @@ func (ec *executionContext) _Query_page(ctx context.Context, field graphql.Colle
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Page) graphql.Marshaler {
-			return ec.marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐPage(ctx, selections, v)
+			return ec.marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐPage(ctx, selections, v)
 		},
 		true,
 		false,
@@ -32936,7 +32936,7 @@ func (ec *executionContext) _Query_file(ctx context.Context, field graphql.Colle
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.File) graphql.Marshaler {
-			return ec.marshalOFile2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐFile(ctx, selections, v)
+			return ec.marshalOFile2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐFile(ctx, selections, v)
 		},
 		true,
 		false,
@@ -33024,7 +33024,7 @@ func (ec *executionContext) _Query_search(ctx context.Context, field graphql.Col
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Result) graphql.Marshaler {
-			return ec.marshalOSearchResult2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐResult(ctx, selections, v)
+			return ec.marshalOSearchResult2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐResult(ctx, selections, v)
 		},
 		true,
 		false,
@@ -34378,7 +34378,7 @@ func (ec *executionContext) _SearchResult_hits(ctx context.Context, field graphq
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v []records.SearchHit) graphql.Marshaler {
-			return ec.marshalNSearchHit2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐSearchHitᚄ(ctx, selections, v)
+			return ec.marshalNSearchHit2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐSearchHitᚄ(ctx, selections, v)
 		},
 		true,
 		true,
@@ -36778,7 +36778,7 @@ func (ec *executionContext) _TaskEdge_node(ctx context.Context, field graphql.Co
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Task) graphql.Marshaler {
-			return ec.marshalNTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐTask(ctx, selections, v)
+			return ec.marshalNTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx, selections, v)
 		},
 		true,
 		true,
@@ -37792,7 +37792,7 @@ func (ec *executionContext) _TurnExplanation_mail(ctx context.Context, field gra
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v explain.ExplainedMail) graphql.Marshaler {
-			return ec.marshalNExplainedMail2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedMail(ctx, selections, v)
+			return ec.marshalNExplainedMail2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedMail(ctx, selections, v)
 		},
 		true,
 		true,
@@ -37824,7 +37824,7 @@ func (ec *executionContext) _TurnExplanation_turns(ctx context.Context, field gr
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v []explain.ExplainedTurn) graphql.Marshaler {
-			return ec.marshalNExplainedTurn2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedTurnᚄ(ctx, selections, v)
+			return ec.marshalNExplainedTurn2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedTurnᚄ(ctx, selections, v)
 		},
 		true,
 		true,
@@ -37856,7 +37856,7 @@ func (ec *executionContext) _TurnExplanation_cost(ctx context.Context, field gra
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v explain.ExplainedCost) graphql.Marshaler {
-			return ec.marshalNExplainedCost2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedCost(ctx, selections, v)
+			return ec.marshalNExplainedCost2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedCost(ctx, selections, v)
 		},
 		true,
 		true,
@@ -37888,7 +37888,7 @@ func (ec *executionContext) _TurnExplanation_answer(ctx context.Context, field g
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v explain.ExplainedAnswer) graphql.Marshaler {
-			return ec.marshalNExplainedAnswer2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedAnswer(ctx, selections, v)
+			return ec.marshalNExplainedAnswer2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedAnswer(ctx, selections, v)
 		},
 		true,
 		true,
@@ -50175,19 +50175,19 @@ func (ec *executionContext) marshalNEventEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋ
 	return ec._EventEdge(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalNExplainedAnswer2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedAnswer(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedAnswer) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedAnswer2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedAnswer(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedAnswer) graphql.Marshaler {
 	return ec._ExplainedAnswer(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNExplainedAttempt2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedAttempt(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedAttempt) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedAttempt2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedAttempt(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedAttempt) graphql.Marshaler {
 	return ec._ExplainedAttempt(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNExplainedAttempt2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedAttemptᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedAttempt) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedAttempt2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedAttemptᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedAttempt) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
-		return ec.marshalNExplainedAttempt2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedAttempt(ctx, sel, v[i])
+		return ec.marshalNExplainedAttempt2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedAttempt(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {
@@ -50199,15 +50199,15 @@ func (ec *executionContext) marshalNExplainedAttempt2ᚕgithubᚗcomᚋseatᚑte
 	return ret
 }
 
-func (ec *executionContext) marshalNExplainedCall2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedCall(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedCall) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedCall2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedCall(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedCall) graphql.Marshaler {
 	return ec._ExplainedCall(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNExplainedCall2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedCallᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedCall) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedCall2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedCallᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedCall) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
-		return ec.marshalNExplainedCall2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedCall(ctx, sel, v[i])
+		return ec.marshalNExplainedCall2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedCall(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {
@@ -50219,23 +50219,23 @@ func (ec *executionContext) marshalNExplainedCall2ᚕgithubᚗcomᚋseatᚑtenur
 	return ret
 }
 
-func (ec *executionContext) marshalNExplainedCost2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedCost(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedCost) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedCost2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedCost(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedCost) graphql.Marshaler {
 	return ec._ExplainedCost(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNExplainedMail2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedMail(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedMail) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedMail2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedMail(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedMail) graphql.Marshaler {
 	return ec._ExplainedMail(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNExplainedTurn2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedTurn(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedTurn) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedTurn2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedTurn(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedTurn) graphql.Marshaler {
 	return ec._ExplainedTurn(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNExplainedTurn2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedTurnᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedTurn) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedTurn2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedTurnᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedTurn) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
-		return ec.marshalNExplainedTurn2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedTurn(ctx, sel, v[i])
+		return ec.marshalNExplainedTurn2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedTurn(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {
@@ -50814,7 +50814,7 @@ func (ec *executionContext) marshalNParkedMailEdge2ᚖgithubᚗcomᚋseatᚑtenu
 	return ec._ParkedMailEdge(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalNPath2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐPath(ctx context.Context, sel ast.SelectionSet, v *records.Path) graphql.Marshaler {
+func (ec *executionContext) marshalNPath2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐPath(ctx context.Context, sel ast.SelectionSet, v *records.Path) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "Path!")
 		return graphql.Null
@@ -51098,15 +51098,15 @@ func (ec *executionContext) marshalNSagaKind2githubᚗcomᚋseatᚑtenureᚋtenu
 	return v
 }
 
-func (ec *executionContext) marshalNSearchHit2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐSearchHit(ctx context.Context, sel ast.SelectionSet, v records.SearchHit) graphql.Marshaler {
+func (ec *executionContext) marshalNSearchHit2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐSearchHit(ctx context.Context, sel ast.SelectionSet, v records.SearchHit) graphql.Marshaler {
 	return ec._SearchHit(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNSearchHit2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐSearchHitᚄ(ctx context.Context, sel ast.SelectionSet, v []records.SearchHit) graphql.Marshaler {
+func (ec *executionContext) marshalNSearchHit2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐSearchHitᚄ(ctx context.Context, sel ast.SelectionSet, v []records.SearchHit) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
-		return ec.marshalNSearchHit2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐSearchHit(ctx, sel, v[i])
+		return ec.marshalNSearchHit2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐSearchHit(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {
@@ -51365,7 +51365,7 @@ func (ec *executionContext) marshalNString2ᚕstringᚄ(ctx context.Context, sel
 	return ret
 }
 
-func (ec *executionContext) marshalNTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐTask(ctx context.Context, sel ast.SelectionSet, v *records.Task) graphql.Marshaler {
+func (ec *executionContext) marshalNTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx context.Context, sel ast.SelectionSet, v *records.Task) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "Task!")
 		return graphql.Null
@@ -51962,14 +51962,14 @@ func (ec *executionContext) unmarshalOEventFilter2ᚖgithubᚗcomᚋseatᚑtenur
 	return &res, graphql.ErrorOnPath(ctx, err)
 }
 
-func (ec *executionContext) marshalOExplainedJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐExplainedJob(ctx context.Context, sel ast.SelectionSet, v *explain.ExplainedJob) graphql.Marshaler {
+func (ec *executionContext) marshalOExplainedJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedJob(ctx context.Context, sel ast.SelectionSet, v *explain.ExplainedJob) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
 	return ec._ExplainedJob(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalOFile2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐFile(ctx context.Context, sel ast.SelectionSet, v *records.File) graphql.Marshaler {
+func (ec *executionContext) marshalOFile2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐFile(ctx context.Context, sel ast.SelectionSet, v *records.File) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
@@ -52421,7 +52421,7 @@ func (ec *executionContext) marshalONode2ᚖgithubᚗcomᚋseatᚑtenureᚋtenur
 	return ec._Node(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐPage(ctx context.Context, sel ast.SelectionSet, v *records.Page) graphql.Marshaler {
+func (ec *executionContext) marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐPage(ctx context.Context, sel ast.SelectionSet, v *records.Page) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
@@ -52559,7 +52559,7 @@ func (ec *executionContext) marshalOSagaKind2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 	return v
 }
 
-func (ec *executionContext) marshalOSearchResult2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐResult(ctx context.Context, sel ast.SelectionSet, v *records.Result) graphql.Marshaler {
+func (ec *executionContext) marshalOSearchResult2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐResult(ctx context.Context, sel ast.SelectionSet, v *records.Result) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
@@ -52664,7 +52664,7 @@ func (ec *executionContext) marshalOString2ᚖstring(ctx context.Context, sel as
 	return res
 }
 
-func (ec *executionContext) marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋrecordsᚐTask(ctx context.Context, sel ast.SelectionSet, v *records.Task) graphql.Marshaler {
+func (ec *executionContext) marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx context.Context, sel ast.SelectionSet, v *records.Task) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
@@ -52738,7 +52738,7 @@ func (ec *executionContext) marshalOTime2ᚖtimeᚐTime(ctx context.Context, sel
 	return res
 }
 
-func (ec *executionContext) marshalOTurnExplanation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋexplainᚐTurnExplanation(ctx context.Context, sel ast.SelectionSet, v *explain.TurnExplanation) graphql.Marshaler {
+func (ec *executionContext) marshalOTurnExplanation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐTurnExplanation(ctx context.Context, sel ast.SelectionSet, v *explain.TurnExplanation) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}

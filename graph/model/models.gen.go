@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 // What a row of memory says, by its kind.

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/seat-tenure/tenure/internal/blob"
-	"github.com/seat-tenure/tenure/internal/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/fleet/blob"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 )
 
 func TestBackupHasTheFilesOfMail(t *testing.T) {

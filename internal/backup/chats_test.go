@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/seat-tenure/tenure/internal/webchat"
+	"github.com/seat-tenure/tenure/internal/channel/webchat"
 )
 
 func TestWebChatsAreRestored(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/spool"
+	"github.com/seat-tenure/tenure/internal/support/spool"
 )
 
 // streamCopy follows one stream into a spool.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/refusal"
 )
 

@@ -8,10 +8,10 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/blob"
-	"github.com/seat-tenure/tenure/internal/level/leveltest"
-	"github.com/seat-tenure/tenure/internal/session"
-	"github.com/seat-tenure/tenure/internal/steps"
+	"github.com/seat-tenure/tenure/internal/agent/session"
+	"github.com/seat-tenure/tenure/internal/fleet/blob"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
 func TestForgottenTurnsReturnWithoutSessionsAndFiles(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/peer"
+	"github.com/seat-tenure/tenure/internal/fleet/peer"
 	"github.com/seat-tenure/tenure/refusal"
 )
 

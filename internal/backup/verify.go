@@ -10,8 +10,8 @@ import (
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
-	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
 // File is a backup that was found intact, with what a restore must know before it reads the file again.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/allowance"
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
 )
 
 func TestWhatPartiesSpent(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/allowance"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
 )
 
 // What a ledger remembers.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/allowance"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
 )
 
 // partyDays is how long a ledger remembers what parties spent: the longest window.

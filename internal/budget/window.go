@@ -1,5 +1,8 @@
 // Package budget counts what agents spend and decides whether they may spend more. It is pure: a Ledger is a fold of
 // the stream USAGE, and all times are the broker's, passed in. Nothing here is safe for concurrent use.
+//
+// This area owns spending: what is counted, the caps, and how much a stranger may use. Start reading at ledger.go,
+// then budget/meter.
 package budget
 
 import (

@@ -9,10 +9,10 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/allowance"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/channeltest"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/seat/seattest"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -20,7 +20,7 @@ import (
 func TestTheApologyFitsItsReason(t *testing.T) {
 	refused := &allowance.Refusal{Seat: "desk", Kind: allowance.Sender, Resource: allowance.Turns}
 	for why, want := range map[string]string{
-		refused.Error(): "I have reached a limit", erasure.WhyShared: "may already have been done", "it broke": channel.Notice(channel.KindApology),
+		refused.Error(): "I have reached a limit", job.WhyShared: "may already have been done", "it broke": channel.Notice(channel.KindApology),
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := &channel.Router{

@@ -5,6 +5,9 @@
 //
 // Receiving is each channel's own business. It acknowledges a sender only after the mail is stored, and derives the
 // mail's id from the message, so that a repeat runs nothing. Package channeltest checks both directions.
+//
+// This area owns the ways between seats and the outside: Slack, e-mail, web chat, webhooks, schedules and
+// integrations. Start reading at channel.go; channel/slack is the fullest example.
 package channel
 
 import (

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/retry"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // Journal keeps the steps of posts; *commands.Shell does.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/allowance"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -103,7 +103,7 @@ func (r *Router) Deliver(ctx context.Context, d turn.Delivery) (again time.Time,
 	if p.Kind == KindApology && strings.HasPrefix(d.Completion.Why, allowance.Prefix) {
 		p.Text = overAllowance
 	}
-	if p.Kind == KindApology && strings.HasPrefix(d.Completion.Why, erasure.WhyShared) {
+	if p.Kind == KindApology && strings.HasPrefix(d.Completion.Why, job.WhyShared) {
 		p.Text = afterErasure
 	}
 	if _, madeUp := events.JobKey(d.Conversation); !madeUp {

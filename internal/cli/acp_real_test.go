@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/acp/acptest"
+	"github.com/seat-tenure/tenure/internal/agent/acp/acptest"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/modeltest"
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/isolation/isolationtest"
+	"github.com/seat-tenure/tenure/internal/agent/isolation/isolationtest"
 )
 
 // thief tries all that another user's program should not reach, and answers with what it got.

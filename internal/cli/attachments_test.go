@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/attach"
-	"github.com/seat-tenure/tenure/internal/isolation/isolationtest"
+	"github.com/seat-tenure/tenure/internal/agent/isolation/isolationtest"
+	"github.com/seat-tenure/tenure/internal/work/attach"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/internal/companyschema"
+	"github.com/seat-tenure/tenure/internal/api/companyschema"
 )
 
 func companySchemaCommand() *cobra.Command {

@@ -51,11 +51,15 @@ var (
 func logNames(t *testing.T) (names, errors map[string]bool) {
 	t.Helper()
 	names, errors = map[string]bool{}, map[string]bool{}
-	dirs, err := fs.Glob(os.DirFS("../.."), "internal/*")
-	if err != nil {
-		t.Fatal(err)
+	var dirs []string
+	for _, pattern := range []string{"internal/*/*.go", "internal/*/*/*.go"} {
+		files, _ := fs.Glob(os.DirFS("../.."), pattern) // the patterns are valid
+		for _, file := range files {
+			dirs = append(dirs, filepath.Dir(file))
+		}
 	}
-	for _, dir := range append(dirs, "internal/tracing/otlp", "seat", "child", "servers", "turn", "badgerstore", "broker", "graph", "process", "handoff", "roster", "operate", "commands", "duty", "memory") {
+	dirs = slices.Compact(dirs)
+	for _, dir := range append(dirs, "internal/support/tracing/otlp", "seat", "child", "servers", "turn", "badgerstore", "broker", "graph", "process", "handoff", "roster", "operate", "commands", "duty", "memory") {
 		files, err := filepath.Glob(filepath.Join("../..", dir, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: no code (%v)", dir, err)

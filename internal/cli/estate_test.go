@@ -18,7 +18,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seat-tenure/tenure/graph/client"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 

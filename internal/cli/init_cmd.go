@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/examples"
-	"github.com/seat-tenure/tenure/internal/setup"
+	"github.com/seat-tenure/tenure/internal/cli/setup"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/roster"

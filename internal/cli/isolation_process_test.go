@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/isolation/isolationtest"
-	"github.com/seat-tenure/tenure/internal/setup"
+	"github.com/seat-tenure/tenure/internal/agent/isolation/isolationtest"
+	"github.com/seat-tenure/tenure/internal/cli/setup"
 )
 
 // prying is an agent that learns where its server runs, and answers with what it could do there and to the fleet in TOP.

@@ -5,6 +5,8 @@
 // is written as unknown, never left out. All of the program is behind run,
 // which uses nothing of the process but the streams it is given, the
 // environment and the files that are named.
+//
+// This area owns the commands of the program, and the files that tenure init writes. Start reading at root.go.
 package cli
 
 import (

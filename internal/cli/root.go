@@ -19,7 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/cmd/node/demo"
 	"github.com/seat-tenure/tenure/cmd/node/dev"
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/units"
+	"github.com/seat-tenure/tenure/internal/support/units"
 	"github.com/seat-tenure/tenure/lines"
 	"github.com/seat-tenure/tenure/plain/exit"
 )

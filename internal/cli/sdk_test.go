@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/modeltest"
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
-	"github.com/seat-tenure/tenure/internal/attach"
+	"github.com/seat-tenure/tenure/internal/work/attach"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )

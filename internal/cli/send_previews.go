@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/seat-tenure/tenure/internal/preview"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/plain"
 )
 

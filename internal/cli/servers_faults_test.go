@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/seat-tenure/tenure/internal/mcpclient/mcptest"
+	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 

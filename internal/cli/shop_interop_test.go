@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker/natstest"
-	"github.com/seat-tenure/tenure/internal/slack/slacktest"
+	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 

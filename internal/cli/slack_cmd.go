@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/slack"
+	"github.com/seat-tenure/tenure/internal/channel/slack"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/seat-tenure/tenure/internal/setup"
+	"github.com/seat-tenure/tenure/internal/cli/setup"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/slack/slacktest"
+	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/seat-tenure/tenure/internal/explain"
+	"github.com/seat-tenure/tenure/internal/work/explain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/internal/modeltest"
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )

@@ -4,11 +4,8 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
-
-// WhyShared begins what other customers are told of a job that an erasure has cancelled.
-const WhyShared = "its work was shared with a customer who was erased"
 
 // mailAndChains returns the links of the mail and the chains that a message names.
 func (t Trace) mailAndChains() (all []link) {

@@ -5,26 +5,17 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 )
 
 // post reads a step of a post, whose address may name the customer. Most posts have the id of the mail that they answer.
 // The notices of a job have their own, and a refusal has that of a message that was never stored.
 func (t *Trace) post(p events.ReplyBody) {
-	t.Mail, t.about = []string{p.EventID}, Recipient(p.To)
+	t.Mail, t.about = []string{p.EventID}, identity.Recipient(p.To)
 	t.linkMail(p.EventID)
 	if id, _, _ := strings.Cut(p.EventID, "."); strings.HasPrefix(id, "job-") {
 		t.linkMail(job.FinishedID(id))
 	}
-}
-
-// Recipient returns the sender whom a reply address reaches. A visitor's is her own name, and one that leads to a
-// channel or a colleague matches no sender.
-func Recipient(address string) string {
-	route, isEmail := strings.CutPrefix(address, "mailto:")
-	if to, _, _ := strings.Cut(route, " "); isEmail && strings.Contains(to, "@") {
-		return "email:" + to
-	}
-	return address
 }
 
 // ResumesJob reports whether id is that of the mail that resumes a job.

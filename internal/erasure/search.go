@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
 // A Search finds the messages of one customer. Give it every message with Add, then those that Wanted asks for with

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
 // A Set has what one erasure has recorded, for the nodes that remove it from their memory.

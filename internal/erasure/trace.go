@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/streams"
 )
 
 // A Ref names a stored message.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 const (

@@ -3,7 +3,7 @@ package estate
 import (
 	"fmt"
 
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 var (

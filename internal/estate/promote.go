@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/refusal"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/internal/estate"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 func TestWhatHoldsTheFloor(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/badgerstore"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/projections"
 )
 

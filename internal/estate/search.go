@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/recall"
 	"github.com/seat-tenure/tenure/refusal"

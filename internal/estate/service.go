@@ -3,6 +3,8 @@
 // Every data node folds ESTATE into a copy. A copy that is behind still answers; one that is wrong answers nothing,
 // and the router takes its node's calls to a peer. Writes are decided on the leader's newest event and appended with
 // compare-and-set, so no copy needs to be current for a task to get exactly one owner.
+//
+// This area owns the company's shared tasks, pages and files. Start reading at estate/records, then service.go.
 package estate
 
 import (
@@ -16,8 +18,8 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/peer"
-	"github.com/seat-tenure/tenure/internal/records"
+	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/fleet/peer"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"

@@ -2,6 +2,9 @@
 //
 // Every function takes a record by value and returns the next one, without changing what the two share.
 // Package jobhost stores the result before it acts on it.
+//
+// This area owns the work on which a turn suspends: sandbox commands, questions to people and approvals. Start
+// reading at job.go, then job/jobhost.
 package job
 
 import (
@@ -11,6 +14,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 )
+
+// WhyShared begins what other customers are told of a job that an erasure has cancelled.
+const WhyShared = "its work was shared with a customer who was erased"
 
 // Record is the state of one job.
 type Record = events.JobRecorded

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/allowance"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
 )
 
 // Anybody can be a visitor of a web chat, so visitors must not fill a seat's open jobs.

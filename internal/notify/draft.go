@@ -8,7 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/links"
+	"github.com/seat-tenure/tenure/internal/job/links"
 )
 
 // A draft is the content of a message. The outbox may retry for a day, so it sends a draft only while the record of each

@@ -17,7 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/links"
+	"github.com/seat-tenure/tenure/internal/job/links"
 	"github.com/seat-tenure/tenure/refusal"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel/channeltest"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/notify"
-	"github.com/seat-tenure/tenure/internal/retry"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 const officeDoc = `{company: {name: Shop, url: "https://shop.example", notices_from: desk}, roles: [

@@ -3,6 +3,9 @@
 // The holder of the seat notices_from plans each person's messages in one record, by compare-and-set, and only then
 // posts them through the outbox. So its successor, or a StandIn, sends the same messages under the same keys. Any node
 // serves the page of a link, and takes the press of a button. See ADR 0092.
+//
+// This area owns messages to the staff: jobs that wait for a decision, and alerts about the fleet. Start reading at
+// plan.go, then notify/alert.
 package notify
 
 import (

@@ -15,7 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/links"
+	"github.com/seat-tenure/tenure/internal/job/links"
 	"github.com/seat-tenure/tenure/refusal"
 )
 

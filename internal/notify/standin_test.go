@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/notify"
-	"github.com/seat-tenure/tenure/internal/retry"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 func TestAStandInSendsOnlyWhileTheSeatStaysUnserved(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/units"
+	"github.com/seat-tenure/tenure/internal/support/units"
 )
 
 // Config is everything that can be set for one node. Where a value comes from:

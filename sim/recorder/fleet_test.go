@@ -18,7 +18,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/slack/slacktest"
+	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/part"

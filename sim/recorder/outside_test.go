@@ -16,11 +16,11 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
-	"github.com/seat-tenure/tenure/internal/email/emailtest"
-	"github.com/seat-tenure/tenure/internal/modeltest"
-	"github.com/seat-tenure/tenure/internal/sandbox"
-	"github.com/seat-tenure/tenure/internal/sandbox/sandboxtest"
-	"github.com/seat-tenure/tenure/internal/slack/slacktest"
+	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
+	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/openai"
 )
 

@@ -17,10 +17,10 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/level"
-	"github.com/seat-tenure/tenure/internal/replaytest"
-	"github.com/seat-tenure/tenure/internal/slack/slacktest"
-	"github.com/seat-tenure/tenure/internal/streams"
+	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
+	"github.com/seat-tenure/tenure/internal/check/replaytest"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/retry"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // wordPause lets a visitor see that the reply streams, as a model's would.

@@ -20,7 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/examples"
-	"github.com/seat-tenure/tenure/internal/platform"
+	"github.com/seat-tenure/tenure/internal/support/platform"
 	"github.com/seat-tenure/tenure/lines"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process"

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/platform"
+	"github.com/seat-tenure/tenure/internal/support/platform"
 	"github.com/seat-tenure/tenure/lines"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/process"

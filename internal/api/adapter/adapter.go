@@ -1,0 +1,128 @@
+// Package adapter is what the adapters of other people's protocols share: the API as they see it, and the words in which
+// they tell what became of a message. See ADR 0096.
+package adapter
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/preview"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+// API is package intake under the tokens, rights and limits of a node's API. Each context is that of a request.
+type API interface {
+	// Caller returns who makes the request.
+	Caller(ctx context.Context) identity.Principal
+	// Seats returns the seats to which the caller may write.
+	Seats(ctx context.Context) ([]company.Role, error)
+	// Enter takes a place among the callers that wait. Take it before mail is sent, so that none is refused afterwards.
+	Enter(ctx context.Context, handle string) (leave func(), err error)
+	// Send stores the files, and then the mail.
+	Send(ctx context.Context, mail events.Mail, files []Upload) error
+	// Wait follows work until it ends, until it waits for a person (intake.ErrPersonDecides), or for as long as wait, after
+	// which it finds nothing. show may be nil.
+	Wait(ctx context.Context, ref intake.Ref, wait time.Duration, show func(preview.Event) error) (_ projections.Completion, found bool, _ error)
+	// Explain returns what the caller is shown of an error.
+	Explain(ctx context.Context, err error) *Problem
+}
+
+// Upload is a file that comes with a message.
+type Upload struct {
+	Name, Type string
+	Data       []byte
+}
+
+// Problem is an error that a caller may see.
+type Problem struct {
+	Status  int    // of HTTP; 503 and 504 mean that a repeat may succeed
+	Code    string // for programs
+	Field   string // that is wrong, or ""
+	Message string
+}
+
+func (p *Problem) Error() string { return p.Message }
+
+// State says how far the work on a message has got.
+type State string
+
+// The states of work.
+const (
+	Done      State = "done"
+	Running   State = "running"
+	ForPerson State = "waiting_for_person"
+	Failed    State = "failed"
+	Stopped   State = "stopped"
+)
+
+// Progress is what a caller is told about work.
+type Progress struct {
+	State State
+	Text  string // the reply if it is Done, else a sentence that says what has happened
+	// WaitsFor is what Running work waited for last, such as preview.ForCap; "" if a turn runs, or it is not known.
+	WaitsFor string
+}
+
+// Follow waits for the work on a mail, through its questions and jobs. show may be nil.
+func Follow(ctx context.Context, api API, handle, id string, wait time.Duration, show func(preview.Event) error) (Progress, error) {
+	c, found, waitsFor, err := await(ctx, api, intake.Ref{Handle: handle, ID: id, Follow: true, UntilPerson: true}, wait, show)
+	switch {
+	case errors.Is(err, intake.ErrPersonDecides):
+		return Progress{State: ForPerson, Text: "This work waits for a person to decide, and goes on afterwards. There is no need to send it again."}, nil
+	case err != nil:
+		return Progress{}, err
+	case !found:
+		return Progress{State: Running, Text: "The work has not ended yet." + delays[waitsFor], WaitsFor: waitsFor}, nil
+	case c.Outcome == events.OutcomeDone && len(c.Reply) == 0 && c.ReplyBytes > projections.MaxReply:
+		return Progress{}, &Problem{Status: http.StatusServiceUnavailable, Code: "unavailable", Message: "the work is done, but its long reply cannot be read now; ask again"}
+	}
+	return Ended(c), nil
+}
+
+// Ended words the completion that ends some work.
+func Ended(c projections.Completion) Progress {
+	switch {
+	case c.Erased:
+		return Progress{State: Stopped, Text: "This work was erased. Send the message under a new id to have it answered again."}
+	case c.Outcome == events.OutcomeStopped:
+		return Progress{State: Stopped, Text: "A person stopped this work."}
+	case c.Outcome != events.OutcomeDone:
+		return Progress{State: Failed, Text: "The work failed, and may have had effects before: " + c.Why}
+	}
+	return Progress{State: Done, Text: replyText(c.Reply)}
+}
+
+// replyText returns the text of a reply, or its JSON if it has another form.
+func replyText(reply json.RawMessage) string {
+	if text := channel.ReplyText(reply); text != "" {
+		return text
+	}
+	// Only text that is blank on purpose gives nothing. A struct would also match "Text", which ReplyText does not read.
+	text := reply
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(reply, &fields) == nil && bytes.HasPrefix(fields["text"], []byte(`"`)) {
+		text = fields["text"]
+	}
+	if json.Unmarshal(text, new(string)) == nil {
+		return ""
+	}
+	return string(reply)
+}
+
+// JSON encodes a value of an adapter's own types on one line. It leaves <, > and & as they are, since models read it.
+func JSON(v any) []byte {
+	var b bytes.Buffer
+	enc := json.NewEncoder(&b)
+	enc.SetEscapeHTML(false)
+	_ = enc.Encode(v) // texts, numbers and lists always encode
+	return bytes.TrimSuffix(b.Bytes(), []byte("\n"))
+}

@@ -1,0 +1,159 @@
+package interop_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/process/fleettest"
+)
+
+const examples = "../../../../examples"
+
+// shopFleet runs examples/shop on the three nodes of examples/fleet. Only their addresses differ.
+type shopFleet struct {
+	*site
+	*world
+	nodes [3]shopNode
+}
+
+type shopNode struct {
+	*program
+	name, api, hooks string
+	up               bool
+}
+
+func newShopFleet(s *site, w *world) *shopFleet {
+	f := &shopFleet{site: s, world: w}
+	coding, err := filepath.Abs(examples + "/coding")
+	s.must(err)
+	w.t.Setenv("PATH", os.Getenv("PATH")+":"+coding)
+	w.t.Setenv("XDG_STATE_HOME", s.dir+"/.local/state") // where the nodes leave their tokens
+	s.write("company.yaml", strings.NewReplacer("https://tenure.shop.example", w.url, "https://shop.example", w.url,
+		"imap.shop.example", s.imap, "smtp.shop.example", s.smtp).Replace(f.read(examples+"/shop/company.yaml")))
+	s.must(os.Mkdir(filepath.Join(s.dir, "secrets"), 0o700))
+	for name, value := range map[string]string{
+		"support-mailbox": password, "shop-token": shopToken, "support-bot": "U0SUPPORT", "reporter-bot": "U0REPORTER",
+		"repository-url": w.url + "/unused",
+	} {
+		s.write("secrets/"+name, value)
+	}
+	for _, name := range []string{"support-signing", "reporter-signing", "github-hook", "anthropic-key"} {
+		s.write("secrets/"+name, "a secret that nothing here uses")
+	}
+	free := map[string]string{}
+	for i := range f.nodes {
+		name := fmt.Sprint("node-", i+1)
+		s.write(name+".yaml", regexp.MustCompile(`127\.0\.0\.1:\d+`).ReplaceAllStringFunc(f.read(examples+"/fleet/"+name+".yaml"), func(addr string) string {
+			if free[addr] == "" {
+				free[addr] = natstest.FreePorts(s.tb, 1)[0]
+			}
+			return free[addr]
+		}))
+		f.nodes[i] = shopNode{name: name, api: "http://" + free[fmt.Sprint("127.0.0.1:843", i+1)], hooks: natstest.FreePorts(s.tb, 1)[0]}
+	}
+	f.start(0, 1, 2)
+	// A seat that is still to move would wait for its turns, and those for the test.
+	f.until("each node holds one seat, for which dev needs bwrap", func() bool {
+		holders := []int{f.holder("support"), f.holder("dev"), f.holder("reporter")}
+		slices.Sort(holders)
+		return slices.Equal(holders, []int{0, 1, 2})
+	})
+	return f
+}
+
+func (f *shopFleet) read(path string) string {
+	text, err := os.ReadFile(path)
+	f.must(err)
+	return string(text)
+}
+
+// until waits for longer than a lease and an e-mail's retry take together.
+func (f *shopFleet) until(what string, ok func() bool) {
+	f.t.Helper()
+	pace := time.NewTicker(200 * time.Millisecond) // looking must leave the nodes the processors
+	defer pace.Stop()
+	took := fleettest.Eventually(f.t, time.Minute, what, func() bool {
+		if f.t.Failed() {
+			f.t.FailNow()
+		}
+		if ok() {
+			return true
+		}
+		<-pace.C
+		return false
+	})
+	f.t.Logf("%s: %.1f s", what, took.Seconds())
+}
+
+func (f *shopFleet) start(nodes ...int) {
+	for _, i := range nodes {
+		n := &f.nodes[i]
+		n.program = f.run(n.name, os.Getenv("TENURE_PROGRAM"), "run", "--config", n.name+".yaml", "--company", "company.yaml",
+			"--secrets-dir", "secrets", "--hooks-listen", n.hooks, "--seat-sweep-interval", "1s",
+			"--slack-url", f.url+"/slack/", "--chat-url", f.url+"/v1/chat/completions", "--chat-model", "scripted")
+	}
+	for _, i := range nodes {
+		f.until(f.nodes[i].name+" is ready", func() bool { return fleettest.Client(f.t, f.nodes[i].api).Ready(f.t.Context()) })
+		f.nodes[i].up = true
+	}
+	f.balance()
+}
+
+func (f *shopFleet) kill(i int) {
+	f.nodes[i].kill()
+	f.nodes[i].up = false
+	f.balance()
+}
+
+func (f *shopFleet) balance() {
+	var up []string
+	for _, n := range f.nodes {
+		if n.up {
+			up = append(up, n.hooks)
+		}
+	}
+	f.backends.Store(&up)
+}
+
+// anyAPI returns the address of a node that is up.
+func (f *shopFleet) anyAPI() string {
+	return f.nodes[slices.IndexFunc(f.nodes[:], func(n shopNode) bool { return n.up })].api
+}
+
+// holder returns the node that holds a seat, or -1.
+func (f *shopFleet) holder(seat string) int {
+	return slices.IndexFunc(f.nodes[:], func(n shopNode) bool {
+		var health struct{ Seats []string }
+		_, body, _ := fleettest.Client(f.t, n.api).Get(f.t.Context(), "/health")
+		return json.Unmarshal(body, &health) == nil && slices.Contains(health.Seats, seat)
+	})
+}
+
+// try runs a command against the node at api.
+func (f *shopFleet) try(api string, args ...string) (string, error) {
+	cmd := exec.CommandContext(f.t.Context(), os.Getenv("TENURE_PROGRAM"), append([]string{"--addr", api, "--timeout", "2m"}, args...)...)
+	var stderr bytes.Buffer
+	cmd.Dir, cmd.Env, cmd.Stderr = f.dir, []string{"HOME=" + f.dir}, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		err = fmt.Errorf("tenure %s: %w\n%s%s", strings.Join(args, " "), err, out, &stderr)
+	}
+	return string(out), err
+}
+
+// tenure runs a command that must succeed.
+func (f *shopFleet) tenure(api string, args ...string) string {
+	f.t.Helper()
+	out, err := f.try(api, args...)
+	f.must(err)
+	return out
+}

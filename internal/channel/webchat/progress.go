@@ -1,0 +1,97 @@
+package webchat
+
+import (
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/work/preview"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+// maxWatchAge is less than the time for which the ledger has a completion. Older work would seem to go on for ever.
+const maxWatchAge = 6 * 24 * time.Hour
+
+// The states of which a visitor is told.
+const (
+	stateIdle    = "idle"
+	stateWorking = "working"
+	stateQueued  = "queued"
+	statePerson  = "person"
+	stateDelayed = "delayed"
+	stateFailed  = "failed"
+)
+
+// progress is what a transcript says about the work on its newest message.
+type progress struct {
+	newest   string // the visitor's message; "" if there is none, or its work is over
+	at       time.Time
+	expected bool   // nothing has been said since, but about earlier messages
+	answered string // the message that the last reply was to
+}
+
+func (p progress) add(e Entry) progress {
+	switch {
+	case e.From == FromVisitor && e.ID == p.answered: // the reply overtook the entry of its message
+		p.newest, p.expected = "", false
+	case e.From == FromVisitor:
+		p.newest, p.at, p.expected = e.ID, e.At, true
+	case e.From == FromAgent && (e.To == p.newest || e.To == "" && !p.expected): // a job's reply names no message
+		p.newest, p.expected = "", false
+	case e.To == "" || e.To == p.newest:
+		p.expected = false
+	}
+	if e.From == FromAgent {
+		p.answered = e.To
+	}
+	return p
+}
+
+// toWatch returns the message whose work may still be going on, or "".
+func (p progress) toWatch(now time.Time) string {
+	if now.Sub(p.at) > maxWatchAge {
+		return ""
+	}
+	return p.newest
+}
+
+// end returns the progress after the work on a message has ended, and the state to show; "" for no change.
+func (p progress) end(message string, c projections.Completion) (_ progress, state string) {
+	if message != p.newest {
+		return p, "" // the next message has its own
+	}
+	expected := p.expected
+	p.newest, p.expected = "", false
+	switch {
+	case expected && c.Outcome != events.OutcomeDone: // parked mail gets no apology
+		return p, stateFailed
+	case expected && channel.ReplyText(c.Reply) != "": // its entry follows
+		return p, ""
+	}
+	return p, stateIdle
+}
+
+// An event is one server-sent event.
+type event struct {
+	name string
+	data any
+}
+
+func status(state string) event { return event{"status", map[string]string{"state": state}} }
+
+// shown returns what a visitor may know of a preview: the text, but no tool's name and no inner reason for a wait.
+func shown(e preview.Event) event {
+	switch {
+	case e.Kind == preview.Text:
+		return event{"text", map[string]string{"text": e.Text}}
+	case e.Kind == preview.Reset:
+		return event{"reset", struct{}{}}
+	case e.Kind != preview.Waiting:
+		return status(stateWorking)
+	case e.Text == preview.ForPerson:
+		return status(statePerson)
+	case e.Text == preview.ForQueue:
+		return status(stateQueued)
+	}
+	return status(stateDelayed)
+}

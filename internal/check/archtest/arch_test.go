@@ -1,0 +1,378 @@
+// Package archtest_test holds the rules about the code as a whole: which package
+// may import what (design §8), what the pure core may not touch, and that
+// docs/conformance.md and the tests agree. Every rule says why it exists, so
+// that a failure here can be acted on without asking anybody.
+package archtest_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+const module = "github.com/seat-tenure/tenure"
+
+// pure are the packages that decide and fold: values in, values out. Whatever
+// they are fed must give the same answer on every machine and for ever, since
+// who holds a seat is recomputed from the log by every reader.
+var pure = []string{"internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+
+// shell are the folders that may start goroutines and ask the clock.
+var shell = []string{
+	"internal/estate", "internal/fleet/blob", "internal/channel/callback",
+	"internal/agent/session",
+	"internal/fleet/posture", "internal/channel/integration", "internal/job/asktimeout", "internal/agent/preflight", "internal/fleet/replicas",
+	"internal/fleet/upgrade", "internal/backup",
+	"internal/job/sandbox", "internal/agent/isolation", "internal/job/jobhost", "internal/support/platform",
+	"internal/channel/hook", "internal/channel/schedule", "internal/channel/slack", "internal/channel",
+	"internal/channel/hook", "internal/channel/schedule", "internal/channel/slack",
+	"internal/work/steps", "internal/erasure/eraser",
+	"internal/channel/webchat",
+	"internal/api/signin", "internal/notify/alert", "internal/budget/parties",
+	"internal/notify", "internal/job/links",
+	"internal/channel/email",
+	"openai", "internal/budget/meter", "internal/support/retry",
+	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
+	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/check/robust",
+	"internal/work/live", "internal/work/intake",
+	"internal/api/chatapi", "internal/api/mcpapi",
+	"internal/agent/mcpclient", "internal/support/oauth", "internal/support/tracing", "internal/model/provider",
+	"internal/agent/acp",
+}
+
+// folderRule is a row of the import table: what a folder, with all below it that
+// has no row of its own, may import of ours.
+type folderRule struct {
+	may []string
+	why string
+}
+
+const everything = "*"
+
+// anywhere are the folders that every other may import: tables and parsers with no behaviour of their own.
+var anywhere = []string{"internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
+
+// folders is the table of design §8. A folder that is not in it may not exist;
+// a row whose folder does not exist yet says where it will stand.
+var folders = map[string]folderRule{
+	"events":      {nil, "the vocabulary everything else speaks must not depend on its speakers"},
+	"refusal":     {nil, "every layer refuses with the same type of error"},
+	"placement":   {[]string{"events"}, "share arithmetic is checked against a naive oracle; it can only be pure"},
+	"aggregates":  {[]string{"events", "refusal", "placement"}, "decisions are functions of folded events alone"},
+	"sagas":       {[]string{"events", "refusal", "aggregates"}, "a saga decides from facts and commands; who runs it is not its business"},
+	"projections": {[]string{"events", "placement"}, "views fold events; a view that sees decisions could disagree with the log"},
+	"audit":       {[]string{"events", "aggregates", "sagas", "projections", "plain", "company", "tool", "internal/job/approval", "internal/support/identity", "internal/job", "internal/estate/records"}, "an audit recomputes history and must work without a running node"},
+	"company":     {[]string{"internal/budget", "internal/support/cron", "internal/support/identity", "events"}, "the company document is read by every layer and may know none of them"},
+	"clock":       {nil, "the clock seam sits under everything that waits"},
+	"lines":       {nil, "a log and a last word wait for no reader, whatever they say"},
+	"watchdog":    {[]string{"clock", "lines"}, "it watches the loops of all packages above it"},
+	"reload":      {nil, "files that are renewed while a process runs are read again in one way, whoever serves with them"},
+	"commands": {[]string{"events", "refusal", "placement", "aggregates", "sagas", "projections", "company", "clock"},
+		"the write shell takes the log as an interface of its own, so that any log will do"},
+	"duty": {[]string{"internal/fleet/borrow", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "broker", "badgerstore"},
+		"what one node does for the whole fleet holds leases of its own; it runs no seats and may not reach into the host"},
+	"internal/api/companyschema": {[]string{"company"}, "it describes the company file, and reads none"},
+
+	"internal/fleet/level":   {[]string{"refusal"}, "every layer asks which level a feature needs"},
+	"internal/agent/runners": {nil, "every layer asks for a runner's traits, so that none asks for its kind"},
+	"internal/model/provider": {[]string{"internal/budget", "company", "openai", "secret"},
+		"turns, learning and the command line reach a role's models in one way"},
+	"internal/work/steps": {[]string{"events"}, "runners add steps and the API reads them, so the record takes its stream as an interface"},
+	"internal/erasure/eraser": {[]string{"events", "refusal", "projections", "commands", "broker", "internal/job/approval", "internal/erasure", "internal/fleet/fleetstate", "internal/job", "internal/fleet/peer"},
+		"it reaches what a node runs through interfaces, so it knows no store but the streams"},
+	"internal/erasure":       {[]string{"events", "internal/support/identity", "internal/job"}, "what belongs to a customer follows from the stored messages alone"},
+	"internal/fleet/streams": {[]string{"events"}, "the streams are listed once"},
+	"internal/fleet/upgrade": {[]string{"events", "refusal", "aggregates", "projections", "commands", "broker"},
+		"raising the level needs the log and the views, and nothing that runs a seat"},
+	"internal/fleet/blob":       {[]string{"events", "broker"}, "attachments and sessions are kept in one way, within one total"},
+	"internal/channel/callback": {[]string{"events", "company", "internal/channel"}, "it makes one attempt; the outbox retries"},
+	"internal/work/attach":      {[]string{"events", "internal/fleet/blob", "internal/job/links"}, "every way in stores a mail's files alike, and knows no runner"},
+	"internal/support/spool":    {[]string{"events"}, "exports and backups collect messages in one way, within one limit"},
+	"internal/backup": {[]string{"knowledge", "events", "refusal", "aggregates", "audit", "broker", "internal/job", "internal/fleet/peer", "internal/channel", "internal/support/spool", "internal/fleet/blob", "internal/agent/session"},
+		"a backup is taken and restored from the log alone, with or without a node"},
+	"internal/budget/allowance": {nil, "every channel and every owner of a resource asks the same rule"},
+	"internal/budget/parties":   {[]string{"events", "broker", "internal/fleet/fleetstate"}, "it names parties for all channels, and knows none of them"},
+	"internal/fleet/fleetstate": {[]string{"events", "broker"},
+		"it stores small values, and knows none of them"},
+	"internal/api/signin": {[]string{"events", "company", "internal/fleet/fleetstate", "internal/support/identity"},
+		"it says who a person is; the API carries its cookies and enforces her rights"},
+	"internal/notify/alert": {[]string{"events", "aggregates", "projections", "internal/budget", "internal/fleet/fleetstate", "internal/job"},
+		"it says what to tell, and knows no channel"},
+	"part": {[]string{"events", "aggregates", "commands"},
+		"the host calls it, and the packages of what a seat has implement it"},
+	"tool": {[]string{"events", "refusal"},
+		"every kind of runner offers the same tools, and whatever a seat has adds some"},
+	"broker":      {[]string{"events", "refusal", "clock", "reload"}, "everything NATS behind the vocabulary of events; it decides nothing"},
+	"examples":    {nil, "files to copy, embedded in the binary"},
+	"badgerstore": {[]string{"events", "projections"}, "everything Badger behind the reader interfaces of projections"},
+	"handoff": {[]string{"events", "placement", "aggregates", "sagas", "commands", "watchdog"},
+		"handoffs are driven through an interface of the host, which they may not reach into"},
+	"seat": {[]string{"handoff", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore"},
+		"the host runs seats; turns come to it through an interface of its own"},
+	"secret":             {[]string{"company"}, "whatever needs a secret, it is read in one way, and no error tells it"},
+	"child":              {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
+	"internal/work/lane": {[]string{"events"}, "which conversation runs next follows from the mail that waits"},
+	"turn": {[]string{"internal/agent/session", "internal/agent/acp", "internal/work/attach", "internal/model/provider", "internal/work/lane", "internal/support/tracing", "internal/job", "internal/budget", "internal/budget/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
+		"a turn asks for admission through an interface; it may not reach into the host"},
+	"internal/support/identity": {nil, "who may do what is decided in one place, whichever way they came in"},
+	"internal/work/live":        {[]string{"events", "secret", "internal/fleet/peer"}, "previews pass between nodes, and nothing that is true depends on them"},
+	"internal/work/intake":      {[]string{"events", "company", "projections", "internal/support/identity", "internal/job", "internal/work/live"}, "every API and chat is an adapter over it, so it may know none of them"},
+	"internal/api/adapter":      {[]string{"events", "company", "projections", "internal/channel", "internal/support/identity", "internal/work/intake"}, "adapters reach a seat only through the API's rights and limits"},
+	"internal/api/chatapi":      {[]string{"events", "internal/api/adapter", "internal/work/attach", "internal/support/identity", "internal/work/intake"}, "it translates a protocol, and keeps no state"},
+	"internal/api/mcpapi":       {[]string{"events", "internal/api/adapter", "internal/support/identity", "internal/work/intake", "internal/estate/records"}, "it translates a protocol, and can neither decide jobs nor operate"},
+	"internal/agent/acp":        {[]string{"internal/budget"}, "it speaks with an agent, and knows neither its process nor its turn"},
+	"internal/support/coalesce": {nil, "sharing a read needs nothing of Tenure"},
+	"internal/fleet/peer": {[]string{"events", "refusal", "broker"},
+		"a request reaches its handler in one way, on this node or another"},
+	"internal/job/sandbox": {[]string{"events", "refusal", "company", "child", "secret", "internal/fleet/peer"},
+		"a sandbox outlives turns and tenures, so it may depend on neither"},
+	"internal/agent/isolation": {[]string{"child", "company", "process/config", "process/statedir"},
+		"what a confined program may see follows from the node file and the company alone"},
+	"internal/work/conversation": {[]string{"events", "projections", "internal/job"}, "the list of conversations follows from a view and the open work, on a node and in a replay"},
+	"internal/job":               {[]string{"internal/support/identity", "events", "refusal"}, "how a job changes, and what it owes, follows from its record alone"},
+	"internal/job/approval": {[]string{"internal/support/identity", "events", "company", "tool", "internal/job"},
+		"the holder and the API must agree on what a revision says about a job"},
+	"internal/job/jobhost": {[]string{"internal/support/identity", "internal/job/approval", "events", "refusal", "company", "commands", "broker", "part", "tool", "turn", "internal/job", "internal/job/sandbox"},
+		"jobs are a part of the seat; memory and inboxes come as interfaces"},
+	"internal/agent/mcpclient": {[]string{"child", "internal/support/oauth"}, "what became of a request is decided from that request alone, whoever made it"},
+	"internal/support/oauth":   {[]string{"secret"}, "MCP servers and mailboxes get their tokens in one way"},
+	"internal/support/tracing": {[]string{"secret"}, "spans know names and numbers of the work, and never its content"},
+	"servers": {[]string{"internal/agent/mcpclient", "internal/support/oauth", "internal/support/tracing", "child", "part", "tool"},
+		"a seat's MCP servers come up and go down with it, whoever calls their tools"},
+	"internal/support/cron": {nil, "due times are computed in one way, for validation and for firing"},
+	"internal/channel/schedule": {[]string{"events", "company", "internal/support/cron"},
+		"the scheduler sends ordinary mail, and sees the fleet through an interface of its own"},
+	"internal/channel/hook": {[]string{"internal/job/links", "events", "company"},
+		"strangers reach this listener, so it can store mail and nothing else"},
+	"internal/channel": {[]string{"internal/job", "internal/job/links", "turn", "events", "company"}, "one outbox serves every channel, and knows none of them"},
+	"internal/channel/slack": {[]string{"internal/job/links", "internal/work/attach", "internal/channel", "turn", "events", "company", "internal/channel/hook"},
+		"Slack's events become mail and replies become posts; turns reach it through their hooks"},
+	"internal/channel/webchat": {[]string{"events", "company", "projections", "broker", "internal/work/attach", "internal/channel", "internal/channel/hook", "internal/support/identity", "internal/work/intake"},
+		"a visitor reaches a seat only through intake, and hears from it only through the outbox"},
+	"internal/job/links": {[]string{"events"}, "whatever lets text in or out must be able to find a link in it"},
+	"internal/notify": {[]string{"events", "refusal", "company", "internal/job/approval", "internal/channel", "internal/support/identity", "internal/job", "internal/job/links"},
+		"it reaches Slack, e-mail and the holders of seats through interfaces"},
+	"internal/channel/email": {[]string{"internal/support/oauth", "internal/job/links", "internal/channel", "internal/work/attach", "commands", "part", "events", "company"},
+		"messages become mail and replies become posts; it knows no turn"},
+	"internal/budget": {[]string{"events"}, "every node computes the same counters from the same records"},
+	"internal/budget/meter": {[]string{"events", "refusal", "internal/budget", "company", "commands", "broker", "openai"},
+		"turns, jobs and learning all report to it, so it may know none of them"},
+	"recall": {nil, "searching texts needs no idea of where they come from"},
+	"gateway": {[]string{"tool"},
+		"an agent may call the tools of its turn, whatever they are and whoever runs the turn"},
+	"openai": {[]string{"internal/support/tracing", "recall"},
+		"it asks models, and what the answers are for is not its business"},
+	"knowledge": {[]string{"events", "recall"}, "what a seat knows is a fold of its rows, and the same wherever it is read"},
+	"learning":  {[]string{"events", "knowledge", "recall"}, "what to keep, merge and drop is decided from what a seat knows"},
+	"memory": {[]string{"internal/model/provider", "internal/budget/meter", "internal/fleet/peer", "events", "refusal", "aggregates", "company", "clock", "commands", "part", "child", "tool", "turn", "knowledge", "learning", "recall", "openai", "broker"},
+		"a seat's memory is told about tenures; it may not reach into the host"},
+	"transcript": {[]string{"internal/fleet/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
+		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
+	"graph": {[]string{"internal/api/companyschema", "internal/work/conversation", "internal/api/adapter", "internal/api/chatapi", "internal/api/mcpapi", "internal/api/signin", "internal/work/attach", "internal/support/identity", "internal/work/intake", "internal/work/live", "internal/work/steps", "internal/job/approval", "internal/work/explain", "internal/support/spool", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/budget", "internal/fleet/posture", "internal/channel/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
+		"the API reads views and sends commands; broker, store and host come as interfaces"},
+	"internal/estate/records": {[]string{"events", "refusal"},
+		"the rules of tasks, pages and files are pure, and the same for tools, API and command line"},
+	"internal/estate": {[]string{"events", "refusal", "projections", "company", "commands", "broker", "badgerstore", "tool", "recall", "openai", "knowledge", "plain", "internal/fleet/peer", "internal/estate/records"},
+		"it keeps a copy of the shared records and routes calls; it knows no seat's lease or turn"},
+	"internal/fleet/posture": {[]string{"events"},
+		"a posture is decided from revision numbers alone"},
+	"internal/agent/session":  {[]string{"events", "child", "secret", "internal/fleet/blob"}, "it stores folders, and knows no runner"},
+	"internal/job/asktimeout": {[]string{"events", "aggregates", "turn"}, "it finds overdue questions; whoever holds the seat's lease parks them"},
+	"internal/fleet/borrow": {[]string{"events", "aggregates", "clock", "commands"},
+		"whatever is done for a seat that no node runs, its lease is taken and released in one way"},
+	"internal/agent/preflight": {[]string{"company", "part", "refusal"}, "it knows when a seat is checked; what a seat needs, the modules know"},
+	"internal/fleet/replicas":  {[]string{"broker"}, "a missing replica is found from the streams alone"},
+	"internal/channel/integration": {[]string{"events", "refusal", "aggregates", "company", "commands", "duty", "child", "plain", "internal/fleet/peer"},
+		"a pass holds a worker lease and runs a program; it runs no seats"},
+	"internal/work/explain": {[]string{"events", "projections", "internal/job"},
+		"an explanation follows from recorded facts alone, so a node and a replay give the same one"},
+	"replay": {[]string{"learning", "aggregates", "broker", "commands", "internal/estate", "internal/channel/integration", "internal/job/jobhost", "internal/budget/meter", "events", "placement", "projections", "audit", "company", "badgerstore", "knowledge", "graph", "roster", "web"},
+		"an exported history is read with what nodes read theirs with; nothing of it runs a seat"},
+	"metrics": {[]string{"internal/budget", "events", "placement", "projections", "seat", "turn"},
+		"metrics are told by whoever acts, through the actor's own interface; nobody who acts knows them"},
+	"web": {[]string{"events", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "graph"},
+		"the console talks to the API and to nothing behind it"},
+	"cmd": {[]string{"internal/cli"}, "both import paths of the program are the same command line"},
+	"internal/cli": {[]string{"internal/work/explain", "internal/api/companyschema", "internal/work/attach", "internal/model/provider", "internal/backup", "internal/estate/records", "graph", "refusal", "internal/channel/schedule", "internal/channel/slack", "audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway", "examples", "internal/cli/setup"},
+		"a command asks a node or starts one; what a seat, a lease or a broker is, it need not know"},
+	"internal/work/preview":    {nil, "every runner reports previews, without knowing who watches"},
+	"internal/support/inbound": {nil, "every listener bounds forms and JSON in one way"},
+	"internal/model/modeltext": {nil, "every folder may import it, so that a model's text is read in one way"},
+	"internal/model/realmodel": {nil, "tries real models on the program; it has only tests"},
+	"internal/support/platform": {nil,
+		"every folder may import it, so that systems are told apart in one way"},
+	"internal/fleet/restart": {[]string{"events"},
+		"whether a predecessor is dead is decided from its data directory alone"},
+	"internal/cli/setup": {[]string{"events", "plain", "plain/exit", "process/config"},
+		"writing a fleet's files starts no node"},
+	"cmd/node/client": {[]string{"graph/client", "process/statedir"}, "a deprecated import path only forwards"},
+	"cmd/node/demo":   {nil, "the demo's agents know what every program on a seat knows: the protocol"},
+	"cmd/node/dev": {[]string{"broker", "company", "examples", "lines", "graph/client", "process/config", "plain/exit", "plain", "roster", "process", "process/statedir"},
+		"a fleet on one machine is nodes that are started, and nothing that a user could not start"},
+	"internal/support/retry":      {nil, "every folder may import it, so that retries are paced in one way"},
+	"internal/support/units":      {nil, "every folder may import it, so that durations, sizes and times are parsed in one way"},
+	"internal/support/maildomain": {nil, "the company file and the mailbox know the same public providers"},
+	"plain/exit":                  {nil, "all packages that end the program use the same exit codes"},
+	"plain":                       {nil, "all packages make text fit to be shown in the same way"},
+	"process/statedir":            {nil, "nodes and commands share this folder, and nothing else"},
+	"process/config": {[]string{"events", "company"},
+		"reading, checking or showing a node file starts no node"},
+	"graph/client": {[]string{"events", "refusal", "audit", "plain"},
+		"a client knows the API and the events, and nothing that runs a node"},
+	"roster": {[]string{"internal/fleet/upgrade", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "plain/exit"},
+		"every node registers its company's mailboxes, whatever runs there"},
+	"operate": {[]string{"internal/job/approval", "internal/backup", "internal/job", "internal/fleet/upgrade", "internal/fleet/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
+		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
+	"process": {[]string{"internal/budget/parties", "internal/erasure/eraser", "internal/erasure", "internal/notify/alert", "internal/notify", "internal/api/signin", "internal/job/links", "internal/fleet/fleetstate", "internal/channel/email", "internal/channel/webchat", "internal/agent/session", "internal/fleet/blob", "internal/work/attach", "internal/model/provider", "internal/backup", "internal/estate", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/job/jobhost", "internal/budget/meter", "internal/fleet/posture", "internal/channel/integration", "internal/fleet/upgrade", "internal/job/sandbox", "internal/channel/hook", "internal/channel/schedule", "internal/channel/slack", "internal/channel", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore", "internal/channel/callback",
+		"internal/agent/isolation", "internal/fleet/restart", "internal/job/asktimeout", "internal/fleet/borrow", "internal/agent/preflight", "internal/fleet/replicas", "internal/support/coalesce", "internal/fleet/peer", "lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir", "internal/work/intake", "internal/work/live"},
+		"a node runs without a command line, and asks no other through its API"},
+	"bench":                 {[]string{everything}, "measures whatever there is"},
+	"sim":                   {[]string{everything}, "drives whatever there is"},
+	"internal/check/compat": {nil, "runs released builds beside this one; it has only tests"},
+	"internal/check/proof":  {nil, "puts faults into the source and runs what must notice; it knows files, not packages"},
+	"internal/check/robust": {[]string{everything}, "breaks whatever there is"},
+}
+
+// commandLine are the folders of the program, which may import each other.
+var commandLine = []string{"cmd", "internal/cli"}
+
+// nobodyImports are folders that only the outside runs.
+var nobodyImports = []string{"cmd", "internal/cli", "bench", "sim", "internal/check/proof", "internal/check/robust"}
+
+// thirdPartyRule says which folders may import the modules under a prefix.
+type thirdPartyRule struct {
+	prefix string
+	in     []string
+	tests  []string // folders whose tests may as well
+	why    string
+}
+
+const (
+	natsWhy  = "only broker/ speaks NATS: its pitfalls (stale direct gets, unfenced acks, two conflict codes) are handled there once"
+	testsWhy = "a test library has no place in the product"
+)
+
+// thirdParty lists every module the code may import directly. The pure folders
+// appear in no row.
+var thirdParty = []thirdPartyRule{
+	{"github.com/nats-io/", []string{"broker", "bench"}, []string{"cmd", "internal/cli", "process", "sim", "internal/check/robust"}, natsWhy},
+	{"github.com/ThreeDotsLabs/watermill", []string{"broker"}, nil, "only broker/ knows watermill: its reordering after a Nack and its lost acks must not leak"},
+	{"github.com/dgraph-io/", []string{"badgerstore", "bench"}, nil, "only badgerstore/ knows Badger: rows and checkpoint share one transaction there"},
+	{"github.com/segmentio/encoding", []string{"badgerstore"}, nil, "it decodes disposable rows; events and input from outside go through the standard library"},
+	{"github.com/99designs/gqlgen", []string{"graph"}, nil, "GraphQL ends at graph/"},
+	{"github.com/vektah/gqlparser", []string{"internal/check", "graph"}, []string{"process"}, "GraphQL ends at graph/"},
+	{"github.com/coder/websocket", []string{"graph", "internal/channel/slack"}, []string{"process"}, "only the API and Slack's Socket Mode speak WebSocket"},
+	{"github.com/hashicorp/golang-lru/v2", []string{"graph", "internal/channel/webchat"}, nil, "recent events and addresses are kept in memory"},
+	{"github.com/golang-jwt/jwt/v5", []string{"internal/channel/webchat"}, nil, "sites sign their users in with the libraries that they have"},
+	{"github.com/coreos/go-oidc/v3", []string{"internal/api/signin"}, nil, "ID tokens are checked in one place"},
+	{"github.com/spf13/", []string{"cmd", "internal/cli", "process"}, nil, "commands are parsed in cmd/ alone; what a flag says of the node file is decided beside it"},
+	{"github.com/mattn/go-isatty", []string{"plain"}, nil, "whether a person reads along is found out in one way"},
+	{"github.com/goccy/go-yaml", []string{"company", "cmd", "internal/cli"}, []string{"metrics", "internal/api/companyschema"}, "YAML is for files that people write: company.yaml and node.yaml"},
+	{"github.com/prometheus/", []string{"metrics"}, nil, "what a metric is called is decided in one place; whoever is measured knows an interface"},
+	{"github.com/agnivade/levenshtein", []string{"company", "cmd", "internal/cli"}, nil, "did-you-mean is for people who write files and commands"},
+	{"golang.org/x/net/idna", []string{"process"}, nil, "people write a proxy's name in their own script, and browsers send it in ASCII"},
+	{"github.com/netresearch/go-cron", []string{"internal/support/cron"}, nil, "its defaults differ from crontab, and are corrected in one place"},
+	{"github.com/cenkalti/backoff", []string{"internal/support/retry"}, nil, "retries are paced in one place"},
+	{"github.com/coder/acp-go-sdk", []string{"internal/agent/acp"}, nil, "only internal/agent/acp speaks the Agent Client Protocol"},
+	{"github.com/slack-go/slack", []string{"internal/channel/slack"}, nil, "only internal/channel/slack speaks Slack's Web API"},
+	{"github.com/standard-webhooks/", []string{"internal/channel/callback", "internal/channel/hook"}, nil, "deliveries are verified where they arrive"},
+	{"github.com/emersion/", []string{"internal/channel/email"}, nil, "only internal/channel/email speaks IMAP and SMTP"},
+	{"golang.org/x/net/publicsuffix", []string{"internal/support/maildomain"}, nil, "a robot may change its subdomain, and only the list says where a domain begins"},
+	{"golang.org/x/net/html", []string{"internal/channel/email"}, nil, "only e-mail comes as HTML"},
+	{"golang.org/x/text", []string{"internal/work/conversation", "internal/notify", "internal/channel/email", "internal/work/attach", "recall"}, nil, "a search treats equivalent Unicode spellings as equal"},
+	{"github.com/blevesearch/", []string{"recall"}, nil, "word breaking and stems are for searching texts, and nothing else reads them"},
+	{"github.com/modelcontextprotocol/", []string{"internal/api/mcpapi", "gateway", "servers", "cmd", "internal/cli"}, []string{"turn", "sim", "internal/channel/email", "internal/model/realmodel"}, "gateway/ speaks MCP with agents, and servers/ with servers; the demo company in cmd/ has one"},
+	{"golang.org/x/oauth2", []string{"internal/support/oauth", "internal/api/signin"}, nil, "a node's own tokens are cached and masked in one place; the sign-in takes those of people"},
+	{"github.com/yuin/goldmark", []string{"internal/channel/email"}, nil, "only e-mail is sent as HTML"},
+	{"go.opentelemetry.io/", []string{"internal/support/tracing"}, []string{"turn", "process", "internal/cli"}, "what a span records is decided in one place"},
+	{"google.golang.org/protobuf", nil, []string{"internal/cli"}, "tests read the spans that nodes export"},
+	{"github.com/google/jsonschema-go", []string{"tool"}, []string{"company", "internal/api/companyschema"}, "what a tool's arguments may be is read off their type, once"},
+	{"github.com/google/uuid", append([]string{"company"}, shell...), nil, "ids are minted at the edge and travel inside commands; company/ derives an agent's from its name (G1)"},
+	{"github.com/klauspost/compress", []string{"broker", "badgerstore", "cmd", "internal/cli", "bench", "internal/agent/session"}, nil, "compression belongs to what stores or ships"},
+	{"golang.org/x/sync", shell, nil, "goroutines belong to the shell"},
+	{"golang.org/x/time", shell, nil, "time belongs to the shell"},
+	{"golang.org/x/sys", shell, nil, "system calls belong to the shell"},
+	{"pgregory.net/rapid", nil, []string{everything}, testsWhy},
+	{"go.uber.org/goleak", nil, []string{everything}, testsWhy},
+	{"github.com/google/go-cmp", nil, []string{everything}, testsWhy},
+	{"github.com/cockroachdb/datadriven", []string{"sim"}, []string{everything}, testsWhy + "; sim/, which nobody imports, reads its scripts with it"},
+	{"github.com/anishathalye/porcupine", nil, []string{everything}, testsWhy},
+}
+
+// checks are all rules about source, each a function of the whole tree that
+// returns what is wrong with it. arch_self_test.go proves that each can fail.
+var checks = map[string]func(tree) []string{
+	"folders":      checkFolders,
+	"areas":        checkAreas,
+	"our imports":  checkOurImports,
+	"assembly":     checkAssembly,
+	"core wiring":  checkCoreWiring,
+	"modules":      checkModules,
+	"channels":     checkChannels,
+	"borrowing":    checkBorrowing,
+	"runner kinds": checkRunnerKinds,
+	"third party":  checkThirdParty,
+	"pure imports": checkPureImports,
+	"goroutines":   checkGoStatements,
+	"clock":        checkClock,
+	"sleep":        checkSleep,
+	"background":   checkBackground,
+	"file size":    checkFileSize,
+	"func size":    checkFuncSize,
+	"package docs": checkPackageDocs,
+	"examples":     checkExamples,
+	"stream lists": checkStreamLists,
+	"tool levels":  checkToolLevels,
+	"names":        checkNames,
+	"test package": checkTestPackages,
+}
+
+// TestArchitecture holds the tree against every rule of this file.
+func TestArchitecture(t *testing.T) {
+	whole := loadTree(t)
+	if len(whole.packages) == 0 {
+		t.Fatal("go list found no packages: the rules were held against nothing")
+	}
+	for name, check := range checks {
+		t.Run(strings.ReplaceAll(name, " ", "-"), func(t *testing.T) {
+			for _, violation := range check(whole) {
+				t.Error(violation)
+			}
+		})
+	}
+}
+
+// TestArchitectureTableIsSound proves that the tables themselves keep what they
+// promise: rows name rows, the arrow has no cycle, the pure folders stay pure.
+func TestArchitectureTableIsSound(t *testing.T) {
+	for folder, rule := range folders {
+		if rule.why == "" {
+			t.Errorf("folder %s has no reason", folder)
+		}
+		for _, imported := range rule.may {
+			if imported == everything {
+				continue
+			}
+			row, known := folders[imported]
+			if !known {
+				t.Errorf("folder %s may import %s, which is not in the table", folder, imported)
+			}
+			if slices.Contains(row.may, folder) {
+				t.Errorf("%s and %s may import each other", folder, imported)
+			}
+			if slices.Contains(pure, folder) && !slices.Contains(pure, imported) {
+				t.Errorf("pure folder %s may import %s, which is not pure", folder, imported)
+			}
+		}
+	}
+	for _, rule := range thirdParty {
+		if rule.why == "" {
+			t.Errorf("third-party row %s has no reason", rule.prefix)
+		}
+		for _, folder := range rule.in {
+			if slices.Contains(pure, folder) {
+				t.Errorf("third-party row %s names the pure folder %s", rule.prefix, folder)
+			}
+		}
+	}
+}

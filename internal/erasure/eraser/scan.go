@@ -1,0 +1,125 @@
+package eraser
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
+)
+
+const fetchBatch = 64
+
+// scan reads the streams for one search.
+type scan struct {
+	*Eraser
+	*erasure.Search
+	set    erasure.Set
+	read   map[events.Stream]uint64 // up to where
+	unread int                      // messages that could not be decoded
+}
+
+func (e *Eraser) newScan(set erasure.Set, kind events.ErasureKind, subject, name string) *scan {
+	s := &scan{Eraser: e, Search: erasure.NewSearch(set, kind, subject), set: set, read: map[events.Stream]uint64{}}
+	s.Name, s.IsSeat = name, e.Fleet.IsSeat
+	return s
+}
+
+// next reads what is new in the streams, and returns what was not found before.
+func (s *scan) next(ctx context.Context) ([]erasure.Trace, events.ErasureFound, error) {
+	for _, st := range streams.Searched() {
+		if err := s.follow(ctx, st); err != nil {
+			return nil, events.ErasureFound{}, fmt.Errorf("search %s: %w", st, err)
+		}
+	}
+	for wanted := s.Wanted(); len(wanted) > 0; wanted = s.Wanted() {
+		if err := s.fetch(ctx, wanted); err != nil {
+			return nil, events.ErasureFound{}, err
+		}
+	}
+	chat, err := s.Files.HasVisitor(ctx, s.Name)
+	if chat {
+		s.Count(streams.WebChats, s.Name)
+	}
+	found, e := s.Take()
+	e.WorkUpTo = s.read[events.StreamWork]
+	return found, e, err
+}
+
+var errCaughtUp = errors.New("caught up")
+
+func (s *scan) follow(ctx context.Context, st events.Stream) error {
+	stream := s.Store.Stream(st)
+	info, err := stream.Info(ctx)
+	if err != nil || info.Last <= s.read[st] {
+		return err
+	}
+	last := info.Last
+	err = stream.Follow(ctx, s.read[st]+1, erasure.Filter(s.Store.Subjects(), st), func(batch []events.Message, caughtUp bool) error {
+		for _, m := range batch {
+			last = max(last, m.Seq)
+			s.Add(s.trace(m))
+		}
+		if caughtUp || len(batch) > 0 && batch[len(batch)-1].Seq >= info.Last {
+			return errCaughtUp
+		}
+		return nil
+	})
+	if !errors.Is(err, errCaughtUp) {
+		return err
+	}
+	s.read[st] = last
+	return nil
+}
+
+func (s *scan) trace(m events.Message) erasure.Trace {
+	t, err := s.set.TraceOf(s.Store.Subjects(), m)
+	if err != nil {
+		s.unread++
+	}
+	return t
+}
+
+func (s *scan) fetch(ctx context.Context, wanted []erasure.Ref) error {
+	seqs := map[events.Stream][]uint64{}
+	for _, ref := range wanted {
+		seqs[ref.Stream] = append(seqs[ref.Stream], ref.Seq)
+	}
+	for st, all := range seqs {
+		for some := range slices.Chunk(all, fetchBatch) {
+			msgs, err := s.Store.Stream(st).GetEach(ctx, some...)
+			if err != nil {
+				return fmt.Errorf("read %s: %w", st, err)
+			}
+			for _, m := range msgs {
+				s.Reconsider(s.trace(m))
+			}
+		}
+	}
+	return nil
+}
+
+// recorded reads what an erasure has found so far, and adds it to found.
+func (e *Eraser) recorded(ctx context.Context, id string, found ...events.ErasureFound) (erasure.Set, error) {
+	for r, err := range broker.FactsOf(e.Store, events.StreamFleet).After(ctx, e.Store.Subjects().Erasure(id), 0) {
+		if err != nil {
+			return erasure.Set{}, fmt.Errorf("read %s: %w", id, err)
+		}
+		if f, is := r.Event.(events.ErasureFound); is {
+			found = append(found, f)
+		}
+	}
+	key, err := e.LoadKey(ctx)
+	return erasure.NewSet(key, found), err
+}
+
+// count is a dry run.
+func (e *Eraser) count(ctx context.Context, key erasure.Key, r events.ErasureRequested, name string) (erasure.State, error) {
+	s := e.newScan(erasure.NewSet(key, nil), r.Kind, r.Subject, name)
+	_, found, err := s.next(ctx)
+	return erasure.State{Kind: r.Kind, Subject: r.Subject, By: r.By, Reason: r.Reason, Seats: found.Seats, Counts: found.Counts, Shared: s.Shared()}, err
+}

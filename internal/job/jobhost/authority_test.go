@@ -1,0 +1,41 @@
+package jobhost_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/roster"
+	"github.com/seat-tenure/tenure/seat/seattest"
+)
+
+// TestDecisionRecordsItsAuthority proves that an audit finds the revision and the role, and that nothing new is written
+// beside nodes of level 2.
+func TestDecisionRecordsItsAuthority(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &rig{Fleet: seattest.New(t, 15*time.Second), t: t}
+		r.must(nil, broker.CreateStreams(t.Context(), r.Conn, level.Max))
+		_, first, err := roster.Pack("company.yaml", []byte(rigCompany))
+		r.must(nil, err)
+		first.Level = level.Two
+		r.must(r.Op.Apply(t.Context(), first))
+		r.takeOver()
+		defer func() { r.node().kill(); <-r.node().Ended() }()
+		decide := func(mail string, op graph.DecideJob, want events.JobAuthority) {
+			op.ID = r.suspend(mail, callPay)
+			r.must(r.operate(op))
+			if got := r.reaches(op.ID, events.JobEnded).Authority; got != want {
+				t.Errorf("%s has the authority %+v, want %+v", mail, got, want)
+			}
+		}
+		decide("m1", graph.DecideJob{Verb: "approve"}, events.JobAuthority{})
+		r.must(r.Op.Upgrade(t.Context(), level.Three))
+		r.Advance(r.TTL)
+		decide("m2", graph.DecideJob{Verb: "approve", Named: true}, events.JobAuthority{Revision: 2, Access: "decide"})
+		decide("m3", graph.DecideJob{Verb: "deny", Admin: true}, events.JobAuthority{Revision: 2, Access: "admin"})
+	})
+}

@@ -1,0 +1,205 @@
+package jobhost
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+const (
+	owedPoll = 20 * time.Millisecond
+	// tellFor bounds how long an erasure waits for a post to other customers. The outbox goes on trying by itself.
+	tellFor = 2 * time.Second
+
+	allWrites = 1 << 30 // the size of seat.writes
+)
+
+// Erase ends the jobs with some keys of a seat that this node holds at epoch, waits until their sandboxes are deleted,
+// and removes them.
+func (h *Host) Erase(ctx context.Context, handle string, epoch uint64, erased func(key string) bool) error {
+	s := h.of(handle)
+	if s == nil || s.tenure.Epoch != epoch {
+		return changingHands(handle)
+	}
+	var keys []string
+	for _, j := range s.jobs() {
+		if !erased(j.Key) {
+			continue
+		}
+		keys = append(keys, j.Key)
+		if err := s.endErased(ctx, j.Key); err != nil {
+			return err
+		}
+	}
+	for _, key := range keys {
+		for owed := job.Owed(s.get(key)); len(owed) > 0; owed = job.Owed(s.get(key)) {
+			if !retry.Sleep(ctx, owedPoll) {
+				return fmt.Errorf("%w: %s still has to %s", events.ErrBusy, s.get(key).ID(), owed[0].Kind)
+			}
+		}
+		if h.of(handle) != s { // then the job seemed to owe nothing because it is gone from here
+			return changingHands(handle)
+		}
+		if err := s.drop(ctx, key); err != nil {
+			return err
+		}
+	}
+	if err := s.writes.Acquire(ctx, allWrites); err != nil {
+		return fmt.Errorf("%w: a job is still being stored: %w", events.ErrBusy, err)
+	}
+	defer s.writes.Release(allWrites)
+	return s.dropUnfinished(ctx, s.tenure, s.needs)
+}
+
+// needs reports whether a job has a part, or would have it if a write landed late.
+func (s *seat) needs(key, digest string) bool {
+	if job.HasPart(s.get(key), digest) {
+		return true
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := s.tracked[key]
+	return t != nil && t.promised[digest]
+}
+
+// dropUnfinished erases the parts of jobs whose holders died before they stored the record, or the version of it that
+// names them. Nothing says whose those are, and no tenure before t can store a record any more.
+func (d *Deps) dropUnfinished(ctx context.Context, t commands.Tenure, needed func(key, digest string) bool) error {
+	inUse := func(_, key, digest string) bool { return needed(key, digest) }
+	return d.dropOrphans(ctx, t.Lease.ID, inUse, func(part events.Message) bool {
+		r, err := events.Decode(d.Store.Subjects(), part)
+		return err == nil && r.Meta.Epoch < t.Epoch
+	})
+}
+
+// EraseUnheld is Erase on a borrowed lease, except that it changes no record: the caller removes them. shell must write as its owner.
+func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t commands.Tenure, erased func(key string) bool) error {
+	x, err := (&Retirer{host: h, shell: shell}).open(ctx, t)
+	if err != nil {
+		return err
+	}
+	reader, jobs, stored := Reader{h.Store}, map[string]job.Record{}, map[string]job.Record{}
+	_, err = reader.Scan(ctx, t.Lease.ID, func(j job.Record) {
+		stored[j.Key] = j
+		if erased(j.Key) {
+			jobs[j.Key] = j
+		}
+	})
+	if err == nil {
+		err = h.dropUnfinished(ctx, t, func(key, digest string) bool { return job.HasPart(stored[key], digest) })
+	}
+	for _, j := range jobs {
+		if err == nil {
+			err = x.deps.tellOthers(ctx, t, j)
+		}
+		j, _ = job.Erase(j, utcNow())
+		for _, e := range job.Owed(j) {
+			if err == nil {
+				err = x.deps.Perform(ctx, t, j, e)
+			}
+		}
+	}
+	return err
+}
+
+// Erase ends a job whose resume may not run, because it is in an erased customer's work.
+func (d *dueJob) Erase(ctx context.Context) error { return d.endErased(ctx, d.j.Key) }
+
+// endErased ends a job that has an erased customer's mail. It cannot go on for others: nothing says which part of its
+// context or of its request is hers.
+func (s *seat) endErased(ctx context.Context, key string) error {
+	if err := s.tellOthers(ctx, s.tenure, s.get(key)); err != nil {
+		return err
+	}
+	_, err := s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
+		j, changed := job.Erase(j, utcNow())
+		return j, changed, nil
+	})
+	return err
+}
+
+// tellOthers tells those who wait for an erased job on behalf of other customers. It is safe to repeat.
+func (d *Deps) tellOthers(ctx context.Context, t commands.Tenure, j job.Record) error {
+	for _, q := range j.Questions.Owed {
+		if err := d.answerOther(ctx, j, q); err != nil {
+			return fmt.Errorf("answer %s: %w", q.From, err)
+		}
+	}
+	return d.postToOthers(ctx, t, j)
+}
+
+// answerOther tells a seat that its question gets no reply, unless the question is erased too. The job knows only one
+// chain, so the context that the seat has kept for the answer says whose question it is.
+func (d *Deps) answerOther(ctx context.Context, j job.Record, q events.OpenQuestion) error {
+	erasures := d.Worker.Erasures
+	if j.Closed || erasures == nil || erasures.HasMail(j.Handle, q.ID) {
+		return nil
+	}
+	reader, answer := Reader{d.Store}, q.Answer(j.Handle, 0, nil, "").ID
+	kept, err := reader.facts().Last(ctx, reader.filter(q.From, events.RowKey(answer)))
+	if errors.Is(err, events.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	asker, err := reader.decode(kept)
+	if err != nil || erasures.HasChain(asker.Baggage.Chain) {
+		return err
+	}
+	one := events.Questions{Asked: j.Questions.Asked, Owed: []events.OpenQuestion{q}}
+	return turn.Answer(j.Handle, one, asker.Baggage, events.TurnCompleted{Why: job.WhyShared + "; some of it may have been done"},
+		func(m events.Mail, _ events.OpenQuestion) error { return d.Worker.Send(ctx, m) })
+}
+
+// postToOthers posts that an open job is cancelled, if several customers wait for it at one address, as in a chat's
+// thread. An address that reaches one of them alone may be that of the erased customer, and gets nothing.
+func (d *Deps) postToOthers(ctx context.Context, t commands.Tenure, j job.Record) error {
+	if !job.Open(j) || j.Baggage.ReplyTo == "" {
+		return nil
+	}
+	senders, err := d.sendersOf(ctx, j)
+	if err != nil || len(senders) < 2 || slices.Contains(senders, identity.Recipient(j.Baggage.ReplyTo)) {
+		return err
+	}
+	j = job.End(j, events.JobCancelled, job.WhyShared+"; some of it may have been done, so check before you send the message again", utcNow())
+	j.Baggage.Chain = "" // nothing is posted in an erased chain
+	posting, cancel := context.WithTimeout(ctx, tellFor)
+	defer cancel()
+	// An open job has no reply to load, so this fails only when time is up.
+	_ = d.post(posting, t, j, job.Effect{Kind: job.Post, ID: job.FinishedID(j.ID())})
+	return context.Cause(ctx)
+}
+
+// sendersOf lists who has written the mail that a job keeps. It leaves out seats, and the mail of a conversation that
+// is erased whole.
+func (d *Deps) sendersOf(ctx context.Context, j job.Record) (senders []string, _ error) {
+	c, erasures := d.Company(), d.Worker.Erasures
+	for _, v := range job.Contexts(&j) {
+		var kept joiners // the job's own context has its mail under the same key
+		data, err := Load(ctx, d.Store, j, *v)
+		if err != nil && !errors.Is(err, events.ErrNotFound) {
+			return nil, err
+		}
+		_ = json.Unmarshal(data, &kept) // a context that is lost or damaged must not keep the job from being erased
+		for _, e := range kept.Events {
+			role, known := c.Role(e.Sender)
+			skip := e.Sender == "" || known && role.Kind == company.Agent || erasures != nil && erasures.HasMail(j.Handle, e.ID)
+			if !skip && !slices.Contains(senders, e.Sender) {
+				senders = append(senders, e.Sender)
+			}
+		}
+	}
+	return senders, nil
+}

@@ -1,0 +1,355 @@
+package jobhost
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// Records keeps the job records of the seats that this node holds; *memory.Memories does.
+type Records interface {
+	Jobs(handle string) []*job.Record
+	StoreJob(ctx context.Context, j job.Record, over string) (position uint64, err error)
+	JobDropped(handle, key string)
+}
+
+// Deps are what a Host depends on.
+type Deps struct {
+	Store     broker.Store
+	Shell     *commands.Shell
+	Records   Records
+	Sandboxes sandbox.Provider
+	Company   func() company.Company
+	// Worker runs the seats' turns. Jobs share its tools, its ledger, and how it sends answers and delivers replies.
+	Worker *turn.Worker
+	// CanRun says why the fleet cannot run such a sandbox now, or nil.
+	CanRun func(events.SandboxSpec) error
+	// Changed tells a seat's loop that it has control mail, or that another job holds it. It must not block.
+	Changed func(handle string)
+	Log     *slog.Logger
+
+	// InForce, if not nil, returns Company with its revision, which decisions then record.
+	InForce func() (company.Company, uint64)
+	// Allowance, if not nil, decides whether a party may have another open job.
+	Allowance func(allowance.Request) *allowance.Refusal
+	// Undelivered, if not nil, is told of a post that was given up. It must not block.
+	Undelivered func(handle string, failed error)
+	// Launched, if not nil, is called before a launch starts.
+	Launched func(ctx context.Context, t commands.Tenure, j job.Record)
+	// Exited, if not nil, is called at least once with the usage that a launch reports.
+	Exited func(ctx context.Context, t commands.Tenure, j job.Record, usage json.RawMessage)
+}
+
+// Host is the part of a seat that keeps its jobs. It comes up after the memory and before the inbox.
+type Host struct {
+	Deps
+	sweeps chan struct{} // one slot, see Sweep
+
+	mu    sync.Mutex
+	seats map[string]*seat // guarded by mu
+}
+
+// New returns the Host of a node that holds no seat yet.
+func New(d Deps) *Host {
+	return &Host{Deps: d, seats: map[string]*seat{}, sweeps: make(chan struct{}, 1)}
+}
+
+// seat has the jobs of one seat for one tenure.
+type seat struct {
+	*Deps
+	tenure      commands.Tenure
+	established <-chan struct{}
+	life        context.Context // of effects, which outlive the call that started them
+	end         context.CancelFunc
+	effects     sync.WaitGroup // of the goroutines that spawn starts
+
+	// writes is shared by the writes of records, and held whole while parts without one are dropped: a write
+	// that finds its part stored relies on it.
+	writes *semaphore.Weighted
+
+	mu      sync.Mutex // guards what follows
+	tracked map[string]*tracked
+	holds   map[string]string           // of which the seat's loop was told
+	asking  map[*attempt]events.Baggage // attempts that have asked for a new job, and are not over
+	slots   chan struct{}               // bounds the stops under way
+}
+
+// tracked is what a tenure knows of a job beyond its record.
+type tracked struct {
+	busy    int          // turns that are working on it; no effect starts meanwhile
+	resumes bool         // one of them resumes it
+	started []job.Effect // those that are owed, and under way or done
+
+	promised map[string]bool // digests of the parts of writes that may still land
+}
+
+// Name implements part.Part.
+func (h *Host) Name() string { return "jobs" }
+
+// Warm implements part.Part. The memory reads the records.
+func (h *Host) Warm(context.Context, string) error { return nil }
+
+// Up implements part.Part. It recovers the seat's jobs (S1). What they owe starts once the seat is established.
+func (h *Host) Up(ctx context.Context, held part.Held) error {
+	s := &seat{Deps: &h.Deps, tenure: held.Tenure, established: held.Established, writes: semaphore.NewWeighted(allWrites)}
+	if err := s.checkApprovals(ctx); err != nil {
+		return err
+	}
+	s.life, s.end = context.WithCancel(context.WithoutCancel(ctx))
+	h.mu.Lock()
+	h.seats[s.handle()] = s
+	h.mu.Unlock()
+	for _, j := range s.jobs() {
+		err := s.endPrevious(ctx, *j)
+		if err == nil {
+			_, err = s.update(ctx, j.Key, func(j job.Record) (job.Record, bool, error) { return j, j.State == events.JobRunning, nil })
+		}
+		if err != nil {
+			return fmt.Errorf("recover %s: %w", j.ID(), err)
+		}
+	}
+	return nil
+}
+
+// checkApprovals refuses a seat on which a misspelt entry would let calls through without approval.
+func (s *seat) checkApprovals(ctx context.Context) error {
+	role, _ := s.Company().Role(s.handle())
+	if len(role.Approve) == 0 {
+		return nil
+	}
+	return unmatched(role, s.Worker.Tools(ctx, s.handle()))
+}
+
+func unmatched(role company.Role, tools []tool.Tool) error {
+	if len(role.Approve) == 0 {
+		return nil
+	}
+	names := make([]string, len(tools))
+	for i, t := range tools {
+		names[i] = t.Name
+	}
+	if entries := role.UnmatchedApprovals(names); len(entries) > 0 {
+		return fmt.Errorf("approve: %q matches no tool of seat %s; correct it in the company file", entries[0], role.Handle)
+	}
+	return nil
+}
+
+// Down implements part.Part. Sandboxes keep running (F3), and the next holder does what is still owed.
+func (h *Host) Down(_ context.Context, handle string, _ part.Mode) error {
+	h.mu.Lock()
+	s := h.seats[handle]
+	delete(h.seats, handle)
+	h.mu.Unlock()
+	if s != nil {
+		s.close()
+	}
+	return nil
+}
+
+func (s *seat) close() {
+	s.mu.Lock()
+	s.end()
+	s.mu.Unlock()
+	s.effects.Wait()
+}
+
+func changingHands(handle string) error {
+	return refusal.New(refusal.HolderUnavailable, "seat %q is changing hands; try again in a few seconds", handle)
+}
+
+func (h *Host) of(handle string) *seat {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.seats[handle]
+}
+
+// Holding implements turn.Runs.
+func (h *Host) Holding(handle string) string { return holding(h.Records.Jobs(handle)) }
+
+func holding(jobs []*job.Record) string {
+	for _, j := range jobs {
+		if j.Kind == events.JobSandbox && job.Holds(*j) {
+			return j.ID()
+		}
+	}
+	return ""
+}
+
+// Holds implements turn.ConversationRuns.
+func (h *Host) Holds(handle string) map[string]string { return holds(h.Records.Jobs(handle)) }
+
+func holds(jobs []*job.Record) (byConversation map[string]string) {
+	for _, j := range slices.Backward(jobs) { // the first wins, as in holding
+		if j.Kind == events.JobSandbox && job.Holds(*j) {
+			if byConversation == nil {
+				byConversation = map[string]string{}
+			}
+			byConversation[j.Conversation] = j.ID()
+		}
+	}
+	return byConversation
+}
+
+// Decide applies a person's decision to a job of a seat that this node holds at epoch. It returns the position of the
+// new record, or 0 if the decision was made before.
+func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.Decision) (position uint64, err error) {
+	s := h.of(handle)
+	if s == nil || s.tenure.Epoch != epoch {
+		return 0, changingHands(handle)
+	}
+	select {
+	case <-s.established:
+	default:
+		return 0, changingHands(handle) // its jobs are not recovered yet
+	}
+	key, _ := events.JobKey(d.ID)
+	if !d.DryRun && !commands.DryRuns(ctx) && s.lapse(ctx, key) != nil { // the deadline may have passed while no node held the seat
+		return 0, changingHands(handle)
+	}
+	position, err = s.update(ctx, key, func(j job.Record) (_ job.Record, changed bool, err error) {
+		if j.ID() != d.ID || j.Kind == "" || j.Kind == events.JobContinuation {
+			return j, false, refusal.New(refusal.UnknownJob, "seat %q has no job %.80q; `tenure job ls --all` lists the jobs", handle, d.ID)
+		}
+		c := s.Company()
+		if s.InForce != nil && s.Shell.Level() >= level.Three {
+			c, d.Revision = s.InForce()
+		}
+		d.Deputies = approval.Rights(c, j).Deputies
+		if j.To = approval.Decider(c, j); j.Server == "" && j.State == events.JobWaiting { // earlier builds stored none
+			j.Server = approval.ServerOf(c, j)
+		}
+		s.track(key, func(t *tracked) { j, changed, err = job.Decide(j, d, t.busy > 0, utcNow()) })
+		if err == nil && (d.DryRun || commands.DryRuns(ctx)) {
+			err = commands.ErrDryRun
+		}
+		return j, changed, err
+	})
+	if errors.Is(err, turn.ErrFenced) || err != nil && h.of(handle) != s {
+		return 0, changingHands(handle)
+	}
+	return position, err
+}
+
+func utcNow() time.Time { return time.Now().UTC() }
+
+func (s *seat) handle() string { return s.tenure.Lease.ID }
+
+func (s *seat) jobs() []*job.Record { return s.Records.Jobs(s.handle()) }
+
+// get returns the record of a job, or the zero value.
+func (s *seat) get(key string) job.Record {
+	jobs := s.jobs()
+	if i := slices.IndexFunc(jobs, func(j *job.Record) bool { return j.Key == key }); i >= 0 {
+		return *jobs[i]
+	}
+	return job.Record{}
+}
+
+func (s *seat) log(j job.Record) *slog.Logger {
+	return s.Log.With("seat", s.handle(), "epoch", s.tenure.Epoch, "job", j.ID())
+}
+
+// track calls fn under the seat's lock.
+func (s *seat) track(key string, fn func(*tracked)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.tracked == nil {
+		s.tracked, s.slots = map[string]*tracked{}, make(chan struct{}, maxStops)
+	}
+	if s.tracked[key] == nil {
+		s.tracked[key] = &tracked{promised: map[string]bool{}}
+	}
+	fn(s.tracked[key])
+}
+
+// maxConflicts bounds how often one update is decided again because another came first.
+const maxConflicts = 20
+
+// update stores what decide makes of a job, and starts what the job then owes. decide gets the zero value if there
+// is no such job, and may be called several times. The position is 0 if nothing changed.
+func (s *seat) update(ctx context.Context, key string, decide func(job.Record) (_ job.Record, changed bool, _ error)) (position uint64, err error) {
+	defer s.reconcile(key)
+	for range maxConflicts {
+		old := s.get(key)
+		j, changed, refused := decide(old)
+		if refused != nil || !changed {
+			return 0, refused
+		}
+		if position, err = s.store(ctx, j, old.Change); errors.Is(err, events.ErrConflict) {
+			continue
+		}
+		if err == nil && j.State != old.State && j.Kind != events.JobContinuation {
+			s.logState(j)
+		}
+		break
+	}
+	return position, err
+}
+
+func (s *seat) store(ctx context.Context, j job.Record, over string) (uint64, error) {
+	// Acquire alone refuses a context that has ended, but a turn that was just stopped still hands in the result of its call.
+	if !s.writes.TryAcquire(1) && s.writes.Acquire(ctx, 1) != nil {
+		return 0, fmt.Errorf("%w: parts of jobs are being erased: %w", events.ErrBusy, context.Cause(ctx))
+	}
+	defer s.writes.Release(1)
+	j.Change, j.Epoch, j.Owner = rand.Text(), s.tenure.Epoch, s.tenure.Owner
+	j, parts := job.Split(j)
+	for _, p := range parts {
+		if err := s.Shell.StoreJobPart(ctx, s.tenure, p); err != nil {
+			return 0, err
+		}
+	}
+	position, err := s.Records.StoreJob(ctx, j, over)
+	if errors.Is(err, events.ErrUnknown) {
+		s.track(j.Key, func(t *tracked) {
+			for _, p := range parts {
+				t.promised[events.Digest(string(p.Data))] = true
+			}
+		})
+	}
+	return position, err
+}
+
+func (s *seat) logState(j job.Record) {
+	if j.State == events.JobStuck {
+		s.log(j).Error("job_stuck", "reason", j.Failure, "do", "fix the cause, then run `tenure job retry "+j.ID()+"`")
+		return
+	}
+	s.log(j).Info("job_changed", "kind", j.Kind, "state", j.State, "outcome", j.Outcome, "end", j.End)
+}
+
+// endPrevious ends the jobs whose resumes created or joined j. That takes a second write, which a crash may have prevented.
+func (s *seat) endPrevious(ctx context.Context, j job.Record) error {
+	for _, key := range job.Predecessors(j) {
+		_, err := s.update(ctx, key, func(previous job.Record) (job.Record, bool, error) {
+			resumed := previous.State == events.JobResuming || previous.ID() == j.Previous // senders choose the ids of their mail
+			return job.Succeed(previous, j.ID(), utcNow()), previous.Kind != "" && job.Open(previous) && resumed, nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

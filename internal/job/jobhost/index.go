@@ -1,0 +1,92 @@
+package jobhost
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/approval"
+)
+
+// relistEvery bounds for how long a job that was erased is still counted. An erasure leaves no event to follow.
+const relistEvery = 10 * time.Second
+
+// Index keeps a summary of every job of the fleet, so that a list reads only the records that have changed since the
+// last one. It is filled by its first use.
+type Index struct {
+	reader Reader
+	lock   *semaphore.Weighted // guards what follows; unlike a mutex, a request can give up on it
+
+	jobs     map[string]*job.Summary // by key; nil before the first scan
+	sorted   []*job.Summary          // replaced, never changed; nil if jobs has changed since
+	position uint64                  // in MEMORIES, up to which jobs is current
+	listed   time.Time
+}
+
+// NewIndex returns an index that reads through r.
+func NewIndex(r Reader) *Index { return &Index{reader: r, lock: semaphore.NewWeighted(1)} }
+
+// Summaries returns all jobs, oldest first, as of the call or later. The caller must not change them.
+func (x *Index) Summaries(ctx context.Context) ([]*job.Summary, error) {
+	if err := x.lock.Acquire(ctx, 1); err != nil {
+		return nil, err
+	}
+	defer x.lock.Release(1)
+	if err := x.refresh(ctx); err != nil {
+		return nil, err
+	}
+	if x.sorted == nil {
+		x.sorted = slices.SortedFunc(maps.Values(x.jobs), job.Older)
+	}
+	return x.sorted, nil
+}
+
+// Erased takes out a job that a reader has found to be gone.
+func (x *Index) Erased(ctx context.Context, key string) {
+	if x.lock.Acquire(ctx, 1) == nil {
+		defer x.lock.Release(1)
+		delete(x.jobs, key)
+		x.sorted = nil
+	}
+}
+
+func (x *Index) refresh(ctx context.Context) error {
+	r := x.reader
+	stream := r.Store.Stream(events.StreamMemories)
+	info, err := stream.Info(ctx)
+	if err != nil {
+		return err
+	}
+	// Changes are read one by one, so after a long pause a scan takes fewer requests.
+	if x.jobs == nil || info.Last < x.position || info.Last-x.position > scanBatch && time.Since(x.listed) > 6*relistEvery {
+		x.jobs, x.sorted, x.listed = map[string]*job.Summary{}, nil, time.Now()
+		if x.position, err = r.Scan(ctx, "", x.put); err != nil {
+			x.jobs = nil
+		}
+		return err
+	}
+	if x.position, err = r.changes(ctx, "", x.position, info.Last, r.decoding(x.put)); err != nil || time.Since(x.listed) < relistEvery {
+		return err
+	}
+	subjects, err := stream.Subjects(ctx, r.filter("", "*"))
+	if err != nil {
+		return err
+	}
+	for key, s := range x.jobs {
+		if subjects[r.filter(s.Handle, key)] == 0 {
+			delete(x.jobs, key)
+			x.sorted = nil
+		}
+	}
+	x.listed = time.Now()
+	return nil
+}
+
+func (x *Index) put(j job.Record) {
+	x.jobs[j.Key], x.sorted = job.Summarize(j, approval.CallOf(j)), nil
+}

@@ -1,0 +1,74 @@
+package jobhost_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
+)
+
+// countingStore counts the records that are read through it.
+type countingStore struct {
+	broker.Store
+	read *int
+}
+
+func (s countingStore) Stream(st events.Stream) broker.Stream {
+	return countingStream{s.Store.Stream(st), s.read}
+}
+
+type countingStream struct {
+	broker.Stream
+	read *int
+}
+
+func (s countingStream) Next(ctx context.Context, filter string, from uint64) (events.Message, error) {
+	*s.read++
+	return s.Stream.Next(ctx, filter, from)
+}
+
+func (s countingStream) Newest(ctx context.Context, subjects ...string) ([]events.Message, uint64, error) {
+	*s.read += len(subjects)
+	return s.Stream.Newest(ctx, subjects...)
+}
+
+func TestIndexReadsOnlyWhatChanged(t *testing.T) {
+	onOneNode(t, func(r *rig) {
+		var ids []string
+		for i := range 20 {
+			ids = append(ids, r.request(events.Mail{ID: fmt.Sprint(i)}, callAsk))
+			r.Advance(time.Millisecond)
+		}
+		read := 0
+		index := jobhost.NewIndex(jobhost.Reader{Store: countingStore{r.Conn, &read}})
+		list := func() []*job.Summary {
+			read = 0
+			all, err := index.Summaries(r.t.Context())
+			r.must(nil, err)
+			return all
+		}
+		if all := list(); len(all) != 20 || all[0].ID() != ids[0] || read < 20 {
+			r.t.Fatalf("the first list has %d jobs after %d reads", len(all), read)
+		}
+		r.must(r.decide(ids[3], job.Cancel))
+		r.Advance(time.Second)
+		if all := list(); all[3].State != events.JobEnded || read > 5 {
+			r.t.Errorf("after one change the job is %s, and %d records were read", all[3].State, read)
+		}
+		last, err := r.Conn.Stream(events.StreamMemories).Last(r.t.Context(), r.Subjects.Job("dev", r.job(ids[3]).Key))
+		r.must(nil, err)
+		for err == nil {
+			r.must(nil, r.Conn.Stream(events.StreamMemories).Erase(r.t.Context(), last.Seq))
+			last, err = r.Conn.Stream(events.StreamMemories).Last(r.t.Context(), last.Subject)
+		}
+		r.Advance(r.TTL)
+		if all := list(); len(all) != 19 {
+			r.t.Errorf("%d jobs are listed after one was erased", len(all))
+		}
+	})
+}

@@ -1,0 +1,211 @@
+package jobhost
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+)
+
+// A start with an unknown outcome is repeated within these limits. After that the waiter's polls decide.
+const (
+	maxStarts     = 3
+	restartWithin = 10 * time.Second
+)
+
+// nextSpec returns the spec for the next launch of j, which is the one that the role has now, or why there is none.
+func (s *seat) nextSpec(j job.Record) (_ *events.SandboxSpec, refused string) {
+	role, _ := s.Company().Role(s.handle())
+	switch now := role.Sandbox; {
+	case now == nil:
+		return nil, "the command was not started, because the role has no sandbox any more"
+	case j.Sandbox.Launch > 0 && (!slices.Equal(now.Provider, j.Spec.Provider) || !maps.Equal(now.ProviderEnv, j.Spec.ProviderEnv)):
+		// A record has one spec, and the earlier sandboxes have to be stopped where they are.
+		return nil, "the command was not started again, because the role's sandbox has another provider now; run it anew"
+	}
+	return role.Sandbox, ""
+}
+
+// sameFiles reports whether a launch under one spec can go on in the directory of a launch under the other.
+func sameFiles(a, b *events.SandboxSpec) bool {
+	return slices.Equal(a.Command, b.Command) && a.User == b.User && a.Confine == b.Confine
+}
+
+// inNewSandbox records a launch of j in a sandbox that has never been used, or fails j if its role no longer allows one.
+func (s *seat) inNewSandbox(j job.Record) job.Record {
+	spec, refused := s.nextSpec(j)
+	if refused != "" {
+		log := j.Log // of the last launch
+		j = job.Finish(j, job.Exit{Outcome: events.JobFailed, Why: refused}, utcNow())
+		j.Log = log
+		return j
+	}
+	node := ""
+	if j.Spec = spec; spec.Local() {
+		node = s.tenure.Owner.NodeID()
+	}
+	return job.Launch(j, sandbox.NewID(), node, utcNow())
+}
+
+// Launch implements turn.DueJob.
+func (d *dueJob) Launch(ctx context.Context) error {
+	defer d.occupy(d.j.Key)()
+	if _, known := d.Company().Role(d.handle()); !known { // the job waits for the seat's return or retirement
+		return fmt.Errorf("the company has no seat %q any more", d.handle())
+	}
+	in, err := d.input(ctx, d.j)
+	if errors.Is(err, events.ErrNotFound) { // retrying would block the seat's other control mail
+		return d.Stick(ctx, err.Error())
+	}
+	if err != nil {
+		return err
+	}
+	last, reuse := d.j.Sandbox, false
+	if last.ID != "" {
+		status, err := d.Sandboxes.Poll(ctx, Ref(d.j, last), sandbox.LostAfter(*d.j.Spec, d.Store.LeaseTTL()))
+		reuse = err == nil && status.State == sandbox.Exited
+	}
+	if ctx.Err() != nil { // the poll proves nothing
+		return context.Cause(ctx)
+	}
+	spec, refused := d.nextSpec(d.j)
+	reuse = reuse && refused == "" && sameFiles(spec, d.j.Spec)
+	in.Reseeded = last.Launch > 0 && !reuse
+	writing, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	current, err := d.change(writing, func(j job.Record) job.Record {
+		if reuse {
+			j.Spec = spec
+			return job.Launch(j, last.ID, last.Node, utcNow())
+		}
+		return d.inNewSandbox(j)
+	})
+	if current {
+		d.start(ctx, d.j.Key, in)
+	}
+	return err
+}
+
+// input returns the brief of j with all questions and answers so far.
+func (s *seat) input(ctx context.Context, j job.Record) (in sandbox.Input, err error) {
+	text := func(v events.JobData) string {
+		data, failed := Load(ctx, s.Store, j, v)
+		err = cmp.Or(err, failed)
+		return string(data)
+	}
+	in.Stdin = text(j.Brief)
+	for _, x := range j.Exchanges {
+		in.Answer = text(x.Answer)
+		in.Stdin += "\n\nQuestion: " + text(x.Question) + "\nAnswer: " + in.Answer
+	}
+	return in, err
+}
+
+// start starts the launch that this tenure has just recorded. The caller occupies the job.
+func (s *seat) start(ctx context.Context, key string, in sandbox.Input) {
+	j := s.get(key)
+	if j.State != events.JobRunning {
+		return
+	}
+	if s.Launched != nil {
+		s.Launched(ctx, s.tenure, j)
+	}
+	for try, began := 1, time.Now(); ; try++ {
+		err := s.Sandboxes.Start(ctx, Ref(j, j.Sandbox), in)
+		refused, final := errors.AsType[*sandbox.StartError](err)
+		if final {
+			err = s.finish(ctx, j, job.Exit{Outcome: events.JobFailed, Why: refused.Why})
+		}
+		if err == nil {
+			return
+		}
+		if final || try == maxStarts || time.Since(began) > restartWithin || !retry.Sleep(ctx, minBackoff) {
+			s.log(j).Warn("sandbox_start_unknown", "launch", j.Sandbox.Launch, "err", err)
+			return
+		}
+	}
+}
+
+// reported records a report on the job's current launch, and ignores any other.
+func (s *seat) reported(ctx context.Context, r sandbox.Report) error {
+	key, _ := events.JobKey(r.Job)
+	j := s.get(key)
+	switch {
+	case j.Sandbox.ID == "" || j.Sandbox.ID != r.Sandbox || j.Sandbox.Launch != r.Launch:
+		return nil
+	case r.Event == sandbox.EventExpired:
+		ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+		defer cancel()
+		_, err := s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
+			return job.ReleaseSandbox(j), j.State == events.JobWaiting, nil
+		})
+		return err
+	case j.State != events.JobRunning:
+		return nil
+	case r.Event == sandbox.EventExited:
+		return s.exited(ctx, j, r.Status)
+	}
+	// The waiter may have polled before the start, or the sandbox may be back.
+	status, err := s.Sandboxes.Poll(ctx, Ref(j, j.Sandbox), sandbox.LostAfter(*j.Spec, s.Store.LeaseTTL()))
+	exit := job.Exit{Log: cmp.Or(status.Stderr, r.Stderr)}
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case err == nil && status.State == sandbox.Exited:
+		return s.exited(ctx, j, status)
+	case r.Event == sandbox.EventTimeout:
+		exit.Outcome, exit.Why = events.JobTimeout, fmt.Sprintf("the command did not exit within %v", j.Spec.Timeout.Duration())
+	case err == nil && status.State == sandbox.Running:
+		return nil
+	default:
+		exit.Outcome = events.JobLost
+		exit.Why = cmp.Or(status.Why, r.Why, "the sandbox is missing") + "; the command may never have started, or may still be working"
+	}
+	if status.Usage == nil {
+		status.Usage = r.Usage
+	}
+	if s.Exited != nil {
+		s.Exited(ctx, s.tenure, j, status.Usage)
+	}
+	return s.finish(ctx, j, exit)
+}
+
+func (s *seat) exited(ctx context.Context, j job.Record, status sandbox.Status) (err error) {
+	exit := job.Exit{Outcome: events.JobDone, Code: &status.ExitCode, Result: status.Stdout, Log: status.Stderr, Question: status.Question}
+	if status.ExitCode != 0 {
+		exit.Outcome, exit.Why = events.JobFailed, cmp.Or(status.Why, fmt.Sprintf("the command exited with code %d", status.ExitCode))
+	} else if exit.Question != "" {
+		// Nobody polls during a question. If this fails, the next launch gets a new sandbox.
+		_, _ = s.Sandboxes.Poll(ctx, Ref(j, j.Sandbox), j.Spec.Keep.Duration())
+		if exit.MailEnd, err = s.mailEnd(ctx); err != nil {
+			return err
+		}
+	}
+	if s.Exited != nil {
+		s.Exited(ctx, s.tenure, j, status.Usage)
+	}
+	return s.finish(ctx, j, exit)
+}
+
+// finish records how a launch ended, unless the job has moved on.
+func (s *seat) finish(ctx context.Context, launched job.Record, exit job.Exit) error {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	_, err := s.update(ctx, launched.Key, func(j job.Record) (job.Record, bool, error) {
+		return job.Finish(j, exit, utcNow()), j.State == events.JobRunning && j.Sandbox == launched.Sandbox, nil
+	})
+	return err
+}
+
+func (s *seat) mailEnd(ctx context.Context) (uint64, error) {
+	info, err := s.Store.Stream(events.StreamMail).Info(ctx)
+	return info.Last, err
+}

@@ -1,0 +1,144 @@
+package jobhost
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// Any implements turn.Jobs.
+func (h *Host) Any(handle string) bool { return len(h.Records.Jobs(handle)) > 0 }
+
+// Take implements turn.Jobs.
+func (h *Host) Take(ctx context.Context, seq uint64, mail events.Mail) (taken bool, err error) {
+	jobs := h.Records.Jobs(mail.Handle)
+	if slices.ContainsFunc(jobs, func(j *job.Record) bool { return j.Kind != events.JobContinuation && job.Names(j, mail.ID) }) {
+		return true, nil
+	}
+	if len(jobs) == 0 || mail.Conversation == "" {
+		return false, nil
+	}
+	c := h.Company()
+	human, ok := c.HumanOf(mail.Sender)
+	if !ok {
+		return false, nil
+	}
+	answers := func(j job.Record) bool {
+		j.To = approval.Decider(c, j)
+		return job.AnsweredBy(j, mail, seq, human, approval.Rights(c, j).Deputies...)
+	}
+	asking := slices.DeleteFunc(slices.Clone(jobs), func(j *job.Record) bool { return !answers(*j) })
+	slices.SortStableFunc(asking, func(a, b *job.Record) int {
+		return cmp.Or(cmp.Compare(a.AnswerAfter, b.AnswerAfter), a.Since.Compare(b.Since))
+	})
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	s := h.of(mail.Handle)
+	for _, oldest := range asking {
+		_, err := s.update(ctx, oldest.Key, func(j job.Record) (_ job.Record, _ bool, err error) {
+			if taken = job.Names(&j, mail.ID); taken || !answers(j) {
+				return j, false, nil
+			}
+			j.To = approval.Decider(c, j)
+			j, err = job.AnswerByMail(j, mail, human, utcNow())
+			taken = err == nil
+			return j, taken, err
+		})
+		if refusal.Is(err, refusal.BadArguments) { // it gets a turn like other mail
+			s.log(*oldest).Warn("job_answer_refused", "event", mail.ID, "err", err)
+			return false, nil
+		}
+		if err != nil || taken {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// writeTimeout bounds a write for which the seat's loop waits outside a turn.
+const writeTimeout = 30 * time.Second
+
+// Continues implements turn.Jobs.
+func (h *Host) Continues(mail events.Mail) bool {
+	return continuationOf(h.Records.Jobs(mail.Handle), mail.ID) != nil
+}
+
+func continuationOf(jobs []*job.Record, answer string) *job.Record {
+	for _, j := range jobs {
+		if j.Kind == events.JobContinuation && j.Awaits == answer {
+			return j
+		}
+	}
+	return nil
+}
+
+// wakeUp is the data of control mail of type events.JobFinished. What the agent reads comes from the record, so
+// forged mail can neither approve a call nor change an answer.
+type wakeUp struct {
+	Job   string `json:"job"`
+	Round int    `json:"round"`
+}
+
+// Receive implements turn.Jobs.
+func (h *Host) Receive(ctx context.Context, seq uint64, mail events.Mail) (turn.DueJob, error) {
+	s := h.of(mail.Handle)
+	var report sandbox.Report
+	var wake wakeUp
+	switch {
+	case mail.Type == sandbox.ReportType && json.Unmarshal(mail.Data, &report) == nil:
+		return nil, s.reported(ctx, report)
+	case mail.Type == events.JobFinished && json.Unmarshal(mail.Data, &wake) == nil:
+		key, _ := events.JobKey(wake.Job)
+		if j := s.get(key); job.Accepts(j, wake.Round, seq) {
+			return &dueJob{s, j, seq}, nil
+		}
+		return nil, nil
+	}
+	return nil, refusal.New(refusal.BadArguments, "this mail of type %q is not a report on a job; send it to the seat's inbox", mail.Type)
+}
+
+// dueJob implements turn.DueJob.
+type dueJob struct {
+	*seat
+	j   job.Record // when the message was read
+	seq uint64
+}
+
+func (d *dueJob) ID() string { return d.j.ID() }
+
+func (d *dueJob) Trigger() (events.Mail, bool) {
+	j := d.j
+	return events.Mail{
+		Handle: j.Handle, Mailbox: events.Control, ID: job.FinishedID(j.ID()), Type: events.JobFinished, Time: j.Since,
+		Conversation: j.Conversation, Sender: j.Sender, SenderName: j.SenderName, Questions: j.Questions, Baggage: j.Baggage,
+	}, !job.LaunchDue(j)
+}
+
+// change updates the job if this message still continues it, and reports whether it does.
+func (d *dueJob) change(ctx context.Context, fn func(job.Record) job.Record) (current bool, err error) {
+	position, err := d.update(ctx, d.j.Key, func(j job.Record) (job.Record, bool, error) {
+		return fn(j), job.Accepts(j, d.j.Round, d.seq), nil
+	})
+	return position > 0, err
+}
+
+func (d *dueJob) Claim(ctx context.Context) (err error) {
+	if d.j.Claim != d.seq {
+		_, err = d.change(ctx, func(j job.Record) job.Record { j.Claim = d.seq; return j })
+	}
+	return err
+}
+
+func (d *dueJob) Stick(ctx context.Context, why string) error {
+	_, err := d.change(ctx, func(j job.Record) job.Record { return job.Stick(j, why, utcNow()) })
+	return err
+}

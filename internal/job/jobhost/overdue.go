@@ -1,0 +1,50 @@
+package jobhost
+
+import (
+	"context"
+	"time"
+
+	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+)
+
+const overdueEvery = time.Second
+
+// EndOverdue ends the waits that outlast their role's decide_within, until ctx ends. limited lists the seats that have one.
+func (h *Host) EndOverdue(ctx context.Context, limited func() []string) error {
+	for retry.Sleep(ctx, overdueEvery) {
+		for _, handle := range limited() {
+			if s := h.of(handle); s != nil {
+				s.lapseAll(ctx)
+			}
+		}
+	}
+	return nil
+}
+
+func (s *seat) lapseAll(ctx context.Context) {
+	select {
+	case <-s.established:
+	default:
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	role, _ := s.Company().Role(s.handle())
+	for _, j := range s.jobs() {
+		if job.Overdue(*j, role.DecideWithin, utcNow()) && s.lapse(ctx, j.Key) != nil {
+			return // the next round tries again
+		}
+	}
+}
+
+// lapse ends the wait of a job if it is overdue.
+func (s *seat) lapse(ctx context.Context, key string) error {
+	role, _ := s.Company().Role(s.handle())
+	_, err := s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
+		now := utcNow()
+		return job.Lapse(j, strictyaml.ShortDuration(role.DecideWithin), now), job.Overdue(j, role.DecideWithin, now), nil
+	})
+	return err
+}

@@ -1,0 +1,140 @@
+package jobhost
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+const (
+	anySeat   = "*"
+	scanBatch = 256 // records per request
+)
+
+// Reader reads jobs from the event log, whether or not their seats have a holder.
+type Reader struct{ Store broker.Store }
+
+func (r Reader) facts() broker.Facts { return broker.FactsOf(r.Store, events.StreamMemories) }
+
+// Get returns a job as the log's leader has it, or a refusal with the code UnknownJob. handle may be "".
+func (r Reader) Get(ctx context.Context, handle, id string) (job.Record, error) {
+	unknown := refusal.New(refusal.UnknownJob, "there is no job %q; `tenure job ls --all` lists those that are kept", events.Shorten(id, 80))
+	key, ok := events.JobKey(id)
+	if !ok {
+		return job.Record{}, unknown
+	}
+	msg, err := r.facts().Last(ctx, r.filter(handle, key))
+	if errors.Is(err, events.ErrNotFound) {
+		return job.Record{}, unknown
+	}
+	if err != nil {
+		return job.Record{}, fmt.Errorf("read %s: %w", id, err)
+	}
+	j, err := r.decode(msg)
+	if j.Kind == events.JobContinuation {
+		return job.Record{}, unknown
+	}
+	return j, err
+}
+
+// Load returns one value of a job.
+func (r Reader) Load(ctx context.Context, j job.Record, v events.JobData) ([]byte, error) {
+	return Load(ctx, r.Store, j, v)
+}
+
+// InUse reports whether a job still needs the sandbox.
+func (r Reader) InUse(ctx context.Context, ref sandbox.Ref) (bool, error) {
+	j, err := r.Get(ctx, ref.Seat, ref.Job)
+	if refusal.Is(err, refusal.UnknownJob) {
+		return false, nil
+	}
+	return j.Sandbox.ID == ref.ID, err
+}
+
+// Scan calls visit with the records of a seat, or of all seats for "". It may visit a job more than once; the last
+// visit is at least as new as the returned position. It skips records that it cannot decode: they refuse their own
+// seat, and must not hide the jobs of others.
+func (r Reader) Scan(ctx context.Context, handle string, visit func(job.Record)) (position uint64, err error) {
+	return r.scan(ctx, handle, r.decoding(visit))
+}
+
+func (r Reader) scan(ctx context.Context, handle string, visit func(events.Message)) (uint64, error) {
+	// Asking for subjects by name spares the broker a scan of the stream, which would hold up all its writers.
+	stream := r.Store.Stream(events.StreamMemories)
+	subjects, end, err := stream.SubjectsAt(ctx, r.filter(handle, "*"))
+	if err != nil {
+		return 0, err
+	}
+	maps.DeleteFunc(subjects, func(s string, _ uint64) bool { return strings.ContainsAny(s, "*>") }) // foreign messages
+	complete := end
+	for batch := range slices.Chunk(slices.Collect(maps.Keys(subjects)), scanBatch) {
+		msgs, upTo, err := stream.Newest(ctx, batch...)
+		if err != nil && !errors.Is(err, broker.ErrTooMuch) {
+			return 0, err
+		}
+		for _, msg := range msgs {
+			if !msg.Foreign() {
+				visit(msg)
+				delete(subjects, msg.Subject)
+				complete = min(complete, upTo) // the replica may lag
+			}
+		}
+	}
+	for subject := range subjects {
+		if msg, err := r.facts().Last(ctx, subject); err == nil {
+			visit(msg)
+		} else if !errors.Is(err, events.ErrNotFound) {
+			return 0, err
+		}
+	}
+	return r.changes(ctx, handle, complete, end, visit)
+}
+
+// changes visits the records after from and up to end, in order, and returns how far it got.
+func (r Reader) changes(ctx context.Context, handle string, from, end uint64, visit func(events.Message)) (uint64, error) {
+	for from < end {
+		msg, err := r.facts().Next(ctx, r.filter(handle, "*"), from+1)
+		if errors.Is(err, events.ErrNotFound) {
+			return end, nil
+		}
+		if err != nil {
+			return from, err
+		}
+		visit(msg)
+		from = msg.Seq
+	}
+	return from, nil
+}
+
+func (r Reader) filter(handle, key string) string {
+	if handle == "" {
+		handle = anySeat
+	}
+	return r.Store.Subjects().Job(handle, key)
+}
+
+func (r Reader) decoding(visit func(job.Record)) func(events.Message) {
+	return func(msg events.Message) {
+		if j, err := r.decode(msg); err == nil && j.Kind != events.JobContinuation {
+			visit(j)
+		}
+	}
+}
+
+func (r Reader) decode(msg events.Message) (job.Record, error) {
+	rec, err := events.Decode(r.Store.Subjects(), msg)
+	j, ok := rec.Event.(job.Record)
+	if err == nil && !ok {
+		err = fmt.Errorf("%s holds a %s, not a job", msg.Subject, events.Name(rec.Event))
+	}
+	return j, err
+}

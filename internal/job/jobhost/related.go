@@ -1,0 +1,207 @@
+package jobhost
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+const (
+	nameWithdraw = "withdraw"
+
+	maxOpenShown  = 20      // jobs of which a turn is told
+	maxValueShown = 2 << 10 // bytes of their arguments, questions and briefs
+)
+
+// thread returns the thread of the turn's work.
+func (a *attempt) thread() job.Thread {
+	t, schedule := a.turn, ""
+	switch {
+	case a.due != nil:
+		schedule = job.ThreadOf(a.due.j).Schedule
+	case a.continues != nil:
+		schedule = job.ThreadOf(*a.continues).Schedule
+	default:
+		schedule = events.ScheduleOf(t.Events[0].ID)
+	}
+	return job.NewThread(t.Baggage.Scope, t.Conversation(), schedule)
+}
+
+// related returns the other jobs of the turn's thread, oldest first.
+func (a *attempt) related() (found []*job.Record) {
+	thread := a.thread()
+	for _, j := range a.jobs() {
+		if j.Kind != events.JobContinuation && (a.due == nil || j.Key != a.due.j.Key) && thread.Shares(job.ThreadOf(*j)) {
+			found = append(found, j)
+		}
+	}
+	slices.SortStableFunc(found, func(x, y *job.Record) int { return x.Created.Compare(y.Created) })
+	return found
+}
+
+// describe returns what the agent reads of those jobs that are open.
+func (a *attempt) describe(ctx context.Context, c company.Company, jobs []*job.Record) (shown []turn.OpenJob) {
+	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *job.Record) bool { return !job.Open(*j) })
+	for _, j := range jobs[max(0, len(jobs)-maxOpenShown):] {
+		text := func(v events.JobData) string {
+			data, err := Load(ctx, a.Store, *j, v)
+			if err != nil {
+				return "(it could not be read)"
+			}
+			return events.Shorten(string(data), maxValueShown)
+		}
+		o := turn.OpenJob{
+			ID: j.ID(), Kind: j.Kind, State: j.State, To: approval.Decider(c, *j), Created: j.Created,
+			Tool: j.Tool, Question: text(job.LastExchange(*j).Question), Brief: text(j.Brief),
+		}
+		if args := text(j.Args); json.Valid([]byte(args)) {
+			o.Args = json.RawMessage(args)
+		} else if args != "" {
+			o.Args, _ = encode(args) // a string always encodes
+		}
+		shown = append(shown, o)
+	}
+	return shown
+}
+
+// repeated returns the open job of the thread that has the request j already, or nil. A program's repeats are meant:
+// it reads open_jobs, and may rely on a job of its own.
+func (a *attempt) repeated(j job.Record, text string) *job.Record {
+	if !a.turn.Rewords {
+		return nil
+	}
+	j.Args = job.Text(text)
+	c, call := a.Company(), approval.CallOf(j)
+	for _, other := range a.related() {
+		if other.Kind != j.Kind || !job.Joinable(*other, a.turn.Baggage.ReplyTo) {
+			continue
+		}
+		if j.Kind == events.JobApproval && approval.CallOf(*other) == call && !approval.ServerChanged(c, *other) ||
+			j.Kind == events.JobQuestion && other.To == j.To && job.Equal(job.LastExchange(*other).Question, text) ||
+			j.Kind == events.JobSandbox && job.Equal(other.Brief, text) {
+			return other
+		}
+	}
+	return nil
+}
+
+// awaitsApproval reports whether a job of the seat is yet to make the call. Then it is not made a second way, even if
+// a revision has freed the tool since.
+func (a *attempt) awaitsApproval(name string, raw json.RawMessage) bool {
+	return slices.ContainsFunc(a.jobs(), func(j *job.Record) bool {
+		if j.Tool != name || !job.Summarize(*j, "").Waits() {
+			return false
+		}
+		args, _ := unambiguous(raw) // if it cannot be read, it is no job's
+		return approval.CallOf(*j) == approval.CallOf(job.Record{Kind: j.Kind, Tool: name, Args: events.JobData{Bytes: args}})
+	})
+}
+
+// joiners is what an agent that resumes is told of the later turns that repeated its request.
+type joiners struct {
+	Events []turn.TriggerEvent `json:"events"`
+	Calls  []tool.Past         `json:"calls,omitempty"`
+}
+
+var errJoinedTooLate = errors.New("the job that the turn repeated has just ended, or is being resumed")
+
+// resuming reports whether a turn is resuming the job now. Mail of one schedule or sender may run beside that turn.
+func (s *seat) resuming(key string) (is bool) {
+	s.track(key, func(t *tracked) { is = t.resumes })
+	return is
+}
+
+// join makes the turn's mail wait for the job that it repeated.
+func (a *attempt) join(ctx context.Context, e turn.TurnEnd) error {
+	s, key := a.save(e), a.requested.Key
+	data, err := encode(joiners{newest(slices.Concat(s.Events, s.Results)), s.Calls})
+	if err != nil {
+		return err
+	}
+	mail := events.JobMail{EventIDs: e.Completion.EventIDs, Attempts: a.turn.Attempt, Context: events.JobData{Bytes: data}}
+	a.releases = append(a.releases, a.occupy(key))
+	_, err = a.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
+		switch {
+		case job.Names(&j, mail.EventIDs[0]):
+			return j, false, nil
+		case j.Kind == "" || !job.Open(j) || a.resuming(key):
+			return j, false, errJoinedTooLate
+		}
+		j.Baggage.ReplyFor = cmp.Or(j.Baggage.ReplyFor, a.turn.Baggage.ReplyFor)
+		return job.Join(j, mail, a.turn.Questions, a.turn.Baggage.ReplyTo), true, nil
+	})
+	if err != nil {
+		return err
+	}
+	return a.endPrevious(ctx, a.get(key))
+}
+
+// restoreJoiners reads what j keeps of the turns that joined it.
+func (a *attempt) restoreJoiners(ctx context.Context, j job.Record) error {
+	for _, m := range j.Mail {
+		if m.Context.IsZero() {
+			continue
+		}
+		var one joiners
+		data, err := Load(ctx, a.Store, j, m.Context)
+		if err == nil {
+			err = json.Unmarshal(data, &one)
+		}
+		if err != nil {
+			return err
+		}
+		a.later = joiners{newest(append(a.later.Events, one.Events...)), tool.Shown(append(a.later.Calls, one.Calls...))}
+	}
+	return nil
+}
+
+// madeBefore warns whoever decides if this work has made the requested call without approval, or may have.
+func (a *attempt) madeBefore(name string, e turn.TurnEnd) string {
+	calls, same := slices.Concat(a.turn.Before, e.Calls), tool.SameCall(name, json.RawMessage(a.text))
+	if r := a.turn.Resume; r != nil {
+		calls = slices.Concat(r.Calls, calls)
+	}
+	for _, p := range slices.Backward(calls) {
+		if cmp.Or(p.Same, tool.SameCall(p.Tool, p.Args)) == same {
+			return fmt.Sprintf("this work has tried the same call at %s, with the outcome %s; check before you approve it", p.At.UTC().Format(time.RFC3339), p.Outcome)
+		}
+	}
+	return ""
+}
+
+type withdrawArgs struct {
+	Job string `json:"job" jsonschema:"id of one of open_jobs"`
+	Why string `json:"why,omitempty" jsonschema:"for the person who was to decide"`
+}
+
+func (a *attempt) withdrawTool() tool.Tool {
+	const does = "Takes back one of this turn's open_jobs, such as a call that waits for approval and is no longer wanted. It will not be made."
+	return tool.New(nameWithdraw, does, false, func(ctx context.Context, _ tool.Call, args withdrawArgs) (any, error) {
+		related := a.related()
+		i := slices.IndexFunc(related, func(j *job.Record) bool { return j.ID() == args.Job })
+		if i < 0 {
+			return nil, tool.Refuse(nameWithdraw, "job: %.80q is not a job of this conversation; open_jobs lists them", args.Job)
+		}
+		_, err := a.update(ctx, related[i].Key, func(j job.Record) (job.Record, bool, error) {
+			if j.Kind == "" {
+				return j, false, tool.Refuse(nameWithdraw, "job: %s has ended", args.Job)
+			}
+			if a.resuming(j.Key) {
+				return j, false, tool.Refuse(nameWithdraw, "job: it is too late, another turn is working on the result of %s", args.Job)
+			}
+			return job.Withdraw(j, args.Why, a.turn.Baggage.ReplyTo, utcNow())
+		})
+		return map[string]string{"id": args.Job, "end": string(events.JobCancelled)}, err
+	})
+}

@@ -1,0 +1,188 @@
+package jobhost
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// maxValue bounds the result of an approved call, which must fit the agent's first line.
+const maxValue = 512 << 10
+
+// attempt implements turn.JobAttempt. The turn makes the calls that ask for a job one at a time.
+type attempt struct {
+	*seat
+	turn      *turn.Turn
+	due       *dueJob     // that the turn resumes
+	continues *job.Record // the continuation of the turn's mail
+	approved  []tool.Past // the call, if this attempt made it
+	later     joiners     // turns that joined due
+	requested *job.Record
+	reserved  bool     // see reserve
+	joins     bool     // requested is a job that was open already
+	text      string   // its brief, question or arguments
+	releases  []func() // see occupy
+}
+
+// saved is a job's context.
+type saved struct {
+	turn.Resume
+	Conversation json.RawMessage `json:"messages,omitempty"`
+}
+
+type caller = func(name string, args json.RawMessage) (tool.Past, error)
+
+// Begin implements turn.Jobs.
+func (h *Host) Begin(t *turn.Turn, due turn.DueJob) turn.JobAttempt {
+	a := &attempt{seat: h.of(t.Seat), turn: t}
+	a.due, _ = due.(*dueJob)
+	return a
+}
+
+func (a *attempt) Open(ctx context.Context, call caller) (err error) {
+	c := a.Company()
+	role, known := c.Role(a.handle())
+	if !known { // without the role, nothing would need approval
+		return fmt.Errorf("the company has no seat %q any more", a.handle())
+	}
+	// Before the resume, which would spend an approval on a tool that is missing.
+	if err := unmatched(role, a.turn.Tools); err != nil { // a revision or a server has changed since the seat came up
+		a.Worker.GiveBack(a.handle())
+		return &turn.WaitError{Until: time.Now().Add(maxBackoff), Why: err.Error()}
+	}
+	if a.due != nil {
+		err = a.resume(ctx, call)
+	} else if a.continues = continuationOf(a.jobs(), a.turn.Events[0].ID); a.continues != nil && a.continues.Baggage.Scope == a.turn.Baggage.Scope {
+		if err = a.restore(ctx, *a.continues); errors.Is(err, events.ErrNotFound) {
+			err = nil // the answer is still worth a turn
+		}
+	}
+	if err != nil {
+		return err
+	}
+	related := a.related()
+	a.turn.Tools = a.tools(c, role, len(related) > 0)
+	a.turn.OpenJobs = a.describe(ctx, c, related)
+	return nil
+}
+
+// restore gives the turn the context that j keeps.
+func (a *attempt) restore(ctx context.Context, j job.Record) error {
+	var s saved
+	data, err := Load(ctx, a.Store, j, j.Context)
+	if err == nil {
+		err = json.Unmarshal(data, &s)
+	}
+	if err == nil {
+		s.Messages = s.Conversation
+		a.turn.Resume = &s.Resume
+	}
+	return err
+}
+
+// resume claims the job for this attempt, settles its approved call, and tells the turn the outcome.
+func (a *attempt) resume(ctx context.Context, call caller) error {
+	key := a.due.j.Key
+	a.track(key, func(t *tracked) { t.resumes = true })
+	a.releases = append(a.releases, func() { a.track(key, func(t *tracked) { t.resumes = false }) }, a.occupy(key))
+	args, unread := Load(ctx, a.Store, a.due.j, a.due.j.Args)
+	unread = cmp.Or(unread, a.restore(ctx, a.due.j), a.restoreJoiners(ctx, a.due.j))
+	var calls, joined bool
+	current, err := a.due.change(ctx, func(j job.Record) job.Record {
+		if calls, joined = false, job.JoinedSince(a.due.j, j); joined {
+			return j
+		}
+		if approval.ServerChanged(a.Company(), j) {
+			j = job.Void(j, "the call was not made, because the tool's server has changed since it was requested; call it again for a new approval")
+		}
+		j, calls = job.Resume(j, a.due.seq, a.turn.Attempt, unread == nil, utcNow())
+		return j
+	})
+	if err == nil && !current {
+		return turn.ErrJobEnded
+	}
+	if err == nil && joined { // the turn would not know of that mail, nor answer who sent it
+		return &turn.WaitError{Why: "another turn has just joined " + a.due.ID(), Harmless: true}
+	}
+	if err = cmp.Or(err, unread); err != nil {
+		return err
+	}
+	if j := a.get(key); calls || j.Spent && j.Outcome == "" {
+		past := recorded(a.turn.Before, j.Tool, args)
+		if calls {
+			if past, err = call(j.Tool, args); err != nil {
+				return err
+			}
+		}
+		if past.Outcome == events.CallMade && (len(past.Value) > maxValue || events.ValidData(past.Value) != nil) {
+			past.Value, past.Why = nil, "the call was made, but its result was too large to keep"
+		}
+		switch {
+		case !calls || past.Outcome == events.CallRefused:
+		case j.Tool == tool.NameAsk: // there it ends the turn, as a question does; the answer resumes the agent
+			a.turn.Before = append(a.turn.Before, past)
+		default:
+			a.approved = []tool.Past{past}
+		}
+		if _, err := a.due.change(ctx, func(j job.Record) job.Record { return job.Called(j, past.Outcome, past.Value, past.Why) }); err != nil {
+			return err
+		}
+	}
+	a.turn.Events[0].Attachments = a.laterFiles(a.get(key))
+	a.turn.Events[0].Data, err = a.outcome(ctx, a.get(key))
+	return err
+}
+
+// recorded returns what the records of earlier attempts say of a call.
+func recorded(before []tool.Past, name string, args json.RawMessage) tool.Past {
+	same := tool.SameCall(name, args)
+	if i := slices.IndexFunc(before, func(p tool.Past) bool { return p.Same == same }); i >= 0 {
+		return before[i]
+	}
+	return tool.Past{Outcome: events.CallUnknown}
+}
+
+// outcome returns the data of the event with which the agent resumes.
+func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage, err error) {
+	load := func(v events.JobData) json.RawMessage {
+		data, failed := Load(ctx, a.Store, j, v)
+		err = cmp.Or(err, failed)
+		return data
+	}
+	data := map[string]any{"job": j.ID(), "kind": j.Kind, "outcome": j.Outcome}
+	if j.Why != "" {
+		data["why"] = j.Why
+	}
+	if len(a.later.Events) > 0 {
+		data["joined"] = a.later
+	}
+	switch j.Kind {
+	case events.JobSandbox:
+		data["result"] = string(load(j.Result))
+		if j.ExitCode != nil {
+			data["exit_code"] = *j.ExitCode
+		}
+	case events.JobQuestion:
+		x := job.LastExchange(j)
+		data["question"], data["reply"], data["by"] = string(load(x.Question)), string(load(x.Answer)), j.By
+	default:
+		data["tool"], data["args"], data["by"] = j.Tool, load(j.Args), j.By
+		if !j.Result.IsZero() {
+			data["value"] = load(j.Result)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return encode(data)
+}

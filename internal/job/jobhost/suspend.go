@@ -1,0 +1,177 @@
+package jobhost
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+const (
+	maxMessages = 8 << 20 // bytes of a model's conversation; beyond that it resumes as a program does
+	maxRecords  = 5000    // of a seat; beyond that a question to a seat keeps no context
+)
+
+func (a *attempt) Suspended() string {
+	if a.requested == nil {
+		return ""
+	}
+	return a.requested.ID()
+}
+
+func (a *attempt) Commit(ctx context.Context, e turn.TurnEnd) error {
+	c := e.Completion
+	switch {
+	case c.Next != "" && a.joins:
+		return a.join(ctx, e)
+	case c.Next != "" && a.requested != nil:
+		return a.suspend(ctx, e)
+	}
+	if c.Next != "" {
+		if err := a.keepContext(ctx, e); err != nil {
+			return err
+		}
+	}
+	if a.due == nil {
+		return nil
+	}
+	_, err := a.due.change(ctx, func(j job.Record) job.Record { return job.Resumed(j, c, utcNow()) })
+	return err
+}
+
+// suspend creates the job that the agent asked for.
+func (a *attempt) suspend(ctx context.Context, e turn.TurnEnd) error {
+	j, err := a.record(*a.requested, e)
+	if err != nil {
+		return err
+	}
+	j.Questions = a.turn.Questions
+	if a.due != nil {
+		j.Previous = a.due.ID()
+	}
+	switch j.Kind {
+	case events.JobSandbox:
+		if j.Brief = job.Text(a.text); e.MayLaunch() {
+			j = a.inNewSandbox(j)
+		} else {
+			j = job.Ready(j, j.Created)
+		}
+	case events.JobQuestion:
+		end, err := a.mailEnd(ctx)
+		if err != nil {
+			return err
+		}
+		j = job.Ask(j, a.text, end, j.Created)
+	default:
+		j.Args, j.Why = job.Text(a.text), a.madeBefore(j.Tool, e)
+		j = job.Wait(j, j.Created)
+	}
+	a.releases = append(a.releases, a.occupy(j.Key))
+	if err := a.create(ctx, j); err != nil {
+		return err
+	}
+	return a.endPrevious(ctx, j)
+}
+
+// keepContext stores a continuation for the answer to the turn's question. The question is already sent, but the
+// seat does not work on the answer before this turn has ended (ADR 0038).
+func (a *attempt) keepContext(ctx context.Context, e turn.TurnEnd) error {
+	if a.Shell.Level() < level.Two {
+		return nil
+	}
+	answer := e.Completion.Next
+	j, err := a.record(job.Record{Key: events.RowKey(answer), Kind: events.JobContinuation, State: events.JobWaiting, Awaits: answer}, e)
+	if err != nil {
+		return err
+	}
+	if len(a.jobs()) >= maxRecords {
+		a.log(j).Warn("question_context_not_kept", "question", a.turn.Asked, "limit", maxRecords)
+		return nil
+	}
+	return a.create(ctx, j)
+}
+
+func (s *seat) create(ctx context.Context, j job.Record) error {
+	_, err := s.update(ctx, j.Key, func(old job.Record) (job.Record, bool, error) { return j, old.Kind == "", nil })
+	return err
+}
+
+// record adds to j what the turn's mail carried, and what the agent resumes from.
+func (a *attempt) record(j job.Record, e turn.TurnEnd) (_ job.Record, err error) {
+	t, s := a.turn, a.save(e)
+	last := s.Events[len(s.Events)-1]
+	j.Handle, j.Created = t.Seat, utcNow()
+	j.Since, j.Mail = j.Created, []events.JobMail{{EventIDs: e.Completion.EventIDs, Attempts: t.Attempt}}
+	j.Conversation, j.Sender, j.SenderName, j.Baggage = cmp.Or(t.Conversation(), j.ID()), last.Sender, last.SenderName, t.Baggage
+	j.Schedule = a.thread().Schedule
+	if t.Attempt > 1 {
+		j.Mail[0].Sent = t.Events[len(t.Events)-1].Time
+	}
+	j.Context.Bytes, err = encode(s)
+	return j, err
+}
+
+// save returns the context of the work so far.
+func (a *attempt) save(e turn.TurnEnd) (s saved) {
+	t := a.turn
+	s.Events = t.Events
+	if r := t.Resume; r != nil {
+		s.Events, s.Calls, s.Results = r.Events, r.Calls, newest(slices.Concat(r.Results, t.Events))
+		if e.Reply.JSON == nil && a.due != nil && a.due.j.Tool == tool.NameAsk { // the approved question ended the turn
+			e.Reply.JSON = r.State
+			if e.Reply.Messages == nil {
+				e.Reply.Messages = r.Messages
+			}
+		}
+	}
+	s.Calls = append([]tool.Past{}, tool.Shown(slices.Concat(s.Calls, t.Before, a.approved, e.Calls))...) // never null
+	if state := e.Reply.JSON; len(state) <= job.MaxText && events.ValidData(state) == nil {
+		s.State = state
+	}
+	if len(e.Reply.Messages) <= maxMessages {
+		s.Conversation = e.Reply.Messages
+	}
+	return s
+}
+
+// newest bounds a list of events. The latest ones keep their data first.
+func newest(all []turn.TriggerEvent) []turn.TriggerEvent {
+	const most = 20
+	all, room := all[max(0, len(all)-most):], job.MaxText
+	for i := range slices.Backward(all) {
+		if len(all[i].Data) > room {
+			all[i].Data = nil
+		}
+		room -= len(all[i].Data)
+	}
+	return all
+}
+
+func (a *attempt) Launch(ctx context.Context) {
+	if !a.joins {
+		a.start(ctx, a.requested.Key, sandbox.Input{Stdin: a.text})
+	}
+}
+
+func (a *attempt) Close(recorded bool, failure error) {
+	if a.due != nil && failure != nil { // people should not have to wait until the job is stuck to see why
+		a.spawn(func(ctx context.Context) {
+			_, _ = a.update(ctx, a.due.j.Key, func(j job.Record) (job.Record, bool, error) { // the node's log has it too
+				j, changed := job.Failed(j, failure.Error())
+				return j, changed, nil
+			})
+		})
+	}
+	for _, release := range a.releases {
+		release()
+	}
+	if recorded && a.continues != nil {
+		a.spawn(func(ctx context.Context) { _ = a.drop(ctx, a.continues.Key) }) // after a failure the daily sweep does it
+	}
+}

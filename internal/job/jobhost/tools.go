@@ -1,0 +1,196 @@
+package jobhost
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/tool"
+)
+
+const (
+	nameRunSandbox = "run_sandbox"
+	stopNow        = "Stop now: this turn is over, and a new one brings the result. Your reply is handed to it as resume.state."
+)
+
+type sandboxArgs struct {
+	Brief string `json:"brief" jsonschema:"the task, with all that is needed to do it"`
+}
+
+type questionArgs struct {
+	To       string `json:"to"`
+	Question string `json:"question"`
+}
+
+func always(json.RawMessage) bool { return true }
+
+// tools returns the turn's tools with those that ask for jobs. hasJobs says whether its conversation has had any.
+func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []tool.Tool {
+	needed := func(t tool.Tool) func(json.RawMessage) bool {
+		return func(args json.RawMessage) bool {
+			now := a.Company()
+			current, known := now.Role(role.Handle)
+			if !known { // it was removed during the turn
+				now, current = c, role
+			}
+			return approval.Needed(now, current, t.Name, args) || a.awaitsApproval(t.Name, args)
+		}
+	}
+	tools := slices.Clone(a.turn.Tools)
+	for i, t := range tools {
+		switch {
+		case t.Name == tool.NameAsk:
+			tools[i] = a.ask(c, t, needed(t))
+		case approval.Possible(t.Name):
+			tools[i] = tool.Suspending(t, needed(t), a.askApproval(t))
+		}
+	}
+	if role.Sandbox != nil {
+		tools = append(tools, a.runSandbox(role))
+	}
+	if hasJobs && a.Shell.Level() >= level.Three {
+		tools = append(tools, a.withdrawTool())
+	}
+	return tools
+}
+
+func (a *attempt) runSandbox(role company.Role) tool.Tool {
+	const does = "Hands a long task to the seat's sandbox command, and ends this turn. The result comes in a turn of its own."
+	t := tool.New(nameRunSandbox, does, true, func(ctx context.Context, _ tool.Call, args sandboxArgs) (any, error) {
+		if err := a.CanRun(*role.Sandbox); err != nil {
+			return nil, tool.Refuse(nameRunSandbox, "%w", err)
+		}
+		return a.request(ctx, nameRunSandbox, "brief", args.Brief, job.Record{Kind: events.JobSandbox, To: role.Supervisor, Spec: role.Sandbox})
+	})
+	return tool.Suspending(t, always, t)
+}
+
+// ask returns the tool ask, which suspends on a question to a person, and on one to a seat that needs approval.
+func (a *attempt) ask(c company.Company, ask tool.Tool, needsApproval func(json.RawMessage) bool) tool.Tool {
+	toHuman := func(raw json.RawMessage) bool {
+		var args questionArgs
+		_ = json.Unmarshal(raw, &args) // either tool refuses what it cannot read
+		role, ok := c.Role(args.To)
+		return ok && role.Kind == company.Human
+	}
+	askPerson := tool.New(ask.Name, "", true, func(ctx context.Context, _ tool.Call, args questionArgs) (any, error) {
+		return a.request(ctx, ask.Name, "question", args.Question, job.Record{Kind: events.JobQuestion, To: args.To})
+	})
+	suspends := func(raw json.RawMessage) bool { return toHuman(raw) || needsApproval(raw) }
+	return tool.Suspending(ask, suspends, tool.Either(toHuman, askPerson, a.askApproval(ask)))
+}
+
+// askApproval returns what takes the calls of t that need approval.
+func (a *attempt) askApproval(t tool.Tool) tool.Tool {
+	return tool.OfServer(t, func(ctx context.Context, raw json.RawMessage) (json.RawMessage, error) {
+		args, err := unambiguous(raw)
+		if err != nil {
+			return nil, tool.Refuse(t.Name, "args: %w", err)
+		}
+		c, j := a.Company(), job.Record{Handle: a.handle(), Kind: events.JobApproval, State: events.JobWaiting, Tool: t.Name}
+		j.To, j.Server = approval.Decider(c, j), approval.ServerOf(c, j)
+		if _, err := a.request(ctx, t.Name, "args", string(args), j); err != nil {
+			return nil, err
+		}
+		if a.joins {
+			return nil, refusal.New(refusal.OnRecord, "approval required: %s has this call already, and makes it once if a person approves. %s", a.Suspended(), stopNow)
+		}
+		return nil, refusal.New(refusal.OnRecord, "approval required: %s waits for a person, and makes this call if they approve. %s", a.Suspended(), stopNow)
+	})
+}
+
+// unambiguous rewrites arguments without duplicate keys or needless escapes, so that the person who approves them
+// reads what the server will read. Numbers stay as they are written.
+func unambiguous(raw json.RawMessage) ([]byte, error) {
+	if err := events.ValidData(raw); err != nil {
+		return nil, err
+	}
+	var args any
+	d := json.NewDecoder(bytes.NewReader(raw))
+	d.UseNumber()
+	if err := d.Decode(&args); err != nil {
+		return nil, err
+	}
+	return encode(args)
+}
+
+// encode is json.Marshal without escapes for HTML, which would make six bytes of one.
+func encode(v any) ([]byte, error) {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	err := e.Encode(v)
+	return bytes.TrimSpace(b.Bytes()), err
+}
+
+// request notes the job that a call asks for, and returns the call's result. Nothing is stored before Commit.
+func (a *attempt) request(ctx context.Context, name, field, text string, j job.Record) (any, error) {
+	if same := a.repeated(j, text); same != nil {
+		a.requested, a.joins = same, true
+		return map[string]string{"id": same.ID(), "next": stopNow}, nil
+	}
+	open := job.LoadFor(a.turn.Baggage)
+	for _, other := range a.jobs() {
+		if job.Open(*other) && (a.due == nil || other.Key != a.due.j.Key) {
+			open.Add(other.Baggage)
+		}
+	}
+	switch {
+	case strings.TrimSpace(text) == "":
+		return nil, tool.Refuse(name, "%s: it is empty", field)
+	case len(text) > job.MaxText:
+		return nil, tool.Refuse(name, "%s: %d bytes, and the limit is %d", field, len(text), job.MaxText)
+	}
+	if full := a.reserve(open); full != "" {
+		return nil, tool.Refuse(name, "%s: finish with what you know", full)
+	}
+	if err := a.Shell.Require(ctx, level.Two, "a job"); refusal.Is(err, refusal.NeedsUpgrade) {
+		return nil, fmt.Errorf("%s refused (%s): %w", name, refusal.NeedsUpgrade, err)
+	} else if err != nil {
+		return nil, err
+	}
+	j.Key = events.RowKey(rand.Text())
+	a.requested, a.text = &j, text
+	return map[string]string{"id": j.ID(), "next": stopNow}, nil
+}
+
+// reserve takes room for another job beside those that are open, and those that other turns are about to create, or
+// returns why there is none. The attempt keeps that room until it is over.
+func (a *attempt) reserve(open job.Load) (full string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.reserved {
+		return ""
+	}
+	for _, baggage := range a.asking {
+		open.Add(baggage)
+	}
+	if who, limit := open.Full(); who != "" {
+		return fmt.Sprintf("%s has %d open jobs, which is the limit", who, limit)
+	}
+	if a.Allowance != nil {
+		if refused := a.Allowance(open.Request()); refused != nil {
+			return refused.Error() + "; tell the customer that this has to wait until earlier requests are decided"
+		}
+	}
+	if a.reserved = true; a.asking == nil {
+		a.asking = map[*attempt]events.Baggage{}
+	}
+	a.asking[a] = a.turn.Baggage
+	a.releases = append(a.releases, func() {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		delete(a.asking, a)
+	})
+	return ""
+}
