@@ -1,17 +1,41 @@
-// Package retry paces loops that try an operation again.
+// Package retry tries an operation again: at once after a conflict, or after pauses that grow.
 package retry
 
 import (
 	"context"
+	"errors"
 	"time"
 
-	"github.com/cenkalti/backoff/v5"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
-// Backoff returns pauses that double from first up to limit. They have no jitter, so that simulations repeat.
-func Backoff(first, limit time.Duration) backoff.BackOff {
-	return &backoff.ExponentialBackOff{InitialInterval: first, MaxInterval: limit, Multiplier: 2}
+// OnConflict calls try until it returns anything but events.ErrConflict, at most that many times, and returns its last
+// error. It does not pause: a conflict means that another write has landed, so try reads and decides again.
+func OnConflict(attempts int, try func() error) error {
+	for {
+		err := try()
+		attempts--
+		if attempts <= 0 || !errors.Is(err, events.ErrConflict) {
+			return err
+		}
+	}
 }
+
+// Pauses are the pauses of one loop. They are not safe for concurrent use.
+type Pauses struct{ last, first, limit time.Duration }
+
+// Backoff returns pauses that double from first up to limit.
+func Backoff(first, limit time.Duration) *Pauses { return &Pauses{first: first, limit: limit} }
+
+// NextBackOff returns the next pause.
+func (p *Pauses) NextBackOff() time.Duration {
+	p.last = timing.Double(p.last, p.first, p.limit)
+	return p.last
+}
+
+// Reset makes the pauses begin again with the first.
+func (p *Pauses) Reset() { p.last = 0 }
 
 // Sleep reports whether d passed before ctx ended.
 func Sleep(ctx context.Context, d time.Duration) bool {

@@ -1,0 +1,31 @@
+// Package plainjson encodes JSON without escapes for HTML.
+//
+// People and models read what it writes, and the limits of a mail count its bytes. Package json would make six bytes
+// of each <, > and &.
+package plainjson
+
+import (
+	"bytes"
+	"encoding/json"
+	"io"
+)
+
+// NewEncoder returns an encoder that writes to w.
+func NewEncoder(w io.Writer) *json.Encoder {
+	enc := json.NewEncoder(w)
+	enc.SetEscapeHTML(false)
+	return enc
+}
+
+// Line returns v as one line, with its newline.
+func Line(v any) ([]byte, error) {
+	var b bytes.Buffer
+	err := NewEncoder(&b).Encode(v)
+	return b.Bytes(), err
+}
+
+// Marshal returns v as one line, without a newline.
+func Marshal(v any) ([]byte, error) {
+	line, err := Line(v)
+	return bytes.TrimSuffix(line, []byte("\n")), err
+}

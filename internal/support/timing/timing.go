@@ -1,0 +1,32 @@
+// Package timing computes pauses and compares times, without a clock.
+//
+// Its pauses have no jitter, so that simulations repeat. A loop that waits for them uses package retry.
+package timing
+
+import "time"
+
+// Double returns the pause that follows last: twice as long, at least first, and at most limit. The pause after 0 is
+// first.
+func Double(last, first, limit time.Duration) time.Duration {
+	if last > limit/2 { // 2*last could overflow
+		return limit
+	}
+	return min(max(2*last, first), limit)
+}
+
+// Backoff returns first, doubled n times, and at most limit.
+func Backoff(n int, first, limit time.Duration) time.Duration {
+	pause := min(first, limit)
+	for ; n > 0 && pause < limit; n-- {
+		pause = Double(pause, first, limit)
+	}
+	return pause
+}
+
+// Later returns the later of two times, and b if they are the same instant.
+func Later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
