@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 // Limits for what a cursor records about attempts that settled nothing. Together with all open
@@ -113,14 +114,7 @@ func OpenMail(open []events.OpenMail, seq uint64) (m events.OpenMail, found bool
 // Backoff is how long a message waits after that many attempts. The 25 of its budget take
 // six and a half hours, longer than providers are usually away (ADR 0033).
 func Backoff(attempts int) time.Duration {
-	const first, most = 500 * time.Millisecond, 30 * time.Minute
-	d := first
-	for range attempts - 1 {
-		if d *= 2; d >= most {
-			return most
-		}
-	}
-	return d
+	return timing.Backoff(attempts-1, 500*time.Millisecond, 30*time.Minute)
 }
 
 // soonest bounds how long failed mail waits at a new holder, where it may not fail.

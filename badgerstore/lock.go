@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 const (
@@ -43,10 +45,8 @@ func lockDir(ctx context.Context, dir string, wait time.Duration) (*os.File, err
 			return nil, errors.Join(fmt.Errorf("projection store %s is in use by %s: stop it, or give this node a data directory of its own",
 				dir, holder(dir)), f.Close())
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, lockRetry) {
 			return nil, errors.Join(context.Cause(ctx), f.Close())
-		case <-time.After(lockRetry):
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -54,7 +55,7 @@ func (t *trouble) pause(err error) time.Duration {
 	}
 	t.store.troubled(t.stream, state, err)
 	opts := t.store.opts
-	wait := min(opts.RetryMin<<min(t.times, 16), opts.RetryMax)
+	wait := timing.Backoff(t.times, opts.RetryMin, opts.RetryMax)
 	if state == projections.CopyOutOfService {
 		wait = opts.Recheck
 	}

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // Limits of AppendEach.
@@ -63,8 +64,8 @@ func (b *eachBatch) run(ctx context.Context) {
 	sent := b.sends(ctx)
 	defer func() { sent.close() }()
 	got, ok := sent.again(), true
-	for pause := settlePauseMin; ok; pause = min(2*pause, settlePauseMax) {
-		err, rest := got.err, pause
+	for pauses := retry.Backoff(settlePauseMin, settlePauseMax); ok; {
+		err, rest := got.err, pauses.NextBackOff()
 		switch {
 		case err == nil:
 			b.landed(got.seq)

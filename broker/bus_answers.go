@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -76,7 +77,7 @@ func refused(code refusal.Code, format string, args ...any) busAnswer {
 	return busAnswer{Outcome: busRefused, Code: code, Message: clip(fmt.Sprintf(format, args...))}
 }
 
-func clip(s string) string { return s[:min(len(s), maxMessageOf)] }
+func clip(s string) string { return shorten.Bytes(s, maxMessageOf, "") }
 
 // answerOf is what the asker learns of a handler's result. most bounds the reply.
 func answerOf(reply json.RawMessage, err error, most int) busAnswer {

@@ -141,7 +141,7 @@ func busAnswers(t *testing.T, over carriers) {
 		"blind":   fails(fmt.Errorf("read: %w", events.ErrUnavailable)),
 		"unknown": fails(fmt.Errorf("append: %w", events.ErrUnknown)),
 		"fail":    fails(errors.New("disk on fire")),
-		"long":    fails(errors.New(strings.Repeat("x", 3<<20))),
+		"long":    fails(errors.New(strings.Repeat("…", 1<<20))),
 		"panic":   func(context.Context, broker.Request) (json.RawMessage, error) { panic("poison") },
 		"garble":  func(context.Context, broker.Request) (json.RawMessage, error) { return json.RawMessage("{"), nil },
 		"flood": func(context.Context, broker.Request) (json.RawMessage, error) {
@@ -177,6 +177,9 @@ func busAnswers(t *testing.T, over carriers) {
 		wantCode(t, name, err, code)
 		if !strings.Contains(err.Error(), "n2:00000002") {
 			t.Errorf("%s: %v does not say who", name, err)
+		}
+		if strings.ContainsRune(err.Error(), '\ufffd') {
+			t.Errorf("%s: the message was cut inside a character", name)
 		}
 	}
 	_, err = ask("echo", broker.Request{ID: "b", For: "n2:0000000f"})

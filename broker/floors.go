@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // Limits of waiting for a leader that is behind.
@@ -74,14 +75,14 @@ func (f Facts) newest(ctx context.Context, filter string) (events.Message, error
 	}
 	asking, cancel := context.WithTimeout(ctx, behindFor)
 	defer cancel()
-	for pause := settlePauseMin; ; pause = min(2*pause, settlePauseMax) {
+	for pauses := retry.Backoff(settlePauseMin, settlePauseMax); ; {
 		info, doubt := s.Info(asking)
 		m, err = s.Last(asking, filter)
 		if m.Seq >= floor || noAnswer(err) {
 			return m, err
 		}
 		switch arrived := doubt == nil && info.Last >= floor; {
-		case !arrived && wait(asking, pause):
+		case !arrived && wait(asking, pauses.NextBackOff()):
 			continue
 		case !arrived && (doubt != nil || ctx.Err() != nil):
 			return events.Message{}, fmt.Errorf("%w: the leader of %s has not reached position %d of %s, which this node has read", events.ErrUnavailable, f.name, floor, filter)

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nuid"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // Limits of one follower.
@@ -64,12 +65,12 @@ func (s *jsStream) Follow(ctx context.Context, from uint64, filters []string, fn
 			return err
 		}
 	}
-	for pause := followPauseMin; ; {
+	for pauses := retry.Backoff(followPauseMin, followPauseMax); ; {
 		before := f.next
 		err := f.round(ctx)
 		switch {
 		case errors.Is(err, errFarther) && ctx.Err() == nil:
-			pause = followPauseMin
+			pauses.Reset()
 			continue
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
@@ -79,10 +80,9 @@ func (s *jsStream) Follow(ctx context.Context, from uint64, filters []string, fn
 			return err
 		}
 		if f.next > before {
-			pause = followPauseMin
+			pauses.Reset()
 		}
-		wait(ctx, pause)
-		pause = min(2*pause, followPauseMax)
+		wait(ctx, pauses.NextBackOff())
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 // Limits of settling one write.
@@ -118,7 +119,7 @@ func (l *Log) outcome(ctx context.Context, st events.Stream, ws []events.Write, 
 func (l *Log) repeat(sent *sends, st events.Stream, got answer) (events.Receipt, error) {
 	ctx, ws, s := sent.ctx, sent.ws, l.store.Stream(st)
 	p, unknown, lost := proofOf(st, ws), false, false
-	for pause := settlePauseMin; ; pause = min(2*pause, settlePauseMax) {
+	for pause := settlePauseMin; ; pause = timing.Double(pause, settlePauseMin, settlePauseMax) {
 		err := got.err
 		switch {
 		case err == nil:

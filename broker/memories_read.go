@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // reading is one read of a seat's memory.
@@ -174,12 +175,12 @@ func (m *Memories) surely(ctx context.Context, upTo uint64, ask func() (events.M
 func until(ctx context.Context, ask func() (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, behindFor)
 	defer cancel()
-	for pause := settlePauseMin; ; pause = min(2*pause, settlePauseMax) {
+	for pauses := retry.Backoff(settlePauseMin, settlePauseMax); ; {
 		ok, err := ask()
 		if ok && err == nil || err != nil && !errors.Is(err, events.ErrUnavailable) {
 			return err
 		}
-		if !wait(ctx, pause) {
+		if !wait(ctx, pauses.NextBackOff()) {
 			return errors.Join(err, events.ErrUnavailable)
 		}
 	}

@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/support/platform"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 const (
@@ -117,7 +118,7 @@ func (h Hide) Beginning(text string, most int) (beginning string, cut bool) {
 		text = h.Replace(text)
 	}
 	if text = strings.ToValidUTF8(text, "�"); len(text) > most {
-		text, cut = strings.ToValidUTF8(text[:most], ""), true
+		text, cut = shorten.Bytes(text, most, ""), true
 	}
 	return text, cut
 }

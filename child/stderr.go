@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 const (
@@ -54,7 +56,7 @@ func (s *stderrLog) line(text string) {
 	if len(s.last) > headLines+tailLines {
 		s.last = slices.Replace(s.last, headLines, headLines+2, "…")
 	}
-	s.last = append(s.last, clip(text))
+	s.last = append(s.last, shorten.Bytes(text, tailLineSize, shorten.Ellipsis))
 
 	if now := time.Now(); now.Sub(s.second) >= time.Second {
 		s.reportSuppressed()
@@ -66,14 +68,6 @@ func (s *stderrLog) line(text string) {
 	}
 	s.logged++
 	s.log.Info("runner_stderr", "line", text)
-}
-
-// clip shortens a line to tailLineSize, at the boundary of a character.
-func clip(line string) string {
-	if len(line) <= tailLineSize {
-		return line
-	}
-	return strings.ToValidUTF8(line[:tailLineSize], "") + "…"
 }
 
 func (s *stderrLog) reportSuppressed() {

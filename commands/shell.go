@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // Log is what the shell needs of the event log. Append and AppendBatch settle
@@ -101,11 +102,9 @@ func (s *Shell) newest(ctx context.Context, st events.Stream, subject string) (r
 
 // tries runs attempt until it does anything but run into a conflict.
 func tries(what fmt.Stringer, attempt func() error) error {
-	var err error
-	for range maxTries {
-		if err = attempt(); !errors.Is(err, events.ErrConflict) {
-			return err
-		}
+	err := retry.OnConflict(maxTries, attempt)
+	if errors.Is(err, events.ErrConflict) {
+		return fmt.Errorf("%s: others wrote first %d times: %w", what, maxTries, err)
 	}
-	return fmt.Errorf("%s: others wrote first %d times: %w", what, maxTries, err)
+	return err
 }

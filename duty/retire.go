@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/borrow"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/sagas"
 )
@@ -226,10 +227,7 @@ func (r *retirement) unmark(ctx context.Context) (err error) {
 		if !errors.Is(err, events.ErrUnavailable) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(unmarkAgain):
-		}
+		retry.Sleep(ctx, unmarkAgain)
 	}
 	return err
 }

@@ -1,6 +1,6 @@
 package events
 
-import "strings"
+import "github.com/seat-tenure/tenure/internal/support/shorten"
 
 // Shorten returns a text of at most that many bytes. It keeps the beginning of a longer one,
 // and twice as much of the end, where programs say what went wrong.
@@ -10,6 +10,5 @@ func Shorten(text string, most int) string {
 		return text
 	}
 	begin := (most - len(gap)) / 3
-	end := len(text) - (most - len(gap) - begin)
-	return strings.ToValidUTF8(text[:begin], "") + gap + strings.ToValidUTF8(text[end:], "")
+	return shorten.Middle(text, begin, gap, most-len(gap)-begin)
 }

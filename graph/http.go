@@ -1,8 +1,6 @@
 package graph
 
 import (
-	"bytes"
-	"encoding/json"
 	"maps"
 	"net/http"
 	"slices"
@@ -15,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/support/spool"
 )
 
@@ -191,13 +190,11 @@ func (a *api) answer(w http.ResponseWriter, status int, mediaType string, body a
 }
 
 func encoded(body any) []byte {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(body); err != nil {
+	line, err := plainjson.Line(body)
+	if err != nil {
 		panic(err) // the bodies are ours
 	}
-	return b.Bytes()
+	return line
 }
 
 // sendLarge sends what may be large. Callers who do not read their answers cost memory, so there is a bound to what is

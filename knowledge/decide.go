@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // Change is a row to be written.
@@ -258,10 +259,7 @@ func FirstLine(text string, most int) string {
 	if more {
 		line += " …"
 	}
-	if r := []rune(line); len(r) > most {
-		return string(r[:most-1]) + "…"
-	}
-	return line
+	return shorten.FitRunes(line, most)
 }
 
 // maxUsed bounds how many rows are counted; the ones that were used last stay.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/knowledge"
 )
 
@@ -77,7 +78,7 @@ func (p *pass) sort(r knowledge.Row) {
 			p.old = append(p.old, r)
 		}
 		for _, skill := range e.Skills { // a summary names none: its turns are long over
-			p.helped[skill] = later(p.helped[skill], e.Ended)
+			p.helped[skill] = timing.Later(p.helped[skill], e.Ended)
 		}
 	case events.NoteKept:
 		p.notes = append(p.notes, r)
@@ -90,13 +91,6 @@ func (p *pass) sort(r knowledge.Row) {
 	case events.RowsUsed:
 		p.used = e.Rows
 	}
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }
 
 // Fits says whether a change of a plan is still right: the row is as the pass saw it, and the rows that a summary

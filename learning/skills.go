@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/knowledge"
 )
 
@@ -21,7 +22,7 @@ func (p pass) aged() []knowledge.Change {
 	var changes []knowledge.Change
 	for _, r := range p.skills {
 		e := r.Event.(events.SkillLearned)
-		state, why := p.state(e.State, r.At, later(p.used[r.ID].Last, p.helped[e.Name]))
+		state, why := p.state(e.State, r.At, timing.Later(p.used[r.ID].Last, p.helped[e.Name]))
 		if e.Pinned || state == e.State {
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/knowledge"
 )
 
@@ -133,7 +134,7 @@ func (p pass) lessUsed(a, b knowledge.Row) int {
 		lastA.Compare(lastB), cmp.Compare(a.Seq, b.Seq))
 }
 
-func (p pass) lastUsed(r knowledge.Row) time.Time { return later(r.At, p.used[r.ID].Last) }
+func (p pass) lastUsed(r knowledge.Row) time.Time { return timing.Later(r.At, p.used[r.ID].Last) }
 
 // sparePeople lists people who did not write for long, and of whom nothing was learned. If there are
 // too many others, it lists those too who wrote the longest ago. A row with facts that a person had the seat forget
@@ -145,7 +146,7 @@ func (p pass) sparePeople() (drop []events.RowID, forget []knowledge.Change) {
 	}
 	met, seen := p.Contacts(), map[events.RowID]time.Time{}
 	for _, r := range people {
-		seen[r.ID] = later(r.At, met[r.Event.(events.PersonLearned).Person].Last)
+		seen[r.ID] = timing.Later(r.At, met[r.Event.(events.PersonLearned).Person].Last)
 	}
 	slices.SortFunc(people, func(a, b knowledge.Row) int { return seen[a.ID].Compare(seen[b.ID]) })
 	unseen := 0

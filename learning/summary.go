@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/knowledge"
 )
 
@@ -35,7 +36,7 @@ func (p pass) summary(members []knowledge.Row) knowledge.Change {
 		from[i], trusts[i] = r.ID, m.Origin.Trust
 		count(&sum, m)
 		e.Tools = append(e.Tools, m.Tools...)
-		e.Ended = later(e.Ended, m.Ended)
+		e.Ended = timing.Later(e.Ended, m.Ended)
 		if m.Began.Before(e.Began) {
 			e.Began = m.Began
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/recall"
 )
@@ -66,7 +67,7 @@ func (m *meanings) of(ctx context.Context, question string) recall.Vector {
 	}
 	ctx, cancel := context.WithTimeout(ctx, questionFor)
 	defer cancel()
-	vectors, err := m.ask(ctx, []string{first(question, maxMeant)})
+	vectors, err := m.ask(ctx, []string{shorten.Runes(question, maxMeant, "")})
 	if err != nil {
 		return recall.Vector{}
 	}
@@ -96,10 +97,4 @@ func (m *meanings) ask(ctx context.Context, texts []string) ([]recall.Vector, er
 		err = errResting
 	}
 	return vectors, err
-}
-
-// first returns the beginning of a text.
-func first(text string, most int) string {
-	r := []rune(text)
-	return string(r[:min(len(r), most)])
 }

@@ -7,6 +7,8 @@ import (
 	"sort"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // Limits of rendering, in characters.
@@ -43,9 +45,9 @@ func render(limit int, values ...json.RawMessage) string {
 	})
 	lines := make([]string, len(fields))
 	for i, f := range fields {
-		lines[i] = f.label + clip(f.value, longest)
+		lines[i] = f.label + shorten.FitRunes(f.value, longest)
 	}
-	return clip(strings.Join(lines, "\n"), limit)
+	return shorten.FitRunes(strings.Join(lines, "\n"), limit)
 }
 
 // flatten appends the scalars of the next value in d, and reports whether to read on.
@@ -90,12 +92,4 @@ func appendScalar(fields []field, path string, value json.Token) []field {
 		text = fmt.Sprint(value)
 	}
 	return append(fields, field{label, text, utf8.RuneCountInString(text)})
-}
-
-// clip shortens text to limit characters.
-func clip(text string, limit int) string {
-	if utf8.RuneCountInString(text) > limit {
-		return first(text, limit-1) + "…"
-	}
-	return text
 }

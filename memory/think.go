@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/model/modeltext"
 	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/learning"
 	"github.com/seat-tenure/tenure/openai"
@@ -125,7 +126,7 @@ func (s *seat) word(ctx context.Context, knows *knowledge.Seat, changes []knowle
 			}
 			continue
 		}
-		e.Account = strings.TrimSpace(e.Account + " " + first(strings.Join(strings.Fields(modeltext.WithoutThoughts(answer.Content)), " "), maxWorded))
+		e.Account = strings.TrimSpace(e.Account + " " + shorten.Runes(strings.Join(strings.Fields(modeltext.WithoutThoughts(answer.Content)), " "), maxWorded, ""))
 		changes[i].Event = e
 	}
 	if failed != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
@@ -135,7 +136,7 @@ func (s *seat) recordLater(e events.EpisodeRecorded) error {
 // episode is what is remembered of a turn.
 func episode(t turn.Turn, c events.TurnCompleted) events.EpisodeRecorded {
 	e := events.EpisodeRecorded{
-		Asked: asked(t.Events, maxSaid), Answered: render(maxSaid, c.Reply), Account: clip(t.Did.Account, maxSaid),
+		Asked: asked(t.Events, maxSaid), Answered: render(maxSaid, c.Reply), Account: shorten.FitRunes(t.Did.Account, maxSaid),
 		People: t.People(), Tools: both(t.Called, t.Did.Tools), Skills: t.Did.Skills,
 		Outcome: c.Outcome, Why: c.Why, Conversation: t.Conversation(),
 		Began: t.Began, Ended: time.Now(), EventIDs: c.EventIDs, Shown: t.Shown, Knew: t.Knew,

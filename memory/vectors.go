@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/knowledge"
 )
 
@@ -78,7 +79,7 @@ func (m *Memories) give(ctx context.Context, rows []unfilled) error {
 	for _, r := range rows {
 		if row, there := r.row(r.id); there {
 			text, _ := row.Says()
-			texts, of, versions = append(texts, first(text, maxMeant)), append(of, r), append(versions, row.Seq)
+			texts, of, versions = append(texts, shorten.Runes(text, maxMeant, "")), append(of, r), append(versions, row.Seq)
 		}
 	}
 	if len(texts) == 0 {

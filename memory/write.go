@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/knowledge"
 )
 
@@ -163,7 +164,8 @@ func (s *seat) insistAll(decide decision) (err error) {
 
 // patiently calls do until the broker answers, or the tenure ends.
 func (s *seat) patiently(do func() error) error {
-	for pause, moved := againMin, 0; ; pause = min(2*pause, againMax) {
+	for pauses, moved := retry.Backoff(againMin, againMax), 0; ; {
+		pause := pauses.NextBackOff()
 		err := do()
 		switch {
 		case errors.Is(err, errMoved) && moved < maxMoved:
@@ -172,10 +174,8 @@ func (s *seat) patiently(do func() error) error {
 		case !silent(err):
 			return err
 		}
-		select {
-		case <-s.life.Done():
+		if !retry.Sleep(s.life, pause) {
 			return errors.Join(err, context.Cause(s.life))
-		case <-time.After(pause):
 		}
 	}
 }

@@ -1,9 +1,10 @@
 package openai
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // PDF is the media type of the only documents that all protocols take.
@@ -29,8 +30,7 @@ func (m *ChatMessage) keepFiles(api API, takesImages, takesPDFs bool, refusedIma
 	}
 	var lines strings.Builder
 	lines.WriteString(strings.TrimRight(m.Content, "\n") + "\n")
-	enc := json.NewEncoder(&lines) // as JSON, a sender's words cannot pass for ours
-	enc.SetEscapeHTML(false)
+	enc := plainjson.NewEncoder(&lines) // as JSON, a sender's words cannot pass for ours
 	var parts []File
 	for _, f := range m.Files {
 		line := struct {

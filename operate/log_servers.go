@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -106,10 +107,8 @@ func (l *LogServers) Replicas(ctx context.Context) *model.LogReplicas {
 func (l *LogServers) Run(ctx context.Context) error {
 	for {
 		l.polled.Store(l.Replicas(ctx).Current)
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, replicasInterval) {
 			return context.Cause(ctx)
-		case <-time.After(replicasInterval):
 		}
 	}
 }

@@ -1,9 +1,10 @@
 package projections
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // Unmarshaling is an optional interface of Rows that have a faster decoder than json.Unmarshal.
@@ -24,13 +25,11 @@ const MaxDeferred = 1 << 10
 // Encode returns the stored form of a row. It is canonical: struct fields in their
 // order, map keys sorted, nothing escaped that JSON does not ask for.
 func Encode(key string, row any) ([]byte, error) {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(row); err != nil {
+	data, err := plainjson.Marshal(row)
+	if err != nil {
 		return nil, fmt.Errorf("row %s: %w", key, err)
 	}
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
+	return data, nil
 }
 
 // decode reads a row that came from rows, with their decoder if they have one.

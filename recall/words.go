@@ -11,6 +11,8 @@ import (
 	"github.com/blevesearch/snowballstem/english"
 	"github.com/blevesearch/snowballstem/russian"
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // maxWord is where longer words are cut, in bytes: no language needs more, and a pasted
@@ -104,16 +106,7 @@ func appendBigrams(words []string, text string) []string {
 	return words
 }
 
-func cut(word string) string {
-	if len(word) <= maxWord {
-		return word
-	}
-	end := maxWord
-	for !utf8.RuneStart(word[end]) {
-		end--
-	}
-	return word[:end]
-}
+func cut(word string) string { return shorten.Bytes(word, maxWord, "") }
 
 // plainLetters covers the letters that Unicode does not decompose.
 var plainLetters = strings.NewReplacer("’", "'", "ı", "i", "ł", "l", "ø", "o", "đ", "d", "ß", "ss", "æ", "ae", "œ", "oe", "ς", "σ", "ё", "е")

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -38,7 +38,7 @@ const maxFileNamed = 400
 func (d *Document) reason() string {
 	name := plain.Text(d.Name)
 	if len(name) > maxFileNamed {
-		name = "..." + strings.ToValidUTF8(name[len(name)-maxFileNamed:], "")
+		name = "..." + shorten.LastBytes(name, maxFileNamed)
 	}
 	return "the node was started with " + name
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/clock"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/part"
 )
 
@@ -93,9 +94,9 @@ func (h *Host) partsDown(ctx context.Context, handle string, up int, mode part.M
 	case err != nil && was != undead:
 		h.log.Error(logUnproven, keySeat, handle, keyEpoch, epoch, keyErr, err,
 			"do", "nothing yet: the teardown is tried again at every heartbeat")
-		why := err.Error()
+		why := shorten.Bytes(err.Error(), maxWhy, "")
 		h.tell(ctx, t, func(ctx context.Context, t commands.Tenure) error {
-			return h.deps.Reporter.Unproven(ctx, t, why[:min(len(why), maxWhy)])
+			return h.deps.Reporter.Unproven(ctx, t, why)
 		})
 	case err == nil && was == undead:
 		h.log.Info(logRecovered, keySeat, handle, keyEpoch, epoch, "after", clock.HolderElapsed(since, h.deps.Now()))

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -76,7 +77,7 @@ type backoff struct {
 }
 
 func (b *backoff) fail() {
-	b.due = time.After(retryFirst << min(b.failures, retryDoubles))
+	b.due = time.After(timing.Backoff(b.failures, retryFirst, retryFirst<<retryDoubles))
 	b.failures++
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -64,7 +65,7 @@ func (r result) bounded(most int, hide child.Hide) (json.RawMessage, error) {
 	said := fmt.Sprintf("The result has %d bytes, which is too much. It begins with:\n", len(whole))
 	text, _ := hide.Beginning(r.text(), most/2)
 	for room := most / 2; ; room /= 2 { // what is escaped takes more room
-		short := textResult(said + strings.ToValidUTF8(text[:min(room, len(text))], ""))
+		short := textResult(said + shorten.Bytes(text, room, ""))
 		if short.IsError = r.IsError; r.Structured != nil {
 			short.Structured = new(json.RawMessage(fmt.Sprintf(`{"cut":%q}`, said+"see the text")))
 		}

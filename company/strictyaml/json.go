@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // JSON reads any value as JSON of at most limit bytes. Numbers keep the digits that they were written with.
@@ -62,10 +64,8 @@ func (n Place) writeJSON(b *bytes.Buffer, limit int) bool {
 }
 
 func writeJSONString(b *bytes.Buffer, s string) {
-	enc := json.NewEncoder(b)
-	enc.SetEscapeHTML(false)
-	_ = enc.Encode(s)       // a string always encodes
-	b.Truncate(b.Len() - 1) // Encode ends the line
+	quoted, _ := plainjson.Marshal(s) // a string always encodes
+	b.Write(quoted)
 }
 
 // Scalars reads a list of at most limit texts, numbers, booleans and nulls, each as it is written. A single one

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/support/units"
 )
 
@@ -212,7 +213,7 @@ func ShortDuration(d time.Duration) string {
 
 // child is the value of one key of a map.
 func (n Place) child(e entry) Place {
-	path := clip(e.key, 80)
+	path := shorten.FitBytes(e.key, 80)
 	if quoted := strconv.Quote(path); strings.ContainsAny(path, " .[") || len(quoted) != len(path)+2 {
 		path = quoted
 	}

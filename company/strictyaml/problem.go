@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // Problem is one thing that is wrong with a document.
@@ -70,7 +71,7 @@ func (r *ProblemReport) Add(p Problem) {
 	if p.Source == "" {
 		p.Source = r.source
 	}
-	p.Message, p.Fix = clip(p.Message, maxText), clip(p.Fix, maxText)
+	p.Message, p.Fix = shorten.FitBytes(p.Message, maxText), shorten.FitBytes(p.Fix, maxText)
 	r.problems = append(r.problems, p)
 }
 
@@ -114,17 +115,4 @@ func (r *ProblemReport) Err() error {
 }
 
 // Quote shows a value inside a message: quoted, and cut when it is long.
-func Quote(s string) string { return strconv.Quote(clip(s, 80)) }
-
-// clip cuts s to at most limit bytes, at a character.
-func clip(s string, limit int) string {
-	if len(s) <= limit {
-		return s
-	}
-	const mark = "…"
-	cut := limit - len(mark)
-	for cut > 0 && !utf8.RuneStart(s[cut]) {
-		cut--
-	}
-	return s[:cut] + mark
-}
+func Quote(s string) string { return strconv.Quote(shorten.FitBytes(s, 80)) }

@@ -9,6 +9,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 type kind int
@@ -99,7 +100,7 @@ func (b *builder) convert(n ast.Node, depth int) *value {
 		name := n.Value.String()
 		target, ok := b.anchors[name]
 		if !ok {
-			return b.refuse(n, "alias *"+clip(name, 80)+" has no anchor before it", "define &"+clip(name, 80)+" first, or write the value out")
+			return b.refuse(n, "alias *"+shorten.FitBytes(name, 80)+" has no anchor before it", "define &"+shorten.FitBytes(name, 80)+" first, or write the value out")
 		}
 		return target
 	case *ast.TagNode:

@@ -1,7 +1,6 @@
 package model
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -9,6 +8,8 @@ import (
 	"time"
 
 	"github.com/99designs/gqlgen/graphql"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // Position is a sequence of a stream. JSON numbers lose digits above 2^53, so
@@ -99,13 +100,11 @@ func (j JSON) MarshalGQL(w io.Writer) { _, _ = w.Write(j) }
 
 // UnmarshalGQL takes any value and keeps its numbers as they were written.
 func (j *JSON) UnmarshalGQL(v any) error {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(v); err != nil {
+	data, err := plainjson.Marshal(v)
+	if err != nil {
 		return badScalar("this is not a JSON value: %v", err)
 	}
-	*j = JSON(bytes.TrimSuffix(b.Bytes(), []byte("\n")))
+	*j = JSON(data)
 	return nil
 }
 

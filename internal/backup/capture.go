@@ -17,6 +17,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -63,7 +64,7 @@ func (c *capture) findInstant(ctx context.Context) error {
 		return err
 	}
 	for round := range maxRounds {
-		if round > 1 && !sleep(ctx, restFor) {
+		if round > 1 && !retry.Sleep(ctx, restFor) {
 			return context.Cause(ctx)
 		}
 		if quiet, err := c.round(ctx, round > 0); quiet || err != nil {
@@ -121,7 +122,7 @@ func (c *capture) round(ctx context.Context, paused bool) (quiet bool, err error
 }
 
 func (c *capture) mark(ctx context.Context, s *streamCopy) (events.StreamIdentity, error) {
-	id, err := retry(ctx, func() (events.StreamIdentity, error) { return c.marker.MarkStream(ctx, s.name) })
+	id, err := patiently(ctx, func() (events.StreamIdentity, error) { return c.marker.MarkStream(ctx, s.name) })
 	if err != nil {
 		return id, fmt.Errorf("mark stream %s: %w", s.name, err)
 	}
@@ -137,22 +138,13 @@ func each(ctx context.Context, copies []*streamCopy, fn func(context.Context, *s
 	return g.Wait()
 }
 
-// retry repeats fn while the broker does not answer.
-func retry[T any](ctx context.Context, fn func() (T, error)) (T, error) {
+// patiently repeats fn while the broker does not answer.
+func patiently[T any](ctx context.Context, fn func() (T, error)) (T, error) {
 	for began := time.Now(); ; {
 		v, err := fn()
 		unanswered := errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrUnknown) || errors.Is(err, events.ErrBusy)
-		if !unanswered || time.Since(began) > patience || !sleep(ctx, retryEvery) {
+		if !unanswered || time.Since(began) > patience || !retry.Sleep(ctx, retryEvery) {
 			return v, err
 		}
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }

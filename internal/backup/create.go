@@ -88,7 +88,7 @@ func (s *snapshot) addCopy(name events.Stream, stream broker.Stream) (*streamCop
 
 func (s *snapshot) capture(ctx context.Context) error {
 	readLevel := func() (int, error) { return broker.FleetLevel(ctx, s.Store) }
-	fleet, err := retry(ctx, readLevel)
+	fleet, err := patiently(ctx, readLevel)
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (s *snapshot) capture(ctx context.Context) error {
 	if err := c.run(ctx); err != nil {
 		return err
 	}
-	if now, err := retry(ctx, readLevel); err != nil || now == fleet {
+	if now, err := patiently(ctx, readLevel); err != nil || now == fleet {
 		return err
 	}
 	return refusal.New(refusal.BackupBusy, "the fleet was upgraded during the backup; try again")
@@ -119,7 +119,7 @@ func (s *snapshot) capture(ctx context.Context) error {
 // findRenewals finds out how far renewals were pruned during the copy. The file must leave those out: a later
 // claim has not seen them, which would fail the audit.
 func (s *snapshot) findRenewals(ctx context.Context) error {
-	first, err := retry(ctx, func() (events.Message, error) {
+	first, err := patiently(ctx, func() (events.Message, error) {
 		return s.Store.Stream(events.StreamFleet).Next(ctx, s.Store.Subjects().Renewals(), 1)
 	})
 	if s.firstRenewal = first.Seq; errors.Is(err, events.ErrNotFound) {
@@ -210,7 +210,7 @@ func record(ctx context.Context, store broker.Store, meta events.Meta, header au
 	taken := events.BackupTaken{TakenAt: header.Backup.TakenAt, Chain: chain, Estate: streamOf(header, events.StreamEstate).Last}
 	w, err := events.Encode(store.Subjects(), stamped(meta, time.Now()), taken)
 	if err == nil { // a duplicate does no harm
-		_, err = retry(ctx, func() (uint64, error) {
+		_, err = patiently(ctx, func() (uint64, error) {
 			ctx, cancel := context.WithTimeout(ctx, broker.DefaultTimeout)
 			defer cancel()
 			return store.Stream(events.StreamFleet).Append(ctx, w)

@@ -13,7 +13,7 @@ import (
 
 // noteStart notes how far FLEET had got before anything was copied.
 func (s *snapshot) noteStart(ctx context.Context) error {
-	info, err := retry(ctx, func() (broker.StreamInfo, error) { return s.Store.Stream(events.StreamFleet).Info(ctx) })
+	info, err := patiently(ctx, func() (broker.StreamInfo, error) { return s.Store.Stream(events.StreamFleet).Info(ctx) })
 	s.start = info.Last
 	return err
 }

@@ -45,7 +45,7 @@ func (s *snapshot) copyFiles(ctx context.Context) error {
 	c.cut.CreatedAt = s.facts.TakenAt.Format(time.RFC3339Nano)
 	for _, subject := range slices.Sorted(maps.Keys(s.objects)) {
 		ref := s.objects[subject]
-		data, err := retry(ctx, func() ([]byte, error) { return broker.ObjectsOf(s.Store).Get(ctx, ref.object) })
+		data, err := patiently(ctx, func() ([]byte, error) { return broker.ObjectsOf(s.Store).Get(ctx, ref.object) })
 		for more := true; more && err == nil; more = len(data) > 0 {
 			n := min(len(data), fileChunk)
 			c.cut.MarkerSeq++
@@ -64,7 +64,7 @@ func (s *snapshot) copyFiles(ctx context.Context) error {
 
 // noteLost accepts a file that the fleet itself has lost, since that must not prevent all backups.
 func (s *snapshot) noteLost(ctx context.Context, subject string, ref fileRef) error {
-	newest, err := retry(ctx, func() (events.Message, error) { return s.Store.Stream(events.StreamEstate).Last(ctx, subject) })
+	newest, err := patiently(ctx, func() (events.Message, error) { return s.Store.Stream(events.StreamEstate).Last(ctx, subject) })
 	if errors.Is(err, events.ErrNotFound) || err == nil && newest.Seq != ref.seq {
 		return refusal.New(refusal.BackupBusy, "a file was replaced and collected during the backup; try again")
 	}
@@ -80,7 +80,7 @@ func loadFiles(ctx context.Context, in *reader, objects broker.Objects) error {
 		if name == "" {
 			return nil
 		}
-		_, err := retry(ctx, func() (any, error) {
+		_, err := patiently(ctx, func() (any, error) {
 			ctx, cancel := context.WithTimeout(ctx, patience)
 			defer cancel()
 			return nil, objects.Put(ctx, name, data)

@@ -82,7 +82,7 @@ func (p *Plan) Load(ctx context.Context, r io.Reader, to Target, dir string) err
 		err := to.Load(ctx, p.Restoration, name, createdAt, func(add func(events.Message) error) error { return p.fill(in, s, dir, add) })
 		var id events.StreamIdentity
 		if err == nil { // it tells this history from the one that followed the backup
-			id, err = retry(ctx, func() (events.StreamIdentity, error) { return marker.MarkStream(ctx, name) })
+			id, err = patiently(ctx, func() (events.StreamIdentity, error) { return marker.MarkStream(ctx, name) })
 		}
 		if err == nil && id.MarkerSeq <= s.Last {
 			err = fmt.Errorf("the broker kept it only up to sequence %d of %d", id.MarkerSeq-1, s.Last)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // createBucket creates the bucket for files as soon as the company has an estate, while all servers are likely to run.
@@ -20,7 +21,7 @@ func (s *Service) createBucket(ctx context.Context) {
 			warned = time.Now()
 			s.Log.Warn("estate_bucket_unavailable", "err", err, "do", "start all servers of the event log; until then, files cannot be stored")
 		}
-		if !sleep(ctx, s.Heartbeat) {
+		if !retry.Sleep(ctx, s.Heartbeat) {
 			return
 		}
 	}

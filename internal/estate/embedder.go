@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -76,7 +77,7 @@ func (r *replica) awaitVectors(ctx context.Context) error {
 		if reached {
 			return nil
 		}
-		if !sleep(ctx, retryDelay) {
+		if !retry.Sleep(ctx, retryDelay) {
 			return errors.New("this node has not read all of VECTORS yet")
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -91,7 +92,7 @@ var notInSlug = regexp.MustCompile(`[^a-z0-9_]+`)
 func skillPath(name string) string {
 	const maxSlug = 100
 	plain := strings.ReplaceAll(strings.ToLower(name), " ", "-")
-	slug := strings.Trim(firstRunes(notInSlug.ReplaceAllString(plain, "-"), maxSlug), "-")
+	slug := strings.Trim(shorten.Runes(notInSlug.ReplaceAllString(plain, "-"), maxSlug, ""), "-")
 	if slug != plain {
 		slug = strings.TrimPrefix(slug+"-"+events.Digest(name)[:8], "-")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
@@ -98,7 +99,7 @@ func (s *Service) awaitAdoption(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	waits := func(c records.CopyStatus) bool { return c.Reason == reasonWrongStream }
-	for slices.ContainsFunc(s.survey(ctx, slices.Collect(s.servers())), waits) && sleep(ctx, 2*retryDelay) {
+	for slices.ContainsFunc(s.survey(ctx, slices.Collect(s.servers())), waits) && retry.Sleep(ctx, 2*retryDelay) {
 		continue
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -110,7 +111,7 @@ func (r *replica) run(ctx context.Context) {
 		case <-tick.C:
 		case <-r.revised:
 		case <-r.recheck:
-			sleep(ctx, retryDelay) // calls and failures must not make this loop spin
+			retry.Sleep(ctx, retryDelay) // calls and failures must not make this loop spin
 		case reanchor := <-r.reanchors:
 			r.follower.stop()
 			reanchor(ctx)
@@ -160,7 +161,7 @@ func (r *replica) check(ctx context.Context) {
 	var discard bool
 	r.view(func() { discard = r.damaged })
 	a, head, err := r.verify(ctx)
-	if errors.Is(err, errWrongStream) && serves(r.reported) && sleep(ctx, leaderLag) {
+	if errors.Is(err, errWrongStream) && serves(r.reported) && retry.Sleep(ctx, leaderLag) {
 		a, head, err = r.verify(ctx)
 	}
 	if errors.Is(err, errWrongStream) {

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -65,7 +66,7 @@ func (s *Service) route(ctx context.Context, q records.Request) (records.Result,
 	call := routed{q, s.lastWrite}
 	s.mu.Unlock()
 	a := attempts{request: q, reasons: map[string]string{}}
-	for delay := retryDelay; ; delay = min(2*delay, maxRetryDelay) {
+	for pauses := retry.Backoff(retryDelay, maxRetryDelay); ; {
 		a.retry = false
 		for node := range s.servers() {
 			if ctx.Err() != nil {
@@ -86,7 +87,7 @@ func (s *Service) route(ctx context.Context, q records.Request) (records.Result,
 		if a.best != nil {
 			return *a.best, nil
 		}
-		if !a.retry || !sleep(ctx, delay) {
+		if !a.retry || !retry.Sleep(ctx, pauses.NextBackOff()) {
 			return records.Result{}, a.failure()
 		}
 	}

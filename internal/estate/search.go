@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/recall"
 	"github.com/seat-tenure/tenure/refusal"
@@ -76,16 +77,7 @@ func embeddedText(r records.Record) string {
 	if r.Kind == events.EstateTask {
 		heading = r.Task.Title
 	}
-	return strings.TrimSpace(firstRunes(heading+"\n"+firstRunes(r.Text, embeddedRunes), embeddedRunes))
-}
-
-func firstRunes(s string, n int) string {
-	for i := range s {
-		if n--; n < 0 {
-			return s[:i]
-		}
-	}
-	return s
+	return strings.TrimSpace(shorten.Runes(heading+"\n"+shorten.Runes(r.Text, embeddedRunes, ""), embeddedRunes, ""))
 }
 
 var pathWords = strings.NewReplacer("/", " ", ".", " ", "_", " ", "-", " ")
@@ -284,8 +276,5 @@ func excerpt(text string, words []string) string {
 		}
 		break
 	}
-	if short := firstRunes(text, excerptRunes); short != text {
-		return short + "…"
-	}
-	return text
+	return shorten.Runes(text, excerptRunes, shorten.Ellipsis)
 }

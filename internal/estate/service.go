@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/internal/fleet/peer"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
@@ -152,7 +153,7 @@ func (s *Service) keepsCopy() bool { return s.OpenDisk != nil && s.On() }
 func (s *Service) requireOn(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	for !s.On() && s.Confirm(ctx) != nil && sleep(ctx, retryDelay) {
+	for !s.On() && s.Confirm(ctx) != nil && retry.Sleep(ctx, retryDelay) {
 		continue
 	}
 	if !s.On() {
@@ -194,7 +195,7 @@ func (s *Service) AwaitStart(ctx context.Context) {
 	case <-s.bus.Running():
 	case <-ctx.Done():
 	}
-	for s.CatchingUp() && sleep(ctx, retryDelay) {
+	for s.CatchingUp() && retry.Sleep(ctx, retryDelay) {
 		continue
 	}
 }
@@ -215,15 +216,5 @@ func signal(ch chan struct{}) {
 	select {
 	case ch <- struct{}{}:
 	default:
-	}
-}
-
-// sleep reports whether d passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }

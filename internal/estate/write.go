@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 const (
@@ -31,17 +32,17 @@ func (r *replica) write(ctx context.Context, q records.Request, info broker.Stre
 	if person, ok := strings.CutPrefix(q.By, records.ByPerson("")); ok {
 		ctx = commands.Acting(ctx, person, q.Reason)
 	}
-	for range maxConflicts {
+	err = retry.OnConflict(maxConflicts, func() (err error) {
 		if q.Method == records.Notify {
-			err = r.notify(ctx, q.ID)
-		} else {
-			res, err = r.tryWrite(ctx, q, info)
+			return r.notify(ctx, q.ID)
 		}
-		if !errors.Is(err, events.ErrConflict) {
-			return res, err
-		}
+		res, err = r.tryWrite(ctx, q, info)
+		return err
+	})
+	if errors.Is(err, events.ErrConflict) {
+		return res, fmt.Errorf("%w: others changed %s first %d times", events.ErrBusy, q.Key(), maxConflicts)
 	}
-	return res, fmt.Errorf("%w: others changed %s first %d times", events.ErrBusy, q.Key(), maxConflicts)
+	return res, err
 }
 
 // admit requires this node's record at the leader. It is missing from a stream that was emptied.

@@ -10,6 +10,8 @@ import (
 	"io"
 	"strconv"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // agent is one turn's conversation with the node.
@@ -140,9 +142,7 @@ func jobOf(events []event) (j job) {
 		}
 		texts = append(texts, text)
 	}
-	j.text = strings.Join(strings.Fields(strings.Join(texts, " ")), " ")
-	if short := []rune(j.text); len(short) > maxText {
-		j.text = string(short[:maxText]) + "…"
-	}
+	words := strings.Fields(strings.Join(texts, " "))
+	j.text = shorten.Runes(strings.Join(words, " "), maxText, shorten.Ellipsis)
 	return j
 }

@@ -11,6 +11,7 @@ import (
 	sdk "github.com/coder/acp-go-sdk"
 
 	"github.com/seat-tenure/tenure/internal/agent/runners"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // serverName is what agents call the MCP server that has the seat's tools.
@@ -53,13 +54,6 @@ func (t *toolCall) merge(u sdk.ToolCallUpdate) {
 	if server, named := serverOf(u); named {
 		t.ofSeat = server == serverName
 	}
-}
-
-func clip(text string) string {
-	if len(text) <= maxDetail {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxDetail], "") + "…"
 }
 
 func outputOf(u sdk.ToolCallUpdate) string {
@@ -150,3 +144,5 @@ func (t *toolCall) end(failure string, now time.Time) Use {
 	}
 	return use
 }
+
+func clip(text string) string { return shorten.Bytes(text, maxDetail, shorten.Ellipsis) }

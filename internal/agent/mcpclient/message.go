@@ -1,11 +1,12 @@
 package mcpclient
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"strconv"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 const (
@@ -78,13 +79,11 @@ type message struct {
 // encode returns the message as one line, with its newline.
 func (m message) encode() ([]byte, error) {
 	m.Version = "2.0"
-	var line bytes.Buffer
-	enc := json.NewEncoder(&line)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(m); err != nil {
+	line, err := plainjson.Line(m)
+	if err != nil {
 		return nil, &RefusedError{Err: err}
 	}
-	return line.Bytes(), nil
+	return line, nil
 }
 
 func decode(data []byte) (m message, ok bool) {

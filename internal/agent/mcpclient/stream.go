@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"strconv"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 const (
@@ -50,9 +52,7 @@ func (t *streamable) await(ctx context.Context, id string, body io.ReadCloser, h
 
 func (t *streamable) resume(ctx context.Context, from streamPosition) (body io.ReadCloser, err error) {
 	for attempt := range maxResumes {
-		select {
-		case <-time.After(max(from.retry, minResumeDelay) << attempt):
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, max(from.retry, minResumeDelay)<<attempt) {
 			return nil, context.Cause(ctx)
 		}
 		var response *http.Response

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -96,7 +97,7 @@ func (c *Checker) Run(ctx context.Context) error {
 		case <-c.revised:
 			pause = firstBackoff
 		case <-again:
-			pause = min(2*pause, maxBackoff)
+			pause = timing.Double(pause, firstBackoff, maxBackoff)
 		}
 		if now, at := c.deps.Company(); at != revision {
 			changed = append(changed, company.Diff(last, now).Changed...)

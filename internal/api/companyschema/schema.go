@@ -7,11 +7,12 @@ package companyschema
 
 import (
 	"bytes"
-	"encoding/json"
 	"maps"
 	"strings"
 	"sync"
 	"unicode"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // JSON returns the schema.
@@ -19,8 +20,7 @@ func JSON() string { return encoded() }
 
 var encoded = sync.OnceValue(func() string {
 	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
+	enc := plainjson.NewEncoder(&b)
 	enc.SetIndent("", "  ")
 	if err := enc.Encode(document()); err != nil {
 		panic(err) // it has only maps, lists and constants

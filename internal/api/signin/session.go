@@ -3,7 +3,6 @@ package signin
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"maps"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // SessionFor is how long a session lasts.
@@ -172,14 +172,10 @@ func (s *Service) noteSignOuts(counts map[string]uint64) map[string]uint64 {
 }
 
 // SignOut ends all sessions of a person: on this node at once, and on others within two seconds.
-func (s *Service) SignOut(ctx context.Context, handle string) (err error) {
+func (s *Service) SignOut(ctx context.Context, handle string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*brokerTimeout)
 	defer cancel()
-	for range maxConflicts {
-		if err = s.countSignOut(ctx, handle); !errors.Is(err, events.ErrConflict) {
-			break
-		}
-	}
+	err := retry.OnConflict(maxConflicts, func() error { return s.countSignOut(ctx, handle) })
 	if err == nil {
 		s.Log.Info("signed_out", "person", handle)
 	}

@@ -1,12 +1,11 @@
 package email
 
 import (
-	"bytes"
-	"encoding/json"
 	"slices"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/work/attach"
 )
 
@@ -69,14 +68,11 @@ func dataOf(h Heading, c Content) mailData {
 // MailOf returns the mail that a message becomes, without its files. The sender is part of its id and its
 // conversation, so nobody can suppress or join another's by naming a Message-ID.
 func MailOf(handle string, h Heading, c Content) events.Mail {
-	var data bytes.Buffer
-	enc := json.NewEncoder(&data)
-	enc.SetEscapeHTML(false)
-	_ = enc.Encode(dataOf(h, c)) // strings always encode
+	data, _ := plainjson.Marshal(dataOf(h, c)) // strings always encode
 	return events.Mail{
 		Handle: handle, Mailbox: events.Inbox, Type: events.ExternalNotification, ID: h.mailID(),
 		Conversation: senderPrefix + digest(h.From, h.Thread), Sender: senderPrefix + h.From, SenderName: h.Name,
-		Data: bytes.TrimSpace(data.Bytes()), Baggage: events.Baggage{ReplyTo: h.replyAddress()},
+		Data: data, Baggage: events.Baggage{ReplyTo: h.replyAddress()},
 	}
 }
 

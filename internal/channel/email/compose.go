@@ -13,6 +13,7 @@ import (
 	"github.com/emersion/go-message/mail"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 const (
@@ -131,7 +132,7 @@ func writePart(create func(message.Header) (*message.Writer, error), h message.H
 func encodeWords(text string) string {
 	var encoded []string
 	for text != "" {
-		piece := clip(text, 45)
+		piece := shorten.Bytes(text, 45, "")
 		encoded, text = append(encoded, "=?utf-8?b?"+base64.StdEncoding.EncodeToString([]byte(piece))+"?="), text[len(piece):]
 	}
 	return strings.Join(encoded, " ")

@@ -18,6 +18,7 @@ import (
 	"github.com/emersion/go-message/textproto"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 const (
@@ -161,4 +162,5 @@ func oneLine(s string, limit int) string {
 	return strings.TrimSpace(clip(s, limit))
 }
 
-func clip(s string, limit int) string { return strings.ToValidUTF8(s[:min(len(s), max(limit, 0))], "") }
+// clip returns the first limit bytes of s at most, without the invalid ones.
+func clip(s string, limit int) string { return strings.ToValidUTF8(shorten.Bytes(s, limit, ""), "") }

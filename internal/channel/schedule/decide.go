@@ -82,10 +82,3 @@ func trustedNow(local, broker time.Time, ttl time.Duration) time.Time {
 	}
 	return local
 }
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}

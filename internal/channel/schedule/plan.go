@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/support/cron"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 // maxRevisions bounds how far back a new scheduler looks for the revision at which a schedule started.
@@ -51,7 +52,7 @@ func (s *Scheduler) load(ctx context.Context, c company.Company, revision uint64
 		return err
 	}
 	for k, e := range entries {
-		e.next = e.times.Next(later(e.since, lastDue[k]))
+		e.next = e.times.Next(timing.Later(e.since, lastDue[k]))
 	}
 	s.entries, s.revision = entries, revision
 	s.findNext()

@@ -13,6 +13,8 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 const (
@@ -79,10 +81,8 @@ func (s *Scheduler) Tick(ctx context.Context) error {
 	if s.next.IsZero() || wait >= Interval {
 		return nil
 	}
-	select {
-	case <-ctx.Done():
+	if !retry.Sleep(ctx, wait) {
 		return nil
-	case <-time.After(wait):
 	}
 	if _, revision := s.Fleet.InForce(); revision != s.revision {
 		return nil // it may have removed the schedule
@@ -119,7 +119,7 @@ func (s *Scheduler) fire(ctx context.Context, e *entry, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	after := later(e.since, last.Due)
+	after := timing.Later(e.since, last.Due)
 	due, count := e.times.Between(after, now)
 	if count == 0 {
 		e.next = e.times.Next(after)

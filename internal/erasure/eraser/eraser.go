@@ -28,6 +28,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/peer"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -264,7 +265,7 @@ func (e *Eraser) attempt(ctx context.Context, id string, do func() error) {
 	}
 	err := do()
 	if delete(e.failures, id); err != nil && ctx.Err() == nil && !errors.Is(err, errSuperseded) {
-		e.failures[id] = failure{time.Now(), min(max(retryEvery, 2*last.backoff), maxBackoff)}
+		e.failures[id] = failure{time.Now(), timing.Double(last.backoff, retryEvery, maxBackoff)}
 		e.delayed(id, err)
 	}
 }

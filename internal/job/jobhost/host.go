@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
@@ -291,20 +292,19 @@ const maxConflicts = 20
 // is no such job, and may be called several times. The position is 0 if nothing changed.
 func (s *seat) update(ctx context.Context, key string, decide func(job.Record) (_ job.Record, changed bool, _ error)) (position uint64, err error) {
 	defer s.reconcile(key)
-	for range maxConflicts {
+	err = retry.OnConflict(maxConflicts, func() error {
 		old := s.get(key)
-		j, changed, refused := decide(old)
-		if refused != nil || !changed {
-			return 0, refused
+		j, changed, err := decide(old)
+		if err != nil || !changed {
+			position = 0
+			return err
 		}
-		if position, err = s.store(ctx, j, old.Change); errors.Is(err, events.ErrConflict) {
-			continue
-		}
+		position, err = s.store(ctx, j, old.Change)
 		if err == nil && j.State != old.State && j.Kind != events.JobContinuation {
 			s.logState(j)
 		}
-		break
-	}
+		return err
+	})
 	return position, err
 }
 

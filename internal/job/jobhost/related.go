@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -68,7 +69,7 @@ func (a *attempt) describe(ctx context.Context, c company.Company, jobs []*job.R
 		if args := text(j.Args); json.Valid([]byte(args)) {
 			o.Args = json.RawMessage(args)
 		} else if args != "" {
-			o.Args, _ = encode(args) // a string always encodes
+			o.Args, _ = plainjson.Marshal(args) // a string always encodes
 		}
 		shown = append(shown, o)
 	}
@@ -125,7 +126,7 @@ func (s *seat) resuming(key string) (is bool) {
 // join makes the turn's mail wait for the job that it repeated.
 func (a *attempt) join(ctx context.Context, e turn.TurnEnd) error {
 	s, key := a.save(e), a.requested.Key
-	data, err := encode(joiners{newest(slices.Concat(s.Events, s.Results)), s.Calls})
+	data, err := plainjson.Marshal(joiners{newest(slices.Concat(s.Events, s.Results)), s.Calls})
 	if err != nil {
 		return err
 	}

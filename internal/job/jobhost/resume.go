@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -184,5 +185,5 @@ func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage,
 	if err != nil {
 		return nil, err
 	}
-	return encode(data)
+	return plainjson.Marshal(data)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -113,7 +114,7 @@ func (a *attempt) record(j job.Record, e turn.TurnEnd) (_ job.Record, err error)
 	if t.Attempt > 1 {
 		j.Mail[0].Sent = t.Events[len(t.Events)-1].Time
 	}
-	j.Context.Bytes, err = encode(s)
+	j.Context.Bytes, err = plainjson.Marshal(s)
 	return j, err
 }
 

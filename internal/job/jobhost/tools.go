@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -121,16 +122,7 @@ func unambiguous(raw json.RawMessage) ([]byte, error) {
 	if err := d.Decode(&args); err != nil {
 		return nil, err
 	}
-	return encode(args)
-}
-
-// encode is json.Marshal without escapes for HTML, which would make six bytes of one.
-func encode(v any) ([]byte, error) {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	err := e.Encode(v)
-	return bytes.TrimSpace(b.Bytes()), err
+	return plainjson.Marshal(args)
 }
 
 // request notes the job that a call asks for, and returns the call's result. Nothing is stored before Commit.

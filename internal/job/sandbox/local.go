@@ -12,6 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 const (
@@ -224,10 +225,8 @@ func (l *Local) sweepLoop(ctx context.Context) {
 				pause = sweepRetry
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, pause) {
 			return
-		case <-time.After(pause):
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/secret"
 )
 
@@ -52,16 +53,12 @@ func isObject(data []byte) bool {
 
 // suffix returns the last n bytes of s at most, as valid UTF-8.
 func suffix(s string, n int) string {
-	s = strings.ToValidUTF8(s, "\uFFFD")
-	return strings.ToValidUTF8(s[max(0, len(s)-n):], "")
+	return shorten.LastBytes(strings.ToValidUTF8(s, "\uFFFD"), n)
 }
 
 // prefix returns the first n bytes of s at most, as valid UTF-8. An ellipsis marks a cut.
 func prefix(s string, n int) string {
-	if s = strings.ToValidUTF8(s, "\uFFFD"); len(s) > n {
-		return strings.ToValidUTF8(s[:n-len("…")], "") + "…"
-	}
-	return s
+	return shorten.FitBytes(strings.ToValidUTF8(s, "\uFFFD"), n)
 }
 
 // tail is a writer that keeps only the end of its input.

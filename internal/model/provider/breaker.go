@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -79,7 +80,7 @@ func (b *breaker) failed(err *openai.LaterError, began, now time.Time) (warn boo
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.failures++; b.failures >= maxFailures && (b.backoff == 0 || !began.Before(b.since)) {
-		b.since, b.backoff = now, min(max(minBackoff, 2*b.backoff), maxBackoff)
+		b.since, b.backoff = now, timing.Double(b.backoff, minBackoff, maxBackoff)
 		b.probe = now.Add(b.backoff)
 	}
 	if until := now.Add(min(err.After, maxQuiet)); err.After > 0 && !err.Refused && until.After(b.until) {

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/fleet/blob"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // Limits of one mail.
@@ -158,7 +159,7 @@ func (s *Store) Remove(ctx context.Context, seat string, ids ...string) error {
 
 // LeaveOut lists a file that is not stored, so that the agent learns of it. size is -1 if it is not known.
 func LeaveOut(mail *events.Mail, name, mediaType string, size int64, why string) {
-	a := events.Attachment{Name: CleanName(name), Type: typeOf(mediaType, name, nil), Bytes: size, LeftOut: clip(cmp.Or(why, "it was not stored"), maxName)}
+	a := events.Attachment{Name: CleanName(name), Type: typeOf(mediaType, name, nil), Bytes: size, LeftOut: shorten.Bytes(cmp.Or(why, "it was not stored"), maxName, "")}
 	if len(mail.Attachments) >= maxListed {
 		a = events.Attachment{Name: "more files", Type: unknownType, Bytes: -1, LeftOut: unlisted}
 		for _, listed := range mail.Attachments[maxListed:] {

@@ -6,9 +6,9 @@ import (
 	"path"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 const (
@@ -35,18 +35,7 @@ func CleanName(name string) string {
 	if len(ext) > maxExt {
 		ext = ""
 	}
-	return strings.TrimSpace(clip(strings.TrimSuffix(name, ext), maxName-len(ext)) + ext)
-}
-
-// clip cuts s to at most n bytes, between characters.
-func clip(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	for n > 0 && !utf8.RuneStart(s[n]) {
-		n--
-	}
-	return s[:n]
+	return strings.TrimSpace(shorten.Bytes(strings.TrimSuffix(name, ext), maxName-len(ext), "") + ext)
 }
 
 // typeOf returns a media type without parameters: the declared one, else by the name, else by the content.

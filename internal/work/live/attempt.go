@@ -2,9 +2,9 @@ package live
 
 import (
 	"time"
-	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/secret"
 )
@@ -69,11 +69,8 @@ func (a *attempt) redact() {
 // write adds text in pieces that fit any message.
 func (a *attempt) write(text string) {
 	for text != "" {
-		n := min(len(text), maxPiece)
-		for n < len(text) && n > maxPiece-utf8.UTFMax && !utf8.RuneStart(text[n]) {
-			n--
-		}
-		a.log, text = append(a.log, preview.Event{Kind: preview.Text, Text: text[:n]}), text[n:]
+		piece := shorten.Bytes(text, maxPiece, "")
+		a.log, text = append(a.log, preview.Event{Kind: preview.Text, Text: piece}), text[len(piece):]
 	}
 }
 

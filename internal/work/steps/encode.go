@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"strings"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // Limits in bytes. JSON may write six bytes for one, and the broker takes messages of 1 MiB.
@@ -85,18 +85,18 @@ func redact(s events.TurnStep, hide func(string) string) events.TurnStep {
 
 // cut shortens each value of a step to limit bytes, and makes JSON of those that are none.
 func cut(s events.TurnStep, limit int) events.TurnStep {
-	shorten := func(text string, limit int) string {
+	fit := func(text string, limit int) string {
 		short := Shorten(text, limit)
 		s.Cut = s.Cut || len(text) > limit
 		return short
 	}
-	s.Text, s.Error = shorten(s.Text, limit), shorten(s.Error, limit)
-	s.Tool, s.CallID, s.Model = shorten(s.Tool, maxName), shorten(s.CallID, maxName), shorten(s.Model, maxName)
+	s.Text, s.Error = fit(s.Text, limit), fit(s.Error, limit)
+	s.Tool, s.CallID, s.Model = fit(s.Tool, maxName), fit(s.CallID, maxName), fit(s.Model, maxName)
 	for _, value := range [...]*json.RawMessage{&s.Input, &s.Output, &s.Message} {
 		if len(bytes.TrimSpace(*value)) == 0 {
 			*value = nil
 		} else if len(*value) > limit || events.ValidData(*value) != nil {
-			*value, _ = json.Marshal(shorten(string(*value), limit)) // a string always encodes
+			*value, _ = json.Marshal(fit(string(*value), limit)) // a string always encodes
 		}
 	}
 	return s
@@ -110,5 +110,5 @@ func Shorten(text string, limit int) string {
 	}
 	notice := fmt.Sprintf("\n[… cut: the whole has %d bytes …]\n", len(text))
 	quarter := (limit - len(notice)) / 4
-	return strings.ToValidUTF8(text[:3*quarter], "") + notice + strings.ToValidUTF8(text[len(text)-quarter:], "")
+	return shorten.Middle(text, 3*quarter, notice, quarter)
 }
