@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 )
@@ -141,7 +142,7 @@ func (r *resolver) addressed(ctx context.Context, handle string) error {
 }
 
 // clip shortens a name that an error quotes.
-func clip(handle string) string { return handle[:min(len(handle), maxText)] }
+func clip(handle string) string { return shorten.Bytes(handle, maxText, "") }
 
 func refused(why, message string, nearest []string) *model.Error {
 	e := &model.Error{Code: model.Refused, Message: message, More: map[string]any{"refusal": why}}

@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/acp"
 	"github.com/seat-tenure/tenure/internal/agent/session"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 )
@@ -219,7 +220,7 @@ func rejectsSession(failure error) bool {
 func (a ACP) finalText(result acp.Result) string {
 	text := child.Hide{a.env.Hide, a.token}.Replace(result.Text)
 	if result.Cut || len(text) > maxPlain {
-		return notWhole + strings.ToValidUTF8(text[max(0, len(text)-maxPlain):], "")
+		return notWhole + shorten.LastBytes(text, maxPlain)
 	}
 	return text
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/gateway"
 	"github.com/seat-tenure/tenure/internal/agent/session"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
@@ -330,7 +331,7 @@ func (c CLI) listen(ctx context.Context, proc *child.Child, work []byte, r *cliR
 			if more {
 				text = said + "\n" + text
 				r.cut = r.cut || len(text) > maxPlain
-				text = strings.ToValidUTF8(text[max(0, len(text)-maxPlain):], "")
+				text = strings.ToValidUTF8(shorten.LastBytes(text, maxPlain), "")
 			}
 			said, failed = text, why
 		case <-ctx.Done():

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 const (
@@ -71,7 +72,7 @@ func (s *seatHits) hit(id string, size int, ofAccount bool, now time.Time) hitOu
 	case h.count == 1:
 		return hitOutcome{pause: firstPauseAlone}
 	}
-	return hitOutcome{pause: min(limitWindow<<min(h.count-2, 4), maxLimitBackoff), counts: counts}
+	return hitOutcome{pause: timing.Backoff(h.count-2, limitWindow, maxLimitBackoff), counts: counts}
 }
 
 // persists reports whether the mail has met limits for a whole window, while the seat has met none.

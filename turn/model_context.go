@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -43,7 +44,7 @@ func abridge(text string, limit int) string {
 		return text
 	}
 	quarter := (limit - len(abridgedNotice)) / 4
-	return strings.ToValidUTF8(text[:3*quarter]+abridgedNotice+text[len(text)-quarter:], "")
+	return shorten.Middle(text, 3*quarter, abridgedNotice, quarter)
 }
 
 // editJSON edits a JSON value as text. A changed value becomes {"shortened": text}, so that it is still JSON.

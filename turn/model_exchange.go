@@ -1,7 +1,6 @@
 package turn
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/model/modeltext"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
 )
@@ -82,11 +82,8 @@ func pastMail(req Request, limit int) openai.ChatMessage {
 }
 
 func userLine(v any) openai.ChatMessage {
-	var line bytes.Buffer
-	enc := json.NewEncoder(&line)
-	enc.SetEscapeHTML(false)
-	_ = enc.Encode(v) // the turn line had the same values
-	return openai.ChatMessage{Role: openai.User, Content: line.String()}
+	line, _ := plainjson.Line(v) // the turn line had the same values
+	return openai.ChatMessage{Role: openai.User, Content: string(line)}
 }
 
 func shortJSON(value json.RawMessage, limit int) json.RawMessage {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
 )
@@ -126,7 +127,7 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 		if !retry || !pause(ctx, wait) {
 			return answer, err
 		}
-		backoff = min(2*backoff, modelLate)
+		backoff = timing.Double(backoff, modelSoon, modelLate)
 	}
 }
 

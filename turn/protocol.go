@@ -6,8 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"unicode/utf8"
 
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -125,10 +126,7 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 	}
 	// Without escapes for HTML, which would make six bytes of one: what mail may
 	// say is bounded so that it fits.
-	var line bytes.Buffer
-	enc := json.NewEncoder(&line)
-	enc.SetEscapeHTML(false)
-	err := enc.Encode(struct {
+	line, err := plainjson.Line(struct {
 		Type    string `json:"type"`
 		Seat    string `json:"seat"`
 		AgentID string `json:"agent_id"`
@@ -148,11 +146,11 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the turn of seat %s cannot be written as JSON: %w", req.Seat, err)
 	}
-	if n := line.Len() - 1; n > MaxLine {
+	if n := len(line) - 1; n > MaxLine {
 		return nil, fmt.Errorf("the turn of seat %s is a line of %d bytes and a program reads at most %d: "+
 			"coalesce fewer events into one turn, or send less data in one", req.Seat, n, MaxLine)
 	}
-	return line.Bytes(), nil // Encode ends the line
+	return line, nil
 }
 
 // encodeResult answers a call. A value that is not JSON, or that would make the
@@ -194,13 +192,5 @@ var fencedLine = []byte(`{"type":"fenced"}` + "\n")
 // cancelLine tells a multiplexed program to end one turn. A run's name needs no escapes.
 func cancelLine(run string) []byte { return []byte(`{"type":"cancel","run":"` + run + "\"}\n") }
 
-// clip shortens s to at most limit bytes, at a rune boundary.
-func clip(s string, limit int) string {
-	if len(s) <= limit {
-		return s
-	}
-	for limit > 0 && !utf8.RuneStart(s[limit]) {
-		limit--
-	}
-	return s[:limit] + "…"
-}
+// clip keeps at most limit bytes of s, and marks a cut.
+func clip(s string, limit int) string { return shorten.Bytes(s, limit, shorten.Ellipsis) }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 // maxLimitBackoff is the longest pause after a rate limit whose end is not known.
@@ -28,7 +30,7 @@ func (t *throttle) hit(limit *rateLimitError, began, now time.Time) {
 	until := limit.until
 	if !began.Before(t.until) {
 		if !until.After(now) {
-			t.backoff = min(max(limit.backoff, 2*t.backoff), maxLimitBackoff)
+			t.backoff = timing.Double(t.backoff, limit.backoff, maxLimitBackoff)
 			until = now.Add(t.backoff)
 		}
 		if t.width > 1 { // else the limit had not ended, which says nothing about the width that it allows

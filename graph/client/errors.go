@@ -14,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -105,10 +106,7 @@ func (cl *Client) denied(resp *http.Response, err error) error {
 // firstLine returns the first line of a body, to end a sentence with.
 func firstLine(body []byte) string {
 	line, _, _ := strings.Cut(strings.TrimSpace(string(body)), "\n")
-	const most = 300
-	if len(line) > most {
-		line = line[:most] + "…"
-	}
+	line = shorten.Bytes(line, 300, shorten.Ellipsis)
 	if line == "" {
 		return ""
 	}

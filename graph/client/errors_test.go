@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"syscall"
@@ -67,5 +69,16 @@ func TestUnreachable(t *testing.T) {
 				t.Errorf("got %v, passing %v; want %q, passing %v", err, client.Passing(err), tt.want, tt.passing)
 			}
 		})
+	}
+}
+
+func TestLongAnswerOfAProxyIsCutBetweenCharacters(t *testing.T) {
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "x"+strings.Repeat("é", 200), http.StatusTeapot)
+	}))
+	defer proxy.Close()
+	err := askOver(t, func() (net.Conn, error) { return net.Dial("tcp", proxy.Listener.Addr().String()) })
+	if err == nil || !strings.HasSuffix(err.Error(), "é…") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 const (
@@ -105,12 +106,8 @@ func (cl *Client) resume(ctx context.Context, read func(context.Context) (progre
 		if broken == 0 {
 			continue
 		}
-		pause := time.NewTimer(resumeAfter << (broken - 1))
-		select {
-		case <-ctx.Done():
-			pause.Stop()
+		if !retry.Sleep(ctx, resumeAfter<<(broken-1)) {
 			return ctx.Err()
-		case <-pause.C:
 		}
 	}
 }

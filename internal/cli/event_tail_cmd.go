@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -211,9 +212,6 @@ func detail(data []byte) string {
 		}
 		parts = append(parts, name+"="+said)
 	}
-	said := []rune(digests.ReplaceAllString(strings.Join(parts, " "), "$1…"))
-	if len(said) > maxDetail {
-		said = append(said[:maxDetail:maxDetail], '…')
-	}
-	return plain.Text(string(said))
+	said := digests.ReplaceAllString(strings.Join(parts, " "), "$1…")
+	return plain.Text(shorten.Runes(said, maxDetail, shorten.Ellipsis))
 }

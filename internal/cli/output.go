@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -71,8 +71,7 @@ func terminalWidth(f *os.File) int {
 
 // json writes v as one document, indented, or as one line for jsonl.
 func (o output) json(v any) error {
-	enc := json.NewEncoder(plain.JSONWriter(o.w))
-	enc.SetEscapeHTML(false)
+	enc := plainjson.NewEncoder(plain.JSONWriter(o.w))
 	if o.format == formatJSON {
 		enc.SetIndent("", "  ")
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/work/explain"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -106,12 +107,7 @@ func explanationRows(x explain.TurnExplanation) [][]string {
 
 // quoted shows the beginning of somebody's words, on one line and apart from ours.
 func quoted(s string) string {
-	const most = 100
-	runes := []rune(strings.Join(strings.Fields(s), " "))
-	if len(runes) > most {
-		runes = append(runes[:most-1], '…')
-	}
-	return strconv.Quote(string(runes))
+	return strconv.Quote(shorten.FitRunes(strings.Join(strings.Fields(s), " "), 100))
 }
 
 // phrases are the parts of one line.

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -56,18 +57,18 @@ const maxConflicts = 20
 
 // update stores what change makes of a person's record, and returns it. change gets a copy, perhaps several times.
 func (s *Service) update(ctx context.Context, person string, change func(Record) Record) (next Record, err error) {
-	for range maxConflicts {
-		old, seq, failed := s.Records.LastNotices(ctx, person)
-		if failed != nil {
-			return old, failed
+	err = retry.OnConflict(maxConflicts, func() error {
+		old, seq, err := s.Records.LastNotices(ctx, person)
+		if err != nil {
+			next = old
+			return err
 		}
 		if next = change(clone(old)); reflect.DeepEqual(next, old) {
-			return old, nil
+			next = old
+			return nil
 		}
-		if err = s.Records.RecordNotices(ctx, next, seq); !errors.Is(err, events.ErrConflict) {
-			break
-		}
-	}
+		return s.Records.RecordNotices(ctx, next, seq)
+	})
 	return next, err
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
@@ -120,9 +121,6 @@ func replyText(reply json.RawMessage) string {
 
 // JSON encodes a value of an adapter's own types on one line. It leaves <, > and & as they are, since models read it.
 func JSON(v any) []byte {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	_ = enc.Encode(v) // texts, numbers and lists always encode
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n"))
+	data, _ := plainjson.Marshal(v) // texts, numbers and lists always encode
+	return data
 }

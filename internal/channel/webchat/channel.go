@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // maxPart keeps an entry within a message of the broker, even if JSON needs six bytes for each of its own.
@@ -44,7 +45,7 @@ func (c Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 // Split implements channel.Splitter.
 func (Channel) Split(text string) (parts []string) {
 	for len(text) > maxPart {
-		part := strings.ToValidUTF8(text[:maxPart], "") // a reply is valid, so this drops only half a character at the end
+		part := shorten.Bytes(text, maxPart, "")
 		if end := strings.LastIndexByte(part, '\n'); end > maxPart/2 {
 			part = part[:end+1]
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // maxConflicts bounds how often a write starts again because another was first.
@@ -89,7 +90,7 @@ func (s *Store) Read(ctx context.Context, v Visitor, after uint64, fn func(Entry
 
 // Append adds an entry to the visitor's transcript, unless it is there.
 func (s *Store) Append(ctx context.Context, v Visitor, e Entry) error {
-	return untilFirst(func() error {
+	return retry.OnConflict(maxConflicts, func() error {
 		found, last, err := s.find(ctx, v, e.From, e.ID)
 		if found || err != nil {
 			return err
@@ -138,7 +139,7 @@ func (s *Store) key(ctx context.Context, day int64, create bool) (key []byte, _ 
 		return known.([]byte), nil
 	}
 	subject := s.subject("_key", strconv.FormatInt(day, 10))
-	err := untilFirst(func() error {
+	err := retry.OnConflict(maxConflicts, func() error {
 		m, err := s.stream().Last(ctx, subject)
 		switch {
 		case err == nil:
@@ -179,14 +180,4 @@ func (s *Store) write(ctx context.Context, ws ...events.Write) error {
 		return write()
 	}
 	return s.Gate(ctx, write)
-}
-
-// untilFirst repeats a read and its checked write while other writes come between.
-func untilFirst(try func() error) (err error) {
-	for range maxConflicts {
-		if err = try(); !errors.Is(err, events.ErrConflict) {
-			break
-		}
-	}
-	return err
 }

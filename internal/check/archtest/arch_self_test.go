@@ -27,6 +27,18 @@ var violations = map[string]struct {
 			"internal/job/links/a_test.go": `package links_test; import "github.com/seat-tenure/tenure/internal/channel/hook"`,
 		},
 	},
+	"copies": {
+		broken: map[string]string{
+			"graph/a.go": `package graph; func f() { enc.SetEscapeHTML(false) }`,
+			"graph/b.go": `package graph; var b = strings.ToValidUTF8(s[:9], "")`,
+			"graph/c.go": `package graph; func f() { for range maxConflicts {} }`,
+		},
+		fine: map[string]string{
+			"internal/support/plainjson/a.go": `package plainjson; func f() { enc.SetEscapeHTML(false) }`,
+			"graph/a_test.go":                 `package graph_test; func f() { enc.SetEscapeHTML(false) }`,
+			"graph/b.go":                      `package graph; func f() { for range n { g(s[:9], strings.ToValidUTF8(s, "")) } }`,
+		},
+	},
 	"channels": {
 		broken: map[string]string{"process/briefing.go": `package process; import "github.com/seat-tenure/tenure/internal/channel/slack"`},
 		fine:   map[string]string{"process/wire_slack.go": `package process; import "github.com/seat-tenure/tenure/internal/channel/slack"`},

@@ -15,7 +15,7 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
@@ -50,7 +50,7 @@ type folderRule struct {
 const everything = "*"
 
 // anywhere are the folders that every other may import: tables and parsers with no behaviour of their own.
-var anywhere = []string{"internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
+var anywhere = []string{"internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.
@@ -209,7 +209,10 @@ var folders = map[string]folderRule{
 	"cmd/node/demo":   {nil, "the demo's agents know what every program on a seat knows: the protocol"},
 	"cmd/node/dev": {[]string{"broker", "company", "examples", "lines", "graph/client", "process/config", "plain/exit", "plain", "roster", "process", "process/statedir"},
 		"a fleet on one machine is nodes that are started, and nothing that a user could not start"},
-	"internal/support/retry":      {nil, "every folder may import it, so that retries are paced in one way"},
+	"internal/support/plainjson":  {nil, "every folder may import it, so that JSON is left unescaped in one way"},
+	"internal/support/shorten":    {nil, "every folder may import it, so that no text is cut inside a character"},
+	"internal/support/timing":     {nil, "every folder may import it, so that pauses grow in one way"},
+	"internal/support/retry":      {[]string{"events"}, "every folder may import it, so that retries are paced in one way"},
 	"internal/support/units":      {nil, "every folder may import it, so that durations, sizes and times are parsed in one way"},
 	"internal/support/maildomain": {nil, "the company file and the mailbox know the same public providers"},
 	"plain/exit":                  {nil, "all packages that end the program use the same exit codes"},
@@ -272,7 +275,6 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/agnivade/levenshtein", []string{"company", "cmd", "internal/cli"}, nil, "did-you-mean is for people who write files and commands"},
 	{"golang.org/x/net/idna", []string{"process"}, nil, "people write a proxy's name in their own script, and browsers send it in ASCII"},
 	{"github.com/netresearch/go-cron", []string{"internal/support/cron"}, nil, "its defaults differ from crontab, and are corrected in one place"},
-	{"github.com/cenkalti/backoff", []string{"internal/support/retry"}, nil, "retries are paced in one place"},
 	{"github.com/coder/acp-go-sdk", []string{"internal/agent/acp"}, nil, "only internal/agent/acp speaks the Agent Client Protocol"},
 	{"github.com/slack-go/slack", []string{"internal/channel/slack"}, nil, "only internal/channel/slack speaks Slack's Web API"},
 	{"github.com/standard-webhooks/", []string{"internal/channel/callback", "internal/channel/hook"}, nil, "deliveries are verified where they arrive"},
@@ -309,6 +311,7 @@ var checks = map[string]func(tree) []string{
 	"core wiring":  checkCoreWiring,
 	"modules":      checkModules,
 	"channels":     checkChannels,
+	"copies":       checkCopies,
 	"borrowing":    checkBorrowing,
 	"runner kinds": checkRunnerKinds,
 	"third party":  checkThirdParty,

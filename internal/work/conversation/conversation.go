@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -180,9 +181,6 @@ func textOf(data json.RawMessage) string {
 
 func summary(text string) string {
 	const maxSummary = 160 // characters
-	line := []rune(strings.Join(strings.Fields(text[:min(len(text), 8*maxSummary)]), " "))
-	if len(line) > maxSummary {
-		return string(line[:maxSummary]) + "…"
-	}
-	return string(line)
+	words := strings.Fields(shorten.Bytes(text, 8*maxSummary, ""))
+	return shorten.Runes(strings.Join(words, " "), maxSummary, shorten.Ellipsis)
 }

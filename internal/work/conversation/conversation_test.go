@@ -261,3 +261,9 @@ func TestRequestsReadLittle(t *testing.T) {
 	v.n += 25_000
 	find("", 30, 300, true)
 }
+
+func TestSummaryEndsWithAWholeCharacter(t *testing.T) {
+	d := newDesk(t)
+	d.turn("shop", in("wide"), func(e *events.TurnCompleted) { e.Reply = []byte(`"a` + strings.Repeat(" ", 1276) + `ééé"`) })
+	d.want(conversation.Query{}, func(s conversation.Status) string { return s.Summary }, "a é")
+}
