@@ -113,14 +113,14 @@ test: ## every package, with long tests in their short forms; in CI, NO_CONFINE=
 	@CGO_ENABLED=0 go test -toolexec=nice -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
 # Of the race detector's default, each of the programs would sleep for a second before it
-# ends. The product has no unsafe pointers, so the costly checks of them that -race turns on are off.
+# ends.
 .PHONY: test-race
 test-race: export GORACE := atexit_sleep_ms=50
 test-race: export GOGC := 200
 test-race: ## every package at its default depth, with the race detector (gcc); NO_CONFINE as for test
 	$(if $(NO_CONFINE),@echo 'test-race: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test-race: compiling and testing with the race detector; with a cold cache the first result takes minutes'
-	@CGO_ENABLED=1 tools/race '-toolexec=nice -shuffle=on -race -gcflags=all=-d=checkptr=0 -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)' $(LONGEST) ./...
+	@CGO_ENABLED=1 tools/race '-toolexec=nice -shuffle=on -race -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)' $(LONGEST) ./...
 
 # Without the race detector, under which 20 nodes in one process come to nothing on
 # two cores. It selects no tests by name, so that none with a full form is left out.
