@@ -22,6 +22,7 @@ type memoryLog struct {
 	bySubject map[string][]uint64            // sequences kept, ascending
 	siblings  map[string]map[string]struct{} // subjects kept, by all but their last token
 	ids       map[string]seen                // Nats-Msg-Id, for the dedupe window
+	sweptAt   time.Time                      // when ids last lost those that are older
 	changed   chan struct{}                  // closed, and replaced, at every change
 	told      func(events.Message)           // see Memory.Tell; nil: nothing is told
 }
@@ -61,7 +62,7 @@ func (l *memoryLog) upTo(seq uint64) *memoryLog {
 func (l *memoryLog) store(ws []events.Write) (uint64, error) {
 	l.expire()
 	if len(ws) == 1 {
-		if d, ok := l.ids[ws[0].Header.Get(headerMsgID)]; ok {
+		if d, ok := l.ids[ws[0].Header.Get(headerMsgID)]; ok && l.wall().Sub(d.at) < dedupeWindow {
 			return d.seq, nil
 		}
 	}
@@ -149,10 +150,9 @@ func parentOf(subject string) string { return subject[:max(0, strings.LastIndexB
 // expire forgets what has aged: messages of streams with an age, message ids.
 func (l *memoryLog) expire() {
 	now := l.wall()
-	for id, d := range l.ids {
-		if now.Sub(d.at) >= dedupeWindow {
-			delete(l.ids, id)
-		}
+	if now.Sub(l.sweptAt) >= dedupeWindow { // not at every read and write, which would take quadratic time
+		maps.DeleteFunc(l.ids, func(_ string, d seen) bool { return now.Sub(d.at) >= dedupeWindow })
+		l.sweptAt = now
 	}
 	for i := 0; l.maxAge > 0 && i < len(l.msgs) && now.Sub(l.msgs[i].At) >= l.maxAge; i++ {
 		l.drop(i)

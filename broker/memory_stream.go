@@ -241,6 +241,7 @@ func (s *memoryStream) Follow(ctx context.Context, from uint64, filters []string
 	}
 	from = max(from, 1)
 	var life *memoryLog
+	var searched uint64 // life has nothing for filters between from and here
 	toldEmpty := false
 	for {
 		if ctx.Err() != nil {
@@ -261,9 +262,14 @@ func (s *memoryStream) Follow(ctx context.Context, from uint64, filters []string
 			if err := follows(life, l, from); err != nil {
 				return err
 			}
-			life = l
+			if life != l {
+				life, searched = l, 0 // a restored log uses its sequences again
+			}
 			l.expire()
-			msgs, more = l.batch(from, filters)
+			msgs, more = l.batch(max(from, searched+1), filters)
+			if !more {
+				searched = l.last
+			}
 			return nil
 		})
 		if err != nil {
