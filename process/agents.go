@@ -57,43 +57,6 @@ func placeIn(c company.Company, handle string) (p knowledge.Job, known bool) {
 	return p, known
 }
 
-// thinker returns the runner that looks back at a seat's turns: its own agent if the company says so,
-// else the models of its provider, else the node's model. It returns nil if the seat does not look back.
-func (a agents) thinker(handle string) turn.Runner {
-	c, _ := a.n.roster.Current()
-	role, ok := c.Role(handle)
-	switch {
-	case !ok || role.Kind != company.Agent || !role.Runner.Traits().Tools:
-		return nil
-	case role.Reflects:
-		return a.n.memories.Thinking(a.n.Runner(role))
-	}
-	if models := a.ownModels(handle); models != nil {
-		return a.n.memories.Thinking(turn.Model{Models: models})
-	}
-	return a.n.memories.Thinker()
-}
-
-func (a agents) reflects(handle string) bool { return a.thinker(handle) != nil }
-
-// reflecting is who looks back at the turns of a seat.
-type reflecting struct{ agents }
-
-// Agent implements turn.Agents.
-func (r reflecting) Agent(handle string) (turn.Agent, error) {
-	agent, err := r.agents.Agent(handle)
-	c, _ := r.n.roster.Current()
-	role, _ := c.Role(handle)
-	agent.Acts = agent.Acts && role.Reflects // the node's model acts nowhere outside
-	agent.Runner = r.n.memories.Reflection(r.thinker(handle))
-	return agent, err
-}
-
-// commonTools lists the tools that every agent has.
-func (a agents) commonTools() []tool.Tool {
-	return append(a.n.memories.Tools(), tool.Send(a.n.meter.Guard(a.send)), tool.Ask(a.n.meter.Guard(a.ask)), tool.SeatStatus(a.seatStatus))
-}
-
 // ask sends a question. It refuses while the fleet has a node of an older build, which could take the asked seat and
 // would not answer.
 func (a agents) ask(ctx context.Context, question events.Mail) error {

@@ -11,7 +11,6 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/job/links"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/projections"
@@ -20,18 +19,23 @@ import (
 
 // handler is what the API's listener serves.
 func (n *Node) handler() http.Handler {
-	n.Metrics.Read(metrics.State{
+	state := metrics.State{
 		Host: n.host, Copies: answers{n}, Streams: followed, Foreign: n.foreign.Count, LogClock: n.logClock,
-		Connected: n.answered, StoreStopped: n.StoreStopped, NotReady: n.NotReady, MissingReplicas: n.logServers.Missing,
-	})
-	n.Metrics.ReadBudgets(n.meter.Overview)
+		Connected: n.answered, StoreStopped: n.StoreStopped, NotReady: n.NotReady,
+	}
+	n.modules.metrics(&state)
+	n.Metrics.Read(state)
 	n.Metrics.ReadLoads(n.host.Held, n.inboxes.Load)
 	deps := n.apiDeps()
 	mux := http.NewServeMux()
 	mux.Handle("/metrics", graph.Beside(deps, n.Metrics.Handler()))
 	api := tracing.Handler(graph.New(deps))
 	mux.Handle("/", api)
-	mux.Handle(links.Path, n.notices.Pages()) // the link is the credential, so it is not traced
+	for _, m := range n.modules {
+		for pattern, page := range m.apiPages {
+			mux.Handle(pattern, page)
+		}
+	}
 	mux.Handle("GET /{$}", web.Handler())
 	mux.Handle("GET /assets/", web.Handler())
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/seat"
 	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/transcript"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -72,13 +73,30 @@ func (n *Node) LogClock() broker.Moments { return n.logClock }
 func (n *Node) Shell() *commands.Shell   { return n.shell }
 func (n *Node) Deps() graph.Deps         { return n.apiDeps() }
 func (n *Node) Tools() []tool.Tool       { return n.modules.tools(context.Background(), "") }
-func (n *Node) Writes() turn.Transcript  { return n.transcripts }
 func (n *Node) Converged() bool          { return n.roster.Converged() }
+
+// Writes is where the node keeps what agents write.
+func (n *Node) Writes() turn.Transcript { return n.apiDeps().Transcripts.(*transcript.Collector).Here }
 
 // PartNames lists the parts of a seat in the order in which they come up.
 func (n *Node) PartNames() (names []string) {
 	for _, p := range n.seatParts() {
 		names = append(names, p.Name())
+	}
+	return names
+}
+
+// TurnHooks lists the hooks that wrap or limit a turn, in the order in which they take effect.
+func (n *Node) TurnHooks() (names []string) {
+	for _, m := range n.modules {
+		h := m.worker
+		for name, set := range map[string]bool{
+			"around": h.around != nil, "limits": h.limits != nil, "previews": h.previews != nil, "meter": h.meter != nil, "sessions": h.sessions != nil,
+		} {
+			if set { // no module has two
+				names = append(names, name)
+			}
+		}
 	}
 	return names
 }
@@ -188,5 +206,5 @@ func (g *Given) WithProviders(env map[string]string, transport http.RoundTripper
 
 // AddRunner adds the constructor of a kind of runner. It must be called from an init function.
 func AddRunner(key string, construct func(*Node, company.Role) turn.Runner) {
-	constructors[key] = construct
+	constructors[key] = func(r runners, role company.Role) turn.Runner { return construct(r.n, role) }
 }

@@ -8,19 +8,19 @@ import (
 )
 
 // keptIfAsked returns the runner of an exec role, which keeps its program if the role has keep_alive.
-func (n *Node) keptIfAsked(role company.Role, program turn.Exec) turn.Runner {
-	program = n.inSlots(role, program)
+func (r runners) keptIfAsked(role company.Role, program turn.Exec) turn.Runner {
+	program = r.n.inSlots(role, program)
 	if role.Runner.Exec.KeepAlive == 0 {
 		return program
 	}
 	return turn.KeptExec{
-		Exec: program, KeepAlive: role.Runner.Exec.KeepAlive, Acts: role.Runner.Acts, Programs: n.inboxes.Programs,
+		Exec: program, KeepAlive: role.Runner.Exec.KeepAlive, Acts: role.Runner.Acts, Programs: r.n.inboxes.Programs,
 		Multiplex: role.Runner.Exec.Multiplex,
-		Current: perRevision(n, func(c company.Company) bool {
+		Current: perRevision(r.n, func(c company.Company) bool {
 			now, _ := c.Role(role.Handle)
 			return reflect.DeepEqual(now, role)
 		}),
-		Scope: n.scopeOf,
+		Scope: r.scopeOf,
 	}
 }
 

@@ -9,16 +9,20 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
+	"github.com/seat-tenure/tenure/metrics"
+	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/seat"
 	"github.com/seat-tenure/tenure/tool"
 )
 
-// A module is what one capability adds to a node. Each wire_*.go has one function that returns a module, and
-// Assemble lists them. Any field may be left out. Where several modules set a field, they take effect in the order of
-// the list.
+// A module is what one capability adds to a node. Each wire_*.go has one function that returns a module. Its arguments
+// are what it needs of other modules, and its other results are what they need of it; see Node.wire.
+//
+// Any field may be left out. Where several modules set a field, they take effect in the order of the list.
 type module struct {
 	// loops run as long as the node does, also while it releases its seats. One that fails stops the node.
 	loops []task
@@ -27,6 +31,8 @@ type module struct {
 	// preflight returns what this node lacks to run a seat, which it then refuses or releases (H8).
 	preflight func(context.Context, company.Role) error
 
+	// worker has what the module adds to every turn.
+	worker workerHooks
 	// tools lists tools that every agent has. Those of seatTools follow them all.
 	tools     func() []tool.Tool
 	seatTools func(ctx context.Context, handle string) []tool.Tool
@@ -45,8 +51,14 @@ type module struct {
 	routes map[string]hookRoute
 	// pages are like routes, but answer their requests themselves.
 	pages map[string]http.Handler
-	// api sets what the API reads from the module.
-	api func(*graph.Deps)
+	// apiPages are served by the API's listener, by pattern. They ask for no token, and are not traced.
+	apiPages map[string]http.Handler
+	// api, operator and metrics set what the API, operators' commands and /metrics use of the module.
+	api      func(*graph.Deps)
+	operator func(*operate.Deps)
+	metrics  func(*metrics.State)
+	// channelErrors says, by seat, why messages from or to outside do not arrive. A later module's reason wins.
+	channelErrors func() map[string]string
 	// peers register the methods that other nodes call. They are called before the bus runs.
 	peers []func()
 
@@ -54,15 +66,21 @@ type module struct {
 	awaitStart func(context.Context)
 	// revised is called when a revision of the company has been applied. It must not block.
 	revised func()
+	// observe is told of the events that the node's views read, some more than once. It must not block.
+	observe func(events.Event)
 	// behind reports whether the module's copy of some data is catching up. The node claims no seat meanwhile.
 	behind func() bool
 	// report adds the state of that copy to the node's presence.
 	report func(*seat.CopyReport)
+	// close is called once all loops have ended, in the reverse order of the list.
+	close func(context.Context)
 }
 
 type (
 	task      = func(context.Context) error
 	hookRoute = func(c company.Company, name string) (hook.Route, bool)
+	// secretReader reads one of the node's secrets through a cache.
+	secretReader = func(ctx context.Context, name string) (string, error)
 )
 
 // modules are a node's capabilities. Their methods combine one field of all.
@@ -169,6 +187,32 @@ func (ms modules) api(deps *graph.Deps) {
 	}
 }
 
+func (ms modules) operator(deps *operate.Deps) {
+	for _, m := range ms {
+		if m.operator != nil {
+			m.operator(deps)
+		}
+	}
+}
+
+func (ms modules) metrics(state *metrics.State) {
+	for _, m := range ms {
+		if m.metrics != nil {
+			m.metrics(state)
+		}
+	}
+}
+
+func (ms modules) channelErrors() map[string]string {
+	why := map[string]string{}
+	for _, m := range ms {
+		if m.channelErrors != nil {
+			maps.Copy(why, m.channelErrors())
+		}
+	}
+	return why
+}
+
 func (ms modules) servePeers() {
 	for _, m := range ms {
 		for _, serve := range m.peers {
@@ -193,6 +237,14 @@ func (ms modules) revised() {
 	}
 }
 
+func (ms modules) observe(e events.Event) {
+	for i := range ms { // it runs for every event, so no module is copied
+		if observe := ms[i].observe; observe != nil {
+			observe(e)
+		}
+	}
+}
+
 func (ms modules) behind() bool {
 	return slices.ContainsFunc(ms, func(m module) bool { return m.behind != nil && m.behind() })
 }
@@ -201,6 +253,14 @@ func (ms modules) report(r *seat.CopyReport) {
 	for _, m := range ms {
 		if m.report != nil {
 			m.report(r)
+		}
+	}
+}
+
+func (ms modules) close(ctx context.Context) {
+	for _, m := range slices.Backward(ms) {
+		if m.close != nil {
+			m.close(ctx)
 		}
 	}
 }

@@ -9,13 +9,17 @@ import (
 )
 
 // TestOrderOfSeatParts pins what the order of the modules decides: a seat is checked before anything is started for it,
-// jobs find their records in the memory, and the inbox comes last (H1).
+// jobs find their records in the memory, and the inbox comes last (H1). The meter counts a turn with what the briefing and
+// Slack's thread have added, and no session is opened for a turn that the meter refuses.
 func TestOrderOfSeatParts(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		got := boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), nil).PartNames()
-		if want := []string{"agent", "servers", "email", "memory", "jobs", "inbox"}; !slices.Equal(got, want) {
-			t.Errorf("got %q, want %q", got, want)
+		n := boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), nil)
+		if got, want := n.PartNames(), []string{"agent", "servers", "email", "memory", "jobs", "inbox"}; !slices.Equal(got, want) {
+			t.Errorf("got the parts %q, want %q", got, want)
+		}
+		if got, want := n.TurnHooks(), []string{"around", "previews", "around", "meter", "limits", "sessions"}; !slices.Equal(got, want) {
+			t.Errorf("got the hooks %q, want %q", got, want)
 		}
 	})
 }

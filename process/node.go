@@ -3,43 +3,34 @@ package process
 import (
 	"context"
 	"errors"
+	"io"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/agent/session"
 	"github.com/seat-tenure/tenure/internal/backup"
-	"github.com/seat-tenure/tenure/internal/budget/meter"
-	"github.com/seat-tenure/tenure/internal/budget/parties"
-	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/channel/hook"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
-	"github.com/seat-tenure/tenure/internal/job/sandbox"
-	"github.com/seat-tenure/tenure/internal/model/provider"
-	"github.com/seat-tenure/tenure/internal/notify"
-	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/seat"
 	"github.com/seat-tenure/tenure/secret"
-	"github.com/seat-tenure/tenure/servers"
-	"github.com/seat-tenure/tenure/transcript"
 	"github.com/seat-tenure/tenure/turn"
 )
 
 // Node is one assembled node. It works while Run does.
+//
+// Its fields are the core, which every module may use. What a module makes is not among them: see wire.
 type Node struct {
 	Given
 	self    events.Incarnation
 	modules modules
+	exposed exposed
 
 	mail     *broker.Mailboxes
 	logClock *broker.LogClock
@@ -59,31 +50,7 @@ type Node struct {
 	twin     twin
 	stay     func() // see Start.Stay
 
-	// Each of these is set by a module, for others to use.
-	fencer        *upgrade.Fencer
-	posture       *posture.Monitor
-	logServers    *operate.LogServers
-	backups       *backup.Service
-	seenSecrets   secret.Seen
-	cachedSecrets *hook.SecretCache
-	providers     *provider.Pool
-	transcripts   *transcript.Transcripts // what agents wrote here
-	servers       *servers.Servers
-	old           removal // of what those servers left
-	sandboxes     sandbox.Provider
-	channels      *channel.Router
-	unreadEmail   func() map[string]string
-	checkSlack    func(context.Context, company.Company) ([]events.PassFinding, error)
-	parties       *parties.Registry
-	meter         *meter.Meter
-	memories      *memory.Memories
-	asker         *memory.Asker
-	jobs          *jobhost.Host
-	slackDirect   notify.Editor
-	notices       *notify.Service
-	retire        *duty.Mailboxes
-	estate        *estate.Service
-	sessions      *session.Manager
+	seenSecrets secret.Seen
 }
 
 // Assemble makes a node from what it is given. It reads the log and claims nothing yet.
@@ -97,52 +64,9 @@ func Assemble(ctx context.Context, g Given) (*Node, error) {
 		return nil, err
 	}
 	lasting := context.WithoutCancel(ctx) // what a seat does outlives the start
-	worker := n.newWorker(lasting)
-	// While it is made, a module may use those before it. The host, the inboxes, the duties and later modules exist only
-	// once the node runs, so it reaches them through functions. Seat parts, tools, checks, steps of duties and the
-	// wrappers of a turn all keep this order.
-	n.modules = modules{
-		n.wireLevel(),
-		n.wirePosture(),
-		n.wireTokens(),
-		n.wireLogServers(),
-		n.wireBackups(),
-		n.wireMasking(),
-		n.wireRetention(),
-		n.wireAllowances(),
-		n.wireHooks(),
-		n.wireProviders(),
-		n.wireTranscripts(),
-		n.wireTracing(worker),
-		n.wirePreviews(worker),
-		n.wirePreflight(),
-		n.wireMCP(lasting),
-		n.wireSandboxes(),
-		n.wireChannels(worker),
-		n.wireSlack(worker),
-		n.wireCallbacks(),
-		n.wireWebChat(),
-		n.wireEmail(),
-		n.wireBudget(worker),
-		n.wireMemory(lasting, worker),
-		n.wireRecords(worker),
-		n.wireJobs(worker),
-		n.wireNotices(),
-		n.wireAttachments(worker),
-		n.wireLearning(),
-		n.wireRetirement(retirer),
-		n.wireAskTimeout(),
-		n.wireSchedules(),
-		n.wireIntegrations(),
-		n.wireEstate(worker),
-		n.wirePrograms(worker),
-		n.wireSessions(worker),
-		n.wireErasure(worker),
-		n.wireSignIn(),
-		n.wireAlerts(),
-	}
+	n.modules = n.wire(lasting, retirer)
 	n.modules.servePeers()
-	n.assembleSeats(worker)
+	n.assembleSeats(lasting)
 	n.assembleDuties()
 	n.operator = n.newOperator()
 	return n, insist(ctx, func(ctx context.Context) error { return n.host.OpenHandoffs(ctx, n.Store) })
@@ -162,9 +86,6 @@ func (n *Node) join(ctx context.Context) (err error) {
 	n.mail.Wakes = n.Wakes
 	n.foreign = newForeign(n.Log)
 	n.cursors = n.cursorsOf(n.shell)
-	if n.Runner == nil {
-		n.Runner = n.runner
-	}
 	n.roster = n.newRoster()
 	n.roster.KeepApplied = n.Config.Company.KeepApplied
 	if err := insist(ctx, func(ctx context.Context) error { return n.roster.Start(ctx, n.Company) }); err != nil {
@@ -236,9 +157,7 @@ func (n *Node) Run(ctx context.Context) error {
 		return err
 	})
 	err := g.Wait()
-	n.memories.Close()
-	n.servers.Close()
-	n.old.wait(context.WithoutCancel(ctx), removeAtEnd)
+	n.modules.close(context.WithoutCancel(ctx))
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}
@@ -250,3 +169,21 @@ func (n *Node) Host() *seat.Host { return n.host }
 
 // Operator carries out operators' commands.
 func (n *Node) Operator() graph.Operator { return n.operator }
+
+// exposed is what the exported methods below need of modules. It is for programs that embed a node, not for modules.
+type exposed struct {
+	posture *posture.Monitor
+	backups backups
+	estate  *estate.Service
+}
+
+// Posture returns the node's config posture: current, behind, shed, stuck or isolated.
+func (n *Node) Posture() string { return string(n.exposed.posture.State()) }
+
+// Backup writes a backup of the whole fleet to w, on behalf of actor.
+func (n *Node) Backup(ctx context.Context, w io.Writer, actor string) error {
+	return n.exposed.backups.take(ctx, w, actor)
+}
+
+// Estate serves the company's shared records.
+func (n *Node) Estate() *estate.Service { return n.exposed.estate }

@@ -24,26 +24,9 @@ import (
 // followed are the streams of which a node keeps a copy.
 var followed = streams.Projected()
 
-// newWorker makes what runs turns. Modules add to it.
-func (n *Node) newWorker(ctx context.Context) *turn.Worker {
-	worker := &turn.Worker{
-		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.maskedLedger(), Parked: n.shell.Parked, Unrecorded: (&unrecorded{n: n}).proves,
-		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Observe: n.Metrics.Turns(), Log: n.Log,
-		// Given back for its mail, the seat is claimed anew and refused at the takeover,
-		// in every pass: the alarm stays as long as the stream is wrong. Given back for a
-		// program that does not end, it is undead until that is gone (H6).
-		GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) },
-	}
-	worker.Concurrency = func(handle string) int {
-		role, _ := n.company().Role(handle)
-		return role.MaxTurns()
-	}
-	worker.Around = append(worker.Around, agents{n}.brief)
-	return worker
-}
-
-// assembleSeats makes the inboxes, and the host that runs seats.
-func (n *Node) assembleSeats(worker *turn.Worker) {
+// assembleSeats makes the worker, the inboxes, and the host that runs seats.
+func (n *Node) assembleSeats(ctx context.Context) {
+	worker := n.newWorker(ctx)
 	cfg := seat.Config{
 		NodeID: n.Config.Node.ID, Facts: events.NodeFacts{Roles: n.Config.Node.Roles, Labels: n.Config.Node.Labels, Answers: true},
 		TTL: n.Store.LeaseTTL(), SweepInterval: n.Config.Seat.SweepInterval,
@@ -79,7 +62,11 @@ func (n *Node) assembleSeats(worker *turn.Worker) {
 	})
 	worker.Admission, n.pauses.Turns = n.host, n.host
 	n.Started.Lasts = n.lasts
-	n.inboxes.Reflect = worker.Reflecting(reflecting{agents{n}}, n.memories.LookBackTools)
+	for _, m := range n.modules {
+		if r := m.worker.reflecting; r != nil { // Reflecting copies the worker, so it comes last
+			n.inboxes.Reflect = worker.Reflecting(r, r.memories.LookBackTools)
+		}
+	}
 }
 
 // seatParts lists the parts of a seat, in the order in which they come up.
@@ -136,12 +123,14 @@ func (n *Node) newRoster() *roster.Keeper {
 
 // newOperator makes what carries out operators' commands.
 func (n *Node) newOperator() *operate.Operator {
-	return operate.New(operate.Deps{
-		Self: n.self, Bus: n.bus, Host: n.host, Store: n.Store, Shell: n.shell, Views: n.Views, LogServers: n.logServers,
-		Inboxes: newInboxReader(n), Stored: n.mail.Waiting, ChannelErrors: n.channelErrors,
-		Copy: answers{n}.Copy, Company: n.roster.Current, Lapsed: answers{n}.lapsed, Unseen: n.logClock.UnseenFor, Retire: n.retire.Retire,
-		Progress: n.progress, Mail: answers{n}, Memories: n.memories, Pauses: n.pauses, Jobs: n.jobAccess(), Now: n.Now, Log: n.Log,
-	})
+	deps := operate.Deps{
+		Self: n.self, Bus: n.bus, Host: n.host, Store: n.Store, Shell: n.shell, Views: n.Views,
+		Inboxes: newInboxReader(n), Stored: n.mail.Waiting, ChannelErrors: n.modules.channelErrors,
+		Copy: answers{n}.Copy, Company: n.roster.Current, Lapsed: answers{n}.lapsed, Unseen: n.logClock.UnseenFor,
+		Progress: n.progress, Mail: answers{n}, Pauses: n.pauses, Now: n.Now, Log: n.Log,
+	}
+	n.modules.operator(&deps)
+	return operate.New(deps)
 }
 
 // progress logs what a shutdown or a drain still waits for, once for each change.

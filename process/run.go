@@ -4,7 +4,8 @@
 //     simulator have it in memory.
 //   - node.go: the order in which a node is assembled, and how it runs and stops.
 //   - module.go: what a capability can add to a node. Each wire_*.go makes one module.
-//   - parts.go and duties.go: the host and the duties, which run what the modules add.
+//   - wire.go: what each module needs of the others, and the order in which they take effect.
+//   - worker.go, parts.go and duties.go: the worker, the host and the duties, which run what the modules add.
 //   - api.go, api_mail.go and agents.go: what the API and the seats' turns read from the node.
 //
 // A node claims nothing before everything is open. A start that fails leaves nothing behind. At a

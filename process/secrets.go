@@ -94,3 +94,23 @@ func (n *Node) env(role company.Role) func(context.Context) (turn.Env, error) {
 		return full, err
 	}
 }
+
+// secret reads one of the node's secrets, and notes it for hider.
+func (n *Node) secret(ctx context.Context, name string) (string, error) {
+	value, err := n.Secrets.Get(ctx, name)
+	n.seenSecrets.Add(value)
+	return value, err
+}
+
+// hider returns what removes from a text all secrets that this node has read, or nil if it has read none.
+func (n *Node) hider() func(string) string { return n.knownSecrets().Hider() }
+
+// secretValues lists those secrets.
+func (n *Node) secretValues() []string { return n.knownSecrets().Values() }
+
+func (n *Node) knownSecrets() *secret.Seen {
+	if n.Chat != nil && n.Chat.Key != nil {
+		n.seenSecrets.Add(n.Chat.Key())
+	}
+	return &n.seenSecrets
+}

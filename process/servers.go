@@ -14,19 +14,6 @@ import (
 	"github.com/seat-tenure/tenure/servers"
 )
 
-// wireServers makes the part that runs the MCP servers of seats.
-func (n *Node) wireServers(ctx context.Context) {
-	n.servers = servers.New(ctx, agents{n}.servers, n.mark(), n.Log)
-	n.servers.Gone = func(handle string) { n.old.start(isolation.EmptyServerFolders(folderOf(n.SeatsDir, handle))) }
-	// Another node may reach the server. Where none does the seat fails to start, which operators see, and its mail waits.
-	n.servers.Unreachable = func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) } // it may be leaving already
-	n.servers.Overlap = func(handle string) bool {
-		c, _ := n.roster.Current()
-		role, _ := c.Role(handle)
-		return role.MaxTurns() > 1
-	}
-}
-
 // serversStartTime returns the longest start_timeout of a seat's servers.
 func (n *Node) serversStartTime(handle string) (longest time.Duration) {
 	c, _ := n.roster.Current()

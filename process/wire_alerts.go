@@ -6,31 +6,33 @@ import (
 
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
+	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/internal/notify"
 	"github.com/seat-tenure/tenure/internal/notify/alert"
 	"github.com/seat-tenure/tenure/projections"
 )
 
 // wireAlerts tells company.alerts of what needs a person. Its duty is claimed only while the company names somebody.
-func (n *Node) wireAlerts() module {
+func (n *Node) wireAlerts(sender *notify.Sender, meter *meter.Meter, allowances allowances, posture *posture.Monitor) module {
 	if !slices.Contains(n.Config.Node.Roles, roleWorkers) {
 		return module{}
 	}
 	a := answers{n}
 	sources := alert.Sources{
-		View: n.view, Copy: a.Copy, Liveness: a.Liveness, Usage: n.meter.Overview, Jobs: n.jobAccess().Summaries, Cursors: n.failingCursors,
-		Allowances: n.parties.Recent,
+		View: n.view, Copy: a.Copy, Liveness: a.Liveness, Usage: meter.Overview, Jobs: n.newJobReader().Summaries, Cursors: n.failingCursors,
+		Allowances: allowances.Recent,
 	}
 	d := &alert.Duty{
-		Observe: sources.Observe, People: func() []string { return n.company().Alerts }, CanSend: n.notices.Check, Log: n.Log,
+		Observe: sources.Observe, People: func() []string { return n.company().Alerts }, CanSend: sender.Check, Log: n.Log,
 		State: fleetstate.Cell[alert.State]{Broker: n.Store, Name: "alerts", Gate: n.gate.Pass},
 		Send: func(ctx context.Context, person string, m alert.Digest) bool {
-			again, _ := n.notices.Send(ctx, notify.Message{ID: m.ID, Person: person, Subject: m.Subject, Text: m.Text}) // the outbox logs a failure
+			again, _ := sender.Send(ctx, notify.Message{ID: m.ID, Person: person, Subject: m.Subject, Text: m.Text}) // the outbox logs a failure
 			return again.IsZero()
 		},
 	}
-	ready := func() bool { return d.Ready() && n.posture.State().Schedules() }
+	ready := func() bool { return d.Ready() && posture.State().Schedules() }
 	return module{loops: []task{d.Run}, duties: []duty.Duty{{Name: "alerts", Every: alert.Interval, Tick: d.Tick, Ready: ready}}}
 }
 

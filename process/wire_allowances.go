@@ -1,22 +1,29 @@
 package process
 
 import (
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/budget/parties"
 )
 
 // wireAllowances names the parties from outside, and records the allowances that they reach.
-func (n *Node) wireAllowances() module {
-	n.parties = parties.New(n.Store, n.gate.Pass, n.Log)
-	return module{loops: []task{n.parties.Run}}
+func (n *Node) wireAllowances() (allowances, module) {
+	registry := parties.New(n.Store, n.gate.Pass, n.Log)
+	return allowances{registry, n.company}, module{loops: []task{registry.Run}}
 }
 
-// checkAllowance decides a request by the revision in force, and reports a refusal.
-func (n *Node) checkAllowance(r allowance.Request) *allowance.Refusal {
-	role, _ := n.company().Role(r.Party.Seat)
+// allowances has the parties from outside, and decides what they may use.
+type allowances struct {
+	*parties.Registry
+	company func() company.Company
+}
+
+// check decides a request by the revision in force, and reports a refusal.
+func (a allowances) check(r allowance.Request) *allowance.Refusal {
+	role, _ := a.company().Role(r.Party.Seat)
 	refused := role.Allowance.Check(r)
 	if refused != nil {
-		n.parties.Report(refused)
+		a.Report(refused)
 	}
 	return refused
 }

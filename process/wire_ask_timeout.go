@@ -9,23 +9,35 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/fleet/borrow"
 	"github.com/seat-tenure/tenure/internal/fleet/peer"
 	"github.com/seat-tenure/tenure/internal/job/asktimeout"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/turn"
 )
 
 // wireAskTimeout fails the questions between seats that wait too long.
-func (n *Node) wireAskTimeout() module {
-	m := module{peers: []func(){n.seatBlocked().Serve, n.expireOnHolder().Serve}}
+func (n *Node) wireAskTimeout(jobs *jobhost.Host, meter *meter.Meter) module {
+	// blocked asks a holder whether a seat waits for a job, a cap or a usage limit.
+	blocked := peer.Method[string, bool]{
+		Name: "seat-blocked", Bus: n.bus, Self: n.self,
+		Handle: func(ctx context.Context, handle string) (bool, error) {
+			return jobs.Holding(handle) != "" || n.inboxes.Waiting(handle) != nil || meter.Admit(ctx, handle) != nil, nil
+		},
+	}
+	m := module{peers: []func(){blocked.Serve, n.expireOnHolder().Serve}}
 	if n.Config.Mailbox.AskTimeout == 0 { // a Config that was not made from the defaults
 		return m
 	}
 	s := &asktimeout.Sweeper{
 		Timeout: n.Config.Mailbox.AskTimeout, Interval: n.Config.Mailbox.Tick, Subjects: n.Store.Subjects(), Mail: n.mail,
-		Seat: n.askedSeat, Expire: n.expireAsks,
+		Seat: func(ctx context.Context, handle string) (asktimeout.Seat, error) {
+			return n.askedSeat(ctx, handle, blocked)
+		},
+		Expire: n.expireAsks,
 		Cursor: func(ctx context.Context, handle string) (events.CursorSnapshot, bool, error) {
 			c, found, err := answers{n}.inboxCursor(ctx, handle)
 			return c.CursorSnapshot, found && !c.Lost, err
@@ -33,16 +45,6 @@ func (n *Node) wireAskTimeout() module {
 	}
 	m.maintain = s.Tick
 	return m
-}
-
-// seatBlocked asks a holder whether a seat waits for a job, a cap or a usage limit.
-func (n *Node) seatBlocked() peer.Method[string, bool] {
-	return peer.Method[string, bool]{
-		Name: "seat-blocked", Bus: n.bus, Self: n.self,
-		Handle: func(ctx context.Context, handle string) (bool, error) {
-			return n.jobs.Holding(handle) != "" || n.inboxes.Waiting(handle) != nil || n.meter.Admit(ctx, handle) != nil, nil
-		},
-	}
 }
 
 type expireArgs struct {
@@ -61,7 +63,7 @@ func (n *Node) expireOnHolder() peer.Method[expireArgs, struct{}] {
 	}
 }
 
-func (n *Node) askedSeat(ctx context.Context, handle string) (asktimeout.Seat, error) {
+func (n *Node) askedSeat(ctx context.Context, handle string, blocked peer.Method[string, bool]) (asktimeout.Seat, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	s := asktimeout.Seat{Handle: handle}
@@ -77,7 +79,7 @@ func (n *Node) askedSeat(ctx context.Context, handle string) (asktimeout.Seat, e
 		return s, err
 	}
 	s.Node, s.Epoch = lease.Owner.NodeID(), lease.Epoch
-	if s.Blocked, err = n.seatBlocked().Call(ctx, s.Node, handle); refusal.Is(err, refusal.UnknownCommand) {
+	if s.Blocked, err = blocked.Call(ctx, s.Node, handle); refusal.Is(err, refusal.UnknownCommand) {
 		s.Blocked = true // an older build could not expire them either
 	} else if err != nil {
 		return s, err

@@ -17,13 +17,19 @@ import (
 )
 
 // wireBackups takes backups, and pauses this node's writes for those of other nodes.
-func (n *Node) wireBackups() module {
+func (n *Node) wireBackups() (backups, module) {
 	source := backup.Source{Store: n.Store, Self: n.self, Dir: n.spoolDir}
 	if n.API != nil && n.API.Log != nil {
 		source.Store = n.API.Log
 	}
-	n.backups = backup.NewService(source, &n.gate, n.bus, n.unlapsedNodes)
-	return module{api: func(d *graph.Deps) { d.Backup = n.Backup }}
+	b := backups{n, backup.NewService(source, &n.gate, n.bus, n.unlapsedNodes)}
+	return b, module{api: func(d *graph.Deps) { d.Backup = b.take }}
+}
+
+// backups takes the fleet's backups, and says what they hold of the estate.
+type backups struct {
+	n       *Node
+	service *backup.Service
 }
 
 // spoolDirOf prefers the data directory, because the system's temporary directory is often in memory.
@@ -43,14 +49,13 @@ func (n *Node) unlapsedNodes() (ids []string, err error) {
 	return ids, err
 }
 
-// Backup writes a backup of the whole fleet to w, on behalf of actor.
-func (n *Node) Backup(ctx context.Context, w io.Writer, actor string) error {
+func (b backups) take(ctx context.Context, w io.Writer, actor string) error {
 	began := time.Now()
-	if err := n.backups.Create(ctx, w, actor); err != nil {
-		n.Log.Warn("backup_failed", "actor", actor, "err", err)
+	if err := b.service.Create(ctx, w, actor); err != nil {
+		b.n.Log.Warn("backup_failed", "actor", actor, "err", err)
 		return err
 	}
-	n.Log.Info("backup_taken", "actor", actor, "took", time.Since(began))
+	b.n.Log.Info("backup_taken", "actor", actor, "took", time.Since(began))
 	return nil
 }
 
@@ -68,11 +73,11 @@ func (n *Node) runLogClock(ctx context.Context) error {
 // backupCounts is for how long the newest backup holds the estate's retention floor.
 const backupCounts = 30 * 24 * time.Hour
 
-func (n *Node) backupTerms(ctx context.Context) (estate.BackupTerms, error) {
-	running, err := n.backups.Running(ctx) // first, because a backup is recorded before it ends
+func (b backups) terms(ctx context.Context) (estate.BackupTerms, error) {
+	running, err := b.service.Running(ctx) // first, because a backup is recorded before it ends
 	if err != nil {
 		return estate.BackupTerms{}, err
 	}
-	newest, err := backup.Newest(ctx, n.Store)
+	newest, err := backup.Newest(ctx, b.n.Store)
 	return estate.BackupTerms{Running: running, Taken: time.Since(newest.TakenAt) < backupCounts, Position: newest.Estate}, err
 }

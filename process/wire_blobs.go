@@ -9,7 +9,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/blob"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/notify"
 	"github.com/seat-tenure/tenure/internal/work/attach"
+	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -19,30 +21,24 @@ func (n *Node) blobs() *blob.Store {
 	return &blob.Store{Broker: n.Store, Gate: n.gate.Pass, Limit: func() int64 { return n.company().Retention().FilesSize }}
 }
 
-// attachments returns the store for the files of mail.
-func (n *Node) attachments() *attach.Store {
-	return &attach.Store{
-		Blobs: n.blobs(), Level: n.fleetLevel(level.Three), Allowance: n.checkAllowance,
-		Screen: func(ctx context.Context, data []byte) ([]byte, error) { return n.notices.Screen(ctx, data) },
+// wireAttachments takes files with mail, gives them to turns, and removes them once they have expired.
+func (n *Node) wireAttachments(memories *memory.Memories, allowances allowances, notices *notify.Service) (*attach.Store, module) {
+	files := &attach.Store{
+		Blobs: n.blobs(), Level: n.fleetLevel(level.Three), Allowance: allowances.check, Screen: notices.Screen,
 		Mode: func(handle string) events.ScopeMode {
 			mode, _ := agents{n}.scopeMode(handle)
 			return mode
 		},
 	}
-}
-
-// wireAttachments takes files with mail, gives them to turns, and removes them once they have expired.
-func (n *Node) wireAttachments(worker *turn.Worker) module {
-	files := n.attachments()
-	worker.Files = files.Read
 	if n.SeatsDir != "" {
 		turn.RemovePlacedFiles(n.SeatsDir)
 	}
-	n.memories.ForgotTurn = append(n.memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
+	memories.ForgotTurn = append(memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
 		_ = files.Remove(ctx, e.Handle, e.EventIDs...) // else they expire
 	})
-	return module{
-		api: func(d *graph.Deps) { d.Attachments = files },
+	return files, module{
+		worker: workerHooks{files: files.Read},
+		api:    func(d *graph.Deps) { d.Attachments = files },
 		retain: func(ctx context.Context) error {
 			removed, err := files.Expire(ctx, n.company().Retention().Turns, n.openMail)
 			if removed > 0 {

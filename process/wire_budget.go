@@ -3,13 +3,17 @@ package process
 import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/metrics"
 )
 
 // wireBudget counts usage, and caps the worker's attempts.
-func (n *Node) wireBudget(worker *turn.Worker) module {
-	n.meter = meter.New(n.Store, n.shell, n.roster.Current, n.Log)
-	n.meter.Snapshot, n.meter.Report = n.usageSnapshot, n.parties.Report
-	worker.Meter(n.meter)
-	return module{loops: []task{n.meter.Run}, api: func(d *graph.Deps) { d.Usage = n.meter }}
+func (n *Node) wireBudget(allowances allowances) (*meter.Meter, module) {
+	m := meter.New(n.Store, n.shell, n.roster.Current, n.Log)
+	m.Snapshot, m.Report = n.usageSnapshot, allowances.Report
+	return m, module{
+		loops:   []task{m.Run},
+		worker:  workerHooks{meter: m},
+		api:     func(d *graph.Deps) { d.Usage = m },
+		metrics: func(*metrics.State) { n.Metrics.ReadBudgets(m.Overview) },
+	}
 }

@@ -5,26 +5,24 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/email"
+	"github.com/seat-tenure/tenure/internal/work/attach"
 	"github.com/seat-tenure/tenure/part"
 )
 
 // wireEmail reads the e-mail accounts of the seats that this node holds, and sends their replies.
-func (n *Node) wireEmail() module {
-	access := email.Access{Secret: n.cachedSecrets.Get, Tokens: new(email.TokenCache), Dial: n.EmailDial}
-	current := func() company.Company {
-		c, _ := n.roster.Current()
-		return c
-	}
+func (n *Node) wireEmail(secrets secretReader, channels *channel.Router, files *attach.Store, allowances allowances) module {
+	access := email.Access{Secret: secrets, Tokens: new(email.TokenCache), Dial: n.EmailDial}
 	filer := email.NewFiler(access, n.Log)
-	n.channels.Add(&email.Mailer{Access: access, Company: current, Filer: filer})
+	channels.Add(&email.Mailer{Access: access, Company: n.company, Filer: filer})
 	readers := &email.Readers{
-		Access: access, Company: current, Fleet: n.shell, Files: n.attachments(), Notices: n.channels,
-		Party: n.parties.Of, Source: string(n.self), Log: n.Log,
+		Access: access, Company: n.company, Fleet: n.shell, Files: files, Notices: channels,
+		Party: allowances.Of, Source: string(n.self), Log: n.Log,
 	}
-	n.unreadEmail = readers.Unread
 	return module{
-		loops: []task{filer.Run}, parts: []part.Part{readers}, preflight: n.checkEmailSecrets,
+		loops: []task{filer.Run}, parts: []part.Part{readers}, channelErrors: readers.Unread,
+		preflight: func(ctx context.Context, role company.Role) error { return checkEmailSecrets(ctx, secrets, role) },
 		retain: func(ctx context.Context) error {
 			return email.Prune(ctx, n.Store.Stream(events.StreamFleet), n.Store.Subjects())
 		},
@@ -32,9 +30,9 @@ func (n *Node) wireEmail() module {
 }
 
 // checkEmailSecrets fails if this node lacks a secret of the seat's account.
-func (n *Node) checkEmailSecrets(ctx context.Context, role company.Role) error {
+func checkEmailSecrets(ctx context.Context, secrets secretReader, role company.Role) error {
 	for _, name := range role.EmailAccount.Secrets() {
-		if _, err := n.cachedSecrets.Get(ctx, name); err != nil {
+		if _, err := secrets(ctx, name); err != nil {
 			return err
 		}
 	}

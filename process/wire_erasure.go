@@ -9,40 +9,59 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/session"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
 	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/erasure/eraser"
 	"github.com/seat-tenure/tenure/internal/fleet/blob"
 	"github.com/seat-tenure/tenure/internal/fleet/borrow"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/notify"
+	"github.com/seat-tenure/tenure/internal/work/steps"
+	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/transcript"
 	"github.com/seat-tenure/tenure/turn"
 )
 
 // wireErasure erases customers, and keeps their work from running.
-func (n *Node) wireErasure(worker *turn.Worker) module {
-	here := erasing{n, worker, &webchat.Store{Broker: n.Store}}
+func (n *Node) wireErasure(
+	channels *channel.Router, notices *notify.Service, memories *memory.Memories, jobs *jobhost.Host, steps *steps.Writer,
+	transcripts *transcript.Transcripts, sessions *session.Manager,
+) module {
+	here := erasing{n, &webchat.Store{Broker: n.Store}, channels.Outbox, notices, memories, jobs, steps, transcripts, sessions}
 	e := eraser.New(eraser.Deps{
 		Store: n.Store, Shell: n.shell, Self: n.self, Bus: n.bus, Views: n.Views, Files: here, Fleet: here, Here: here, Log: n.Log,
 		Key: fleetstate.Cell[erasure.Key]{Broker: n.Store, Name: "erasure-key", Gate: n.gate.Pass},
 	})
-	worker.Erasures, n.channels.Erased = e, e.HasChain
-	n.channels.MailErased = func(seat, id string) (erased bool, _ error) {
+	channels.Erased = e.HasChain
+	channels.MailErased = func(seat, id string) (erased bool, _ error) {
 		err := n.Views.View(func(v projections.View) (err error) { erased, err = v.MailErased(seat, id); return err })
 		return erased, err
 	}
-	n.memories.Forgotten = func(ctx context.Context) (func(string) string, error) {
+	memories.Forgotten = func(ctx context.Context) (func(string) string, error) {
 		key, err := e.LoadKey(ctx)
 		return key.Forgotten, err
 	}
-	return module{loops: []task{e.Run}, awaitStart: e.Start, peers: []func(){e.Serve}, api: func(d *graph.Deps) { d.Eraser = e }}
+	return module{
+		loops: []task{e.Run}, worker: workerHooks{erasures: e}, awaitStart: e.Start, peers: []func(){e.Serve},
+		api: func(d *graph.Deps) { d.Eraser = e },
+	}
 }
 
 // erasing is the node as an erasure sees it.
 type erasing struct {
-	n      *Node
-	worker *turn.Worker
+	n *Node
 	*webchat.Store
+	outbox      *channel.Outbox
+	notices     *notify.Service
+	memories    *memory.Memories
+	jobs        *jobhost.Host
+	steps       *steps.Writer
+	transcripts *transcript.Transcripts
+	sessions    *session.Manager
 }
 
 // EraseGroup implements eraser.Files.
@@ -95,10 +114,10 @@ func (x erasing) IsSeat(handle string) bool {
 
 // Stop implements eraser.Node.
 func (x erasing) Stop(ctx context.Context) error {
-	if err := errors.Join(x.n.inboxes.StopErased(ctx), x.n.channels.Outbox.StopErased(ctx)); err != nil {
+	if err := errors.Join(x.n.inboxes.StopErased(ctx), x.outbox.StopErased(ctx)); err != nil {
 		return err
 	}
-	return x.worker.Records.Writer.Flush(ctx)
+	return x.steps.Flush(ctx)
 }
 
 // Settle implements eraser.Node.
@@ -106,7 +125,7 @@ func (x erasing) Settle(ctx context.Context, seat string, epoch uint64, set eras
 	if err := x.n.inboxes.Discard(ctx, seat, epoch, mail); err != nil {
 		return err
 	}
-	return x.n.jobs.Erase(ctx, seat, epoch, set.Keys(seat))
+	return x.jobs.Erase(ctx, seat, epoch, set.Keys(seat))
 }
 
 // SettleUnheld implements eraser.Node.
@@ -115,23 +134,23 @@ func (x erasing) SettleUnheld(ctx context.Context, seat string, set erasure.Set,
 		return nil
 	}
 	return x.n.borrow(ctx, seat, events.ReasonErasure, func(ctx context.Context, shell *commands.Shell, lease borrow.Lease) error {
-		return errors.Join(turn.Discard(ctx, shell, lease.Tenure, mail), x.n.jobs.EraseUnheld(ctx, shell, lease.Tenure, set.Keys(seat)))
+		return errors.Join(turn.Discard(ctx, shell, lease.Tenure, mail), x.jobs.EraseUnheld(ctx, shell, lease.Tenure, set.Keys(seat)))
 	})
 }
 
 // Forget implements eraser.Node.
 func (x erasing) Forget(ctx context.Context, set erasure.Set) {
-	x.n.notices.StopEdits()
-	_ = x.n.channels.Outbox.Forget(ctx, set.HasMail) // the posts are stopped even if ctx ends before they have
-	x.n.memories.DropWarm()
-	x.n.transcripts.Erase(set.HasSeat, set.HasMail)
+	x.notices.StopEdits()
+	_ = x.outbox.Forget(ctx, set.HasMail) // the posts are stopped even if ctx ends before they have
+	x.memories.DropWarm()
+	x.transcripts.Erase(set.HasSeat, set.HasMail)
 	if x.n.SeatsDir != "" && set.HasSessions() {
-		x.n.sessions.Sweep(ctx)
+		x.sessions.Sweep(ctx)
 	}
 }
 
 // Reread implements eraser.Node.
 func (x erasing) Reread(ctx context.Context, seat string, epoch uint64, set erasure.Set) error {
 	// The seat may have moved since its jobs were ended, and its new holder may have read them.
-	return errors.Join(x.n.jobs.Erase(ctx, seat, epoch, set.Keys(seat)), x.n.memories.Reread(ctx, seat, epoch, set.Keys(seat)))
+	return errors.Join(x.jobs.Erase(ctx, seat, epoch, set.Keys(seat)), x.memories.Reread(ctx, seat, epoch, set.Keys(seat)))
 }

@@ -11,11 +11,13 @@ import (
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/fleet/posture"
+	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/seat"
-	"github.com/seat-tenure/tenure/turn"
 )
 
 const (
@@ -43,7 +45,7 @@ func (m *machine) prepareEstate(store *broker.JetStream) {
 }
 
 // wireEstate serves the company's shared tasks, pages and files.
-func (n *Node) wireEstate(worker *turn.Worker) module {
+func (n *Node) wireEstate(posture *posture.Monitor, meter *meter.Meter, backups backups, asker *memory.Asker) (*estate.Service, module) {
 	cfg := &n.Config
 	deps := estate.Deps{
 		Timings: estate.Timings{
@@ -51,14 +53,14 @@ func (n *Node) wireEstate(worker *turn.Worker) module {
 			StallAfter: cfg.Estate.StallAfter, DeferralGrace: cfg.Estate.DeferralGrace, ViewBound: cfg.Estate.ViewBound,
 			RemindAfter: cfg.Estate.RemindAfter, ObjectGrace: cfg.Estate.ObjectGrace, Tombstones: cfg.Retention.Tombstones,
 		},
-		Store: n.Store, Shell: n.shell, Embeddings: n.Embeddings, Log: n.Log, Dial: n.dialFiles, Backups: n.backupTerms,
+		Store: n.Store, Shell: n.shell, Embeddings: n.Embeddings, Log: n.Log, Dial: n.dialFiles, Backups: backups.terms,
 		Company: n.company,
 		Confirm: func(ctx context.Context) error {
 			_, revision := n.roster.InForce()
-			return n.posture.Confirm(ctx, revision)
+			return posture.Confirm(ctx, revision)
 		},
 		AdmitMail: func(ctx context.Context, m events.Mail) error {
-			return n.meter.Guard(func(context.Context, events.Mail) error { return nil })(ctx, m)
+			return meter.Guard(func(context.Context, events.Mail) error { return nil })(ctx, m)
 		},
 		Retired: n.mailboxRetired, RetiredAt: n.retiredAt, Peers: n.dataPeers, Changed: func() { n.host.Wake() },
 	}
@@ -66,15 +68,16 @@ func (n *Node) wireEstate(worker *turn.Worker) module {
 		deps.OpenDisk = n.openEstate
 	}
 	e := estate.New(deps)
-	n.estate, worker.Refresh = e, e.Refresh
-	return module{
-		loops: []task{e.Run},
-		tools: e.Tools,
+	return e, module{
+		worker: workerHooks{refresh: e.Refresh},
+		loops:  []task{e.Run},
+		tools:  e.Tools,
 		duties: []duty.Duty{
 			{Name: "embeddings", Every: cfg.Embeddings.Tick, Tick: e.Embed, Ready: func() bool { return n.Embeddings != nil && e.Level() }},
 			{Name: "object-collector", Every: cfg.Estate.CollectEvery, Tick: e.Collect, Ready: e.Level},
 		},
-		maintain: e.Maintain, retain: e.Retain, learn: n.promoteSkills, retiring: e.ReopenTasks,
+		maintain: e.Maintain, retain: e.Retain, retiring: e.ReopenTasks,
+		learn:      func(ctx context.Context) error { return n.promoteSkills(ctx, e, asker) },
 		api:        func(d *graph.Deps) { d.Estate = e },
 		peers:      []func(){func() { e.Serve(n.bus) }},
 		awaitStart: e.AwaitStart, revised: e.Revised, behind: e.CatchingUp,
@@ -91,9 +94,6 @@ func (n *Node) openEstate(ctx context.Context) (estate.Disk, error) {
 	s, err := badgerstore.OpenMemory(estateOptions(n.Given))
 	return badgerstore.NewTable(s), err
 }
-
-// Estate serves the company's shared records.
-func (n *Node) Estate() *estate.Service { return n.estate }
 
 func (n *Node) mailboxRetired(handle string) (retired bool) {
 	err := n.Views.View(func(v projections.View) error {
@@ -129,8 +129,8 @@ func (n *Node) dataPeers() (peers []records.CopyStatus, err error) {
 	return peers, err
 }
 
-func (n *Node) promoteSkills(ctx context.Context) error {
-	if !n.estate.On() {
+func (n *Node) promoteSkills(ctx context.Context, e *estate.Service, asker *memory.Asker) error {
+	if !e.On() {
 		return nil
 	}
 	c, _ := n.roster.Current()
@@ -150,5 +150,5 @@ func (n *Node) promoteSkills(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return n.estate.Promote(ctx, n.asker, held)
+	return e.Promote(ctx, asker, held)
 }

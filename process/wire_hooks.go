@@ -7,18 +7,28 @@ import (
 	"net"
 
 	"github.com/seat-tenure/tenure/internal/channel/hook"
+	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/reload"
 )
 
 // wireHooks receives webhooks, and what comes by the routes of other modules.
-func (n *Node) wireHooks() module {
-	n.cachedSecrets = &hook.SecretCache{Read: n.secret}
+func (n *Node) wireHooks(secrets secretReader, posture *posture.Monitor) module {
 	if n.Hooks == nil {
 		return module{}
 	}
-	return module{loops: []task{n.serveHooks}, routes: map[string]hookRoute{"hooks": hook.Webhook}}
+	serve := func(ctx context.Context) error {
+		return hook.NewReceiver(hook.Deps{
+			Self: n.self, Company: n.roster.Current, Secret: secrets, Send: n.shell.Send, Count: n.Metrics.HookRequest, Log: n.Log,
+			Proxies:   n.Config.Web.Networks(),
+			Routes:    n.modules.routes(),
+			Pages:     n.modules.pages(),
+			Ready:     func() bool { return len(n.NotReady()) == 0 },
+			Withdrawn: func() bool { return posture.State().Withdrawn() },
+		}).Serve(ctx, n.Hooks)
+	}
+	return module{loops: []task{serve}, routes: map[string]hookRoute{"hooks": hook.Webhook}}
 }
 
 // hooksCertificate reads the certificate of the hooks listener; nil if it has none.
@@ -56,15 +66,4 @@ func (m *machine) listenForHooks(ctx context.Context) error {
 	}
 	m.Log.Info("hooks_listening", "addr", l.Addr().String())
 	return nil
-}
-
-func (n *Node) serveHooks(ctx context.Context) error {
-	return hook.NewReceiver(hook.Deps{
-		Self: n.self, Company: n.roster.Current, Secret: n.cachedSecrets.Get, Send: n.shell.Send, Count: n.Metrics.HookRequest, Log: n.Log,
-		Proxies:   n.Config.Web.Networks(),
-		Routes:    n.modules.routes(),
-		Pages:     n.modules.pages(),
-		Ready:     func() bool { return len(n.NotReady()) == 0 },
-		Withdrawn: func() bool { return n.posture.State().Withdrawn() },
-	}).Serve(ctx, n.Hooks)
 }

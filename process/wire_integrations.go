@@ -17,11 +17,20 @@ import (
 const workerOwner = "worker."
 
 // wireIntegrations runs the passes of the company's integrations.
-func (n *Node) wireIntegrations() module {
+func (n *Node) wireIntegrations(monitor *posture.Monitor, checkSlack func(context.Context, company.Company) ([]events.PassFinding, error)) module {
+	check := func(ctx context.Context, c company.Company, spec company.IntegrationSpec, in integration.Input) ([]events.PassFinding, error) {
+		switch {
+		case n.Integrate != nil:
+			return n.Integrate(ctx, in.Kind, in.Revision, in.Epoch)
+		case spec.Kind == company.SlackIntegration:
+			return checkSlack(ctx, c)
+		}
+		return n.runIntegration(ctx, spec, in)
+	}
 	s := integration.NewService(&integration.Reconciler{
-		Shell: n.shell, Company: n.roster.InForce, Confirm: n.posture.Confirm, Check: n.checkIntegration, Log: n.Log,
+		Shell: n.shell, Company: n.roster.InForce, Confirm: monitor.Confirm, Check: check, Log: n.Log,
 	}, n.bus, slices.Contains(n.Config.Node.Roles, roleWorkers))
-	ready := func() bool { return len(n.company().Integrations) > 0 && n.posture.State() == posture.Current }
+	ready := func() bool { return len(n.company().Integrations) > 0 && monitor.State() == posture.Current }
 	return module{
 		duties: []duty.Duty{{Name: integration.Duty, Every: integration.TickInterval, Tick: s.Tick, Ready: ready}},
 		aroundDuties: func(ctx context.Context, run task) error {
@@ -35,13 +44,7 @@ func (n *Node) wireIntegrations() module {
 	}
 }
 
-func (n *Node) checkIntegration(ctx context.Context, c company.Company, spec company.IntegrationSpec, in integration.Input) ([]events.PassFinding, error) {
-	switch {
-	case n.Integrate != nil:
-		return n.Integrate(ctx, in.Kind, in.Revision, in.Epoch)
-	case spec.Kind == company.SlackIntegration:
-		return n.checkSlack(ctx, c)
-	}
+func (n *Node) runIntegration(ctx context.Context, spec company.IntegrationSpec, in integration.Input) ([]events.PassFinding, error) {
 	owner := workerOwner + events.ProvisionLease(spec.Kind).ID
 	if err := n.Started.EndChildren(ctx, owner); err != nil { // of an earlier pass
 		return nil, err

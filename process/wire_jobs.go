@@ -8,45 +8,70 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/memory"
+	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/part"
-	"github.com/seat-tenure/tenure/turn"
 )
 
-// wireJobs lets the worker's turns suspend on jobs, and counts what their sandboxes use.
-func (n *Node) wireJobs(worker *turn.Worker) module {
+// wireJobs lets the worker's turns suspend on jobs, counts what their sandboxes use, and ends the waits that last
+// too long.
+func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, meter *meter.Meter, allowances allowances) (*jobhost.Host, module) {
 	launch := func(j job.Record) string { return fmt.Sprint("job-", j.Key, ".", j.Sandbox.Launch) }
-	n.jobs = jobhost.New(jobhost.Deps{
-		Store: n.Store, Shell: n.shell, Records: n.memories, Sandboxes: n.sandboxes, Worker: worker, CanRun: n.canRunSandbox, Log: n.Log,
+	jobs := jobhost.New(jobhost.Deps{
+		Store: n.Store, Shell: n.shell, Records: memories, Sandboxes: sandboxes, CanRun: n.canRunSandbox, Log: n.Log,
 		Company:     n.company,
-		Allowance:   n.checkAllowance,
+		Allowance:   allowances.check,
 		InForce:     func() (company.Company, uint64) { return n.roster.InForce() },
 		Changed:     func(handle string) { n.inboxes.JobsChanged(handle) },
 		Undelivered: func(handle string, failed error) { n.inboxes.Undelivered(handle, failed) },
 		Launched: func(ctx context.Context, t commands.Tenure, j job.Record) {
-			n.meter.Launched(ctx, t.Lease.ID, launch(j), j.Baggage.Party)
+			meter.Launched(ctx, t.Lease.ID, launch(j), j.Baggage.Party)
 		},
 		Exited: func(ctx context.Context, t commands.Tenure, j job.Record, usage json.RawMessage) {
-			n.meter.LaunchUsed(ctx, t.Lease.ID, launch(j), j.Baggage.Party, usage)
+			meter.LaunchUsed(ctx, t.Lease.ID, launch(j), j.Baggage.Party, usage)
 		},
 	})
-	n.Metrics.ReadJobs(n.jobs.States)
-	worker.Jobs, worker.Runs, n.memories.ForgetJobs = n.jobs, n.jobs, n.jobs.Forget
-	return module{loops: []task{n.jobs.Run}, parts: []part.Part{n.jobs}, api: func(d *graph.Deps) { d.Jobs = n.jobAccess() }}
+	n.Metrics.ReadJobs(jobs.States)
+	memories.ForgetJobs = jobs.Forget
+	limited := perRevision(n, func(c company.Company) (handles []string) {
+		for _, r := range c.Roles {
+			if r.DecideWithin > 0 {
+				handles = append(handles, r.Handle)
+			}
+		}
+		return handles
+	})
+	access := jobAccess{n.newJobReader(), n, jobs, sandboxes}
+	return jobs, module{
+		loops:    []task{jobs.Run, func(ctx context.Context) error { return jobs.EndOverdue(ctx, limited) }},
+		parts:    []part.Part{jobs},
+		worker:   workerHooks{jobs: jobs},
+		api:      func(d *graph.Deps) { d.Jobs = access },
+		operator: func(d *operate.Deps) { d.Jobs = access },
+	}
+}
+
+// jobReader reads the fleet's jobs from the log, whichever node holds their seats. Its index is empty until it is asked.
+type jobReader struct {
+	jobhost.Reader
+	*jobhost.Index
+}
+
+func (n *Node) newJobReader() jobReader {
+	reader := jobhost.Reader{Store: n.Store}
+	return jobReader{reader, jobhost.NewIndex(reader)}
 }
 
 // jobAccess is how the API and operators reach jobs.
 type jobAccess struct {
-	jobhost.Reader
-	*jobhost.Index
-	n *Node
-}
-
-func (n *Node) jobAccess() jobAccess {
-	reader := jobhost.Reader{Store: n.Store}
-	return jobAccess{reader, jobhost.NewIndex(reader), n}
+	jobReader
+	n         *Node
+	host      *jobhost.Host
+	sandboxes sandbox.Provider
 }
 
 // Tail implements graph.Jobs.
@@ -55,11 +80,11 @@ func (a jobAccess) Tail(ctx context.Context, j job.Record) (string, error) {
 	if ref.Node == "" && sandbox.Check(ctx, ref.Spec, a.n.secret) != nil {
 		ref.Node = j.Owner.NodeID() // a node that only serves the API need not have the provider
 	}
-	status, err := a.n.sandboxes.Poll(ctx, ref, sandbox.LostAfter(ref.Spec, a.n.Store.LeaseTTL()))
+	status, err := a.sandboxes.Poll(ctx, ref, sandbox.LostAfter(ref.Spec, a.n.Store.LeaseTTL()))
 	return status.Stderr, err
 }
 
 // Decide records a decision about a job of a seat that runs here.
 func (a jobAccess) Decide(ctx context.Context, handle string, epoch uint64, d job.Decision) (uint64, error) {
-	return a.n.jobs.Decide(ctx, handle, epoch, d)
+	return a.host.Decide(ctx, handle, epoch, d)
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -16,17 +18,13 @@ import (
 const cmdLearn = "memory-learn"
 
 // wireLearning has the nodes look through their seats' memories and jobs once a day.
-func (n *Node) wireLearning() module {
-	return module{learn: n.learning().Tick, peers: []func(){n.learns}}
-}
-
-// learns has this node obey the duty, whichever node has it.
-func (n *Node) learns() {
-	n.bus.Handle(cmdLearn, func(context.Context, broker.Request) (json.RawMessage, error) {
-		n.memories.Learn()
-		n.jobs.Sweep()
+func (n *Node) wireLearning(memories *memory.Memories, jobs *jobhost.Host) module {
+	obey := func(context.Context, broker.Request) (json.RawMessage, error) { // whichever node has the duty
+		memories.Learn()
+		jobs.Sweep()
 		return json.RawMessage(`{}`), nil
-	})
+	}
+	return module{learn: n.learning().Tick, peers: []func(){func() { n.bus.Handle(cmdLearn, obey) }}}
 }
 
 // learning is the duty that says when memories are looked through.

@@ -14,8 +14,8 @@ import (
 
 // wireLevel follows the fleet's feature level, and finishes a raise of it.
 func (n *Node) wireLevel() module {
-	n.fencer = upgrade.NewFencer(&upgrade.Fleet{Store: n.Store, Shell: n.shell, Views: n.Views, Unseen: n.logClock.UnseenFor}, n.Log)
-	return module{loops: []task{n.fencer.Run}, api: func(d *graph.Deps) { d.Level = n.fleetLevel(streams.Newest()) }}
+	fencer := upgrade.NewFencer(&upgrade.Fleet{Store: n.Store, Shell: n.shell, Views: n.Views, Unseen: n.logClock.UnseenFor}, n.Log)
+	return module{loops: []task{fencer.Run}, observe: fencer.Observe, api: func(d *graph.Deps) { d.Level = n.fleetLevel(streams.Newest()) }}
 }
 
 // fleetLevel returns a function that tells the fleet's feature level, for callers to whom all levels from enough on are

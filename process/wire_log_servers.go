@@ -6,6 +6,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/fleet/replicas"
+	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
@@ -13,18 +14,22 @@ import (
 
 // wireLogServers watches and reports on the servers of the event log.
 func (n *Node) wireLogServers() module {
-	n.logServers = &operate.LogServers{} // in memory there are neither servers nor replicas
+	servers := &operate.LogServers{} // in memory there are neither servers nor replicas
 	if js, ok := n.Store.(*broker.JetStream); ok {
-		n.logServers = &operate.LogServers{
+		servers = &operate.LogServers{
 			Server: n.server, Wanted: n.Config.Stream.Replicas, Current: js.CurrentReplicas, Level: n.shell.Level, Nodes: n.nodeIDs,
 		}
 	}
-	m := module{api: func(d *graph.Deps) { d.LogServers, d.Ping = n.logServers, n.ping }}
+	m := module{
+		api:      func(d *graph.Deps) { d.LogServers, d.Ping = servers, n.ping },
+		operator: func(d *operate.Deps) { d.LogServers = servers },
+		metrics:  func(s *metrics.State) { s.MissingReplicas = servers.Missing },
+	}
 	if n.Config.Clustered() {
 		m.loops = append(m.loops, n.twin.await, func(ctx context.Context) error { return replicas.Watch(ctx, n.Store, n.nodeIDs, n.Log) })
 	}
-	if n.Metrics != nil && n.logServers.Wanted > 1 {
-		m.loops = append(m.loops, n.logServers.Run)
+	if n.Metrics != nil && servers.Wanted > 1 {
+		m.loops = append(m.loops, servers.Run)
 	}
 	return m
 }

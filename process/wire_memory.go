@@ -2,37 +2,44 @@ package process
 
 import (
 	"context"
-	"crypto/rand"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/memory"
+	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
 
-// wireMemory gives each seat its memory, and the tools that every agent has.
-func (n *Node) wireMemory(ctx context.Context, worker *turn.Worker) module {
+// wireMemory gives each seat its memory, and the tools that every agent has. The Asker reaches the memories of any node.
+func (n *Node) wireMemory(ctx context.Context, meter *meter.Meter, providers *provider.Pool) (*memory.Memories, *memory.Asker, module) {
 	rows := broker.NewMemories(n.Store)
 	rows.Foreign = n.foreign.passed
-	n.memories = memory.New(memory.Deps{
-		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Models: agents{n}.ownModels, Meter: n.meter, Now: n.Now, Log: n.Log,
-		Place: agents{n}.place, Revision: n.roster.Applied, Reflects: agents{n}.reflects, ScopeMode: agents{n}.scopeMode, Served: answers{n}.served,
-		Shares:   agents{n}.sharesMemory,
+	a := agents{n}
+	r := &reflecting{agents: a, providers: providers}
+	memories := memory.New(memory.Deps{
+		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Models: r.ownModels, Meter: meter, Now: n.Now, Log: n.Log,
+		Place: a.place, Revision: n.roster.Applied, Reflects: r.reflects, ScopeMode: a.scopeMode, Served: answers{n}.served,
+		Shares:   a.sharesMemory,
 		GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) }, // it may be leaving already
 	})
-	n.asker = &memory.Asker{Here: n.memories, Self: n.self, Bus: n.bus, Seen: answers{n}.holding, Holds: n.holds}
-	worker.Memory, worker.Scope = n.memories, n.memories.ScopeOf
-	tools := agents{n}.commonTools()
-	return module{
-		loops: []task{n.memories.Run},
-		parts: []part.Part{n.memories},
-		tools: func() []tool.Tool { return tools },
-		api:   func(d *graph.Deps) { d.Memories = n.asker },
-		peers: []func(){n.asker.Serve},
+	r.memories = memories
+	asker := &memory.Asker{Here: memories, Self: n.self, Bus: n.bus, Seen: answers{n}.holding, Holds: n.holds}
+	tools := append(memories.Tools(), tool.Send(meter.Guard(a.send)), tool.Ask(meter.Guard(a.ask)), tool.SeatStatus(a.seatStatus))
+	return memories, asker, module{
+		loops:    []task{memories.Run},
+		parts:    []part.Part{memories},
+		worker:   workerHooks{memory: memories, reflecting: r},
+		tools:    func() []tool.Tool { return tools },
+		api:      func(d *graph.Deps) { d.Memories = asker },
+		operator: func(d *operate.Deps) { d.Memories = memories },
+		peers:    []func(){asker.Serve},
+		close:    func(context.Context) { memories.Close() },
 	}
 }
 
@@ -49,7 +56,46 @@ func (a agents) sharesMemory(handle string) bool {
 	return role.SharesMemory
 }
 
-// scopeOf names the memory scope of a turn or reflection that is under way; "" if it has none.
-func (n *Node) scopeOf(req turn.Request) string {
-	return n.memories.ScopeName(tool.Run{ID: rand.Text(), Seat: req.Seat, WorkKey: req.WorkKey, Baggage: req.Baggage})
+// reflecting says who reflects on the turns of a seat.
+type reflecting struct {
+	agents
+	providers *provider.Pool
+	memories  *memory.Memories
+}
+
+// Agent implements turn.Agents.
+func (r *reflecting) Agent(handle string) (turn.Agent, error) {
+	agent, err := r.agents.Agent(handle)
+	role, _ := r.n.company().Role(handle)
+	agent.Acts = agent.Acts && role.Reflects // the node's model acts nowhere outside
+	agent.Runner = r.memories.Reflection(r.thinker(handle))
+	return agent, err
+}
+
+// thinker returns the runner of a seat's reflections: its own agent if the company says so, else the models of its
+// provider, else the node's model. It returns nil if the seat does not reflect.
+func (r *reflecting) thinker(handle string) turn.Runner {
+	role, ok := r.n.company().Role(handle)
+	switch {
+	case !ok || role.Kind != company.Agent || !role.Runner.Traits().Tools:
+		return nil
+	case role.Reflects:
+		return r.memories.Thinking(r.n.Runner(role))
+	}
+	if models := r.ownModels(handle); models != nil {
+		return r.memories.Thinking(turn.Model{Models: models})
+	}
+	return r.memories.Thinker()
+}
+
+func (r *reflecting) reflects(handle string) bool { return r.thinker(handle) != nil }
+
+// ownModels returns the models of a seat that learns with them, or nil if it learns with the node's chat. So what a
+// role says to a provider goes to no other model, unless the role asks for that.
+func (r *reflecting) ownModels(handle string) *provider.Chain {
+	role, _ := r.n.company().Role(handle)
+	if !role.Runner.HasProvider() || role.ReflectsOnChat {
+		return nil
+	}
+	return r.providers.Chain(role.Runner.Models())
 }

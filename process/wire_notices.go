@@ -4,26 +4,28 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/email"
+	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/links"
 	"github.com/seat-tenure/tenure/internal/notify"
 	"github.com/seat-tenure/tenure/projections"
 )
 
-// wireNotices tells people of the jobs that wait for them, takes their decisions, and ends the waits that last too long.
-func (n *Node) wireNotices() module {
-	jobs, a := n.jobAccess(), answers{n}
-	standIn := &notify.StandIn{Unserved: n.noticesUnserved, CanSend: func(ctx context.Context) error { return n.notices.Check(ctx) }}
-	n.notices = &notify.Service{
-		Sender: &notify.Sender{
-			Company: n.company, Secret: n.cachedSecrets.Get, Outbox: n.channels.Outbox, Slack: n.slackDirect,
-			Email: &email.Mailer{Access: email.Access{Secret: n.cachedSecrets.Get, Dial: n.EmailDial}, Company: n.company},
-		},
-		Records: n.shell, Jobs: jobs, Log: n.Log,
+// wireNotices tells people of the jobs that wait for them, and takes their decisions.
+func (n *Node) wireNotices(secrets secretReader, outbox *channel.Outbox, slack notify.Editor, posture *posture.Monitor) (*notify.Service, module) {
+	jobs, a := jobAccess{jobReader: n.newJobReader()}, answers{n}
+	sender := &notify.Sender{
+		Company: n.company, Secret: secrets, Outbox: outbox, Slack: slack,
+		Email: &email.Mailer{Access: email.Access{Secret: secrets, Dial: n.EmailDial}, Company: n.company},
+	}
+	standIn := &notify.StandIn{Unserved: n.noticesUnserved, CanSend: sender.Check}
+	notices := &notify.Service{
+		Sender: sender, Records: n.shell, Jobs: jobs, Log: n.Log,
 		Marks: func(ctx context.Context, person string, of []job.Record) ([][]string, error) {
 			return graph.MarkTexts(ctx, graph.Deps{Views: a, Host: n.host, Company: a, Inboxes: newInboxReader(n), Jobs: jobs}, person, of)
 		},
@@ -36,22 +38,15 @@ func (n *Node) wireNotices() module {
 			return err
 		},
 		Sends:   func(handle string) bool { return n.host.Has(handle) || standIn.Active() },
-		Current: func() bool { return !n.posture.State().Withdrawn() },
+		Current: func() bool { return !posture.State().Withdrawn() },
 	}
-	n.shell.ScreenMail(n.notices.ScreenMail)
-	limited := perRevision(n, func(c company.Company) (handles []string) {
-		for _, r := range c.Roles {
-			if r.DecideWithin > 0 {
-				handles = append(handles, r.Handle)
-			}
-		}
-		return handles
-	})
-	ready := func() bool { return standIn.Ready() && n.posture.State().Schedules() }
-	return module{
-		duties: []duty.Duty{{Name: "notices", Every: notify.StandInInterval, Tick: standIn.Tick, Ready: ready}},
-		loops:  []task{n.notices.Run, standIn.Run, func(ctx context.Context) error { return n.jobs.EndOverdue(ctx, limited) }},
-		pages:  map[string]http.Handler{"decide": n.notices.Pages()},
+	n.shell.ScreenMail(notices.ScreenMail)
+	ready := func() bool { return standIn.Ready() && posture.State().Schedules() }
+	return notices, module{
+		duties:   []duty.Duty{{Name: "notices", Every: notify.StandInInterval, Tick: standIn.Tick, Ready: ready}},
+		loops:    []task{notices.Run, standIn.Run},
+		pages:    map[string]http.Handler{"decide": notices.Pages()},
+		apiPages: map[string]http.Handler{links.Path: notices.Pages()}, // the link is the credential
 		retain: func(ctx context.Context) error {
 			return notify.Prune(ctx, n.Store.Stream(events.StreamFleet), n.Store.Subjects())
 		},

@@ -9,8 +9,8 @@ import (
 )
 
 // wirePosture judges how this node stands to the newest revision of the company.
-func (n *Node) wirePosture() module {
-	n.posture = &posture.Monitor{
+func (n *Node) wirePosture() (*posture.Monitor, module) {
+	monitor := &posture.Monitor{
 		Revisions: func() posture.Revisions {
 			return posture.Revisions{Failed: n.roster.Failed(), Applied: n.roster.Applied(), Peer: n.host.PeerRevision()}
 		},
@@ -27,8 +27,6 @@ func (n *Node) wirePosture() module {
 		},
 		Retry: n.roster.Retry, Log: n.Log,
 	}
-	return module{loops: []task{n.posture.Run}, api: func(d *graph.Deps) { d.Posture = n.Posture }}
+	state := func() string { return string(monitor.State()) }
+	return monitor, module{loops: []task{monitor.Run}, api: func(d *graph.Deps) { d.Posture = state }}
 }
-
-// Posture returns the node's config posture: current, behind, shed, stuck or isolated.
-func (n *Node) Posture() string { return string(n.posture.State()) }

@@ -4,17 +4,18 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/work/live"
 	"github.com/seat-tenure/tenure/projections"
-	"github.com/seat-tenure/tenure/turn"
 )
 
 // wirePreviews shows the worker's turns to callers who wait for them, on any node.
-func (n *Node) wirePreviews(worker *turn.Worker) module {
+func (n *Node) wirePreviews() (*live.Hub, module) {
 	hub := live.New(live.Config{
 		Self: n.self, Bus: n.bus, Holder: n.holderOf, Secrets: n.secretValues,
 		Capped: func(handle string) bool { return n.inboxes.Waiting(handle) != nil },
 	})
-	worker.Preview(hub)
-	return module{loops: []task{hub.Run}, api: func(d *graph.Deps) { d.Previews = hub }, peers: []func(){hub.Serve}}
+	return hub, module{
+		loops: []task{hub.Run}, worker: workerHooks{previews: hub}, peers: []func(){hub.Serve},
+		api: func(d *graph.Deps) { d.Previews = hub },
+	}
 }
 
 // holderOf returns the node that holds a seat as far as the view knows, or "".

@@ -16,7 +16,7 @@ const (
 )
 
 // wirePrograms bounds the programs that seats run beyond their first.
-func (n *Node) wirePrograms(worker *turn.Worker) module {
+func (n *Node) wirePrograms() module {
 	needs := func(handle string) bool {
 		role, _ := n.company().Role(handle)
 		return role.Runner.Traits().Program && !role.Runner.Exec.Multiplex
@@ -24,11 +24,10 @@ func (n *Node) wirePrograms(worker *turn.Worker) module {
 	limit := sync.OnceValue(func() turn.Limit { // the inboxes are made later
 		return n.inboxes.Programs.Limit(extraPrograms(n.Config.Seat.ExtraPrograms), needs, n.inboxes.Wake)
 	})
-	worker.Limits = append(worker.Limits, turn.Limit{
+	return module{worker: workerHooks{limits: []turn.Limit{{
 		Name:    turn.LimitExtraPrograms,
 		Reserve: func(handle string, running int) (func(), bool) { return limit().Reserve(handle, running) },
-	})
-	return module{}
+	}}}}
 }
 
 func extraPrograms(configured config.OrAuto) int {

@@ -8,12 +8,12 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/work/steps"
-	"github.com/seat-tenure/tenure/secret"
+	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/turn"
 )
 
 // wireRecords records the steps of turns, and purges old records.
-func (n *Node) wireRecords(worker *turn.Worker) module {
+func (n *Node) wireRecords(memories *memory.Memories) (*steps.Writer, module) {
 	reader, stream := n.turnRecords(), n.Store.Stream(events.StreamTurns)
 	trimmer := steps.NewTrimmer(&steps.Trimmer{
 		Stream: stream, Subjects: reader.Subjects, Log: n.Log,
@@ -28,18 +28,21 @@ func (n *Node) wireRecords(worker *turn.Worker) module {
 	})
 	writer := steps.NewWriter(n.shell, n.Log)
 	writer.Hider, writer.Wrote = n.hider, trimmer.Wrote
-	worker.Records = &turn.Records{Writer: writer, Reader: reader, Revision: func() (uint64, bool) {
+	records := &turn.Records{Writer: writer, Reader: reader, Revision: func() (uint64, bool) {
 		c, revision := n.roster.InForce()
 		return revision, c.Retention().Turns > 0 && n.shell.Level() >= level.Three
 	}}
-	n.memories.EraseRecord = func(ctx context.Context, handle, workKey string) error {
+	memories.EraseRecord = func(ctx context.Context, handle, workKey string) error {
 		if n.shell.Level() < level.Three {
 			return nil
 		}
 		writer.Sync(ctx)
 		return reader.Erase(ctx, handle, workKey)
 	}
-	return module{loops: []task{writer.Run, trimmer.Run}, retain: trimmer.Trim, api: func(d *graph.Deps) { d.Records, d.Posts = reader, n.shell }}
+	return writer, module{
+		loops: []task{writer.Run, trimmer.Run}, worker: workerHooks{records: records}, retain: trimmer.Trim,
+		api: func(d *graph.Deps) { d.Records, d.Posts = reader, n.shell },
+	}
 }
 
 // turnRecords reads the records of turns.
@@ -48,24 +51,4 @@ func (n *Node) turnRecords() steps.Reader {
 		Stream: n.Store.Stream(events.StreamTurns), Subjects: n.Store.Subjects(),
 		Keep: func() time.Duration { return n.company().Retention().Turns },
 	}
-}
-
-// secret reads one of the node's secrets, and notes it for hider.
-func (n *Node) secret(ctx context.Context, name string) (string, error) {
-	value, err := n.Secrets.Get(ctx, name)
-	n.seenSecrets.Add(value)
-	return value, err
-}
-
-// hider returns what removes from a text all secrets that this node has read, or nil if it has read none.
-func (n *Node) hider() func(string) string { return n.knownSecrets().Hider() }
-
-// secretValues lists those secrets.
-func (n *Node) secretValues() []string { return n.knownSecrets().Values() }
-
-func (n *Node) knownSecrets() *secret.Seen {
-	if n.Chat != nil && n.Chat.Key != nil {
-		n.seenSecrets.Add(n.Chat.Key())
-	}
-	return &n.seenSecrets
 }

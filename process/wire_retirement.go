@@ -7,13 +7,14 @@ import (
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/operate"
 )
 
 // wireRetirement retires the mailboxes of removed seats, and ends their jobs. It claims seats as self, an incarnation of
 // its own, so that the host does not take such a lease for one it forgot.
-func (n *Node) wireRetirement(self events.Incarnation) module {
+func (n *Node) wireRetirement(self events.Incarnation, host *jobhost.Host) module {
 	shell := commands.New(n.gate.Log(n.Store), n.Store.Subjects(), self)
-	jobs := jobhost.NewRetirer(n.jobs, shell)
+	jobs := jobhost.NewRetirer(host, shell)
 	windUp := func(ctx context.Context, t commands.Tenure) error {
 		if err := jobs.EndJobs(ctx, t); err != nil {
 			return err
@@ -21,11 +22,11 @@ func (n *Node) wireRetirement(self events.Incarnation) module {
 		n.modules.retiring(ctx, t.Lease.ID)
 		return nil
 	}
-	n.retire = duty.NewMailboxes(n.dutyConfig(), n.timings(), duty.MailboxesDeps{
+	mailboxes := duty.NewMailboxes(n.dutyConfig(), n.timings(), duty.MailboxesDeps{
 		Self: self, Leases: shell, Steps: shell, Boxes: n.cursorsOf(shell), Mail: n.mail, Fleet: n.sight(), EndJobs: windUp,
 		Unseen: n.logClock.UnseenFor, Watched: n.logClock.Watched, Now: n.Now, Log: n.Log,
 	})
-	return module{loops: []task{jobs.Run}, maintain: n.retire.Tick}
+	return module{loops: []task{jobs.Run}, maintain: mailboxes.Tick, operator: func(d *operate.Deps) { d.Retire = mailboxes.Retire }}
 }
 
 // sight is how retirements see the fleet.

@@ -22,7 +22,7 @@ const (
 )
 
 // wireSandboxes runs the sandboxes of jobs, and the duty that polls them.
-func (n *Node) wireSandboxes() module {
+func (n *Node) wireSandboxes() (sandbox.Provider, module) {
 	reader := jobhost.Reader{Store: n.Store}
 	cfg := sandbox.LocalConfig{Secrets: n.secret, Hidden: n.hidden, Frozen: n.frozen, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
 	if n.SeatsDir != "" {
@@ -30,14 +30,15 @@ func (n *Node) wireSandboxes() module {
 	}
 	local := sandbox.NewLocal(cfg)
 	router := &sandbox.Router{Local: local, Program: sandbox.Program{Secrets: n.secret}, LeaseTTL: n.Store.LeaseTTL(), Gone: n.goneFor}
-	if n.sandboxes = n.Sandboxes; n.sandboxes == nil {
-		n.sandboxes = router
+	sandboxes := n.Sandboxes
+	if sandboxes == nil {
+		sandboxes = router
 	}
 	waiter := jobhost.NewWaiter(jobhost.WaiterDeps{
-		Reader: reader, Sandboxes: n.sandboxes, Send: n.shell.Send, Log: n.Log,
+		Reader: reader, Sandboxes: sandboxes, Send: n.shell.Send, Log: n.Log,
 		Polled: func(s sandbox.State) { n.Metrics.SandboxPolled(string(s)) },
 	})
-	return module{
+	return sandboxes, module{
 		loops:     []task{local.Run, waiter.Run},
 		preflight: n.checkSandbox,
 		duties:    []duty.Duty{{Name: dutySandboxWaiter, Every: waiter.Interval(), Tick: waiter.Tick}},

@@ -12,17 +12,18 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/channel/schedule"
+	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/roster"
 )
 
 // wireSchedules fires schedules. Its duty is claimed only while the company has some, so other fleets pay nothing for it.
-func (n *Node) wireSchedules() module {
+func (n *Node) wireSchedules(posture *posture.Monitor) module {
 	s := &schedule.Scheduler{Fleet: scheduledFleet{n}, Writer: n.shell, TTL: n.Store.LeaseTTL(), Now: time.Now, Log: n.Log}
 	scheduled := perRevision(n, func(c company.Company) bool {
 		return slices.ContainsFunc(c.Roles, func(r company.Role) bool { return len(r.Schedules) > 0 })
 	})
-	ready := func() bool { return n.posture.State().Schedules() && scheduled() }
+	ready := func() bool { return posture.State().Schedules() && scheduled() }
 	return module{
 		duties: []duty.Duty{{Name: "scheduler", Every: schedule.Interval, Tick: s.Tick, Ready: ready}},
 		retain: func(ctx context.Context) error {

@@ -8,19 +8,18 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/memory"
 )
 
 // wireSessions keeps the sessions of coding agents, and removes them once they have expired.
-func (n *Node) wireSessions(worker *turn.Worker) module {
+func (n *Node) wireSessions(memories *memory.Memories) (*session.Manager, module) {
 	sessions := &session.Manager{Blobs: n.blobs(), Node: n.self.NodeID(), Seats: n.SeatsDir, Log: n.Log}
-	n.sessions = sessions
-	worker.KeepSessions(sessions, func(handle string) (size int64, retained bool) {
+	terms := func(handle string) (size int64, retained bool) {
 		c := n.company()
 		role, _ := c.Role(handle)
 		return role.Runner.SessionSize, c.Retention().Turns > 0
-	})
-	n.memories.ForgotTurn = append(n.memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
+	}
+	memories.ForgotTurn = append(memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
 		if n.shell.Level() < level.Three {
 			return
 		}
@@ -28,7 +27,7 @@ func (n *Node) wireSessions(worker *turn.Worker) module {
 			_ = sessions.Drop(ctx, g.Seat, g.Scope, g.ID) // else its next turn drops it
 		}
 	})
-	m := module{retain: func(ctx context.Context) error {
+	m := module{worker: workerHooks{sessions: &keptSessions{sessions, terms}}, retain: func(ctx context.Context) error {
 		if fleet, err := n.fleetLevel(level.Three)(ctx); err != nil || fleet < level.Three {
 			return err
 		}
@@ -41,7 +40,13 @@ func (n *Node) wireSessions(worker *turn.Worker) module {
 	if n.SeatsDir != "" {
 		m.loops = []task{sessions.Run}
 	}
-	return m
+	return sessions, m
+}
+
+// keptSessions has the arguments of turn.Worker.KeepSessions.
+type keptSessions struct {
+	manager *session.Manager
+	terms   func(handle string) (size int64, retained bool)
 }
 
 // openWork adds to openMail the mail and the sessions of the seat's open jobs.

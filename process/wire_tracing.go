@@ -8,17 +8,22 @@ import (
 	"runtime/debug"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/internal/support/tracing/otlp"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/reload"
-	"github.com/seat-tenure/tenure/turn"
 )
 
 // wireTracing records a span for each attempt of the worker.
-func (n *Node) wireTracing(worker *turn.Worker) module {
-	worker.Trace(n.tracer, agents{n}.provider)
-	return module{}
+func (n *Node) wireTracing() module {
+	return module{worker: workerHooks{tracing: &tracedTurns{n.tracer, agents{n}.provider}}}
+}
+
+// tracedTurns has the arguments of turn.Worker.Trace.
+type tracedTurns struct {
+	tracer   tracing.Tracer
+	provider func(handle string) (provider, model string)
 }
 
 // openTracing starts the export of spans, if the node file names a collector.

@@ -3,16 +3,23 @@ package process
 import (
 	"context"
 	"net/http"
-	"sync"
 
+	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/posture"
+	"github.com/seat-tenure/tenure/internal/work/attach"
+	"github.com/seat-tenure/tenure/internal/work/live"
 )
 
 // wireWebChat serves the seats' web chats on the hooks listener. A node without one still posts their replies.
-func (n *Node) wireWebChat() module {
+func (n *Node) wireWebChat(
+	secrets secretReader, channels *channel.Router, files *attach.Store, previews *live.Hub, allowances allowances, meter *meter.Meter,
+	posture *posture.Monitor,
+) module {
 	store := &webchat.Store{Broker: n.Store, Gate: n.gate.Pass}
-	n.channels.Add(webchat.Channel{Store: store})
+	channels.Add(webchat.Channel{Store: store})
 	m := module{retiring: func(ctx context.Context, handle string) {
 		if n.shell.Level() < level.Three {
 			return
@@ -24,15 +31,12 @@ func (n *Node) wireWebChat() module {
 	if n.Hooks == nil {
 		return m
 	}
-	server := sync.OnceValue(func() *webchat.Server { // the intake exists only once the node runs
-		return webchat.NewServer(webchat.Deps{
-			Store: store, Files: n.attachments(), Intake: n.intake(), Company: n.roster.Current, Secret: n.cachedSecrets.Get,
-			Parties: n.parties, Spent: n.meter.Allows,
-			Withdrawn: func() bool { return n.posture.State().Withdrawn() },
-			Proxies:   n.Config.Web.Networks(), Count: n.Metrics.HookRequest, Log: n.Log,
-		})
+	server := webchat.NewServer(webchat.Deps{
+		Store: store, Files: files, Intake: n.newIntake(previews), Company: n.roster.Current, Secret: secrets,
+		Parties: allowances.Registry, Spent: meter.Allows,
+		Withdrawn: func() bool { return posture.State().Withdrawn() },
+		Proxies:   n.Config.Web.Networks(), Count: n.Metrics.HookRequest, Log: n.Log,
 	})
-	m.loops = []task{func(ctx context.Context) error { return server().Run(ctx) }}
-	m.pages = map[string]http.Handler{"chat": http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { server().ServeHTTP(w, r) })}
+	m.loops, m.pages = []task{server.Run}, map[string]http.Handler{"chat": server}
 	return m
 }

@@ -5,21 +5,25 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/turn"
 )
 
-// brief tells each attempt the company's time, who reads its reply, and whether it may send none.
-func (a agents) brief(ctx context.Context, t *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
-	c, _ := a.n.roster.Current()
-	role, _ := c.Role(t.Seat)
-	t.Brief(time.Now().In(c.Location()), a.n.channels.Audience(role, t.Baggage.ReplyTo), func(handle string) bool {
-		sender, known := c.Role(handle)
-		return known && sender.Kind == company.Agent
-	})
-	if a.n.channels.Overhears(t.Baggage.ReplyTo) {
-		return turn.OfferSilence(ctx, t, next)
+// wireBriefing tells each attempt the company's time, who reads its reply, and whether it may send none.
+func (n *Node) wireBriefing(channels *channel.Router) module {
+	brief := func(ctx context.Context, t *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
+		c := n.company()
+		role, _ := c.Role(t.Seat)
+		t.Brief(time.Now().In(c.Location()), channels.Audience(role, t.Baggage.ReplyTo), func(handle string) bool {
+			sender, known := c.Role(handle)
+			return known && sender.Kind == company.Agent
+		})
+		if channels.Overhears(t.Baggage.ReplyTo) {
+			return turn.OfferSilence(ctx, t, next)
+		}
+		return next(ctx)
 	}
-	return next(ctx)
+	return module{worker: workerHooks{around: brief}}
 }
 
 // howTurnsWork follows the prompt of every model and agent. It is the same for every turn; see turn.Briefing.

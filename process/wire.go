@@ -1,0 +1,64 @@
+package process
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel/hook"
+)
+
+// wire makes the node's modules. The host, the inboxes, the duties and the operator are made afterwards, from what the
+// modules return, so a module reaches those through functions that are called once the node runs.
+func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
+	// First come the modules that others need. The compiler checks this order.
+	secrets := (&hook.SecretCache{Read: n.secret}).Get
+	slack := n.slackAPI(secrets)
+	posture, postureModule := n.wirePosture()
+	backups, backupsModule := n.wireBackups()
+	allowances, allowancesModule := n.wireAllowances()
+	meter, budgetModule := n.wireBudget(allowances)
+	providers, providersModule := n.wireProviders(secrets)
+	transcripts, transcriptsModule := n.wireTranscripts()
+	previews, previewsModule := n.wirePreviews()
+	sandboxes, sandboxesModule := n.wireSandboxes()
+	channels, channelsModule := n.wireChannels()
+	memories, asker, memoryModule := n.wireMemory(ctx, meter, providers)
+	steps, recordsModule := n.wireRecords(memories)
+	jobs, jobsModule := n.wireJobs(memories, sandboxes, meter, allowances)
+	notices, noticesModule := n.wireNotices(secrets, channels.Outbox, directMessages(slack), posture)
+	files, attachmentsModule := n.wireAttachments(memories, allowances, notices)
+	sessions, sessionsModule := n.wireSessions(memories)
+	estate, estateModule := n.wireEstate(posture, meter, backups, asker)
+
+	n.exposed = exposed{posture, backups, estate}
+	if n.Runner == nil {
+		n.Runner = runners{n, transcripts, providers, memories}.of
+	}
+
+	// Seat parts, tools, checks, steps of duties, and the wrappers and limits of a turn take effect in this order.
+	return modules{
+		n.wireBriefing(channels),
+		n.wireLevel(), postureModule, n.wireTokens(), n.wireLogServers(),
+		backupsModule, n.wireMasking(), n.wireRetention(),
+		allowancesModule,
+		n.wireHooks(secrets, posture),
+		providersModule, transcriptsModule, n.wireTracing(), previewsModule,
+		n.wirePreflight(), n.wireMCP(ctx), sandboxesModule,
+		channelsModule,
+		n.wireSlack(slack, channels, files, notices, posture),
+		n.wireCallbacks(secrets, channels),
+		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture),
+		n.wireEmail(secrets, channels, files, allowances),
+		budgetModule, memoryModule, recordsModule,
+		jobsModule, noticesModule, attachmentsModule,
+		n.wireLearning(memories, jobs),
+		n.wireRetirement(retirer, jobs),
+		n.wireAskTimeout(jobs, meter),
+		n.wireSchedules(posture),
+		n.wireIntegrations(posture, slack.Check),
+		estateModule, n.wirePrograms(), sessionsModule,
+		n.wireErasure(channels, notices, memories, jobs, steps, transcripts, sessions),
+		n.wireSignIn(),
+		n.wireAlerts(notices.Sender, meter, allowances, posture),
+	}
+}

@@ -1,0 +1,98 @@
+package process
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/work/live"
+	"github.com/seat-tenure/tenure/memory"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// workerHooks is what a module adds to the worker, which runs turns. Any field may be left out. Several modules may set
+// around and limits; each of the other fields has one module.
+type workerHooks struct {
+	// around wraps each run of an agent. The first module's wrapper is the outermost.
+	around func(ctx context.Context, t *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error)
+	// limits narrow the seats that run several turns at once.
+	limits []turn.Limit
+
+	// These wrap the runs too, at the place of their module. The meter also adds limits.
+	previews *live.Hub
+	meter    *meter.Meter
+	sessions *keptSessions
+
+	tracing  *tracedTurns
+	channels *channel.Router
+	memory   *memory.Memories
+	jobs     *jobhost.Host
+	records  *turn.Records
+	files    turn.FileReader
+	refresh  turn.RefreshFunc
+	erasures turn.Erasures
+	// reflecting says who runs a seat's reflections. They get a worker of their own, see assembleSeats.
+	reflecting *reflecting
+}
+
+// newWorker makes what runs turns, with the hooks of all modules.
+func (n *Node) newWorker(ctx context.Context) *turn.Worker {
+	worker := &turn.Worker{
+		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.maskedLedger(), Parked: n.shell.Parked, Unrecorded: (&unrecorded{n: n}).proves,
+		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Observe: n.Metrics.Turns(), Log: n.Log,
+		// Given back for its mail, the seat is claimed anew and refused at the takeover,
+		// in every pass: the alarm stays as long as the stream is wrong. Given back for a
+		// program that does not end, it is undead until that is gone (H6).
+		GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) },
+	}
+	worker.Concurrency = func(handle string) int {
+		role, _ := n.company().Role(handle)
+		return role.MaxTurns()
+	}
+	for _, m := range n.modules {
+		m.worker.addTo(worker)
+	}
+	return worker
+}
+
+func (h workerHooks) addTo(w *turn.Worker) {
+	if h.around != nil {
+		w.Around = append(w.Around, h.around)
+	}
+	w.Limits = append(w.Limits, h.limits...)
+	if h.previews != nil {
+		w.Preview(h.previews)
+	}
+	if h.meter != nil {
+		w.Meter(h.meter)
+	}
+	if h.sessions != nil {
+		w.KeepSessions(h.sessions.manager, h.sessions.terms)
+	}
+	if h.tracing != nil {
+		w.Trace(h.tracing.tracer, h.tracing.provider)
+	}
+	if h.channels != nil {
+		w.Deliver, w.SecondKey, w.FromChannel = h.channels.Deliver, h.channels.SecondKey, h.channels.Received
+	}
+	if h.memory != nil {
+		w.Memory, w.Scope = h.memory, h.memory.ScopeOf
+	}
+	if h.jobs != nil {
+		w.Jobs, w.Runs = h.jobs, h.jobs
+		h.jobs.Worker = w // jobs call tools, send answers and deliver replies as turns do
+	}
+	if h.records != nil {
+		w.Records = h.records
+	}
+	if h.files != nil {
+		w.Files = h.files
+	}
+	if h.refresh != nil {
+		w.Refresh = h.refresh
+	}
+	if h.erasures != nil {
+		w.Erasures = h.erasures
+	}
+}
