@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -49,6 +50,18 @@ func Decider(c company.Company, j job.Record) string {
 		return j.To
 	}
 	return role.Supervisor
+}
+
+// Rights returns what rights on j depend on, by the revision c.
+func Rights(c company.Company, j job.Record) identity.Job {
+	role, _ := c.Role(j.Handle)
+	return identity.Job{Seat: j.Handle, Decider: Decider(c, j), Deputies: role.Deputies}
+}
+
+// IsFor reports whether a job is addressed to the person, or the person is a deputy of its seat.
+func IsFor(c company.Company, j job.Record, person string) bool {
+	rights := Rights(c, j)
+	return person == rights.Decider || slices.Contains(rights.Deputies, person)
 }
 
 // ServerOf returns a digest of where, and as whom, the revision c would make the call of j; "" for a built-in tool.
