@@ -49,11 +49,14 @@ func (s *alarmedShop) Run(context.Context, turn.Request, turn.Calls) (turn.Reply
 	return turn.Reply{JSON: []byte(`"done"`)}, nil
 }
 
-func (s *alarmedShop) start(id string) *hosted {
+func (s *alarmedShop) start(id string, changes ...func(*process.Given)) *hosted {
 	dir := s.t.TempDir()
 	os.WriteFile(filepath.Join(dir, "mailbox"), []byte(emailtest.Password), 0o600)
 	s.node = boot(s.t, s.Fleet, id, []byte(s.doc), func(g *process.Given) {
 		g.Secrets.Dir, g.EmailDial, g.Runner = dir, s.provider.Dial, func(company.Role) turn.Runner { return s }
+		for _, change := range changes {
+			change(g)
+		}
 	})
 	return s.node
 }
@@ -127,5 +130,15 @@ func TestAlertsOfAFailingSeat(t *testing.T) {
 		s.within(2*time.Minute, "Alert: failing seat Seats failing for five minutes: support.")
 		s.broken.Store(false)
 		s.within(10*time.Minute, "Resolved: failing seat")
+	})
+}
+
+func TestAlertsFromANodeWithoutAPI(t *testing.T) {
+	inAlarmedShop(t, "", "", func(_ *testing.T, s *alarmedShop) {
+		a := s.start("a")
+		s.start("b", func(g *process.Given) { g.API = nil })
+		s.within(time.Minute)
+		a.twin.Kill()
+		s.within(3*time.Minute, "Alert: lost node Lost nodes: a.")
 	})
 }

@@ -59,6 +59,14 @@ func (n *Node) apiDeps() graph.Deps {
 	return deps
 }
 
+// bulkLog returns the log for long reads: over the API's own connection, if the node has the role api.
+func (n *Node) bulkLog() broker.Store {
+	if n.API != nil && n.API.Log != nil {
+		return n.API.Log
+	}
+	return n.Store
+}
+
 // publicHosts returns the names under which a proxy may serve this node.
 func (n *Node) publicHosts() []string {
 	c, _ := n.roster.Current()
@@ -137,18 +145,18 @@ func (a answers) Expires(ctx context.Context, lease events.Lease, epoch uint64) 
 
 // Bounds implements graph.EventSource.
 func (a answers) Bounds(ctx context.Context, st events.Stream) (graph.Bounds, error) {
-	info, err := a.n.API.Log.Stream(st).Info(ctx)
+	info, err := a.n.bulkLog().Stream(st).Info(ctx)
 	return graph.Bounds{CreatedAt: info.CreatedAt, First: info.First, Last: info.Last}, err
 }
 
 // GetEach implements graph.EventSource.
 func (a answers) GetEach(ctx context.Context, st events.Stream, positions []uint64) ([]events.Message, error) {
-	return a.n.API.Log.Stream(st).GetEach(ctx, positions...)
+	return a.n.bulkLog().Stream(st).GetEach(ctx, positions...)
 }
 
 // Follow implements graph.EventSource.
 func (a answers) Follow(ctx context.Context, st events.Stream, from uint64, fn func([]events.Message, bool) error) error {
-	return a.n.API.Log.Stream(st).Follow(ctx, from, nil, fn)
+	return a.n.bulkLog().Stream(st).Follow(ctx, from, nil, fn)
 }
 
 // Company implements graph.Company.

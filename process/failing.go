@@ -34,7 +34,7 @@ var (
 func (f *failing) list(ctx context.Context, a answers) ([]string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	cursors := a.n.API.Log.Stream(events.StreamCursor)
+	cursors := a.n.bulkLog().Stream(events.StreamCursor)
 	info, err := cursors.Info(ctx)
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (f *failing) list(ctx context.Context, a answers) ([]string, error) {
 // readUpTo reads the inboxes' cursors that are new up to that position. A replica answers, which may lack
 // the newest ones, so the leader says which is the last to wait for.
 func (f *failing) readUpTo(ctx context.Context, a answers, position uint64) error {
-	cursors, inboxes := a.n.API.Log.Stream(events.StreamCursor), a.n.Store.Subjects().Cursor("*", events.Inbox)
+	cursors, inboxes := a.n.bulkLog().Stream(events.StreamCursor), a.n.Store.Subjects().Cursor("*", events.Inbox)
 	newest, err := cursors.Last(ctx, inboxes)
 	if err != nil && !errors.Is(err, events.ErrNotFound) {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/process"
 )
 
 const webChatKeys = "    web: {}\n    memory: {scope: sender}\n    budget: {turns: {day: 100}}\n    concurrency: 4\n"
@@ -90,5 +91,18 @@ func TestWebChatThroughJobsAndKills(t *testing.T) {
 		if left, err := d.Conn.Stream(streams.Chats).Subjects(t.Context(), d.Subjects.Prefix()+".chats.support.>"); err != nil || len(left) > 0 {
 			t.Errorf("a retired seat keeps %v, %v", left, err)
 		}
+	})
+}
+
+func TestWebChatOnANodeWithoutAPI(t *testing.T) {
+	atFrontDesk(t, webChatKeys, func(t *testing.T, d *frontDesk) {
+		dir := d.node.Secrets.Dir
+		d.node = boot(t, d.Fleet, "edge", nil, func(g *process.Given) {
+			g.API, g.Hooks, g.Secrets.Dir, g.Config.Node.Roles = nil, newMemoryListener(), dir, []string{"workers"}
+		})
+		d.Until(func() bool { return len(d.node.NotReady()) == 0 })
+		kim := d.newVisitor()
+		d.chat(kim, "hello")
+		d.expectChat(kim, "re: hello")
 	})
 }

@@ -18,10 +18,7 @@ import (
 
 // wireBackups takes backups, and pauses this node's writes for those of other nodes.
 func (n *Node) wireBackups() (backups, module) {
-	source := backup.Source{Store: n.Store, Self: n.self, Dir: n.spoolDir}
-	if n.API != nil && n.API.Log != nil {
-		source.Store = n.API.Log
-	}
+	source := backup.Source{Store: n.bulkLog(), Self: n.self, Dir: n.spoolDir}
 	b := backups{n, backup.NewService(source, &n.gate, n.bus, n.unlapsedNodes)}
 	return b, module{api: func(d *graph.Deps) { d.Backup = b.take }}
 }
