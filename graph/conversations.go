@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -72,7 +73,7 @@ func (q queryResolver) FindConversations(ctx context.Context, handle *string, st
 	}
 	out := &model.ConversationStatusConnection{
 		Edges: []*model.ConversationStatusEdge{}, OpenKnown: known,
-		Working: found.Open[conversation.Working], Waiting: found.Open[conversation.Waiting], Queued: found.Open[conversation.Queued],
+		Working: found.Open[outcome.Working], Waiting: found.Open[outcome.Waiting], Queued: found.Open[outcome.Queued],
 	}
 	var cursors []string
 	for _, item := range found.Items {
@@ -99,7 +100,7 @@ func conversationQuery(ctx context.Context, handle *string, state *model.Convers
 		badHandle = token("handle", *handle)
 	}
 	if state != nil {
-		q.State = conversation.State(strings.ToLower(string(*state)))
+		q.State = outcome.State(strings.ToLower(string(*state)))
 	}
 	if channel != nil {
 		if q.Channel = strings.ToLower(*channel); !slices.Contains(conversation.Channels, q.Channel) {
@@ -164,11 +165,11 @@ func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status
 			s.Customer, s.Name = j.Sender, j.SenderName
 		}
 		switch {
-		case s.State == conversation.Waiting && j.Tool != "":
+		case s.State == outcome.Waiting && j.Tool != "":
 			s.Summary = "Needs approval: " + j.Tool
-		case s.State == conversation.Waiting:
+		case s.State == outcome.Waiting:
 			s.Summary = "Needs an answer"
-		case s.Summary == "" && s.State == conversation.Queued:
+		case s.Summary == "" && s.State == outcome.Queued:
 			s.Summary = "Waits to continue"
 		case s.Summary == "":
 			s.Summary = "Works on a job"

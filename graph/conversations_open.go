@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -43,7 +44,7 @@ func (q queryResolver) openWork(ctx context.Context, seats func(string) bool, on
 	if err := r.readParked(ctx, handles); err != nil || q.deps.Jobs == nil {
 		return r.open, !r.partial, err
 	}
-	jobs, err := q.deps.jobSummaries(ctx)
+	jobs, err := outcome.Summaries(ctx, q.deps.Jobs)
 	for _, j := range jobs {
 		if j.State != events.JobEnded && seats(j.Handle) && r.wants(j.Handle, j.Thread.Conversation, "") {
 			r.open.AddJob(j)
@@ -100,12 +101,12 @@ func (r *openReader) readInbox(ctx context.Context, handle string, limit int) (n
 		}
 		for _, w := range mail {
 			after = w.Message.Seq
-			m := conversation.Message{Mail: w.Mail, At: w.Message.At, State: conversation.Queued}
+			m := conversation.Message{Mail: w.Mail, At: w.Message.At, State: outcome.Queued}
 			if why := lastErrorOf(cursor, after, nil).Why; why != nil {
-				m.State, m.Why = conversation.Failed, *why
+				m.State, m.Why = outcome.Failed, *why
 			}
 			if w.Open.Running && w.Open.Run == "" {
-				m.State = conversation.Working
+				m.State = outcome.Working
 			}
 			r.add(m)
 		}
@@ -148,7 +149,7 @@ func (r *openReader) readParked(ctx context.Context, handles []string) error {
 		if e, is := record.Event.(events.MailParked); is {
 			// Mail that cannot be decoded has no type, and so no conversation.
 			mail, _ := events.DecodeMail(r.deps.Subjects, events.Message{Subject: r.deps.Subjects.Mail(e.Handle, e.Mailbox), Header: e.Header, Data: e.Data})
-			r.add(conversation.Message{Mail: mail, At: p.At, State: conversation.Failed, Why: p.Reason, Parked: p.Position})
+			r.add(conversation.Message{Mail: mail, At: p.At, State: outcome.Failed, Why: p.Reason, Parked: p.Position})
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/internal/work/explain"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
@@ -141,11 +142,12 @@ func (g *gathering) follow(ctx context.Context, m explain.MailRef, sent bool) ([
 // turn reads the records of the turn on some mail.
 func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.TurnFacts, err error) {
 	t.MailRef = m
-	if err := readingOf(ctx).read(ctx, func(r projections.Reader) error { return settlementOf(r, &t) }); err != nil {
+	err = readingOf(ctx).read(ctx, func(r projections.Reader) (err error) {
+		t.Completion, t.Parked, err = outcome.Settlement(r, m.Handle, m.ID, maxExplainedRows)
+		return err
+	})
+	if err != nil || t.Erased() { // what the erasure has yet to remove is not shown either
 		return t, err
-	}
-	if t.Erased() { // what the erasure has yet to remove is not shown either
-		return t, nil
 	}
 	if c := t.Completion; c != nil {
 		*c = g.intake.WithReply(ctx, *c)
@@ -173,22 +175,6 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 		}
 	}
 	return t, nil
-}
-
-// settlementOf gives t its completion, or else its parked mail unless that was sent again.
-func settlementOf(r projections.Reader, t *explain.TurnFacts) error {
-	c, found, err := r.Completion(t.Handle, t.ID)
-	if err != nil || found {
-		t.Completion = &c
-		return err
-	}
-	page, err := r.Parked(t.Handle, true, 0, maxExplainedRows)
-	if i := slices.IndexFunc(page.Items, func(p projections.Parked) bool { return p.EventID == t.ID }); i >= 0 {
-		if p := page.Items[i]; p.Decided == nil || p.Decided.How == projections.DecidedDropped {
-			t.Parked = &p
-		}
-	}
-	return err
 }
 
 // origin reads the completion's event, because the view does not keep where mail came from.

@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/support/units"
 	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -47,7 +48,7 @@ type plainCompletion struct {
 func plainCompletionOf(c projections.Completion) *plainCompletion {
 	return &plainCompletion{
 		Handle: c.Handle, WorkKey: text(c.WorkKey), EventIDs: c.EventIDs, Epoch: c.Epoch, Node: text(c.Owner.NodeID()), At: c.At,
-		Outcome: c.Outcome, Skipped: c.Skipped, Attempts: c.Attempts, Reply: c.Reply, ReplyBytes: c.ReplyBytes, Why: text(c.Why), Erased: c.Erased,
+		Outcome: outcome.Reported(c), Skipped: c.Skipped, Attempts: c.Attempts, Reply: c.Reply, ReplyBytes: c.ReplyBytes, Why: text(c.Why), Erased: c.Erased,
 	}
 }
 

@@ -26,9 +26,13 @@ type previewSource interface {
 func Intake(d Deps) *intake.Intake {
 	return &intake.Intake{
 		Self: d.Self, Subjects: d.Subjects, Company: d.Company, Mail: d.Mail, Completions: d.Completions, Events: d.Events,
-		Jobs: d.Jobs, Previews: d.Previews, Resent: d.maybeResent,
-		View: func(ctx context.Context, fn func(projections.Reader) error) error { return d.Views.View(ctx, fn) },
+		Jobs: d.Jobs, Previews: d.Previews, Resent: d.maybeResent, View: d.view,
 	}
+}
+
+// view runs fn on a new snapshot of the views.
+func (d *Deps) view(ctx context.Context, fn func(projections.Reader) error) error {
+	return d.Views.View(ctx, fn)
 }
 
 // intakeError returns what callers are shown of an error of package intake. It returns other errors as they are.
@@ -118,18 +122,4 @@ func (r *resolver) waitFor(ctx context.Context, ref intake.Ref, wait time.Durati
 		err = model.Unavailablef("this node is stopping; ask another node")
 	}
 	return projections.Completion{}, false, err
-}
-
-// LastCompletion answers from the view, as Completion does.
-func (q queryResolver) LastCompletion(ctx context.Context, handle, eventID string) (last *model.Completion, err error) {
-	if err := errors.Join(token("handle", handle), line("eventId", eventID, events.MaxMailID)); err != nil {
-		return nil, err
-	}
-	snapshot := *q.intake
-	snapshot.View = readingOf(ctx).read
-	c, found, err := snapshot.Read(ctx, principalOf(ctx), intake.Ref{Handle: handle, ID: eventID, Follow: true})
-	if found {
-		last = completionOf(c)
-	}
-	return last, err
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -16,6 +15,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
+	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -51,22 +52,17 @@ func (DecideJob) operation() {}
 
 var errNoJobs = model.Unavailablef("jobs can be read only from a running fleet")
 
-// jobIndex is a Jobs that need not read every record for a list. It is not part of Jobs, which cannot gain methods.
+// jobIndex is a Jobs that keeps the summaries of all jobs. It is not part of Jobs, which cannot gain methods.
 type jobIndex interface {
-	// Summaries returns all jobs, oldest first. The caller must not change them.
-	Summaries(ctx context.Context) ([]*job.Summary, error)
 	// Erased is told of a job that Summaries had, and that is gone.
 	Erased(ctx context.Context, key string)
 }
 
-// jobSummaries returns all jobs, oldest first.
-func (d *Deps) jobSummaries(ctx context.Context) ([]*job.Summary, error) {
-	if index, ok := d.Jobs.(jobIndex); ok {
-		return index.Summaries(ctx)
-	}
-	all := map[string]*job.Summary{}
-	_, err := d.Jobs.Scan(ctx, "", func(j job.Record) { all[j.Key] = job.Summarize(j, "") })
-	return slices.SortedFunc(maps.Values(all), job.Older), err
+// jobReader returns a reader for the jobs of one field of a request.
+func (q queryResolver) jobReader(ctx context.Context) *outcome.JobReader {
+	return q.deps.jobReader(principalOf(ctx), func(ctx context.Context, fn func(projections.Reader) error) error {
+		return readingOf(ctx).read(ctx, fn)
+	})
 }
 
 // jobOrder returns a key that sorts as job.Older does.
@@ -87,14 +83,14 @@ func (q queryResolver) Jobs(ctx context.Context, handle, to *string, kind *model
 			return nil, err
 		}
 	}
-	r := q.newJobReading()
+	r := q.jobReader(ctx)
 	matches := func(s *job.Summary) bool {
-		return r.sees(ctx, job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}) &&
+		return r.Sees(job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}) &&
 			(handle == nil || *handle == s.Handle) && (kind == nil || strings.EqualFold(string(*kind), string(s.Kind))) &&
 			(len(states) == 0 || slices.ContainsFunc(states, func(state model.JobState) bool { return strings.EqualFold(string(state), string(s.State)) })) &&
-			(to == nil || approval.IsFor(r.company, job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}, *to))
+			(to == nil || approval.IsFor(r.Company, job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}, *to))
 	}
-	all, err := q.deps.jobSummaries(ctx)
+	all, err := outcome.Summaries(ctx, q.deps.Jobs)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +115,7 @@ func (q queryResolver) Jobs(ctx context.Context, handle, to *string, kind *model
 		if err != nil {
 			return nil, err
 		}
-		node, loaded, err := r.load(ctx, j, "edges.node.")
+		node, loaded, err := q.loadJob(ctx, r, j, "edges.node.")
 		if err != nil {
 			return nil, err
 		}
@@ -136,7 +132,7 @@ func (q queryResolver) Job(ctx context.Context, id string) (*model.Job, error) {
 	if !found {
 		return nil, err
 	}
-	out, _, err := q.newJobReading().load(ctx, j, "")
+	out, _, err := q.loadJob(ctx, q.jobReader(ctx), j, "")
 	return out, err
 }
 
@@ -165,14 +161,14 @@ func (q queryResolver) findJob(ctx context.Context, id string) (j job.Record, fo
 	if j, err = q.deps.Jobs.Get(ctx, "", id); refusal.Is(err, refusal.UnknownJob) {
 		return j, false, nil
 	}
-	return j, err == nil && q.newJobReading().sees(ctx, j), err
+	return j, err == nil && q.jobReader(ctx).Sees(j), err
 }
 
-// load converts a record. Of its long values it reads those that the query selects below path, and returns their size.
-func (r *jobReading) load(ctx context.Context, j job.Record, path string) (_ *model.Job, size int, err error) {
+// loadJob converts a record. Of its long values it reads those that the query selects below path, and returns their size.
+func (q queryResolver) loadJob(ctx context.Context, r *outcome.JobReader, j job.Record, path string) (_ *model.Job, size int, err error) {
 	load := func(field string, v events.JobData) (data []byte) {
 		if err == nil && (len(v.Parts) == 0 || selects(ctx, path+field)) {
-			data, err = r.deps.Jobs.Load(ctx, j, v)
+			data, err = q.deps.Jobs.Load(ctx, j, v)
 		}
 		size += len(data)
 		return data
@@ -180,13 +176,13 @@ func (r *jobReading) load(ctx context.Context, j job.Record, path string) (_ *mo
 	last := job.LastExchange(j)
 	out := &model.Job{
 		ID: j.ID(), Handle: j.Handle, Kind: upperCase[model.JobKind](j.Kind), State: upperCase[model.JobState](j.State),
-		Why: text(cmp.Or(j.Failure, j.Why)), To: text(approval.Decider(r.company, j)), By: text(j.By), Brief: text(string(load("brief", j.Brief))),
+		Why: text(cmp.Or(j.Failure, j.Why)), To: text(approval.Decider(r.Company, j)), By: text(j.By), Brief: text(string(load("brief", j.Brief))),
 		Question: text(string(load("question", last.Question))), Answer: text(string(load("answer", last.Answer))),
 		Tool: text(j.Tool), Arguments: load("arguments", j.Args), Result: text(string(load("result", j.Result))), ExitCode: j.ExitCode,
 		Reply: load("reply", j.Reply), Next: text(j.Next), Node: text(j.Sandbox.Node), Owner: string(j.Owner), Epoch: model.Epoch(j.Epoch),
 		Conversation: j.Conversation, Chain: text(j.Baggage.Chain), EventIds: []string{}, Created: j.Created,
 		ArgumentsText: text(string(load("argumentsText", j.Args))),
-		MayDecide:     principalOf(ctx).MayDecide(identity.Judge, approval.Rights(r.company, j)),
+		MayDecide:     principalOf(ctx).MayDecide(identity.Judge, approval.Rights(r.Company, j)),
 	}
 	if j.ExitCode != nil && out.Result == nil {
 		out.Result = new("") // the command printed nothing
@@ -204,11 +200,13 @@ func (r *jobReading) load(ctx context.Context, j job.Record, path string) (_ *mo
 		out.EventIds = listed(j.Mail[0].EventIDs)
 	}
 	if err == nil && selects(ctx, path+"marks") {
-		out.Marks, err = r.marks(ctx, j)
+		var marks []outcome.Mark
+		marks, err = r.Marks(ctx, j)
+		out.Marks = marksOf(marks)
 	}
 	if err == nil && selects(ctx, path+"background") && job.Summarize(j, "").Waits() {
 		var b job.Background
-		b, err = r.deps.background(ctx, j)
+		b, err = r.Background(ctx, j)
 		out.Background = backgroundOf(b)
 	}
 	return out, size, err

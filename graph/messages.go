@@ -3,7 +3,6 @@ package graph
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
@@ -20,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
@@ -62,7 +62,7 @@ func (q queryResolver) addMessages(ctx context.Context, turns []*model.TurnEdge,
 		reads.Go(func() error {
 			mail, err := q.recordedMail(ctx, c)
 			for _, m := range mail {
-				turns[i].Node.Messages = append(turns[i].Node.Messages, messageOf(m))
+				turns[i].Node.Messages = append(turns[i].Node.Messages, messageOf(conversation.Message{Mail: m, At: m.Time, State: outcome.Done}))
 				if size.Add(int64(len(m.Data))) > maxStepBytes {
 					return &model.Error{Code: model.TooComplex, Message: "the messages of these turns are over 16 MiB; ask for fewer turns"}
 				}
@@ -74,7 +74,7 @@ func (q queryResolver) addMessages(ctx context.Context, turns []*model.TurnEdge,
 }
 
 // recordedMail returns the mail of a turn's last attempt. It waits briefly for the record of a turn that has just ended.
-func (q queryResolver) recordedMail(ctx context.Context, c projections.Completion) ([]conversation.Message, error) {
+func (q queryResolver) recordedMail(ctx context.Context, c projections.Completion) ([]events.Mail, error) {
 	key := cmp.Or(c.Detail, &events.TurnDetail{}).Conversation
 	if c.Next == job.FinishedID(key) { // the job began the conversation
 		key = ""
@@ -85,7 +85,7 @@ func (q queryResolver) recordedMail(ctx context.Context, c projections.Completio
 			return nil, nil
 		}
 		for _, a := range slices.Backward(attempts) {
-			if mail := mailOf(a); len(mail) > 0 {
+			if mail, _ := outcome.MailOf(a); len(mail) > 0 {
 				return mail, err
 			}
 		}
@@ -93,25 +93,6 @@ func (q queryResolver) recordedMail(ctx context.Context, c projections.Completio
 			return nil, err
 		}
 	}
-}
-
-func mailOf(a steps.Attempt) (mail []conversation.Message) {
-	for _, s := range a.Steps {
-		var e struct {
-			ID, Type, Sender, Actor, Source string
-			SenderName                      string `json:"sender_name"`
-			Time                            time.Time
-			Data                            json.RawMessage
-			Attachments                     []events.Attachment
-		}
-		if s.Kind == events.StepMail && json.Unmarshal(s.Input, &e) == nil {
-			mail = append(mail, conversation.Message{At: e.Time, State: conversation.Done, Mail: events.Mail{
-				Handle: a.Handle, ID: e.ID, Type: e.Type, Sender: e.Sender, SenderName: e.SenderName, Actor: e.Actor, Source: e.Source,
-				Data: e.Data, Attachments: e.Attachments,
-			}})
-		}
-	}
-	return mail
 }
 
 // attachmentRoute serves a file of a seat's mail. It never lets a browser render it: a stranger sent it, and the console

@@ -9179,7 +9179,7 @@ type Completion {
   node: ID
   "When the broker stored the record."
   at: Time!
-  "done, or failed: the turn broke after it had acted, and is not run again."
+  "done; stopped, by a person or an erasure; or failed: the turn broke after it had acted, or its reply could not be kept. It is not run again."
   outcome: String!
   "The event came again and was settled by this record, without a turn."
   skipped: Boolean!
@@ -9241,6 +9241,8 @@ enum ConversationState {
   QUEUED
   "Nothing is left to do."
   DONE
+  "A person stopped its newest turn, or cancelled its job."
+  STOPPED
 }
 
 "A conversation of a seat. Mail that has no conversation counts as one of its own."

@@ -268,7 +268,7 @@ type Completion struct {
 	Node *string `json:"node,omitempty"`
 	// When the broker stored the record.
 	At time.Time `json:"at"`
-	// done, or failed: the turn broke after it had acted, and is not run again.
+	// done; stopped, by a person or an erasure; or failed: the turn broke after it had acted, or its reply could not be kept. It is not run again.
 	Outcome string `json:"outcome"`
 	// The event came again and was settled by this record, without a turn.
 	Skipped bool `json:"skipped"`
@@ -1767,6 +1767,8 @@ const (
 	ConversationStateQueued ConversationState = "QUEUED"
 	// Nothing is left to do.
 	ConversationStateDone ConversationState = "DONE"
+	// A person stopped its newest turn, or cancelled its job.
+	ConversationStateStopped ConversationState = "STOPPED"
 )
 
 var AllConversationState = []ConversationState{
@@ -1775,11 +1777,12 @@ var AllConversationState = []ConversationState{
 	ConversationStateFailed,
 	ConversationStateQueued,
 	ConversationStateDone,
+	ConversationStateStopped,
 }
 
 func (e ConversationState) IsValid() bool {
 	switch e {
-	case ConversationStateWorking, ConversationStateWaiting, ConversationStateFailed, ConversationStateQueued, ConversationStateDone:
+	case ConversationStateWorking, ConversationStateWaiting, ConversationStateFailed, ConversationStateQueued, ConversationStateDone, ConversationStateStopped:
 		return true
 	}
 	return false

@@ -93,14 +93,6 @@ func TestRefusalsLeaveRoomForReplies(t *testing.T) {
 	})
 }
 
-func TestReplyText(t *testing.T) {
-	for reply, want := range map[string]string{`"a"`: "a", `{"text":"a"}`: "a", `{"text":1}`: "", `{"Text":"a"}`: "", `" "`: "", `null`: "", ``: ""} {
-		if got := channel.ReplyText([]byte(reply)); got != want {
-			t.Errorf("%s posts %q, want %q", reply, got, want)
-		}
-	}
-}
-
 // stalled is a seat that starts no turn.
 type stalled struct {
 	until time.Time

@@ -2,11 +2,9 @@ package channel
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
@@ -109,25 +107,3 @@ func (p Post) current(ctx context.Context) error {
 
 // IsErased reports whether the customer of the post's work has been erased.
 func (p Post) IsErased() bool { return p.erased != nil && p.erased() }
-
-// ReplyText returns what people get of a reply: the reply if it is a string, else its text. "" is nothing.
-func ReplyText(reply json.RawMessage) string {
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(reply, &fields) == nil {
-		reply = fields["text"]
-	}
-	var text string
-	if json.Unmarshal(reply, &text) != nil || strings.TrimSpace(text) == "" {
-		return ""
-	}
-	return text
-}
-
-// unreadable reports whether a reply has a form that ReplyText cannot read. Null and empty text are silence on purpose.
-func unreadable(reply json.RawMessage) bool {
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(reply, &fields) == nil && fields["text"] != nil {
-		reply = fields["text"]
-	}
-	return len(reply) > 0 && json.Unmarshal(reply, new(string)) != nil
-}

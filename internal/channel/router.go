@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -95,7 +96,9 @@ func (r *Router) Deliver(ctx context.Context, d turn.Delivery) (again time.Time,
 		p.ID = threader.Waking(ids)
 	}
 	if p.Kind == KindReply {
-		if p.Text = ReplyText(d.Completion.Reply); p.Text == "" && !c.Traits().Machine && unreadable(d.Completion.Reply) {
+		text, readable := outcome.Text(d.Completion.Reply)
+		p.Text = text
+		if !readable && !c.Traits().Machine {
 			r.Outbox.log.Warn("chat_reply_without_text", "seat", p.Seat, "event", p.ID,
 				"do", `have the agent reply with a string or {"text": "…"}; the completion has its reply`)
 		}
@@ -140,7 +143,7 @@ func kindOf(d turn.Delivery) string {
 	switch {
 	case d.Notice:
 		return KindNotice
-	case d.Completion.Outcome != events.OutcomeDone || d.Completion.Why != "": // or its reply could not be stored
+	case outcome.OfLastTurn(d.Completion.Outcome, d.Completion.Why) != outcome.Done:
 		return KindApology
 	}
 	return KindReply
@@ -185,8 +188,8 @@ func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
 		}
 	}
 	p.Text = cmp.Or(p.Text, Notice(p.Kind))
-	outcome := p.Kind == KindReply || p.Kind == KindApology
-	if machine := c.Traits().Machine; machine && !outcome || !machine && p.Text == "" {
+	ends := p.Kind == KindReply || p.Kind == KindApology
+	if machine := c.Traits().Machine; machine && !ends || !machine && p.Text == "" {
 		return nil, true
 	}
 	if p.Role, known = r.Role(ctx, p.Seat); !known || c.Audience(p.Role, p.To) == "" {

@@ -12,9 +12,9 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -52,23 +52,11 @@ type Problem struct {
 
 func (p *Problem) Error() string { return p.Message }
 
-// State says how far the work on a message has got.
-type State string
-
-// The states of work.
-const (
-	Done      State = "done"
-	Running   State = "running"
-	ForPerson State = "waiting_for_person"
-	Failed    State = "failed"
-	Stopped   State = "stopped"
-)
-
 // Progress is what a caller is told about work.
 type Progress struct {
-	State State
-	Text  string // the reply if it is Done, else a sentence that says what has happened
-	// WaitsFor is what Running work waited for last, such as preview.ForCap; "" if a turn runs, or it is not known.
+	State outcome.State // Working, Waiting, Done, Stopped or Failed
+	Text  string        // the reply if it is Done, else a sentence that says what has happened
+	// WaitsFor is what unfinished work waited for last, such as preview.ForCap; "" if a turn runs, or it is not known.
 	WaitsFor string
 }
 
@@ -77,12 +65,12 @@ func Follow(ctx context.Context, api API, handle, id string, wait time.Duration,
 	c, found, waitsFor, err := await(ctx, api, intake.Ref{Handle: handle, ID: id, Follow: true, UntilPerson: true}, wait, show)
 	switch {
 	case errors.Is(err, intake.ErrPersonDecides):
-		return Progress{State: ForPerson, Text: "This work waits for a person to decide, and goes on afterwards. There is no need to send it again."}, nil
+		return Progress{State: outcome.Waiting, Text: "This work waits for a person to decide, and goes on afterwards. There is no need to send it again."}, nil
 	case err != nil:
 		return Progress{}, err
 	case !found:
-		return Progress{State: Running, Text: "The work has not ended yet." + delays[waitsFor], WaitsFor: waitsFor}, nil
-	case c.Outcome == events.OutcomeDone && len(c.Reply) == 0 && c.ReplyBytes > projections.MaxReply:
+		return Progress{State: outcome.Working, Text: "The work has not ended yet." + delays[waitsFor], WaitsFor: waitsFor}, nil
+	case outcome.Of(c) == outcome.Done && len(c.Reply) == 0 && c.ReplyBytes > projections.MaxReply:
 		return Progress{}, &Problem{Status: http.StatusServiceUnavailable, Code: "unavailable", Message: "the work is done, but its long reply cannot be read now; ask again"}
 	}
 	return Ended(c), nil
@@ -90,32 +78,15 @@ func Follow(ctx context.Context, api API, handle, id string, wait time.Duration,
 
 // Ended words the completion that ends some work.
 func Ended(c projections.Completion) Progress {
-	switch {
+	switch state := outcome.Of(c); {
 	case c.Erased:
-		return Progress{State: Stopped, Text: "This work was erased. Send the message under a new id to have it answered again."}
-	case c.Outcome == events.OutcomeStopped:
-		return Progress{State: Stopped, Text: "A person stopped this work."}
-	case c.Outcome != events.OutcomeDone:
-		return Progress{State: Failed, Text: "The work failed, and may have had effects before: " + c.Why}
+		return Progress{State: outcome.Stopped, Text: "This work was erased. Send the message under a new id to have it answered again."}
+	case state == outcome.Stopped:
+		return Progress{State: outcome.Stopped, Text: "A person stopped this work."}
+	case state == outcome.Failed:
+		return Progress{State: outcome.Failed, Text: "The work failed, and may have had effects before: " + c.Why}
 	}
-	return Progress{State: Done, Text: replyText(c.Reply)}
-}
-
-// replyText returns the text of a reply, or its JSON if it has another form.
-func replyText(reply json.RawMessage) string {
-	if text := channel.ReplyText(reply); text != "" {
-		return text
-	}
-	// Only text that is blank on purpose gives nothing. A struct would also match "Text", which ReplyText does not read.
-	text := reply
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(reply, &fields) == nil && bytes.HasPrefix(fields["text"], []byte(`"`)) {
-		text = fields["text"]
-	}
-	if json.Unmarshal(text, new(string)) == nil {
-		return ""
-	}
-	return string(reply)
+	return Progress{State: outcome.Done, Text: outcome.Words(c.Reply)}
 }
 
 // JSON encodes a value of an adapter's own types on one line. It leaves <, > and & as they are, since models read it.

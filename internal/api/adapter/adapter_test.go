@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/api/adapter"
 	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -18,13 +19,13 @@ func TestEnded(t *testing.T) {
 		`{"Text":"hi"}`: `{"Text":"hi"}`, `{"TEXT":""}`: `{"TEXT":""}`, `{"text":null,"n":1}`: `{"text":null,"n":1}`, `{"text": " "}`: "",
 	} {
 		got := adapter.Ended(projections.Completion{Outcome: events.OutcomeDone, Reply: []byte(reply), ReplyBytes: len(reply)})
-		if got != (adapter.Progress{State: adapter.Done, Text: want}) {
+		if got != (adapter.Progress{State: outcome.Done, Text: want}) {
 			t.Errorf("%s is shown as %+v", reply, got)
 		}
 	}
-	for want, c := range map[adapter.State]projections.Completion{
-		adapter.Stopped: {Outcome: events.OutcomeStopped},
-		adapter.Failed:  {Outcome: events.OutcomeFailed},
+	for want, c := range map[outcome.State]projections.Completion{
+		outcome.Stopped: {Outcome: events.OutcomeStopped},
+		outcome.Failed:  {Outcome: events.OutcomeFailed},
 	} {
 		if got := adapter.Ended(c); got.State != want || got.Text == "" {
 			t.Errorf("got %+v, want %s", got, want)

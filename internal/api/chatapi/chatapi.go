@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/api/adapter"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
 const (
@@ -225,11 +226,11 @@ func (c completion) where() string {
 // reply returns the assistant's words, or the error that stands in their place.
 func (c completion) reply(p adapter.Progress) (string, *adapter.Problem) {
 	switch p.State {
-	case adapter.Done:
+	case outcome.Done:
 		return p.Text, nil
-	case adapter.ForPerson:
+	case outcome.Waiting:
 		return p.Text + " " + c.where(), nil
-	case adapter.Running:
+	case outcome.Working:
 		return "", &adapter.Problem{Status: http.StatusGatewayTimeout, Code: "still_running", Message: p.Text + " " + c.where()}
 	default:
 		return "", &adapter.Problem{Status: http.StatusBadGateway, Code: string(p.State), Message: p.Text}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/api/adapter"
 	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 )
 
@@ -52,7 +53,7 @@ func (h Handler) await(ctx context.Context, ref intake.Ref) (p adapter.Progress,
 	var d delay
 	for range maxWait / lookEvery {
 		p, err = adapter.Follow(ctx, h.Node, ref.Handle, ref.ID, lookEvery, nil)
-		if err != nil || p.State != adapter.Running {
+		if err != nil || p.State != outcome.Working {
 			break
 		}
 		if note := d.look(h.obstacle(ctx, ref.Handle, p.WaitsFor)); note != "" {

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/api/adapter"
 	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
 // MaxWait is below the minute after which clients give up a call.
@@ -45,15 +46,21 @@ func (a waitArgs) wait() time.Duration {
 
 // work is the result of send_message and get_result.
 type work struct {
-	Seat   string        `json:"seat"`
-	ID     string        `json:"id"`
-	Status adapter.State `json:"status"`
-	Reply  *string       `json:"reply,omitempty"`
-	Note   string        `json:"note,omitempty"`
+	Seat   string  `json:"seat"`
+	ID     string  `json:"id"`
+	Status string  `json:"status"`
+	Reply  *string `json:"reply,omitempty"`
+	Note   string  `json:"note,omitempty"`
 }
 
+// The statuses of work that goes on. Work that has ended has its outcome.State.
+const (
+	statusRunning = "running"
+	statusPerson  = "waiting_for_person"
+)
+
 func (w work) failed() bool {
-	return w.Status != adapter.Done && w.Status != adapter.Running && w.Status != adapter.ForPerson
+	return w.Status == string(outcome.Failed) || w.Status == string(outcome.Stopped)
 }
 
 func (s server) addSending() {
@@ -97,7 +104,7 @@ func (s server) send(ctx context.Context, a sendArgs) (any, error) {
 	}
 	w, err := s.follow(ctx, a.waitArgs, mail.ID)
 	if err != nil { // an error would make the caller send it again
-		w.Status, w.Note = adapter.Running, fmt.Sprintf("The seat has the message, but the wait has ended: %v. Call get_result with this id.", s.node.Explain(ctx, err))
+		w.Status, w.Note = statusRunning, fmt.Sprintf("The seat has the message, but the wait has ended: %v. Call get_result with this id.", s.node.Explain(ctx, err))
 	}
 	return w, nil
 }
@@ -112,7 +119,7 @@ func (s server) result(ctx context.Context, a resultArgs) (any, error) {
 	}
 	defer leave()
 	w, err := s.follow(ctx, a.waitArgs, a.ID)
-	if w.Status == adapter.Running {
+	if w.Status == statusRunning {
 		w.Note += " An id that the seat never got from you looks the same."
 	}
 	return w, err
@@ -120,11 +127,16 @@ func (s server) result(ctx context.Context, a resultArgs) (any, error) {
 
 func (s server) follow(ctx context.Context, a waitArgs, id string) (work, error) {
 	p, err := adapter.Follow(ctx, s.node, a.Seat, id, a.wait(), nil)
-	w := work{Seat: a.Seat, ID: s.node.Caller(ctx).Qualify(id), Status: p.State, Note: p.Text}
-	if p.State == adapter.Done {
+	w := work{Seat: a.Seat, ID: s.node.Caller(ctx).Qualify(id), Status: string(p.State), Note: p.Text}
+	const askAgain = " Call get_result with this id for the reply."
+	switch p.State {
+	case outcome.Done:
 		w.Reply, w.Note = &p.Text, ""
-	} else if !w.failed() {
-		w.Note += " Call get_result with this id for the reply."
+	case outcome.Working:
+		w.Status, w.Note = statusRunning, p.Text+askAgain
+	case outcome.Waiting:
+		w.Status, w.Note = statusPerson, p.Text+askAgain
+	default:
 	}
 	return w, err
 }

@@ -11,9 +11,9 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -73,7 +73,7 @@ func (c *Connector) ShowThread(ctx context.Context, t *turn.Turn, next func(cont
 	}
 	t.Thread = hook.Marshal(thread)
 	reply, err := next(ctx)
-	if channel.ReplyText(reply.JSON) != "" {
+	if text, _ := outcome.Text(reply.JSON); text != "" {
 		t.AlsoAnswered = thread.Answered()
 	}
 	return reply, err

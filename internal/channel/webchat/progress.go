@@ -3,8 +3,7 @@ package webchat
 import (
 	"time"
 
-	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -12,14 +11,13 @@ import (
 // maxWatchAge is less than the time for which the ledger has a completion. Older work would seem to go on for ever.
 const maxWatchAge = 6 * 24 * time.Hour
 
-// The states of which a visitor is told.
+// The states of which a visitor is told, beside outcome.Stopped and outcome.Failed.
 const (
 	stateIdle    = "idle"
 	stateWorking = "working"
 	stateQueued  = "queued"
 	statePerson  = "person"
 	stateDelayed = "delayed"
-	stateFailed  = "failed"
 )
 
 // progress is what a transcript says about the work on its newest message.
@@ -62,10 +60,11 @@ func (p progress) end(message string, c projections.Completion) (_ progress, sta
 	}
 	expected := p.expected
 	p.newest, p.expected = "", false
-	switch {
-	case expected && c.Outcome != events.OutcomeDone: // parked mail gets no apology
-		return p, stateFailed
-	case expected && channel.ReplyText(c.Reply) != "": // its entry follows
+	text, _ := outcome.Text(c.Reply)
+	switch ended := outcome.Of(c); {
+	case expected && ended != outcome.Done: // parked mail gets no apology
+		return p, string(ended)
+	case expected && text != "": // its entry follows
 		return p, ""
 	}
 	return p, stateIdle

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/badgerstore"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -78,7 +79,7 @@ func BenchmarkFind(b *testing.B) {
 		run("search, cold", func(b *testing.B, v conversation.View) { warm = new(conversation.Index); find(b, v) })
 		run("search", find)
 		run("no failures", func(b *testing.B, v conversation.View) {
-			list(b, warm, v, conversation.Open{}, conversation.Query{State: conversation.Failed})
+			list(b, warm, v, conversation.Open{}, conversation.Query{State: outcome.Failed})
 		})
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -28,18 +29,6 @@ func IDOf(handle, key, mail string) ID {
 	return ID{handle, key, mail}
 }
 
-// State says how far a conversation is.
-type State string
-
-// The states of a conversation.
-const (
-	Working State = "working"
-	Waiting State = "waiting" // for a person
-	Queued  State = "queued"
-	Failed  State = "failed"
-	Done    State = "done"
-)
-
 // Party is whom a seat talks to.
 type Party struct {
 	Customer string // see events.Mail.Author
@@ -51,7 +40,7 @@ type Party struct {
 type Status struct {
 	ID
 	Party
-	State      State
+	State      outcome.State
 	At         time.Time // of its newest turn, mail or job
 	Summary    string    // the beginning of what was said last
 	LastTurn   uint64    // position in WORK; 0 if no completed turn is kept
@@ -137,14 +126,14 @@ func lastTurn(v View, id ID) (c projections.Completion, found bool, err error) {
 }
 
 // stateAfter returns the state in which a turn left its conversation. An open job tells of itself.
-func stateAfter(c projections.Completion) State {
-	switch {
-	case c.Outcome == events.OutcomeFailed:
-		return Failed
-	case c.Next != "" && !strings.HasPrefix(c.Next, "job-"): // it has asked a colleague
-		return Working
+func stateAfter(c projections.Completion) outcome.State {
+	switch state := outcome.Of(c); {
+	case state != outcome.Suspended:
+		return state
+	case outcome.JobResumedBy(c.Next) == "": // it has asked a colleague
+		return outcome.Working
 	}
-	return Done
+	return outcome.Done
 }
 
 // after describes a conversation by its newest turn.
@@ -154,29 +143,21 @@ func after(v View, c projections.Completion) (Status, error) {
 	if events.IsSilent(c.Reply) {
 		s.Summary = "Chose to send nothing"
 	} else if c.Next == "" {
-		s.Summary = summary(cmp.Or(textOf(c.Reply), c.Why))
+		s.Summary = summary(cmp.Or(wordsOf(c.Reply), c.Why))
 	}
-	if err != nil || s.State != Working {
+	if err != nil || s.State != outcome.Working {
 		return s, err
 	}
 	_, answered, err := v.Completion(c.Handle, c.Next) // in a conversation of its own, if this mail had none
 	if answered {
-		s.State = Done
+		s.State = outcome.Done
 	}
 	s.Summary = "Asked a colleague"
 	return s, err
 }
 
-// textOf returns the words of a reply or a mail, or else its JSON.
-func textOf(data json.RawMessage) string {
-	var text string
-	if json.Unmarshal(data, &text) == nil {
-		return text
-	}
-	var fields struct{ Text, Question, Subject string }
-	_ = json.Unmarshal(data, &fields) // data may have any shape
-	return cmp.Or(fields.Text, fields.Question, fields.Subject, string(data))
-}
+// wordsOf returns the words of a reply or of a mail, which may be a colleague's question or an e-mail without a body.
+func wordsOf(data json.RawMessage) string { return outcome.Words(data, "question", "subject") }
 
 func summary(text string) string {
 	const maxSummary = 160 // characters

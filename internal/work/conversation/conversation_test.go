@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/projections/rowstest"
 )
@@ -50,7 +51,7 @@ func (d *desk) turn(handle string, detail events.TurnDetail, edit ...func(*event
 	}
 }
 
-func (d *desk) mail(key, id string, state conversation.State, parked uint64) {
+func (d *desk) mail(key, id string, state outcome.State, parked uint64) {
 	d.position++
 	d.open.AddMail(conversation.Message{State: state, At: at(d.position), Parked: parked, Mail: events.Mail{
 		Handle: "shop", ID: id, Type: events.TaskAssigned, Conversation: key, Sender: "chat:" + key, Data: json.RawMessage(`"` + id + `"`),
@@ -102,31 +103,31 @@ func TestStates(t *testing.T) {
 	fail := func(e *events.TurnCompleted) { e.Outcome = events.OutcomeFailed }
 	next := func(id string) func(*events.TurnCompleted) { return func(e *events.TurnCompleted) { e.Next = id } }
 	d.turn("shop", in("unsettled"))
-	d.mail("unsettled", "m1", conversation.Working, 0)
+	d.mail("unsettled", "m1", outcome.Working, 0)
 	d.turn("shop", in("broke"), fail)
 	d.turn("shop", in("recovered"), fail)
-	d.mail("recovered", "old", conversation.Failed, 1)
+	d.mail("recovered", "old", outcome.Failed, 1)
 	d.turn("shop", in("recovered"))
 	d.turn("shop", in("asks"), next("answer"))
 	d.turn("shop", in(""), next("m9"))
 	d.turn("shop", in("answered"))
 	d.turn("shop", in("cancelled"), next("job-1.finished"))
 	d.turn("shop", in("parked"))
-	d.mail("parked", "a", conversation.Failed, 2)
-	d.mail("retried", "b", conversation.Failed, 0)
-	d.mail("retried", "c", conversation.Queued, 0)
-	d.mail("again", "d", conversation.Failed, 3)
-	d.mail("again", "e", conversation.Queued, 0)
-	d.mail("runs", "f", conversation.Working, 0)
-	d.mail("runs", "g", conversation.Queued, 0)
-	d.mail("approval", "h", conversation.Queued, 0)
+	d.mail("parked", "a", outcome.Failed, 2)
+	d.mail("retried", "b", outcome.Failed, 0)
+	d.mail("retried", "c", outcome.Queued, 0)
+	d.mail("again", "d", outcome.Failed, 3)
+	d.mail("again", "e", outcome.Queued, 0)
+	d.mail("runs", "f", outcome.Working, 0)
+	d.mail("runs", "g", outcome.Queued, 0)
+	d.mail("approval", "h", outcome.Queued, 0)
 	for i, j := range [][2]string{{"approval", "waiting"}, {"sandbox", "running"}, {"stuck", "stuck"}, {"cancelled", "ended"}, {"decided", "ready"}} {
 		d.open.AddJob(&job.Summary{Handle: "shop", Key: "1", State: events.JobState(j[1]), Thread: job.Thread{Conversation: j[0]}, Created: at(100 + uint64(i))})
 	}
 	d.want(conversation.Query{}, name, "decided stuck sandbox approval runs again retried parked cancelled answered m8 asks recovered broke unsettled")
-	for state, want := range map[conversation.State]string{
-		conversation.Working: "sandbox runs asks", conversation.Waiting: "approval", conversation.Queued: "decided again",
-		conversation.Failed: "stuck retried parked broke", conversation.Done: "cancelled answered m8 recovered unsettled",
+	for state, want := range map[outcome.State]string{
+		outcome.Working: "sandbox runs asks", outcome.Waiting: "approval", outcome.Queued: "decided again",
+		outcome.Failed: "stuck retried parked broke", outcome.Done: "cancelled answered m8 recovered unsettled",
 	} {
 		d.want(conversation.Query{State: state}, name, want)
 	}
@@ -136,7 +137,7 @@ func TestSilenceIsSummedUpInWords(t *testing.T) {
 	d := newDesk(t)
 	d.turn("shop", in("copied"), func(e *events.TurnCompleted) { e.Reply = []byte(events.SilentReply) })
 	d.turn("shop", in("asked"), func(e *events.TurnCompleted) { e.Reply = []byte(`"Hello."`) })
-	d.want(conversation.Query{State: conversation.Done}, func(s conversation.Status) string { return s.Summary }, "Hello. Chose to send nothing")
+	d.want(conversation.Query{State: outcome.Done}, func(s conversation.Status) string { return s.Summary }, "Hello. Chose to send nothing")
 }
 
 func TestCustomerAndChannel(t *testing.T) {
@@ -158,7 +159,7 @@ func TestCustomerAndChannel(t *testing.T) {
 	for typed, want := range map[string]string{"李": li, "User 7": li, "jose 7": "", "operator": "", ".*": ""} {
 		d.want(conversation.Query{Search: typed}, party, want)
 	}
-	d.mail(thread, "other", conversation.Queued, 0)
+	d.mail(thread, "other", outcome.Queued, 0)
 	d.want(conversation.Query{Search: "brien"}, func(s conversation.Status) string { return party(s) + " " + s.Summary }, jose+" other")
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"container/list"
 	"fmt"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"math"
 	"slices"
 	"strconv"
@@ -20,7 +21,7 @@ const (
 // Query chooses conversations. What is empty narrows nothing.
 type Query struct {
 	Seats   func(handle string) bool
-	State   State
+	State   outcome.State
 	Channel string
 	Search  string // words of the customer's id or name, or of the conversation's key
 	After   Cursor
@@ -59,8 +60,8 @@ type Listed struct {
 // Found is a page of conversations. It may be short or empty although the list goes on.
 type Found struct {
 	Items []Listed
-	Next  Cursor        // where the list goes on; "" at its end
-	Open  map[State]int // how many conversations of the seats have open work
+	Next  Cursor                // where the list goes on; "" at its end
+	Open  map[outcome.State]int // how many conversations of the seats have open work
 }
 
 // finder is one call of Find.
@@ -74,9 +75,9 @@ type finder struct {
 
 // Find lists conversations. open must have no seats that the query leaves out.
 func (x *Index) Find(v View, open Open, q Query) (Found, error) {
-	f := &finder{Query: q, view: v, words: parseSearch(q.Search), found: Found{Open: map[State]int{}}, open: map[digest]Status{}}
+	f := &finder{Query: q, view: v, words: parseSearch(q.Search), found: Found{Open: map[outcome.State]int{}}, open: map[digest]Status{}}
 	err := f.listOpen(open)
-	if err == nil && f.found.Next == "" && q.State != Queued && q.State != Waiting {
+	if err == nil && f.found.Next == "" && q.State != outcome.Queued && q.State != outcome.Waiting {
 		err = f.listOthers(x)
 	}
 	return f.found, err
@@ -160,7 +161,7 @@ func (f *finder) listOthers(x *Index) error {
 }
 
 func (f *finder) mayMatch(e *entry, words *signature) bool {
-	state := f.State == "" || f.State == e.state || f.State == Done && e.state == Working // the colleague may have answered
+	state := f.State == "" || f.State == e.state || f.State == outcome.Done && e.state == outcome.Working // the colleague may have answered
 	return state && e.words.has(words) && (f.Channel == "" || f.Channel == e.channel.Value()) && f.Seats(e.handle.Value()) && f.open[e.digest].State == ""
 }
 

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"unique"
 
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -49,7 +50,7 @@ type entry struct {
 	position uint64 // of its newest turn
 	handle   unique.Handle[string]
 	channel  unique.Handle[string]
-	state    State
+	state    outcome.State
 	words    signature
 }
 

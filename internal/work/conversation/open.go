@@ -7,15 +7,16 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
 // Message is mail that no completed turn has read.
 type Message struct {
 	events.Mail
-	At     time.Time // when it was stored, or parked
-	State  State     // Working, Queued or Failed
-	Why    string    // its last attempt failed
-	Parked uint64    // its position in DEAD; 0 while it is in the inbox
+	At     time.Time     // when it was stored, or parked
+	State  outcome.State // Working, Queued or Failed
+	Why    string        // its last attempt failed
+	Parked uint64        // its position in DEAD; 0 while it is in the inbox
 }
 
 // Open is the work that has not ended, by conversation. Its zero value is empty.
@@ -55,12 +56,9 @@ func (o *Open) AddJob(j *job.Summary) {
 }
 
 // precedence says which state a conversation with several kinds of open work has: the last.
-var precedence = []State{"", Queued, Failed, Waiting, Working}
+var precedence = []outcome.State{"", outcome.Queued, outcome.Failed, outcome.Waiting, outcome.Working}
 
-// jobStates has the states of jobs in which nothing runs. A ready job waits for a turn, for hours if its seat is at a cap.
-var jobStates = map[events.JobState]State{events.JobWaiting: Waiting, events.JobReady: Queued, events.JobStuck: Failed}
-
-func (s *Status) note(state State, at time.Time) {
+func (s *Status) note(state outcome.State, at time.Time) {
 	if slices.Index(precedence, state) > slices.Index(precedence, s.State) {
 		s.State = state
 	}
@@ -89,14 +87,14 @@ func (w *work) status(v View, id ID) (Status, error) {
 	slices.SortStableFunc(s.Unanswered, func(a, b Message) int { return a.At.Compare(b.At) })
 	for _, j := range w.jobs {
 		s.Job = j.ID()
-		s.note(cmp.Or(jobStates[j.State], Working), j.Created)
+		s.note(outcome.OfJob(j.State), j.Created)
 	}
 	if s.State != "" || parked.IsZero() {
 		return s, nil
 	}
 	c, found, err := lastTurn(v, id)
 	if !found || c.At.Before(parked) {
-		s.note(Failed, parked)
+		s.note(outcome.Failed, parked)
 	}
 	return s, err
 }
@@ -125,7 +123,7 @@ func complete(v View, s Status) (Status, error) {
 		}
 	}
 	if n := len(s.Unanswered); n > 0 {
-		s.Summary = summary(textOf(s.Unanswered[n-1].Data))
+		s.Summary = summary(wordsOf(s.Unanswered[n-1].Data))
 	}
 	return s, nil
 }

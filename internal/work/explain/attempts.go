@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
@@ -96,7 +97,7 @@ func recordedAttempt(a steps.Attempt) ExplainedAttempt {
 // nameApprover credits the call that the job held which t resumes. The node makes it before the agent runs, so if its step is
 // lost it is the first call of that tool.
 func nameApprover(attempts []ExplainedAttempt, f WorkFacts, t TurnFacts) {
-	j := f.job(t.Handle, jobResumedBy(t.ID))
+	j := f.job(t.Handle, outcome.JobResumedBy(t.ID))
 	if j == nil {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -30,15 +31,6 @@ func stamped(t time.Time) *time.Time {
 	return &t
 }
 
-// textOf returns what people read of mail or of a reply: a string, its key text, or else its JSON.
-func textOf(data json.RawMessage) *string {
-	var said struct{ Text string }
-	if json.Unmarshal(data, &said.Text) == nil || json.Unmarshal(data, &said) == nil && said.Text != "" {
-		return text(said.Text)
-	}
-	return text(string(data))
-}
-
 // Explain says what the facts tell, and what they do not.
 func Explain(f WorkFacts) TurnExplanation {
 	x := TurnExplanation{Mail: mailOf(f.Turns[0]), Cost: costOf(f), Answer: answerOf(f), Gaps: gapsOf(f)}
@@ -47,8 +39,8 @@ func Explain(f WorkFacts) TurnExplanation {
 			continue
 		}
 		turn := ExplainedTurn{Handle: t.Handle, EventID: t.ID, Attempts: attemptsOf(f, t), Job: f.job(t.Handle, t.JobID())}
-		outcome, why := t.outcome()
-		turn.Outcome, turn.Why = text(outcome), text(why)
+		state, why := t.state()
+		turn.Outcome, turn.Why = text(state), text(why)
 		x.Turns = append(x.Turns, turn)
 	}
 	markMoves(f, x.Turns)
@@ -69,7 +61,7 @@ func mailOf(t TurnFacts) ExplainedMail {
 		m.Source = triggerOf(t.ID)
 	}
 	return ExplainedMail{
-		Handle: t.Handle, ID: t.ID, Conversation: text(m.Conversation), Sent: stamped(m.Time), Text: textOf(m.Data),
+		Handle: t.Handle, ID: t.ID, Conversation: text(m.Conversation), Sent: stamped(m.Time), Text: text(outcome.Words(m.Data)),
 		Sender: text(cmp.Or(m.Sender, t.Origin.Sender)), Actor: text(cmp.Or(m.Actor, t.Origin.Actor)), Source: text(cmp.Or(m.Source, t.Origin.Source)),
 	}
 }
@@ -85,21 +77,18 @@ func triggerOf(id string) string {
 	return ""
 }
 
-// outcome returns "" if the turn has no end on record. A failed attempt is none, since the mail is tried again.
-func (t TurnFacts) outcome() (outcome, why string) {
-	end := t.end()
+// state returns "" if the turn has no end on record. A failed attempt is none, since the mail is tried again.
+func (t TurnFacts) state() (_ outcome.State, why string) {
 	switch c := t.Completion; {
 	case t.Next().ID != "":
-		return Suspended, ""
+		return outcome.Suspended, ""
 	case c != nil:
-		return string(c.Outcome), c.Why
+		return outcome.Of(*c), c.Why
 	case t.Parked != nil:
-		return Parked, t.Parked.Reason
+		return outcome.Parked, t.Parked.Reason
 	}
-	// Steps outlast the completion.
-	settled := map[string]events.TurnOutcome{"completed": events.OutcomeDone, "stopped": events.OutcomeStopped, "broke": events.OutcomeFailed, "panicked": events.OutcomeFailed}
-	if outcome, ok := settled[end.Outcome]; ok {
-		return string(outcome), end.Error
+	if state := outcome.OfAttempt(t.end()); state != "" && state != outcome.Suspended {
+		return state, t.end().Error
 	}
 	return "", ""
 }
@@ -112,13 +101,13 @@ func (f WorkFacts) job(handle, id string) *ExplainedJob {
 	out := &ExplainedJob{ID: id}
 	for _, t := range f.Turns {
 		if j := t.Job; j != nil && j.ID() == id {
-			outcome := cmp.Or(string(j.Outcome), string(j.End))
-			if outcome == "" && j.Approved {
-				outcome = "approved"
+			result := cmp.Or(string(j.Outcome), string(j.End))
+			if result == "" && j.Approved {
+				result = "approved"
 			}
-			return &ExplainedJob{ID: id, Kind: text(j.Kind), Tool: text(j.Tool), State: text(j.State), Outcome: text(outcome), To: text(j.To), By: text(j.By)}
+			return &ExplainedJob{ID: id, Kind: text(j.Kind), Tool: text(j.Tool), State: text(j.State), Outcome: text(result), To: text(j.To), By: text(j.By)}
 		}
-		if t.Handle != handle || jobResumedBy(t.ID) != id {
+		if t.Handle != handle || outcome.JobResumedBy(t.ID) != id {
 			continue
 		}
 		var told struct{ Kind, Tool, Outcome, By string }
@@ -198,15 +187,15 @@ func (f WorkFacts) usedSandbox(t TurnFacts) bool {
 func (f WorkFacts) beginningLost() bool {
 	first := f.Turns[0]
 	chain, root := first.Chain()
-	return jobResumedBy(first.ID) != "" || chain != "" && !root && (first.Completion != nil || first.Parked != nil) // steps do not tell
+	return outcome.JobResumedBy(first.ID) != "" || chain != "" && !root && (first.Completion != nil || first.Parked != nil) // steps do not tell
 }
 
 func answerOf(f WorkFacts) (a ExplainedAnswer) {
 	last := f.Last()
-	if outcome, _ := last.outcome(); outcome != Suspended && outcome != "" {
-		a.Outcome, a.Text = &outcome, textOf(last.end().Output)
+	if state, _ := last.state(); state != outcome.Suspended && state != "" {
+		a.Outcome, a.Text = text(state), text(outcome.Words(last.end().Output))
 		if c := last.Completion; c != nil {
-			a.Text = textOf(c.Reply)
+			a.Text = text(outcome.Words(c.Reply))
 			if events.IsSilent(c.Reply) {
 				a.Text, a.Delivery = nil, new(Silent)
 			}
@@ -243,11 +232,11 @@ func gapsOf(f WorkFacts) []string {
 			continue
 		}
 		stepless := t.OnRecord() && len(t.Attempts) == 0 && !t.neverRan()
-		outcome, _ := t.outcome()
+		state, _ := t.state()
 		add(stepless, "the steps of a turn of %s have expired, were erased or were never kept", t.Handle)
-		add(!stepless && outcome != "" && !t.Whole(), "an attempt of %s lacks steps: its node died, or they have expired", t.Handle)
+		add(!stepless && state != "" && !t.Whole(), "an attempt of %s lacks steps: its node died, or they have expired", t.Handle)
 		add(t.OnRecord() && !t.Whole() && t.Forgotten, "the memory of %s does not list a turn's outside calls, so some may be missing", t.Handle)
-		add(t.Completion == nil && t.Parked == nil && outcome != "", "a completion of %s has expired, and the record of its post with it", t.Handle)
+		add(t.Completion == nil && t.Parked == nil && state != "", "a completion of %s has expired, and the record of its post with it", t.Handle)
 		add(t.JobID() != "" && t.Job == nil, "the record of %s has expired or was erased", t.JobID())
 		add(f.usedSandbox(t), "what the sandbox of %s spent is counted only in `tenure usage`", t.JobID())
 	}

@@ -88,12 +88,6 @@ type ExplainedAnswer struct {
 	Why      *string `json:"why"`
 }
 
-// Outcomes of a turn beside those of its completion.
-const (
-	Suspended = "suspended" // it asked a seat, or waits for a job
-	Parked    = "parked"
-)
-
 // What became of the post of an answer.
 const (
 	Posted        = "posted"

@@ -5,11 +5,11 @@ package explain
 import (
 	"encoding/json"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -122,7 +122,7 @@ func (t TurnFacts) Next() MailRef {
 	switch {
 	case t.Completion != nil:
 		next.ID = t.Completion.Next
-	case end.Outcome != Suspended:
+	case outcome.OfAttempt(end) != outcome.Suspended:
 	case json.Unmarshal(end.Output, &reply) == nil && reply.Job != "":
 		next.ID = job.FinishedID(reply.Job)
 	case len(sent) > 0: // a question is a turn's last call
@@ -133,15 +133,7 @@ func (t TurnFacts) Next() MailRef {
 }
 
 // JobID returns the job on which the turn suspended, or "".
-func (t TurnFacts) JobID() string { return jobResumedBy(t.Next().ID) }
-
-func jobResumedBy(mailID string) string {
-	id, resumes := strings.CutSuffix(mailID, job.FinishedID(""))
-	if _, isJob := events.JobKey(id); !resumes || !isJob {
-		return ""
-	}
-	return id
-}
+func (t TurnFacts) JobID() string { return outcome.JobResumedBy(t.Next().ID) }
 
 // Sent lists the mail that the turn's steps sent to other seats, questions included.
 func (t TurnFacts) Sent() (sent []MailRef) {
@@ -163,25 +155,15 @@ func (t TurnFacts) Sent() (sent []MailRef) {
 	return sent
 }
 
-// recordedMail is what is needed of a mail step.
-type recordedMail struct {
-	ID, Conversation      string
-	Sender, Actor, Source string
-	Time                  time.Time
-	Data                  json.RawMessage
-}
-
 // mail returns the turn's own mail as its steps have it.
-func (t TurnFacts) mail() (_ recordedMail, found bool) {
+func (t TurnFacts) mail() (_ events.Mail, found bool) {
 	for _, a := range slices.Backward(t.Attempts) {
-		for _, s := range a.Steps {
-			var m recordedMail
-			if s.Kind == events.StepMail && json.Unmarshal(s.Input, &m) == nil && m.ID == t.ID {
-				return m, true
-			}
+		mail, _ := outcome.MailOf(a)
+		if i := slices.IndexFunc(mail, func(m events.Mail) bool { return m.ID == t.ID }); i >= 0 {
+			return mail[i], true
 		}
 	}
-	return recordedMail{}, false
+	return events.Mail{}, false
 }
 
 // find returns the turn that worked on some mail.

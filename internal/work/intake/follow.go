@@ -3,13 +3,11 @@ package intake
 import (
 	"context"
 	"errors"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -56,42 +54,31 @@ func (w *work) advance(r projections.Reader) error {
 		if w.turns >= maxFollowed {
 			return &TooLongError{w.last.EventID}
 		}
-		next, found, err := r.Completion(w.last.Handle, w.last.Next)
-		if err != nil {
+		next, parked, err := outcome.Settlement(r, w.last.Handle, w.last.Next, maxParkedRead)
+		if next == nil {
+			w.parked = parked
 			return err
 		}
-		if !found {
-			return w.findParked(r)
-		}
-		w.last = next
+		w.last = *next
 	}
 	return nil
-}
-
-func (w *work) findParked(r projections.Reader) error {
-	page, err := r.Parked(w.last.Handle, true, 0, maxParkedRead)
-	if i := slices.IndexFunc(page.Items, func(p projections.Parked) bool { return p.EventID == w.last.Next }); i >= 0 {
-		if p := page.Items[i]; p.Decided == nil || p.Decided.How == projections.DecidedDropped {
-			w.parked = &p
-		}
-	}
-	return err
 }
 
 // result returns the completion that ends the work. Parked mail and stuck jobs have none in the ledger, so that
 // a person can try them again. Until then, the work has failed.
 func (in *Intake) result(ctx context.Context, w *work) (_ projections.Completion, found bool) {
 	handle, id := w.last.Handle, w.last.Next
-	if w.job = ""; id == "" {
+	w.job = ""
+	if id == "" {
 		return w.last, true
 	}
 	failed := projections.Completion{Handle: handle, EventID: id, EventIDs: []string{id}, Epoch: w.last.Epoch, Owner: w.last.Owner, Outcome: events.OutcomeFailed}
-	if jobID, resumes := strings.CutSuffix(id, job.FinishedID("")); resumes && in.Jobs != nil {
+	if jobID := outcome.JobResumedBy(id); jobID != "" && in.Jobs != nil {
 		j, err := in.Jobs.Get(ctx, handle, jobID)
 		if err == nil {
 			w.job = j.State
 		}
-		if w.job == events.JobStuck {
+		if outcome.OfJob(w.job) == outcome.Failed {
 			failed.Epoch, failed.Owner, failed.At, failed.Attempts = j.Epoch, j.Owner, j.Since, j.Attempts
 			failed.Why = "the job is stuck until `tenure job retry " + jobID + "`: " + j.Failure
 			return failed, true
@@ -169,7 +156,7 @@ func (in *Intake) await(ctx context.Context, ref Ref, progress func(work)) (proj
 		if c, found := in.result(ctx, &w); found {
 			return c, nil
 		}
-		if ref.UntilPerson && w.job == events.JobWaiting {
+		if ref.UntilPerson && outcome.OfJob(w.job) == outcome.Waiting {
 			return projections.Completion{}, ErrPersonDecides
 		}
 	}

@@ -1,4 +1,4 @@
-package graph
+package outcome
 
 import (
 	"cmp"
@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/steps"
@@ -25,35 +24,32 @@ const (
 	maxProse        = 16 << 10 // bytes of the message, and of the reason
 )
 
-// backgroundReader is not part of Jobs, which cannot gain methods.
+// Records reads the record of turns.
+type Records interface {
+	Work(ctx context.Context, handle, conversation, workKey string) ([]steps.Attempt, error)
+}
+
+// backgroundReader is a Jobs that can read what a job has saved of its turn.
 type backgroundReader interface {
 	Background(ctx context.Context, j job.Record) (request, reason string, _ error)
 }
 
-// JobBackground returns what led to a job that waits, as a person with the access decide may see it. Of d it uses Views,
-// Host, Jobs and Records.
-func JobBackground(ctx context.Context, d Deps, person string, j events.JobRecorded) (b job.Background, failed error) {
-	ctx = context.WithValue(ctx, callerKey{}, caller{name: person, role: RoleDecide, person: true})
-	err := d.withReading(ctx, func(ctx context.Context, _ *reading) { b, failed = d.background(ctx, j) })
-	return b, cmp.Or(err, failed)
-}
-
-// background takes from the record of turns what the job does not have itself.
-func (d *Deps) background(ctx context.Context, j job.Record) (b job.Background, err error) {
+// Background returns what led to a job that waits. It takes from the record of turns what the job does not have itself.
+func (r *JobReader) Background(ctx context.Context, j job.Record) (b job.Background, err error) {
 	b.Sender, b.SenderName = j.Sender, j.SenderName
-	if saved, ok := d.Jobs.(backgroundReader); ok {
+	if saved, ok := r.Jobs.(backgroundReader); ok {
 		if b.Message, b.Reason, err = saved.Background(ctx, j); err != nil && !errors.Is(err, events.ErrNotFound) {
 			return b, err
 		}
 	}
-	if turns := d.leadingTurns(ctx, j); len(turns) > 0 {
+	if turns := r.leadingTurns(ctx, j); len(turns) > 0 {
 		if mail := mailIn(turns[0]); len(mail) > 0 {
 			b.Message = wordsOfMail(mail, false)
 			if len(turns) > 1 {
 				b.Sender, b.SenderName = mail[0].Sender, mail[0].SenderName
 			}
 		}
-		all := lookupsIn(turns, principalOf(ctx).Has(identity.Read))
+		all := lookupsIn(turns, r.Who.Has(identity.Read))
 		b.EarlierLookups = max(0, len(all)-maxLookups)
 		b.Lookups = all[b.EarlierLookups:]
 	}
@@ -63,8 +59,8 @@ func (d *Deps) background(ctx context.Context, j job.Record) (b job.Background, 
 
 // leadingTurns returns the attempts of the turn that suspended on j, after those of the turns that it continues, as when
 // the agent first asked a colleague. It returns none unless that turn is recorded to its end.
-func (d *Deps) leadingTurns(ctx context.Context, j job.Record) (turns [][]steps.Attempt) {
-	if d.Records == nil || len(j.Mail) == 0 || len(j.Mail[0].EventIDs) == 0 {
+func (r *JobReader) leadingTurns(ctx context.Context, j job.Record) (turns [][]steps.Attempt) {
+	if r.Records == nil || len(j.Mail) == 0 || len(j.Mail[0].EventIDs) == 0 {
 		return nil
 	}
 	var (
@@ -72,17 +68,17 @@ func (d *Deps) leadingTurns(ctx context.Context, j job.Record) (turns [][]steps.
 		found bool
 		chain projections.Page[projections.Completion]
 	)
-	_ = readingOf(ctx).read(ctx, func(r projections.Reader) (err error) { // without a view the calls are not known
-		c, found, err = r.Completion(j.Handle, j.Mail[0].EventIDs[0])
-		if list, ok := r.(turnReader); ok && found && j.Baggage.Chain != "" {
+	_ = r.View(ctx, func(v projections.Reader) (err error) { // without a view the calls are not known
+		c, found, err = v.Completion(j.Handle, j.Mail[0].EventIDs[0])
+		if list, ok := v.(turnLister); ok && found && j.Baggage.Chain != "" {
 			chain, err = list.Turns(projections.TurnFilter{Chain: j.Baggage.Chain}, c.Position, maxChainTurns)
 		}
 		return err
 	})
 	for found && len(turns) < maxLeadingTurns {
-		attempts, err := d.Records.Work(ctx, c.Handle, cmp.Or(c.Detail, &events.TurnDetail{}).Conversation, c.WorkKey)
+		attempts, err := r.Records.Work(ctx, c.Handle, cmp.Or(c.Detail, &events.TurnDetail{}).Conversation, c.WorkKey)
 		if err == nil && len(attempts) == 0 { // mail without a conversation is given one as its turn suspends
-			attempts, err = d.Records.Work(ctx, c.Handle, "", c.WorkKey)
+			attempts, err = r.Records.Work(ctx, c.Handle, "", c.WorkKey)
 		}
 		if err != nil || len(attempts) == 0 {
 			break
@@ -101,29 +97,15 @@ func (d *Deps) leadingTurns(ctx context.Context, j job.Record) (turns [][]steps.
 	return turns
 }
 
-// recordedMail is the input of a mail step.
-type recordedMail struct {
-	Data       json.RawMessage `json:"data"`
-	Sender     string          `json:"sender"`
-	SenderName string          `json:"sender_name"`
-}
-
 // mailIn returns the mail of a turn, or nil if the record lacks some of it.
-func mailIn(attempts []steps.Attempt) (all []recordedMail) {
-	for _, s := range attempts[len(attempts)-1].Steps {
-		if s.Kind != events.StepMail {
-			continue
-		}
-		var m recordedMail
-		if json.Unmarshal(s.Input, &m) != nil {
-			return nil
-		}
-		all = append(all, m)
+func mailIn(attempts []steps.Attempt) []events.Mail {
+	if mail, whole := MailOf(attempts[len(attempts)-1]); whole {
+		return mail
 	}
-	return all
+	return nil
 }
 
-func wordsOfMail(mail []recordedMail, answers bool) string {
+func wordsOfMail(mail []events.Mail, answers bool) string {
 	texts := make([]string, len(mail))
 	for i, m := range mail {
 		var answer struct{ Reply json.RawMessage } // of a colleague, or of a person
@@ -180,17 +162,4 @@ func resultText(value json.RawMessage) (text string) {
 		}
 	}
 	return strings.Join(texts, "\n")
-}
-
-func backgroundOf(b job.Background) *model.JobBackground {
-	out := &model.JobBackground{
-		Sender: text(b.Sender), SenderName: text(b.SenderName), Message: text(b.Message), Reason: text(b.Reason), EarlierLookups: b.EarlierLookups,
-	}
-	if b.Lookups != nil {
-		out.Lookups = make([]*model.JobLookup, len(b.Lookups))
-	}
-	for i, l := range b.Lookups {
-		out.Lookups[i] = &model.JobLookup{Tool: l.Tool, Arguments: text(l.Arguments), Result: text(l.Result), Failed: l.Failed, Cut: l.Cut, Withheld: l.Withheld}
-	}
-	return out
 }
