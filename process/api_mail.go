@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/support/coalesce"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
 // What the API asks about mail is read from the leaders of MAIL, CURSOR and DEAD.
@@ -84,6 +85,20 @@ func (a inboxReader) Waiting(ctx context.Context, handle string, after uint64, l
 		}
 	}
 	return mail[:limit], cursor, true, true, nil
+}
+
+// oldestMail implements outcome.JobReader.Inbox.
+func (a inboxReader) oldestMail(ctx context.Context, handle string, limit int) (mail []outcome.WaitingMail, complete bool) {
+	return a.mailAfter(ctx, handle, 0, limit)
+}
+
+// mailAfter returns the oldest mail that waits behind a position, and whether that is all.
+func (a inboxReader) mailAfter(ctx context.Context, handle string, after uint64, limit int) (mail []outcome.WaitingMail, complete bool) {
+	page, _, more, _, err := a.Waiting(ctx, handle, after, limit)
+	for _, w := range page {
+		mail = append(mail, outcome.WaitingMail{Mail: w.Mail, At: w.Message.At})
+	}
+	return mail, err == nil && !more
 }
 
 // Cursors implements graph.Inboxes. This node knows the cursors of the seats that it runs. Those of

@@ -13,12 +13,14 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/links"
 	"github.com/seat-tenure/tenure/internal/notify"
+	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
 
 // wireNotices tells people of the jobs that wait for them, and takes their decisions.
 func (n *Node) wireNotices(secrets secretReader, outbox *channel.Outbox, slack notify.Editor, posture *posture.Monitor) (*notify.Service, module) {
-	jobs, a := jobAccess{jobReader: n.newJobReader()}, answers{n}
+	jobs, inboxes := n.newJobReader(), newInboxReader(n)
 	sender := &notify.Sender{
 		Company: n.company, Secret: secrets, Outbox: outbox, Slack: slack,
 		Email: &email.Mailer{Access: email.Access{Secret: secrets, Dial: n.EmailDial}, Company: n.company},
@@ -26,11 +28,11 @@ func (n *Node) wireNotices(secrets secretReader, outbox *channel.Outbox, slack n
 	standIn := &notify.StandIn{Unserved: n.noticesUnserved, CanSend: sender.Check}
 	notices := &notify.Service{
 		Sender: sender, Records: n.shell, Jobs: jobs, Log: n.Log,
-		Marks: func(ctx context.Context, person string, of []job.Record) ([][]string, error) {
-			return graph.MarkTexts(ctx, graph.Deps{Views: a, Host: n.host, Company: a, Inboxes: newInboxReader(n), Jobs: jobs}, person, of)
-		},
-		Background: func(ctx context.Context, person string, j job.Record) (job.Background, error) {
-			return graph.JobBackground(ctx, graph.Deps{Views: a, Host: n.host, Jobs: jobs, Records: n.turnRecords()}, person, j)
+		Explainer: func(person string) notify.Explainer {
+			return &outcome.JobReader{
+				Who: identity.OfPerson(person, identity.Decide), Company: n.company(), View: inboxes.View, Jobs: jobs, Inbox: inboxes.oldestMail,
+				Records: n.turnRecords(),
+			}
 		},
 		Decide: func(ctx context.Context, d job.Decision) error {
 			op := graph.DecideJob{ID: d.ID, Verb: string(d.Verb), Text: d.Text, Launch: d.Launch, Named: d.Named}

@@ -45,7 +45,7 @@ func fields(v View, n, room int) (all []channel.Field, whole bool) {
 			add("Warning", fmt.Sprintf("and %d more", len(v.Marks)-i), prose)
 			break
 		}
-		add("Warning", mark, max(prose, 160))
+		add("Warning", mark.Text, max(prose, 160))
 	}
 	asked := channel.Field{Label: "Question", Text: lines(v.Question), Block: true}
 	if v.Tool != "" {

@@ -12,13 +12,16 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/job/links"
 	"github.com/seat-tenure/tenure/internal/notify"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
 const (
@@ -33,7 +36,7 @@ func disguised() notify.View {
 	e.Encode(map[string]any{disguise: disguise, "eur": json.Number("9007199254740993"), "to": "p\u0430ypal", "he": "\u05d0 1 2"})
 	return notify.View{
 		NoticeJob: events.NoticeJob{Seat: "support", Job: "job-1"}, Tool: "shop__refund" + disguise[:30], Arguments: bytes.TrimSpace(args.Bytes()),
-		From: disguise, Request: disguise, Reason: disguise, Marks: []string{disguise},
+		From: disguise, Request: disguise, Reason: disguise, Marks: []outcome.Mark{{Text: disguise}},
 		Lookups: []job.Lookup{{Tool: disguise, Arguments: disguise, Result: disguise}},
 	}
 }
@@ -104,8 +107,11 @@ func TestWhatIsNotShownWholeHasNoApproveButton(t *testing.T) {
 type oneJob struct {
 	notify.Jobs
 	notify.Records
-	view  notify.View
-	token links.Token
+	view     notify.View
+	token    links.Token
+	why      string // of the job
+	marks    []outcome.Mark
+	unmarked error
 }
 
 func (o oneJob) LastNotices(context.Context, string) (notify.Record, uint64, error) {
@@ -121,6 +127,7 @@ func (oneJob) RecordNotices(context.Context, notify.Record, uint64) error {
 func (o oneJob) Get(context.Context, string, string) (job.Record, error) {
 	return job.Record{
 		Handle: "support", Kind: events.JobApproval, State: events.JobWaiting, Tool: o.view.Tool, Args: events.JobData{Bytes: o.view.Arguments}, Sender: o.view.From,
+		Why: o.why,
 	}, nil
 }
 
@@ -128,22 +135,44 @@ func (oneJob) Load(_ context.Context, _ job.Record, v events.JobData) ([]byte, e
 	return v.Bytes, nil
 }
 
-func (o oneJob) Background(context.Context, string, job.Record) (job.Background, error) {
+func (o oneJob) Marks(context.Context, job.Record) ([]outcome.Mark, error) {
+	return o.marks, o.unmarked
+}
+
+func (o oneJob) Background(context.Context, job.Record) (job.Background, error) {
 	return job.Background{Message: o.view.Request, Reason: o.view.Reason, Lookups: o.view.Lookups}, nil
 }
 
 func serviceOf(t *testing.T, v notify.View) (*notify.Service, links.Token) {
-	c, err := company.Parse("", []byte(`{company: {name: Shop}, roles: [{handle: ada, kind: human, email: ada@shop.example},
+	return oneJob{view: v, unmarked: errors.New("no view")}.service(t)
+}
+
+func (o oneJob) service(t *testing.T) (*notify.Service, links.Token) {
+	c, err := company.Parse("", []byte(`{company: {name: Shop, timezone: Asia/Tokyo}, roles: [{handle: ada, kind: human, email: ada@shop.example},
 		{handle: support, runner: {exec: [agent]}, supervisor: ada}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	fleet := oneJob{view: v, token: links.New("ada")}
+	o.token = links.New("ada")
 	return &notify.Service{
-		Sender: &notify.Sender{Company: func() company.Company { return c }}, Records: fleet, Jobs: fleet, Current: func() bool { return true },
-		Background: fleet.Background,
-		Marks:      func(context.Context, string, []job.Record) ([][]string, error) { return nil, errors.New("no view") },
-	}, fleet.token
+		Sender: &notify.Sender{Company: func() company.Company { return c }}, Records: o, Jobs: o, Current: func() bool { return true },
+		Explainer: func(string) notify.Explainer { return o },
+	}, o.token
+}
+
+func TestPageGivesTheTimesOfMarksInTheCompanysZone(t *testing.T) {
+	at := time.Date(2026, 3, 2, 9, 30, 0, 0, time.UTC)
+	s, token := oneJob{
+		view: disguised(), why: approval.TriedBefore(at.Add(-time.Hour), events.CallMade),
+		marks: []outcome.Mark{{Text: "newer mail, at 2026-03-02T09:30:00Z: beware", At: at}, {Text: "the server has changed"}},
+	}.service(t)
+	w := httptest.NewRecorder()
+	s.Pages().ServeHTTP(w, httptest.NewRequest(http.MethodGet, links.Path+string(token), nil))
+	for _, want := range []string{"the same call at Mon 2 Mar 17:30 JST, with", "newer mail, at Mon 2 Mar 18:30 JST: beware", "the server has changed"} {
+		if !strings.Contains(w.Body.String(), want) {
+			t.Errorf("the page lacks %q", want)
+		}
+	}
 }
 
 func TestPageKeepsTextAsTextAndItsLinkToItself(t *testing.T) {

@@ -65,8 +65,8 @@ func (f *approvedJob) service(t *testing.T, log *slog.Logger) *notify.Service {
 	}
 	return &notify.Service{
 		Sender: &notify.Sender{Company: func() company.Company { return c }, Slack: f}, Records: f, Jobs: f, Log: log,
-		Marks: func(context.Context, string, []job.Record) ([][]string, error) { return nil, nil },
-		Sends: func(string) bool { return true },
+		Explainer: func(string) notify.Explainer { return nil }, // a job that is decided needs none
+		Sends:     func(string) bool { return true },
 	}
 }
 

@@ -49,26 +49,11 @@ var (
 		base64.StdEncoding.EncodeToString(styleDigest[:]) + "'"
 
 	notASCII = regexp.MustCompile(`[^\n -~]+(?: [^\n -~]+)*`)
-	utcTime  = regexp.MustCompile(`\d{4}-[\d-]+T[\d:]+Z`)
 )
 
 // marked marks all that is not ASCII, since it may be a look-alike, and keeps its direction to itself.
 func marked(text string) template.HTML {
 	return template.HTML(notASCII.ReplaceAllString(template.HTMLEscapeString(text), "<mark><bdi>$0</bdi></mark>"))
-}
-
-// localTimes rewrites the times in marks for the company's zone.
-func localTimes(marks []string, timezone string) (all []string) {
-	for _, mark := range marks {
-		all = append(all, utcTime.ReplaceAllStringFunc(mark, func(text string) string {
-			at, err := time.Parse(time.RFC3339, text)
-			if err != nil {
-				return text
-			}
-			return localTime(at, timezone)
-		}))
-	}
-	return all
 }
 
 // page is what the template shows: a View that waits, or only Title and Note.
@@ -193,7 +178,9 @@ func (s *Service) page(ctx context.Context, r *http.Request) page {
 	if v.Outcome != "" { // the link shows nothing more of the job
 		return page{status: http.StatusOK, Company: c.Name, Title: v.Outcome, Note: v.Heading() + ". There is nothing left to do here."}
 	}
-	v.Marks = localTimes(v.Marks, c.Timezone)
+	for i, m := range v.Marks { // the page is in the company's zone
+		v.Marks[i].Text = strings.Replace(m.Text, m.At.UTC().Format(time.RFC3339), localTime(m.At, c.Timezone), 1)
+	}
 	p.Title, p.View = v.Heading(), &v
 	return p
 }

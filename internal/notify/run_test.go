@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/notify"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
 const officeDoc = `{company: {name: Shop, url: "https://shop.example", notices_from: desk}, roles: [
@@ -59,17 +60,18 @@ func withOffice(t *testing.T, via string, test func(*office)) {
 				Company: func() company.Company { return read(o, &o.company) }, Slack: o, Email: o, Outbox: channel.NewOutbox(new(channeltest.Journal), log),
 			},
 			Records: o, Jobs: o, Log: log, Sends: func(string) bool { return !read(o, &o.moved) },
-			Marks: func(_ context.Context, _ string, jobs []job.Record) ([][]string, error) {
-				return make([][]string, len(jobs)), nil
-			},
-			Background: func(context.Context, string, job.Record) (job.Background, error) {
-				return job.Background{Message: "see kim-rash.jpg"}, read(o, &o.unreadable)
-			},
+			Explainer: func(string) notify.Explainer { return o },
 		}
 		go s.Outbox.Run(t.Context())
 		go s.Run(t.Context())
 		test(o)
 	})
+}
+
+func (*office) Marks(context.Context, job.Record) ([]outcome.Mark, error) { return nil, nil }
+
+func (o *office) Background(context.Context, job.Record) (job.Background, error) {
+	return job.Background{Message: "see kim-rash.jpg"}, read(o, &o.unreadable)
 }
 
 func read[T any](o *office, field *T) T {

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -32,15 +33,19 @@ type Jobs interface {
 	Load(ctx context.Context, j job.Record, v events.JobData) ([]byte, error)
 }
 
+// An Explainer tells a person what she should know before she decides a job; *outcome.JobReader does.
+type Explainer interface {
+	Marks(ctx context.Context, j job.Record) ([]outcome.Mark, error)
+	Background(ctx context.Context, j job.Record) (job.Background, error)
+}
+
 // Service is a node's part in notices about jobs.
 type Service struct {
 	*Sender
 	Records Records
 	Jobs    Jobs
-	// Marks returns the texts of each job's marks, as the person may see them. A zero record has none.
-	Marks func(ctx context.Context, person string, jobs []job.Record) ([][]string, error)
-	// Background returns what led to a job, as the person may see it.
-	Background func(ctx context.Context, person string, j job.Record) (job.Background, error)
+	// Explainer returns what reads jobs as the person may see them. It serves one message or page.
+	Explainer func(person string) Explainer
 	// Decide takes a decision to the holder of its job's seat.
 	Decide func(context.Context, job.Decision) error
 	// Sends reports whether this node sends the notices of a seat: it holds the seat, or is its StandIn.

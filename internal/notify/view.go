@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -27,7 +28,7 @@ type View struct {
 	From      string // who wrote the mail that began the work
 	Request   string // that mail's text
 	Reason    string // what the agent said
-	Marks     []string
+	Marks     []outcome.Mark
 	Deadline  string
 
 	// Lookups are only for the page, since Slack and mailboxes keep what they are sent. Nil: not recorded.
@@ -113,33 +114,20 @@ func (s *Service) record(ctx context.Context, w events.NoticeJob) (job.Record, e
 
 // views reads waits as they are now.
 func (s *Service) views(ctx context.Context, c company.Company, person string, waits []events.NoticeJob) ([]View, error) {
-	views, records := make([]View, len(waits)), make([]job.Record, len(waits))
+	views, explainer := make([]View, len(waits)), s.Explainer(person)
 	for i, w := range waits {
 		j, err := s.record(ctx, w)
 		if err == nil {
-			views[i], err = s.view(ctx, c, person, w, j)
+			views[i], err = s.view(ctx, c, explainer, person, w, j)
 		}
 		if err != nil {
 			return nil, err
-		}
-		if views[i].Outcome == "" {
-			records[i] = j
-		}
-	}
-	marks, err := s.Marks(ctx, person, records)
-	for i := range views {
-		switch {
-		case views[i].Outcome != "":
-		case err != nil:
-			views[i].Marks = append(views[i].Marks, "repeats and newer mail could not be looked for")
-		default:
-			views[i].Marks = append(views[i].Marks, marks[i]...)
 		}
 	}
 	return views, nil
 }
 
-func (s *Service) view(ctx context.Context, c company.Company, person string, w events.NoticeJob, j job.Record) (v View, err error) {
+func (s *Service) view(ctx context.Context, c company.Company, explainer Explainer, person string, w events.NoticeJob, j job.Record) (v View, err error) {
 	v = View{NoticeJob: w, Outcome: outcomeOf(c, person, w, j), Tool: j.Tool, change: j.Change}
 	load := func(data events.JobData) []byte {
 		loaded, failed := s.Jobs.Load(ctx, j, data)
@@ -158,16 +146,27 @@ func (s *Service) view(ctx context.Context, c company.Company, person string, w 
 	if v.Outcome != "" || err != nil {
 		return v, err
 	}
-	if j.Why != "" && j.Kind == events.JobApproval {
-		v.Marks = []string{j.Why}
-	}
+	v.Marks = marksOf(ctx, explainer, j)
 	if role, _ := c.Role(j.Handle); role.DecideWithin > 0 {
 		v.Deadline = localTime(j.Since.Add(role.DecideWithin), c.Timezone)
 	}
-	b, err := s.Background(ctx, person, j)
-	if v.From = b.Sender; b.SenderName != "" { // the name is the sender's own choice, so it comes last
+	b, err := explainer.Background(ctx, j)
+	v.From = b.Sender
+	if b.SenderName != "" { // the name is the sender's own choice, so it comes last
 		v.From = strings.TrimSpace(fmt.Sprintf("%s %q", b.Sender, b.SenderName))
 	}
 	v.Request, v.Reason, v.Lookups, v.EarlierLookups = b.Message, b.Reason, b.Lookups, b.EarlierLookups
 	return v, err
+}
+
+// marksOf returns the warnings about a job that waits. If they cannot be read, it warns of that.
+func marksOf(ctx context.Context, explainer Explainer, j job.Record) (all []outcome.Mark) {
+	if j.Why != "" && j.Kind == events.JobApproval {
+		all = append(all, outcome.Mark{Text: j.Why, At: approval.TimeTried(j.Why)})
+	}
+	marks, err := explainer.Marks(ctx, j)
+	if err != nil {
+		return append(all, outcome.Mark{Text: "repeats and newer mail could not be looked for"})
+	}
+	return append(all, marks...)
 }

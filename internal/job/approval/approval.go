@@ -3,8 +3,10 @@ package approval
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
@@ -99,4 +101,19 @@ func CallOf(j job.Record) string {
 		return events.DigestAll(append([]string{j.Tool}, parts...)...)
 	}
 	return tool.SameCall(j.Tool, args)
+}
+
+// triedAt begins the warning of TriedBefore. Records keep the warning as text, so its words must stay.
+const triedAt = "this work has tried the same call at "
+
+// TriedBefore returns the warning that a job keeps as its Why if its work has already tried the call without approval.
+func TriedBefore(at time.Time, outcome events.CallOutcome) string {
+	return fmt.Sprintf("%s%s, with the outcome %s; check before you approve it", triedAt, at.UTC().Format(time.RFC3339), outcome)
+}
+
+// TimeTried returns the time in a warning of TriedBefore, and the zero time for any other text.
+func TimeTried(why string) time.Time {
+	text, _, _ := strings.Cut(strings.TrimPrefix(why, triedAt), ",")
+	at, _ := time.Parse(time.RFC3339, text)
+	return at
 }

@@ -66,3 +66,17 @@ func TestABlankJobHasTheCallOfItsOriginal(t *testing.T) {
 		t.Errorf("got %q, want %q", got, call)
 	}
 }
+
+func TestTimeTried(t *testing.T) {
+	const stored = "this work has tried the same call at 2026-03-01T09:30:00Z, with the outcome made; check before you approve it"
+	at := time.Date(2026, 3, 1, 10, 30, 0, 0, time.FixedZone("CET", 3600))
+	if got := approval.TriedBefore(at, events.CallMade); got != stored {
+		t.Errorf("got %q, want %q", got, stored)
+	}
+	if got := approval.TimeTried(stored); !got.Equal(at) {
+		t.Errorf("got %v, want %v", got, at)
+	}
+	if got := approval.TimeTried("nobody decided within 1h"); !got.IsZero() {
+		t.Errorf("got %v of another text", got)
+	}
+}
