@@ -28,7 +28,7 @@ var violations = map[string]struct {
 		},
 	},
 	"channels": {
-		broken: map[string]string{"process/briefing.go": `package process; import "github.com/seat-tenure/tenure/internal/channel/slack"`},
+		broken: map[string]string{"process/wire_briefing.go": `package process; import "github.com/seat-tenure/tenure/internal/channel/slack"`},
 		fine:   map[string]string{"process/wire_slack.go": `package process; import "github.com/seat-tenure/tenure/internal/channel/slack"`},
 	},
 	"core wiring": {
@@ -51,7 +51,33 @@ var violations = map[string]struct {
 		},
 		fine: map[string]string{
 			"process/wire_a.go": `package process; func (n *Node) wireA() module; func helper() error`,
-			"process/node.go":   `package process; func Assemble() { n.modules = modules{n.wireA()} }`,
+			"process/wire_b.go": `package process; func (n *Node) wireB() (*b.Service, module)`,
+			"process/wire.go":   `package process; func (n *Node) wire() modules { b, m := n.wireB(); return modules{m, n.wireA(b)} }`,
+		},
+	},
+	"module needs": {
+		broken: map[string]string{
+			"process/node.go":   `package process; type Node struct { Given; shell *commands.Shell; notices *notify.Service }`,
+			"process/wire_a.go": `package process; import "github.com/seat-tenure/tenure/turn"; func (n *Node) wireA(w *turn.Worker) module`,
+			"process/wire_b.go": `package process; func (n *Node) wireB() module { return module{loops: []task{n.exposed.estate.Run}} }`,
+			"process/wire_c.go": `package process; func (n *Node) wireC() module { c, n.Sandboxes = f(); return module{} }`,
+		},
+		fine: map[string]string{
+			"process/node.go":   `package process; type Node struct { Given; shell *commands.Shell }; func (n *Node) Estate() any { return n.exposed.estate }`,
+			"process/wire.go":   `package process; func (n *Node) wire() { n.exposed = exposed{} }`,
+			"process/worker.go": `package process; import "github.com/seat-tenure/tenure/turn"; func (h workerHooks) addTo(w *turn.Worker)`,
+			"process/wire_a.go": `package process; type other struct{ notices int }; func (n *Node) wireA(m *memory.Memories) { m.Forgotten = n.f }`,
+		},
+	},
+	"reading up": {
+		broken: map[string]string{
+			"process/api.go":    `package process; import "github.com/seat-tenure/tenure/graph"; var in = graph.Intake(deps)`,
+			"process/wire_a.go": `package process; import "github.com/seat-tenure/tenure/graph"; var d = graph.Deps{Views: a}`,
+			"process/wire_b.go": `package process; func (n *Node) f() { n.apiDeps().Posture() }`,
+		},
+		fine: map[string]string{
+			"process/api.go":    `package process; import "github.com/seat-tenure/tenure/graph"; var d, e = graph.Deps{}, graph.New(n.apiDeps())`,
+			"process/wire_a.go": `package process; import "github.com/seat-tenure/tenure/graph"; var m = module{api: func(d *graph.Deps) {}}`,
 		},
 	},
 	"runner kinds": {

@@ -3,6 +3,7 @@ package archtest_test
 import (
 	"fmt"
 	"go/ast"
+	"go/types"
 	"path"
 	"regexp"
 	"slices"
@@ -14,7 +15,7 @@ var capability = regexp.MustCompile(`Slack|Estate|Sandbox|\b(slack|estate|sandbo
 
 // checkCoreWiring: what runs seats and duties knows capabilities only as modules.
 func checkCoreWiring(whole tree) []string {
-	core := []string{"process/module.go", "process/parts.go", "process/duties.go", "process/api.go", "process/wire_preflight.go"}
+	core := []string{"process/module.go", "process/worker.go", "process/parts.go", "process/duties.go", "process/api.go", "process/wire_preflight.go"}
 	return eachFile(whole, func(file goFile) (violations []string) {
 		if file.test || !slices.Contains(core, file.path) && file.folder() != "internal/agent/preflight" {
 			return nil
@@ -47,7 +48,7 @@ func checkChannels(whole tree) []string {
 	})
 }
 
-// checkModules: each process/wire_*.go makes one module, no other file makes any, and Assemble lists them all.
+// checkModules: each process/wire_*.go makes one module, no other file makes any, and Node.wire calls them all.
 func checkModules(whole tree) []string {
 	listed := eachFile(whole, listedModules)
 	return eachFile(whole, func(file goFile) []string {
@@ -56,7 +57,7 @@ func checkModules(whole tree) []string {
 		}
 		var makers []string
 		for _, decl := range file.ast.Decls {
-			if f, is := decl.(*ast.FuncDecl); is && f.Type.Results.NumFields() == 1 && isNamed(f.Type.Results.List[0].Type, "module") {
+			if f, is := decl.(*ast.FuncDecl); is && returnsModule(f) {
 				makers = append(makers, f.Name.Name)
 			}
 		}
@@ -68,30 +69,116 @@ func checkModules(whole tree) []string {
 		case len(makers) != want:
 			return []string{fmt.Sprintf("%s: %d functions return a module, want %d: each module has a wire_*.go of its own", file.path, len(makers), want)}
 		case want == 1 && !slices.Contains(listed, makers[0]):
-			return []string{fmt.Sprintf("%s: add %s to the list of modules in Assemble", file.path, makers[0])}
+			return []string{fmt.Sprintf("%s: call %s in process/wire.go, and list its module there", file.path, makers[0])}
 		}
 		return nil
 	})
 }
 
-// listedModules returns the methods that are called in the list of process/node.go.
+func returnsModule(f *ast.FuncDecl) bool {
+	return f.Type.Results != nil && slices.ContainsFunc(f.Type.Results.List, func(r *ast.Field) bool { return isNamed(r.Type, "module") })
+}
+
+// listedModules returns the methods that process/wire.go calls. The compiler refuses a module that is made and not used.
 func listedModules(file goFile) (names []string) {
-	if file.path != "process/node.go" {
+	if file.path != "process/wire.go" {
 		return nil
 	}
 	ast.Inspect(file.ast, func(node ast.Node) bool {
-		if list, is := node.(*ast.CompositeLit); is && isNamed(list.Type, "modules") {
-			for _, element := range list.Elts {
-				if call, is := element.(*ast.CallExpr); is {
-					if method, is := call.Fun.(*ast.SelectorExpr); is {
-						names = append(names, method.Sel.Name)
-					}
-				}
+		if call, is := node.(*ast.CallExpr); is {
+			if method, is := call.Fun.(*ast.SelectorExpr); is {
+				names = append(names, method.Sel.Name)
 			}
 		}
 		return true
 	})
 	return names
+}
+
+// coreFields are all named fields of process.Node. Every module may use them, so no module makes one.
+var coreFields = []string{
+	"self", "modules", "exposed", "mail", "logClock", "gate", "shell", "cursors", "bus", "feed", "foreign", "roster", "inboxes", "pauses",
+	"host", "duties", "operator", "failing", "twin", "stay", "seenSecrets",
+}
+
+// checkModuleNeeds: what a module needs of another is an argument of its function, and what it adds to turns is in the
+// module that it returns.
+func checkModuleNeeds(whole tree) []string {
+	return eachFile(whole, func(file goFile) (violations []string) {
+		if file.test || path.Dir(file.path) != "process" {
+			return nil
+		}
+		object := func(node ast.Node, why string) { violations = append(violations, file.at(node)+": "+why) }
+		wiring, workers := strings.HasPrefix(file.path, "process/wire"), file.uses(module+"/turn", "Worker")
+		ast.Inspect(file.ast, func(node ast.Node) bool {
+			switch node := node.(type) {
+			case *ast.TypeSpec:
+				for _, name := range fieldsOfNode(node) {
+					if !slices.Contains(coreFields, name.Name) {
+						object(name, "a new field of Node: return it from its module's function, and pass it on in process/wire.go")
+					}
+				}
+			case *ast.StarExpr:
+				if worker, is := node.X.(*ast.SelectorExpr); is && slices.Contains(workers, worker) && file.path != "process/worker.go" {
+					object(node, "only process/worker.go handles the worker: return hooks in module.worker")
+				}
+			case *ast.SelectorExpr:
+				if node.Sel.Name == "exposed" && file.path != "process/node.go" && file.path != "process/wire.go" {
+					object(node, "Node.exposed is for Node's exported methods: take what you need as an argument")
+				}
+			case *ast.AssignStmt:
+				if wiring && file.path != "process/wire.go" && slices.ContainsFunc(node.Lhs, isFieldOfNode) {
+					object(node, "a module sets a field of Node: return the value instead")
+				}
+			}
+			return true
+		})
+		return violations
+	})
+}
+
+// fieldsOfNode returns the named fields of a struct that is called Node.
+func fieldsOfNode(spec *ast.TypeSpec) (names []*ast.Ident) {
+	if s, is := spec.Type.(*ast.StructType); is && spec.Name.Name == "Node" {
+		for _, field := range s.Fields.List {
+			names = append(names, field.Names...)
+		}
+	}
+	return names
+}
+
+var nodeField = regexp.MustCompile(`^(\w+\.)?n\.`)
+
+func isFieldOfNode(e ast.Expr) bool { return nodeField.MatchString(types.ExprString(e)) }
+
+// checkReadingUp: graph answers callers of the API. The node fills in its Deps and serves it, and reads through the
+// packages below it.
+func checkReadingUp(whole tree) []string {
+	return eachFile(whole, func(file goFile) (violations []string) {
+		if file.test || path.Dir(file.path) != "process" {
+			return nil
+		}
+		found := file.uses(module+"/graph", "Intake", "MarkTexts", "JobBackground")
+		deps := file.uses(module+"/graph", "Deps")
+		ast.Inspect(file.ast, func(node ast.Node) bool {
+			switch node := node.(type) {
+			case *ast.StarExpr: // a module's api fills in a *graph.Deps
+				deps = slices.DeleteFunc(deps, func(d *ast.SelectorExpr) bool { return d == node.X })
+			case *ast.SelectorExpr:
+				if node.Sel.Name == "apiDeps" {
+					deps = append(deps, node)
+				}
+			}
+			return true
+		})
+		if file.path != "process/api.go" {
+			found = append(found, deps...)
+		}
+		for _, use := range found {
+			violations = append(violations, fmt.Sprintf("%s: %s reads through graph: use the package of internal/work that graph uses", file.at(use), types.ExprString(use)))
+		}
+		return violations
+	})
 }
 
 func isNamed(e ast.Expr, name string) bool {
