@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/job/links"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/projections"
@@ -32,8 +33,8 @@ func (n *Node) handler() http.Handler {
 	api := tracing.Handler(graph.New(deps))
 	mux.Handle("/", api)
 	for _, m := range n.modules {
-		for pattern, page := range m.apiPages {
-			mux.Handle(pattern, page)
+		if m.linkPage != nil {
+			mux.Handle(links.Path, m.linkPage) // the link is the credential, so it is not traced
 		}
 	}
 	mux.Handle("GET /{$}", web.Handler())

@@ -51,8 +51,8 @@ type module struct {
 	routes map[string]hookRoute
 	// pages are like routes, but answer their requests themselves.
 	pages map[string]http.Handler
-	// apiPages are served by the API's listener, by pattern. They ask for no token, and are not traced.
-	apiPages map[string]http.Handler
+	// linkPage serves the links of notices on the API's listener, without a token. Only one module sets it.
+	linkPage http.Handler
 	// api, operator and metrics set what the API, operators' commands and /metrics use of the module.
 	api      func(*graph.Deps)
 	operator func(*operate.Deps)

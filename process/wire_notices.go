@@ -11,7 +11,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel/email"
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/job/links"
 	"github.com/seat-tenure/tenure/internal/notify"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
@@ -48,7 +47,7 @@ func (n *Node) wireNotices(secrets secretReader, outbox *channel.Outbox, slack n
 		duties:   []duty.Duty{{Name: "notices", Every: notify.StandInInterval, Tick: standIn.Tick, Ready: ready}},
 		loops:    []task{notices.Run, standIn.Run},
 		pages:    map[string]http.Handler{"decide": notices.Pages()},
-		apiPages: map[string]http.Handler{links.Path: notices.Pages()}, // the link is the credential
+		linkPage: notices.Pages(),
 		retain: func(ctx context.Context) error {
 			return notify.Prune(ctx, n.Store.Stream(events.StreamFleet), n.Store.Subjects())
 		},
