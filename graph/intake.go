@@ -3,19 +3,15 @@ package graph
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/live"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
 )
-
-// maxCopySearch is among how many waiting mails a copy of parked mail is looked for.
-const maxCopySearch = 64
 
 // previewSource has the previews of running turns.
 type previewSource interface {
@@ -57,23 +53,19 @@ func intakeError(err error) error {
 	return err
 }
 
-// leaderLedger asks the log's leader for a completion. The Sender of a running node does.
-type leaderLedger interface {
-	Completed(ctx context.Context, handle, eventID string) (events.TurnCompleted, bool, error)
+// maybeResent implements Intake.Resent. Only a running node has a ledger to ask, and mail that may still come.
+func (d *Deps) maybeResent(ctx context.Context, p projections.Parked) bool {
+	ledger, running := d.Mail.(intake.Ledger)
+	return running && intake.MaybeResent(ledger, d.mailAfter)(ctx, p)
 }
 
-// maybeResent reports whether the sender may have sent parked mail again under its id. Then that copy decides.
-func (d *Deps) maybeResent(ctx context.Context, p projections.Parked) bool {
-	ledger, running := d.Mail.(leaderLedger)
-	if !running {
-		return false
+// mailAfter implements intake.Inbox.
+func (d *Deps) mailAfter(ctx context.Context, handle string, after uint64, limit int) (mail []outcome.WaitingMail, complete bool) {
+	page, _, more, _, err := d.Inboxes.Waiting(ctx, handle, after, limit)
+	for _, w := range page {
+		mail = append(mail, outcome.WaitingMail{Mail: w.Mail, At: w.Message.At})
 	}
-	later, _, more, _, err := d.Inboxes.Waiting(ctx, p.Handle, p.MailSeq, maxCopySearch)
-	if err != nil || more || slices.ContainsFunc(later, func(w Waiting) bool { return w.Mail.ID == p.EventID }) {
-		return true
-	}
-	_, ran, err := ledger.Completed(ctx, p.Handle, p.EventID) // a copy leaves the inbox before the view has its completion
-	return ran || err != nil
+	return mail, err == nil && !more
 }
 
 // readOrEnter returns the result if there is one. Else it takes a place among the waiters if the caller waits, and

@@ -30,11 +30,7 @@ func (d *Deps) jobReader(who identity.Principal, view func(context.Context, func
 	}
 	if d.Inboxes != nil {
 		r.Inbox = func(ctx context.Context, handle string, limit int) (mail []outcome.WaitingMail, complete bool) {
-			page, _, more, _, err := d.Inboxes.Waiting(ctx, handle, 0, limit)
-			for _, w := range page {
-				mail = append(mail, outcome.WaitingMail{Mail: w.Mail, At: w.Message.At})
-			}
-			return mail, err == nil && !more
+			return d.mailAfter(ctx, handle, 0, limit)
 		}
 	}
 	return r

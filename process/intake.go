@@ -1,7 +1,7 @@
 package process
 
 import (
-	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/live"
 )
@@ -9,5 +9,8 @@ import (
 // newIntake returns a way in for mail that somebody waits for, as a channel needs it.
 func (n *Node) newIntake(previews *live.Hub) *intake.Intake {
 	a := answers{n}
-	return graph.Intake(graph.Deps{Self: n.self, Subjects: n.Store.Subjects(), Company: a, Mail: n.shell, Completions: a, Events: a, Jobs: jobAccess{jobReader: n.newJobReader()}, Previews: previews, Views: a, Inboxes: newInboxReader(n)})
+	return &intake.Intake{
+		Self: n.self, Subjects: n.Store.Subjects(), Company: a, Mail: n.shell, Completions: a, Events: a, View: a.View,
+		Jobs: jobhost.Reader{Store: n.Store}, Previews: previews, Resent: intake.MaybeResent(n.shell, newInboxReader(n).mailAfter),
+	}
 }

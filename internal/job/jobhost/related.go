@@ -5,9 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
-	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
@@ -174,7 +172,7 @@ func (a *attempt) madeBefore(name string, e turn.TurnEnd) string {
 	}
 	for _, p := range slices.Backward(calls) {
 		if cmp.Or(p.Same, tool.SameCall(p.Tool, p.Args)) == same {
-			return fmt.Sprintf("this work has tried the same call at %s, with the outcome %s; check before you approve it", p.At.UTC().Format(time.RFC3339), p.Outcome)
+			return approval.TriedBefore(p.At, p.Outcome)
 		}
 	}
 	return ""
