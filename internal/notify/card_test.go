@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
@@ -173,6 +174,30 @@ func TestPageGivesTheTimesOfMarksInTheCompanysZone(t *testing.T) {
 			t.Errorf("the page lacks %q", want)
 		}
 	}
+}
+
+// slowMarks cannot read marks in time.
+type slowMarks struct{}
+
+func (slowMarks) Marks(ctx context.Context, _ job.Record) ([]outcome.Mark, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func (slowMarks) Background(ctx context.Context, _ job.Record) (job.Background, error) {
+	return job.Background{}, ctx.Err()
+}
+
+func TestPageIsShownWhenItsMarksTakeTooLong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, token := serviceOf(t, disguised())
+		s.Explainer = func(string) notify.Explainer { return slowMarks{} }
+		w := httptest.NewRecorder()
+		s.Pages().ServeHTTP(w, httptest.NewRequest(http.MethodGet, links.Path+string(token), nil))
+		if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), "could not be looked for") {
+			t.Errorf("got status %d, want the page with a warning:\n%s", w.Code, w.Body)
+		}
+	})
 }
 
 func TestPageKeepsTextAsTextAndItsLinkToItself(t *testing.T) {

@@ -114,7 +114,8 @@ func (s *Service) record(ctx context.Context, w events.NoticeJob) (job.Record, e
 
 // views reads waits as they are now.
 func (s *Service) views(ctx context.Context, c company.Company, person string, waits []events.NoticeJob) ([]View, error) {
-	views, explainer := make([]View, len(waits)), s.Explainer(person)
+	views, records := make([]View, len(waits)), make([]job.Record, len(waits))
+	explainer := s.Explainer(person)
 	for i, w := range waits {
 		j, err := s.record(ctx, w)
 		if err == nil {
@@ -122,6 +123,12 @@ func (s *Service) views(ctx context.Context, c company.Company, person string, w
 		}
 		if err != nil {
 			return nil, err
+		}
+		records[i] = j
+	}
+	for i, j := range records { // last, because marks may use up the time, and a view can do without them
+		if views[i].Outcome == "" {
+			views[i].Marks = marksOf(ctx, explainer, j)
 		}
 	}
 	return views, nil
@@ -146,7 +153,6 @@ func (s *Service) view(ctx context.Context, c company.Company, explainer Explain
 	if v.Outcome != "" || err != nil {
 		return v, err
 	}
-	v.Marks = marksOf(ctx, explainer, j)
 	if role, _ := c.Role(j.Handle); role.DecideWithin > 0 {
 		v.Deadline = localTime(j.Since.Add(role.DecideWithin), c.Timezone)
 	}
