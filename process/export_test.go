@@ -78,6 +78,9 @@ func (n *Node) Converged() bool          { return n.roster.Converged() }
 // Writes is where the node keeps what agents write.
 func (n *Node) Writes() turn.Transcript { return n.apiDeps().Transcripts.(*transcript.Collector).Here }
 
+// Worker is what runs the node's turns.
+func (n *Node) Worker() *turn.Worker { return n.apiDeps().Jobs.(jobAccess).host.Worker }
+
 // PartNames lists the parts of a seat in the order in which they come up.
 func (n *Node) PartNames() (names []string) {
 	for _, p := range n.seatParts() {

@@ -1,10 +1,15 @@
 package process_test
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 
+	"github.com/seat-tenure/tenure/metrics"
+	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -21,5 +26,37 @@ func TestOrderOfSeatParts(t *testing.T) {
 		if got, want := n.TurnHooks(), []string{"around", "previews", "around", "meter", "limits", "sessions"}; !slices.Equal(got, want) {
 			t.Errorf("got the hooks %q, want %q", got, want)
 		}
+	})
+}
+
+// A worker runs without each of these hooks, so one that got lost would be missed only in rare cases.
+func TestHooksReachTheWorker(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), nil).Worker()
+		for hook, set := range map[string]bool{
+			"Ready": w.Ready != nil, "Deliver": w.Deliver != nil, "Memory": w.Memory != nil, "Jobs": w.Jobs != nil,
+			"Records": w.Records != nil, "Files": w.Files != nil, "Refresh": w.Refresh != nil, "Erasures": w.Erasures != nil,
+		} {
+			if !set {
+				t.Errorf("the worker lacks %s", hook)
+			}
+		}
+		if got, want := len(w.Around), 6; got != want {
+			t.Errorf("got %d wrappers, want %d: the briefing, previews, Slack's thread, two of the meter, and sessions", got, want)
+		}
+	})
+}
+
+func TestModulesAddMetrics(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f, set := newFleet(t), metrics.New("test")
+		boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) { g.Metrics = set })
+		f.Until(func() bool {
+			w := httptest.NewRecorder()
+			set.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+			return strings.Contains(w.Body.String(), "tenure_usage_today")
+		})
 	})
 }

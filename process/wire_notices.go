@@ -47,7 +47,7 @@ func (n *Node) wireNotices(secrets secretReader, outbox *channel.Outbox, slack n
 		duties:   []duty.Duty{{Name: "notices", Every: notify.StandInInterval, Tick: standIn.Tick, Ready: ready}},
 		loops:    []task{notices.Run, standIn.Run},
 		pages:    map[string]http.Handler{"decide": notices.Pages()},
-		linkPage: notices.Pages(),
+		linkPage: notices.Pages(), // with slots of its own, which the hooks listener cannot use up
 		retain: func(ctx context.Context) error {
 			return notify.Prune(ctx, n.Store.Stream(events.StreamFleet), n.Store.Subjects())
 		},
