@@ -81,6 +81,15 @@ func (n *Node) Writes() turn.Transcript { return n.apiDeps().Transcripts.(*trans
 // Worker is what runs the node's turns.
 func (n *Node) Worker() *turn.Worker { return n.apiDeps().Jobs.(jobAccess).host.Worker }
 
+// CloseModules closes a list of modules, each of which has one of these as its close.
+func CloseModules(ctx context.Context, closers ...func(context.Context)) {
+	var ms modules
+	for _, c := range closers {
+		ms = append(ms, module{close: c})
+	}
+	ms.close(ctx)
+}
+
 // PartNames lists the parts of a seat in the order in which they come up.
 func (n *Node) PartNames() (names []string) {
 	for _, p := range n.seatParts() {

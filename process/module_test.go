@@ -1,6 +1,7 @@
 package process_test
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -51,12 +52,22 @@ func TestHooksReachTheWorker(t *testing.T) {
 func TestModulesAddMetrics(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		f, set := newFleet(t), metrics.New("test")
-		boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) { g.Metrics = set })
-		f.Until(func() bool {
-			w := httptest.NewRecorder()
-			set.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
-			return strings.Contains(w.Body.String(), "tenure_usage_today")
-		})
+		set := metrics.New("test")
+		boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), func(g *process.Given) { g.Metrics = set })
+		synctest.Wait()
+		w := httptest.NewRecorder()
+		set.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+		if !strings.Contains(w.Body.String(), "tenure_usage_today") {
+			t.Error("the metrics lack those of the meter")
+		}
 	})
+}
+
+func TestModulesCloseInReverse(t *testing.T) {
+	var got []string
+	closer := func(name string) func(context.Context) { return func(context.Context) { got = append(got, name) } }
+	process.CloseModules(t.Context(), closer("servers"), nil, closer("memory"))
+	if want := []string{"memory", "servers"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }
