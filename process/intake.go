@@ -1,10 +1,16 @@
 package process
 
 import (
-	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/live"
 )
 
-// intake returns the node's way in for mail that somebody waits for. A module calls it once the node runs, since it
-// needs all modules.
-func (n *Node) intake() *intake.Intake { return graph.Intake(n.apiDeps()) }
+// newIntake returns a way in for mail that somebody waits for, as a channel needs it.
+func (n *Node) newIntake(previews *live.Hub) *intake.Intake {
+	a := answers{n}
+	return &intake.Intake{
+		Self: n.self, Subjects: n.Store.Subjects(), Company: a, Mail: n.shell, Completions: a, Events: a, View: a.View,
+		Jobs: jobhost.Reader{Store: n.Store}, Previews: previews, Resent: intake.MaybeResent(n.shell, newInboxReader(n).mailAfter),
+	}
+}

@@ -3,12 +3,15 @@ package approval
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -51,6 +54,18 @@ func Decider(c company.Company, j job.Record) string {
 	return role.Supervisor
 }
 
+// Rights returns what rights on j depend on, by the revision c.
+func Rights(c company.Company, j job.Record) identity.Job {
+	role, _ := c.Role(j.Handle)
+	return identity.Job{Seat: j.Handle, Decider: Decider(c, j), Deputies: role.Deputies}
+}
+
+// IsFor reports whether a job is addressed to the person, or the person is a deputy of its seat.
+func IsFor(c company.Company, j job.Record, person string) bool {
+	rights := Rights(c, j)
+	return person == rights.Decider || slices.Contains(rights.Deputies, person)
+}
+
 // ServerOf returns a digest of where, and as whom, the revision c would make the call of j; "" for a built-in tool.
 func ServerOf(c company.Company, j job.Record) string {
 	role, _ := c.Role(j.Handle)
@@ -86,4 +101,19 @@ func CallOf(j job.Record) string {
 		return events.DigestAll(append([]string{j.Tool}, parts...)...)
 	}
 	return tool.SameCall(j.Tool, args)
+}
+
+// triedAt begins the warning of TriedBefore. Records keep the warning as text, so its words must stay.
+const triedAt = "this work has tried the same call at "
+
+// TriedBefore returns the warning that a job keeps as its Why if its work has already tried the call without approval.
+func TriedBefore(at time.Time, outcome events.CallOutcome) string {
+	return fmt.Sprintf("%s%s, with the outcome %s; check before you approve it", triedAt, at.UTC().Format(time.RFC3339), outcome)
+}
+
+// TimeTried returns the time in a warning of TriedBefore, and the zero time for any other text.
+func TimeTried(why string) time.Time {
+	text, _, _ := strings.Cut(strings.TrimPrefix(why, triedAt), ",")
+	at, _ := time.Parse(time.RFC3339, text)
+	return at
 }
