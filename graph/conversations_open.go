@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
+	"github.com/seat-tenure/tenure/internal/work/outcome/jobinfo"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -44,7 +45,7 @@ func (q queryResolver) openWork(ctx context.Context, seats func(string) bool, on
 	if err := r.readParked(ctx, handles); err != nil || q.deps.Jobs == nil {
 		return r.open, !r.partial, err
 	}
-	jobs, err := outcome.Summaries(ctx, q.deps.Jobs)
+	jobs, err := jobinfo.Summaries(ctx, q.deps.Jobs)
 	for _, j := range jobs {
 		if j.State != events.JobEnded && seats(j.Handle) && r.wants(j.Handle, j.Thread.Conversation, "") {
 			r.open.AddJob(j)

@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
+	"github.com/seat-tenure/tenure/internal/work/outcome/jobinfo"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -23,8 +24,8 @@ func JobBackground(ctx context.Context, d Deps, person string, j events.JobRecor
 	return d.jobReader(identity.OfPerson(person, identity.Decide), d.view).Background(ctx, j)
 }
 
-func (d *Deps) jobReader(who identity.Principal, view func(context.Context, func(projections.Reader) error) error) *outcome.JobReader {
-	r := &outcome.JobReader{Who: who, View: view, Jobs: d.Jobs, Records: d.Records}
+func (d *Deps) jobReader(who identity.Principal, view func(context.Context, func(projections.Reader) error) error) *jobinfo.Reader {
+	r := &jobinfo.Reader{Who: who, View: view, Jobs: d.Jobs, Records: d.Records}
 	if d.Company != nil {
 		r.Company, _ = d.Company.Company()
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
+	"github.com/seat-tenure/tenure/internal/work/outcome/jobinfo"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -59,7 +60,7 @@ type jobIndex interface {
 }
 
 // jobReader returns a reader for the jobs of one field of a request.
-func (q queryResolver) jobReader(ctx context.Context) *outcome.JobReader {
+func (q queryResolver) jobReader(ctx context.Context) *jobinfo.Reader {
 	return q.deps.jobReader(principalOf(ctx), func(ctx context.Context, fn func(projections.Reader) error) error {
 		return readingOf(ctx).read(ctx, fn)
 	})
@@ -90,7 +91,7 @@ func (q queryResolver) Jobs(ctx context.Context, handle, to *string, kind *model
 			(len(states) == 0 || slices.ContainsFunc(states, func(state model.JobState) bool { return strings.EqualFold(string(state), string(s.State)) })) &&
 			(to == nil || approval.IsFor(r.Company, job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}, *to))
 	}
-	all, err := outcome.Summaries(ctx, q.deps.Jobs)
+	all, err := jobinfo.Summaries(ctx, q.deps.Jobs)
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +166,7 @@ func (q queryResolver) findJob(ctx context.Context, id string) (j job.Record, fo
 }
 
 // loadJob converts a record. Of its long values it reads those that the query selects below path, and returns their size.
-func (q queryResolver) loadJob(ctx context.Context, r *outcome.JobReader, j job.Record, path string) (_ *model.Job, size int, err error) {
+func (q queryResolver) loadJob(ctx context.Context, r *jobinfo.Reader, j job.Record, path string) (_ *model.Job, size int, err error) {
 	load := func(field string, v events.JobData) (data []byte) {
 		if err == nil && (len(v.Parts) == 0 || selects(ctx, path+field)) {
 			data, err = q.deps.Jobs.Load(ctx, j, v)

@@ -1,4 +1,4 @@
-package outcome
+package jobinfo
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -35,7 +36,7 @@ type backgroundReader interface {
 }
 
 // Background returns what led to a job that waits. It takes from the record of turns what the job does not have itself.
-func (r *JobReader) Background(ctx context.Context, j job.Record) (b job.Background, err error) {
+func (r *Reader) Background(ctx context.Context, j job.Record) (b job.Background, err error) {
 	b.Sender, b.SenderName = j.Sender, j.SenderName
 	if saved, ok := r.Jobs.(backgroundReader); ok {
 		if b.Message, b.Reason, err = saved.Background(ctx, j); err != nil && !errors.Is(err, events.ErrNotFound) {
@@ -59,7 +60,7 @@ func (r *JobReader) Background(ctx context.Context, j job.Record) (b job.Backgro
 
 // leadingTurns returns the attempts of the turn that suspended on j, after those of the turns that it continues, as when
 // the agent first asked a colleague. It returns none unless that turn is recorded to its end.
-func (r *JobReader) leadingTurns(ctx context.Context, j job.Record) (turns [][]steps.Attempt) {
+func (r *Reader) leadingTurns(ctx context.Context, j job.Record) (turns [][]steps.Attempt) {
 	if r.Records == nil || len(j.Mail) == 0 || len(j.Mail[0].EventIDs) == 0 {
 		return nil
 	}
@@ -99,7 +100,7 @@ func (r *JobReader) leadingTurns(ctx context.Context, j job.Record) (turns [][]s
 
 // mailIn returns the mail of a turn, or nil if the record lacks some of it.
 func mailIn(attempts []steps.Attempt) []events.Mail {
-	if mail, whole := MailOf(attempts[len(attempts)-1]); whole {
+	if mail, whole := outcome.MailOf(attempts[len(attempts)-1]); whole {
 		return mail
 	}
 	return nil
