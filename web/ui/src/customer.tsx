@@ -6,7 +6,8 @@ import type { ConversationState, ConversationStatus } from './schema'
 export const channels: Record<string, string> = { web: 'Web chat', email: 'E-mail', slack: 'Slack', webhook: 'Webhook', schedule: 'Schedule', seat: 'Colleague', api: 'API' }
 
 export const states: Record<ConversationState, Status> = {
-  WAITING: ['waits', 'Waiting for a person'], WORKING: ['good', 'Working'], QUEUED: ['plain', 'Queued'], FAILED: ['bad', 'Failed'], DONE: ['plain', 'Done'],
+  WAITING: ['waits', 'Waiting for a person'], WORKING: ['good', 'Working'], QUEUED: ['plain', 'Queued'], FAILED: ['bad', 'Failed'],
+  STOPPED: ['plain', 'Stopped'], DONE: ['plain', 'Done'],
 }
 
 /** nameOf returns what to call a sender. A search finds each of its words. */

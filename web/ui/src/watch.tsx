@@ -8,7 +8,8 @@ import type { Completion, ParkedMail, Seat, WaitingMail } from './schema'
 import { clock, span } from './words'
 
 const watching = gql`query($handle: ID!, $id: ID!) {
-  completion(handle: $handle, eventId: $id) { outcome at node epoch attempts reply replyBytes why }
+  completion(handle: $handle, eventId: $id) { node attempts }
+  lastCompletion(handle: $handle, eventId: $id) { outcome at reply replyBytes why }
   waitingMail(handle: $handle, first: 100) { edges { node { position id at state attempts lastError { why nextAttempt } } } pageInfo { hasNextPage } }
   seat(handle: $handle) { budgetWait }
   parkedMail(handle: $handle, first: 100) { edges { node { id position reason at } } }
@@ -17,25 +18,29 @@ const watching = gql`query($handle: ID!, $id: ID!) {
 type Seen = {
   seat?: Pick<Seat, 'budgetWait'> | null
   completion: Completion | null
+  lastCompletion: Completion | null
   waitingMail: { edges: { node: WaitingMail }[]; pageInfo: { hasNextPage: boolean } } | null
   parkedMail: { edges: { node: ParkedMail }[] }
 }
+
+const endings: Record<string, string> = { failed: ', and it failed, perhaps after it had acted', stopped: ', and it was stopped' }
 
 /** Watch follows one message until something has come of it. */
 export function Watch({ handle, id, now }: { handle: string; id: string; now: number }) {
   const [over, end] = useState(false)
   const { got, why } = useAnswer<Seen>(watching, { handle, id }, over ? 0 : 500)
-  const done = got?.completion
+  const first = got?.completion
+  const done = first && got?.lastCompletion // parked mail has no first turn, and may be sent again
   if (done && !over) end(true)
   const waits = got?.waitingMail?.edges.find((e) => e.node.id === id)?.node
   const aside = got?.parkedMail.edges.find((e) => e.node.id === id)?.node
-  const read = !!done || !!aside || (!!waits && waits.state !== 'UNREAD')
-  const ran = !!done || !!waits?.attempts
+  const read = !!first || !!aside || (!!waits && waits.state !== 'UNREAD')
+  const ran = !!first || !!waits?.attempts
   const steps: [string, boolean, string][] = [
-    ['Stored', !!(waits || done || aside), waits ? `at ${clock(waits.at)}, as mail ${waits.position}` : ''],
+    ['Stored', !!(waits || first || aside), waits ? `at ${clock(waits.at)}, as mail ${waits.position}` : ''],
     ['Read', read, waits?.state === 'HELD' ? 'held behind a run' : ''],
-    ['Run', ran, running(handle, waits, done, now)],
-    ['Done', !!done, done ? `${clock(done.at)}${done.outcome === 'failed' ? ', and it failed after it had acted' : ''}` : ''],
+    ['Run', ran, running(handle, waits, first, now)],
+    ['Done', !!done, done ? `${clock(done.at)}${endings[done.outcome] ?? ''}` : first ? 'it waits for a job or a colleague' : ''],
   ]
   return (
     <section class="watch" aria-label="What comes of the message">
@@ -44,9 +49,9 @@ export function Watch({ handle, id, now }: { handle: string; id: string; now: nu
       <ol aria-live="polite">{steps.map(([name, reached, more]) => <li class={reached ? 'reached' : ''}><b>{name}</b><span class="unseen">{reached ? '' : ' not yet'}</span> {more}</li>)}</ol>
       {waits?.lastError.why && <p class="warn">A turn failed: {waits.lastError.why}{waits.lastError.nextAttempt && `. The next attempt is at ${clock(waits.lastError.nextAttempt)}.`}</p>}
       {waits && waits.state !== 'RUNNING' && got?.seat?.budgetWait && <p class="warn">It waits: {got.seat.budgetWait}.</p>}
-      {aside && !done && <p class="warn">It was set aside: {aside.reason}. <a class="link" href={link('mail', { handle })}>Decide what becomes of it</a></p>}
+      {aside && !first && <p class="warn">It was set aside: {aside.reason}. <a class="link" href={link('mail', { handle })}>Decide what becomes of it</a></p>}
       {done && <pre aria-label="Answer">{done.why ?? (said(done.reply) || (done.replyBytes ? 'The answer is too long to be shown here.' : 'It gave no answer.'))}</pre>}
-      {got && !waits && !done && !aside && <p class="soft">{got.waitingMail?.pageInfo.hasNextPage ? 'More than 100 others wait before it.' : 'What has become of it is not known yet.'}</p>}
+      {got && !waits && !first && !aside && <p class="soft">{got.waitingMail?.pageInfo.hasNextPage ? 'More than 100 others wait before it.' : 'What has become of it is not known yet.'}</p>}
     </section>
   )
 }
