@@ -37,6 +37,7 @@ func TestAVisitorSeesTextButNoStepsOrErrors(t *testing.T) {
 			want string
 		}{
 			{projections.Completion{Outcome: events.OutcomeFailed, Why: "the password is wrong"}, "failed"},
+			{projections.Completion{Outcome: events.OutcomeStopped}, "stopped"},
 			{projections.Completion{Outcome: events.OutcomeDone, Reply: []byte(`{"state":1}`)}, "idle"},
 		} {
 			b.say(fmt.Sprint("more", i), "more")

@@ -111,7 +111,8 @@ func TestStates(t *testing.T) {
 	d.turn("shop", in("asks"), next("answer"))
 	d.turn("shop", in(""), next("m9"))
 	d.turn("shop", in("answered"))
-	d.turn("shop", in("cancelled"), next("job-1.finished"))
+	d.turn("shop", in("cancelled"), next(job.FinishedID(job.Record{Key: events.RowKey("1")}.ID())))
+	d.turn("shop", in("stopped"), func(e *events.TurnCompleted) { e.Outcome = events.OutcomeStopped })
 	d.turn("shop", in("parked"))
 	d.mail("parked", "a", outcome.Failed, 2)
 	d.mail("retried", "b", outcome.Failed, 0)
@@ -124,9 +125,9 @@ func TestStates(t *testing.T) {
 	for i, j := range [][2]string{{"approval", "waiting"}, {"sandbox", "running"}, {"stuck", "stuck"}, {"cancelled", "ended"}, {"decided", "ready"}} {
 		d.open.AddJob(&job.Summary{Handle: "shop", Key: "1", State: events.JobState(j[1]), Thread: job.Thread{Conversation: j[0]}, Created: at(100 + uint64(i))})
 	}
-	d.want(conversation.Query{}, name, "decided stuck sandbox approval runs again retried parked cancelled answered m8 asks recovered broke unsettled")
+	d.want(conversation.Query{}, name, "decided stuck sandbox approval runs again retried parked stopped cancelled answered m8 asks recovered broke unsettled")
 	for state, want := range map[outcome.State]string{
-		outcome.Working: "sandbox runs asks", outcome.Waiting: "approval", outcome.Queued: "decided again",
+		outcome.Working: "sandbox runs asks", outcome.Waiting: "approval", outcome.Queued: "decided again", outcome.Stopped: "stopped",
 		outcome.Failed: "stuck retried parked broke", outcome.Done: "cancelled answered m8 recovered unsettled",
 	} {
 		d.want(conversation.Query{State: state}, name, want)

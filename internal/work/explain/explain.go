@@ -204,6 +204,9 @@ func answerOf(f WorkFacts) (a ExplainedAnswer) {
 	for _, t := range f.Turns {
 		if t.Job != nil && t.Handle == last.Handle {
 			a.To = cmp.Or(a.To, text(t.Job.Baggage.ReplyTo))
+			if outcome.OfJob(t.Job.State) == outcome.Failed { // until a person retries it
+				a.Outcome = cmp.Or(a.Outcome, text(outcome.Failed))
+			}
 		}
 	}
 	switch post := f.Post.(type) {

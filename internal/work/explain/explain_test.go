@@ -204,3 +204,14 @@ func TestStepsLeadToOtherTurns(t *testing.T) {
 		t.Errorf("it goes on with %v", turn.Next())
 	}
 }
+
+func TestWorkWhoseJobIsStuckHasFailed(t *testing.T) {
+	f := refund()
+	f.Turns = f.Turns[:1]
+	for state, failed := range map[events.JobState]bool{events.JobStuck: true, events.JobWaiting: false} {
+		f.Turns[0].Job.State = state
+		if got := explain.Explain(f).Answer.Outcome; (got != nil) != failed || failed && *got != "failed" {
+			t.Errorf("with a job that is %s, the outcome is %v", state, got)
+		}
+	}
+}
