@@ -1,7 +1,7 @@
 // Package outcome says what became of a mail: how far its work is, what its reply says, and what a person should know
 // who decides a job of that work. Every interface asks this package and only chooses the words, so that they all agree.
 //
-// Start reading at state.go. Package jobinfo, below this one, gathers a job's marks and background.
+// Start reading at state.go. Package jobinfo gathers a job's marks and background.
 package outcome
 
 import (
