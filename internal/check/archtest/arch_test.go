@@ -15,7 +15,7 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/work/outcome", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
@@ -116,10 +116,10 @@ var folders = map[string]folderRule{
 		"a turn asks for admission through an interface; it may not reach into the host"},
 	"internal/support/identity": {nil, "who may do what is decided in one place, whichever way they came in"},
 	"internal/work/live":        {[]string{"events", "secret", "internal/fleet/peer"}, "previews pass between nodes, and nothing that is true depends on them"},
-	"internal/work/intake":      {[]string{"events", "company", "projections", "internal/support/identity", "internal/job", "internal/work/live"}, "every API and chat is an adapter over it, so it may know none of them"},
-	"internal/api/adapter":      {[]string{"events", "company", "projections", "internal/channel", "internal/support/identity", "internal/work/intake"}, "adapters reach a seat only through the API's rights and limits"},
-	"internal/api/chatapi":      {[]string{"events", "internal/api/adapter", "internal/work/attach", "internal/support/identity", "internal/work/intake"}, "it translates a protocol, and keeps no state"},
-	"internal/api/mcpapi":       {[]string{"events", "internal/api/adapter", "internal/support/identity", "internal/work/intake", "internal/estate/records"}, "it translates a protocol, and can neither decide jobs nor operate"},
+	"internal/work/intake":      {[]string{"internal/work/outcome", "events", "company", "projections", "internal/support/identity", "internal/job", "internal/work/live"}, "every API and chat is an adapter over it, so it may know none of them"},
+	"internal/api/adapter":      {[]string{"internal/work/outcome", "events", "company", "projections", "internal/support/identity", "internal/work/intake"}, "adapters reach a seat only through the API's rights and limits"},
+	"internal/api/chatapi":      {[]string{"internal/work/outcome", "events", "internal/api/adapter", "internal/work/attach", "internal/support/identity", "internal/work/intake"}, "it translates a protocol, and keeps no state"},
+	"internal/api/mcpapi":       {[]string{"internal/work/outcome", "events", "internal/api/adapter", "internal/support/identity", "internal/work/intake", "internal/estate/records"}, "it translates a protocol, and can neither decide jobs nor operate"},
 	"internal/agent/acp":        {[]string{"internal/budget"}, "it speaks with an agent, and knows neither its process nor its turn"},
 	"internal/support/coalesce": {nil, "sharing a read needs nothing of Tenure"},
 	"internal/fleet/peer": {[]string{"events", "refusal", "broker"},
@@ -128,7 +128,7 @@ var folders = map[string]folderRule{
 		"a sandbox outlives turns and tenures, so it may depend on neither"},
 	"internal/agent/isolation": {[]string{"child", "company", "process/config", "process/statedir"},
 		"what a confined program may see follows from the node file and the company alone"},
-	"internal/work/conversation": {[]string{"events", "projections", "internal/job"}, "the list of conversations follows from a view and the open work, on a node and in a replay"},
+	"internal/work/conversation": {[]string{"internal/work/outcome", "events", "projections", "internal/job"}, "the list of conversations follows from a view and the open work, on a node and in a replay"},
 	"internal/job":               {[]string{"internal/support/identity", "events", "refusal"}, "how a job changes, and what it owes, follows from its record alone"},
 	"internal/job/approval": {[]string{"internal/support/identity", "events", "company", "tool", "internal/job"},
 		"the holder and the API must agree on what a revision says about a job"},
@@ -144,10 +144,10 @@ var folders = map[string]folderRule{
 		"the scheduler sends ordinary mail, and sees the fleet through an interface of its own"},
 	"internal/channel/hook": {[]string{"internal/job/links", "events", "company"},
 		"strangers reach this listener, so it can store mail and nothing else"},
-	"internal/channel": {[]string{"internal/job", "internal/job/links", "turn", "events", "company"}, "one outbox serves every channel, and knows none of them"},
-	"internal/channel/slack": {[]string{"internal/job/links", "internal/work/attach", "internal/channel", "turn", "events", "company", "internal/channel/hook"},
+	"internal/channel": {[]string{"internal/work/outcome", "internal/job", "internal/job/links", "turn", "events", "company"}, "one outbox serves every channel, and knows none of them"},
+	"internal/channel/slack": {[]string{"internal/work/outcome", "internal/job/links", "internal/work/attach", "internal/channel", "turn", "events", "company", "internal/channel/hook"},
 		"Slack's events become mail and replies become posts; turns reach it through their hooks"},
-	"internal/channel/webchat": {[]string{"events", "company", "projections", "broker", "internal/work/attach", "internal/channel", "internal/channel/hook", "internal/support/identity", "internal/work/intake"},
+	"internal/channel/webchat": {[]string{"internal/work/outcome", "events", "company", "projections", "broker", "internal/work/attach", "internal/channel", "internal/channel/hook", "internal/support/identity", "internal/work/intake"},
 		"a visitor reaches a seat only through intake, and hears from it only through the outbox"},
 	"internal/job/links": {[]string{"events"}, "whatever lets text in or out must be able to find a link in it"},
 	"internal/notify": {[]string{"events", "refusal", "company", "internal/job/approval", "internal/channel", "internal/support/identity", "internal/job", "internal/job/links"},
@@ -168,7 +168,7 @@ var folders = map[string]folderRule{
 		"a seat's memory is told about tenures; it may not reach into the host"},
 	"transcript": {[]string{"internal/fleet/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
 		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
-	"graph": {[]string{"internal/api/companyschema", "internal/work/conversation", "internal/api/adapter", "internal/api/chatapi", "internal/api/mcpapi", "internal/api/signin", "internal/work/attach", "internal/support/identity", "internal/work/intake", "internal/work/live", "internal/work/steps", "internal/job/approval", "internal/work/explain", "internal/support/spool", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/budget", "internal/fleet/posture", "internal/channel/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
+	"graph": {[]string{"internal/work/jobinfo", "internal/work/outcome", "internal/api/companyschema", "internal/work/conversation", "internal/api/adapter", "internal/api/chatapi", "internal/api/mcpapi", "internal/api/signin", "internal/work/attach", "internal/support/identity", "internal/work/intake", "internal/work/live", "internal/work/steps", "internal/job/approval", "internal/work/explain", "internal/support/spool", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/budget", "internal/fleet/posture", "internal/channel/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
 		"the API reads views and sends commands; broker, store and host come as interfaces"},
 	"internal/estate/records": {[]string{"events", "refusal"},
 		"the rules of tasks, pages and files are pure, and the same for tools, API and command line"},
@@ -184,7 +184,10 @@ var folders = map[string]folderRule{
 	"internal/fleet/replicas":  {[]string{"broker"}, "a missing replica is found from the streams alone"},
 	"internal/channel/integration": {[]string{"events", "refusal", "aggregates", "company", "commands", "duty", "child", "plain", "internal/fleet/peer"},
 		"a pass holds a worker lease and runs a program; it runs no seats"},
-	"internal/work/explain": {[]string{"events", "projections", "internal/job"},
+	"internal/work/outcome": {[]string{"events", "projections", "internal/job"}, "every interface asks it what became of a mail, so it may know none of them"},
+	"internal/work/jobinfo": {[]string{"events", "refusal", "company", "projections", "internal/job", "internal/job/approval", "internal/support/identity", "internal/work/outcome"},
+		"the API and the notices both ask it, so it takes what it reads as interfaces"},
+	"internal/work/explain": {[]string{"internal/work/outcome", "events", "projections", "internal/job"},
 		"an explanation follows from recorded facts alone, so a node and a replay give the same one"},
 	"replay": {[]string{"learning", "aggregates", "broker", "commands", "internal/estate", "internal/channel/integration", "internal/job/jobhost", "internal/budget/meter", "events", "placement", "projections", "audit", "company", "badgerstore", "knowledge", "graph", "roster", "web"},
 		"an exported history is read with what nodes read theirs with; nothing of it runs a seat"},
