@@ -87,7 +87,7 @@ func (a inboxReader) Waiting(ctx context.Context, handle string, after uint64, l
 	return mail[:limit], cursor, true, true, nil
 }
 
-// oldestMail implements outcome.JobReader.Inbox.
+// oldestMail implements jobinfo.Reader.Inbox.
 func (a inboxReader) oldestMail(ctx context.Context, handle string, limit int) (mail []outcome.WaitingMail, complete bool) {
 	return a.mailAfter(ctx, handle, 0, limit)
 }

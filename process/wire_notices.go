@@ -13,7 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/notify"
 	"github.com/seat-tenure/tenure/internal/support/identity"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
+	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -28,7 +28,7 @@ func (n *Node) wireNotices(secrets secretReader, outbox *channel.Outbox, slack n
 	notices := &notify.Service{
 		Sender: sender, Records: n.shell, Jobs: jobs, Log: n.Log,
 		Explainer: func(person string) notify.Explainer {
-			return &outcome.JobReader{
+			return &jobinfo.Reader{
 				Who: identity.OfPerson(person, identity.Decide), Company: n.company(), View: inboxes.View, Jobs: jobs, Inbox: inboxes.oldestMail,
 				Records: n.turnRecords(),
 			}

@@ -33,7 +33,7 @@ type Jobs interface {
 	Load(ctx context.Context, j job.Record, v events.JobData) ([]byte, error)
 }
 
-// An Explainer tells a person what she should know before she decides a job; *outcome.JobReader does.
+// An Explainer tells a person what she should know before she decides a job; *jobinfo.Reader does.
 type Explainer interface {
 	Marks(ctx context.Context, j job.Record) ([]outcome.Mark, error)
 	Background(ctx context.Context, j job.Record) (job.Background, error)
