@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -59,10 +59,7 @@ func (s *Store) Project(ctx context.Context, src Source, st events.Stream) error
 		if errors.Is(err, ErrClosed) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(t.pause(err)):
-		}
+		retry.Sleep(ctx, t.pause(err))
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 )
 
 // maxForeign bounds how many foreign messages in a row one read passes over. A real
@@ -39,11 +40,7 @@ func RecordAt(ctx context.Context, store Store, st events.Stream, position uint6
 // It ends behind the newest, or with an error.
 func (f Facts) After(ctx context.Context, filter string, position uint64) iter.Seq2[events.Recorded, error] {
 	return func(yield func(events.Recorded, error) bool) {
-		for {
-			msg, err := f.Next(ctx, filter, position+1)
-			if errors.Is(err, events.ErrNotFound) {
-				return
-			}
+		for msg, err := range follow.Walk(ctx, f.Next, filter, position+1, follow.End) {
 			var r events.Recorded
 			if err == nil {
 				r, err = events.Decode(f.store.Subjects(), msg)
@@ -51,7 +48,6 @@ func (f Facts) After(ctx context.Context, filter string, position uint64) iter.S
 			if !yield(r, err) || err != nil {
 				return
 			}
-			position = msg.Seq
 		}
 	}
 }

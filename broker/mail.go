@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 )
 
 // Mailboxes reads the seats' mail from MAIL's leader, and tells one life of
@@ -52,19 +53,15 @@ func (m *Mailboxes) Purge(ctx context.Context, handle string, box events.Mailbox
 // accepts like any other. As a purge's filter that subject would match the mail of every
 // seat, so the messages under exactly that subject are deleted one by one.
 func (m *Mailboxes) purgeOdd(ctx context.Context, subject string, watermark uint64) error {
-	for from := uint64(1); ; {
-		msg, err := m.stream().Next(ctx, subject, from)
-		if errors.Is(err, events.ErrNotFound) || err == nil && msg.Seq > watermark {
-			return nil
-		}
+	for msg, err := range follow.Walk(ctx, m.stream().Next, subject, 1, watermark) {
 		if err == nil && msg.Subject == subject {
 			err = m.stream().Delete(ctx, msg.Seq)
 		}
 		if err != nil {
 			return err
 		}
-		from = msg.Seq + 1
 	}
+	return nil
 }
 
 // Waiting counts what is kept for each seat's mailbox, settled mail that is not

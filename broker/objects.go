@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 )
 
 // Objects holds the bytes of the estate's files. An object is written once, under a fresh name.
@@ -119,10 +120,7 @@ func (o jsObjects) List(ctx context.Context) (all []StoredObject, err error) {
 		return nil, err
 	}
 	// By position, because a paged list of subjects can skip one, and its chunks would then look abandoned.
-	for m := (events.Message{}); ; {
-		if m, err = o.stream.Next(ctx, o.meta("")+"*", m.Seq+1); errors.Is(err, events.ErrNotFound) {
-			break
-		}
+	for m, err := range follow.Walk(ctx, o.stream.Next, o.meta("")+"*", 1, follow.End) {
 		var info jetstream.ObjectInfo
 		if err == nil {
 			err = json.Unmarshal(m.Data, &info)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"net/http"
 	"slices"
 	"time"
@@ -12,7 +11,9 @@ import (
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/support/spool"
 )
 
@@ -73,8 +74,15 @@ func (a *api) export(ctx context.Context, w http.ResponseWriter, r *http.Request
 	}
 }
 
-// errCollected ends the reading of a stream that has been read.
-var errCollected = errors.New("collected")
+// oneStream is a stream of the log, for follow.Read. It takes no filters.
+type oneStream struct {
+	log  EventSource
+	name events.Stream
+}
+
+func (s oneStream) Follow(ctx context.Context, from uint64, _ []string, fn func([]events.Message, bool) error) error {
+	return s.log.Follow(ctx, s.name, from, fn)
+}
 
 // maxAgain bounds how often the end of a stream that replaces messages is read again.
 const maxAgain = 100
@@ -106,16 +114,9 @@ func (a *api) collect(ctx context.Context, st events.Stream, after uint64, keep 
 // whileUnavailable asks for as long as the log does not answer, up to maxIdle: when the server that
 // led a stream has died, another leads it within seconds, and reading waits for that too.
 func whileUnavailable[T any](ctx context.Context, ask func() (T, error)) (T, error) {
-	again := time.NewTicker(boundsAgain)
-	defer again.Stop()
 	for began := time.Now(); ; {
 		b, err := ask()
-		if !errors.Is(err, events.ErrUnavailable) || time.Since(began) >= maxIdle {
-			return b, err
-		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
+		if !errors.Is(err, events.ErrUnavailable) || time.Since(began) >= maxIdle || !retry.Sleep(ctx, boundsAgain) {
 			return b, err
 		}
 	}
@@ -124,42 +125,26 @@ func whileUnavailable[T any](ctx context.Context, ask func() (T, error)) (T, err
 // read hands over the messages from there to last, the newest that the leader had, and returns the
 // position after them. In a stream that replaces messages it goes on to the end as the broker has it.
 func (a *api) read(ctx context.Context, st events.Stream, from, last uint64, keep func(events.Message) error) (next uint64, err error) {
-	reading, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	idle := time.AfterFunc(maxIdle, func() { stop(fmt.Errorf("%w: %s gave nothing for %v", events.ErrUnavailable, st, maxIdle)) })
-	defer idle.Stop()
 	next = from
-	end := last
+	span := follow.Span{From: from, To: last, Patience: maxIdle, Name: st}
 	if streams.Of(st).Compacted {
-		end = math.MaxUint64
+		span.To = follow.End
 	}
-	err = a.deps.Events.Follow(reading, st, from, func(batch []events.Message, caughtUp bool) error {
-		if len(batch) > 0 { // a reader that begins again and again gives nothing either
-			idle.Reset(maxIdle)
+	span.More = func(ctx context.Context) (bool, error) {
+		if next > last {
+			return false, nil
 		}
-		for _, m := range batch {
-			if m.Seq > end {
-				return errCollected
-			}
-			if err := keep(m); err != nil {
-				return err
-			}
-			if next = m.Seq + 1; m.Seq == end {
-				return errCollected
-			}
-		}
-		if !caughtUp {
-			return nil
-		}
-		if next <= last { // a leader that was just elected may know of fewer
-			if toCome, err := a.deps.Events.GetEach(reading, st, []uint64{last}); err != nil || len(toCome) > 0 {
-				return err
-			}
-		}
-		return errCollected
-	})
-	if errors.Is(err, errCollected) {
-		err = nil
+		toCome, err := a.deps.Events.GetEach(ctx, st, []uint64{last})
+		return len(toCome) > 0, err
 	}
-	return next, err
+	for m, err := range follow.Read(ctx, oneStream{a.deps.Events, st}, span) {
+		if err == nil {
+			err = keep(m)
+		}
+		if err != nil {
+			return next, err
+		}
+		next = m.Seq + 1
+	}
+	return next, nil
 }

@@ -2,13 +2,13 @@ package graph
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -160,25 +160,24 @@ func (s *subscriber) older(ctx context.Context, last uint64) (found []*model.Eve
 		return nil, 0, context.Cause(ctx)
 	}
 	defer leave()
-	err = s.deps.Events.Follow(ctx, events.StreamFleet, s.reached+1, func(batch []events.Message, _ bool) error {
-		for _, m := range batch {
-			if m.Seq <= last && !m.Foreign() && !renewal(m.Header.Get(events.HeaderType)) {
-				r, err := events.Decode(s.deps.Subjects, m)
-				if err != nil {
-					return err
-				}
-				found = append(found, eventOf(s.deps.Subjects, r))
-			}
-			if read = min(m.Seq, last); read == last || len(found) == maxOlder {
-				return errCollected
-			}
+	span := follow.Span{From: s.reached + 1, To: last, More: follow.Always}
+	for m, err := range follow.Read(ctx, oneStream{s.deps.Events, events.StreamFleet}, span) {
+		if err != nil {
+			return found, read, err
 		}
-		return nil
-	})
-	if errors.Is(err, errCollected) {
-		err = nil
+		if !m.Foreign() && !renewal(m.Header.Get(events.HeaderType)) {
+			r, err := events.Decode(s.deps.Subjects, m)
+			if err != nil {
+				return found, read, err
+			}
+			found = append(found, eventOf(s.deps.Subjects, r))
+		}
+		read = m.Seq
+		if len(found) == maxOlder {
+			return found, read, nil
+		}
 	}
-	return found, read, err
+	return found, last, nil
 }
 
 // send waits until the client's connection has taken the events.

@@ -2,15 +2,14 @@ package backup
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/internal/support/spool"
 )
 
@@ -81,13 +80,9 @@ func (s *streamCopy) await(ctx context.Context, seq uint64) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-time.After(patience):
-			return s.stalled()
+			return fmt.Errorf("%w: %s gave nothing for %v", events.ErrUnavailable, s.name, patience)
 		}
 	}
-}
-
-func (s *streamCopy) stalled() error {
-	return fmt.Errorf("%w: %s gave nothing for %v", events.ErrUnavailable, s.name, patience)
 }
 
 // watch begins a round.
@@ -116,25 +111,14 @@ func findSurvivors(ctx context.Context, s *streamCopy) error {
 	if s.name != events.StreamMemories && s.name != events.StreamEstate {
 		return nil
 	}
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	stall := time.AfterFunc(patience, func() { stop(s.stalled()) })
-	defer stall.Stop()
 	s.survivors, s.checked = seqSet{}, s.cut.MarkerSeq
-	err := s.stream.Follow(ctx, 1, nil, func(batch []events.Message, _ bool) error {
-		for _, m := range batch {
-			if m.Seq >= s.checked {
-				return io.EOF
-			}
-			s.survivors.add(m.Seq)
-			stall.Reset(patience)
+	for m, err := range follow.Read(ctx, s.stream, follow.Span{From: 1, To: s.checked, More: follow.Always, Patience: patience, Name: s.name}) {
+		if err != nil {
+			return err
 		}
-		return nil
-	})
-	if errors.Is(err, io.EOF) {
-		return nil
+		s.survivors.add(m.Seq)
 	}
-	return err
+	return nil
 }
 
 // replay calls fn with the messages up to the cut. The copy no longer follows.

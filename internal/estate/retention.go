@@ -3,14 +3,13 @@ package estate
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -145,26 +144,17 @@ func (s *Service) purgeReplaced(ctx context.Context, a anchor, from, floor uint6
 	if err != nil {
 		return err
 	}
-	kept, errReached := map[string]uint64{}, errors.New("reached the floor")
-	err = s.stream().Follow(ctx, from+1, nil, func(batch []events.Message, caughtUp bool) error {
-		for _, m := range batch {
-			if m.Seq > floor {
-				return errReached
-			}
-			if counts[m.Subject] < 2 {
-				continue
-			}
-			if r, _, err := decode[records.Record](s, m, nil); err == nil && a.Includes(r, m.Seq) {
-				kept[m.Subject] = m.Seq
-			}
+	kept := map[string]uint64{}
+	for m, err := range follow.Read(ctx, s.stream(), follow.Span{From: from + 1, To: floor}) {
+		if err != nil {
+			return err
 		}
-		if caughtUp {
-			return errReached
+		if counts[m.Subject] < 2 {
+			continue
 		}
-		return nil
-	})
-	if !errors.Is(err, errReached) {
-		return err
+		if r, _, err := decode[records.Record](s, m, nil); err == nil && a.Includes(r, m.Seq) {
+			kept[m.Subject] = m.Seq
+		}
 	}
 	return s.purge(ctx, a, kept)
 }

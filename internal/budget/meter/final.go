@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 )
 
 // FinalUsage answers as a Meter did when a history ended. It is safe for concurrent use.
@@ -19,29 +20,23 @@ type FinalUsage struct {
 	err     error // why USAGE could not be folded
 }
 
-var errFolded = errors.New("folded")
-
 // FoldFinal folds all of USAGE from a store that no longer changes. If that fails, so does every read.
 func FoldFinal(ctx context.Context, store broker.Store, c company.Company, end time.Time) *FinalUsage {
 	u := &FinalUsage{ledger: budget.NewLedger(c.Location()), company: c, end: end}
-	err := store.Stream(events.StreamUsage).Follow(ctx, 1, nil, func(batch []events.Message, caughtUp bool) error {
-		for _, msg := range batch {
-			if msg.Foreign() {
-				continue
-			}
-			r, err := events.Decode(store.Subjects(), msg)
-			if err != nil {
-				return errors.Join(events.ErrUnavailable, err)
-			}
-			u.ledger.Apply(r.Event, r.At)
+	for msg, err := range follow.Read(ctx, store.Stream(events.StreamUsage), follow.Span{From: 1, To: follow.End}) {
+		if err != nil {
+			u.err = err
+			break
 		}
-		if caughtUp {
-			return errFolded
+		if msg.Foreign() {
+			continue
 		}
-		return nil
-	})
-	if !errors.Is(err, errFolded) {
-		u.err = err
+		r, err := events.Decode(store.Subjects(), msg)
+		if err != nil {
+			u.err = errors.Join(events.ErrUnavailable, err)
+			break
+		}
+		u.ledger.Apply(r.Event, r.At)
 	}
 	return u
 }

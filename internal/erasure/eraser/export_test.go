@@ -3,6 +3,7 @@ package eraser
 import (
 	"context"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
 )
 
@@ -17,4 +18,14 @@ var BlankJobs = (*Eraser).blankJobs
 // Remove takes the steps of one round.
 func (e *Eraser) Remove(ctx context.Context, id string, traces []erasure.Trace) error {
 	return (&scan{Eraser: e}).remove(ctx, id, traces, nil)
+}
+
+// Search reads the streams once for what belongs to an erasure.
+func (e *Eraser) Search(ctx context.Context, id string) ([]erasure.Trace, error) {
+	set, err := e.recorded(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	traces, _, err := e.newScan(set, events.EraseSender, "digest", "").next(ctx)
+	return traces, err
 }

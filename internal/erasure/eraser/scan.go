@@ -2,13 +2,13 @@ package eraser
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
@@ -50,8 +50,6 @@ func (s *scan) next(ctx context.Context) ([]erasure.Trace, events.ErasureFound, 
 	return found, e, err
 }
 
-var errCaughtUp = errors.New("caught up")
-
 func (s *scan) follow(ctx context.Context, st events.Stream) error {
 	stream := s.Store.Stream(st)
 	info, err := stream.Info(ctx)
@@ -59,18 +57,16 @@ func (s *scan) follow(ctx context.Context, st events.Stream) error {
 		return err
 	}
 	last := info.Last
-	err = stream.Follow(ctx, s.read[st]+1, erasure.Filter(s.Store.Subjects(), st), func(batch []events.Message, caughtUp bool) error {
-		for _, m := range batch {
-			last = max(last, m.Seq)
-			s.Add(s.trace(m))
+	span := follow.Span{From: s.read[st] + 1, To: last, Filters: erasure.Filter(s.Store.Subjects(), st)}
+	if streams.Of(st).Compacted { // a message that is replaced meanwhile is found only after the old end
+		span.To = follow.End
+	}
+	for m, err := range follow.Read(ctx, stream, span) {
+		if err != nil {
+			return err
 		}
-		if caughtUp || len(batch) > 0 && batch[len(batch)-1].Seq >= info.Last {
-			return errCaughtUp
-		}
-		return nil
-	})
-	if !errors.Is(err, errCaughtUp) {
-		return err
+		last = max(last, m.Seq)
+		s.Add(s.trace(m))
 	}
 	s.read[st] = last
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 )
 
 // Remove deletes a group.
@@ -78,10 +79,9 @@ func (s *Store) Expire(ctx context.Context, kind Kind, age time.Duration, needed
 		return 0, err
 	}
 	var unknown error
-	for m := (events.Message{}); ; {
-		m, err = s.stream().Next(ctx, s.root()+string(kind)+".*.*.*.used", m.Seq+1)
-		if err != nil || m.Seq > info.Last || info.Now.Sub(m.At) < age {
-			return removed, errors.Join(ignoreNotFound(err), unknown)
+	for m, err := range follow.Walk(ctx, s.stream().Next, s.root()+string(kind)+".*.*.*.used", 1, info.Last) {
+		if err != nil || info.Now.Sub(m.At) < age {
+			return removed, errors.Join(err, unknown)
 		}
 		var g Group
 		if needed != nil && json.Unmarshal(m.Data, &g) == nil {
@@ -100,4 +100,5 @@ func (s *Store) Expire(ctx context.Context, kind Kind, age time.Duration, needed
 		}
 		removed++
 	}
+	return removed, unknown
 }

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 )
@@ -24,7 +25,7 @@ type Index struct {
 
 	jobs     map[string]*job.Summary // by key; nil before the first scan
 	sorted   []*job.Summary          // replaced, never changed; nil if jobs has changed since
-	position uint64                  // in MEMORIES, up to which jobs is current
+	position follow.Position         // in MEMORIES, up to which jobs is current
 	listed   time.Time
 }
 
@@ -62,15 +63,17 @@ func (x *Index) refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	resumes := x.position.Resume(info.CreatedAt, info.Last)
 	// Changes are read one by one, so after a long pause a scan takes fewer requests.
-	if x.jobs == nil || info.Last < x.position || info.Last-x.position > scanBatch && time.Since(x.listed) > 6*relistEvery {
+	if !resumes || x.jobs == nil || info.Last-x.position.Seq > scanBatch && time.Since(x.listed) > 6*relistEvery {
 		x.jobs, x.sorted, x.listed = map[string]*job.Summary{}, nil, time.Now()
-		if x.position, err = r.Scan(ctx, "", x.put); err != nil {
+		if x.position.Seq, err = r.Scan(ctx, "", x.put); err != nil {
 			x.jobs = nil
 		}
 		return err
 	}
-	if x.position, err = r.changes(ctx, "", x.position, info.Last, r.decoding(x.put)); err != nil || time.Since(x.listed) < relistEvery {
+	x.position.Seq, err = r.changes(ctx, "", x.position.Seq, info.Last, r.decoding(x.put))
+	if err != nil || time.Since(x.listed) < relistEvery {
 		return err
 	}
 	subjects, err := stream.Subjects(ctx, r.filter("", "*"))

@@ -3,13 +3,17 @@ package jobhost_test
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
 // countingStore counts the records that are read through it.
@@ -69,6 +73,44 @@ func TestIndexReadsOnlyWhatChanged(t *testing.T) {
 		r.Advance(r.TTL)
 		if all := list(); len(all) != 19 {
 			r.t.Errorf("%d jobs are listed after one was erased", len(all))
+		}
+	})
+}
+
+func TestReadersStartOverInARecreatedStream(t *testing.T) {
+	onOneNode(t, func(r *rig) {
+		ctx := r.t.Context()
+		id := r.suspend("q", callSandbox)
+		r.until("the job runs", func() bool { return r.job(id).State == events.JobRunning })
+		record, err := r.Conn.Stream(events.StreamMemories).Last(ctx, r.Subjects.Job("dev", r.job(id).Key))
+		r.must(nil, err)
+
+		other := seattest.New(r.t, r.TTL).Conn
+		stream, reader := other.Stream(events.StreamMemories), jobhost.Reader{Store: other}
+		grow := func() {
+			for range 5 {
+				r.must(stream.Append(ctx, events.Write{Subject: r.Subjects.Job("dev", "foreign")}))
+			}
+		}
+		var polls atomic.Int32
+		index := jobhost.NewIndex(reader)
+		waiter := jobhost.NewWaiter(jobhost.WaiterDeps{Reader: reader, Sandboxes: &r.boxes, Polled: func(sandbox.State) { polls.Add(1) }})
+		go waiter.Run(ctx)
+		read := func() []*job.Summary {
+			r.must(nil, waiter.Tick(ctx))
+			synctest.Wait()
+			all, err := index.Summaries(ctx)
+			r.must(nil, err)
+			return all
+		}
+		grow()
+		read()
+		other.Recreate(events.StreamMemories)
+		r.must(stream.Append(ctx, events.Write{Subject: record.Subject, Header: record.Header, Data: record.Data}))
+		grow() // beyond the readers' position
+		grow()
+		if all := read(); len(all) != 1 || polls.Load() != 1 {
+			r.t.Errorf("%d jobs are listed and %d sandboxes polled, want 1 of each", len(all), polls.Load())
 		}
 	})
 }

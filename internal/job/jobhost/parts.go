@@ -2,11 +2,11 @@ package jobhost
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
@@ -48,17 +48,13 @@ func Ref(j job.Record, l events.JobLaunch) sandbox.Ref {
 
 // namesPart reports whether a stored version of a job names that part, or may do so.
 func (r Reader) namesPart(ctx context.Context, handle, key, digest string) (bool, error) {
-	for from := uint64(1); ; {
-		msg, err := r.facts().Next(ctx, r.filter(handle, key), from)
-		if errors.Is(err, events.ErrNotFound) {
-			return false, nil
-		}
+	for msg, err := range follow.Walk(ctx, r.facts().Next, r.filter(handle, key), 1, follow.End) {
 		if err != nil {
 			return false, err
 		}
 		if j, unreadable := r.decode(msg); unreadable != nil || job.HasPart(j, digest) {
 			return true, nil
 		}
-		from = msg.Seq + 1
 	}
+	return false, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/refusal"
@@ -101,18 +102,14 @@ func (r Reader) scan(ctx context.Context, handle string, visit func(events.Messa
 
 // changes visits the records after from and up to end, in order, and returns how far it got.
 func (r Reader) changes(ctx context.Context, handle string, from, end uint64, visit func(events.Message)) (uint64, error) {
-	for from < end {
-		msg, err := r.facts().Next(ctx, r.filter(handle, "*"), from+1)
-		if errors.Is(err, events.ErrNotFound) {
-			return end, nil
-		}
+	for msg, err := range follow.Walk(ctx, r.facts().Next, r.filter(handle, "*"), from+1, end) {
 		if err != nil {
 			return from, err
 		}
 		visit(msg)
 		from = msg.Seq
 	}
-	return from, nil
+	return max(from, end), nil
 }
 
 func (r Reader) filter(handle, key string) string {

@@ -3,7 +3,6 @@ package jobhost
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/prune"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
@@ -208,18 +208,11 @@ func withoutContents(j job.Record) job.Record {
 
 // eraseReplaced erases all messages under a subject but the newest.
 func eraseReplaced(ctx context.Context, store broker.Store, subject string) error {
-	stream := store.Stream(events.StreamMemories)
 	newest, err := Reader{store}.facts().Last(ctx, subject)
-	for from := uint64(1); err == nil; {
-		var msg events.Message
-		if msg, err = stream.Next(ctx, subject, from); err != nil || msg.Seq >= newest.Seq {
-			break
-		}
-		if err = stream.Erase(ctx, msg.Seq); errors.Is(err, events.ErrNotFound) {
-			err = nil
-		}
-		from = msg.Seq + 1
+	if err != nil {
+		return err
 	}
+	_, err = prune.Erase(ctx, store.Stream(events.StreamMemories), subject, newest.Seq-1)
 	return err
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/refusal"
@@ -38,7 +39,7 @@ type Waiter struct {
 
 	// The rest belongs to Run's goroutine.
 	watches  map[string]*watch // by job id; nil before the first scan
-	position uint64            // in MEMORIES, up to which watches is current
+	position follow.Position   // in MEMORIES, up to which watches is current
 	lastTick time.Time
 	slots    map[string]chan struct{}
 }
@@ -168,12 +169,12 @@ func (w *Waiter) refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if w.watches != nil && info.Last >= w.position {
-		w.position, err = w.Reader.changes(ctx, "", w.position, info.Last, w.Reader.decoding(w.apply))
+	if w.position.Resume(info.CreatedAt, info.Last) && w.watches != nil {
+		w.position.Seq, err = w.Reader.changes(ctx, "", w.position.Seq, info.Last, w.Reader.decoding(w.apply))
 		return err
 	}
 	w.watches = map[string]*watch{}
-	if w.position, err = w.Reader.Scan(ctx, "", w.apply); err != nil {
+	if w.position.Seq, err = w.Reader.Scan(ctx, "", w.apply); err != nil {
 		w.watches = nil
 	}
 	return err

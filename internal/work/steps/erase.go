@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
+	"github.com/seat-tenure/tenure/internal/fleet/prune"
 )
 
 // Erase removes all records of a piece of work, also from its conversation's history, and has the broker overwrite them.
@@ -13,13 +15,7 @@ func (r Reader) Erase(ctx context.Context, handle, workKey string) error {
 		return err
 	}
 	for subject := range counts {
-		m, err := r.Stream.Next(ctx, subject, 1)
-		for ; err == nil; m, err = r.Stream.Next(ctx, subject, m.Seq+1) {
-			if err := ignoreNotFound(r.Stream.Erase(ctx, m.Seq)); err != nil {
-				return err
-			}
-		}
-		if err := ignoreNotFound(err); err != nil {
+		if _, err := prune.Erase(ctx, r.Stream, subject, follow.End); err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 )
 
 const (
@@ -91,10 +92,9 @@ type placed struct {
 // window returns the records from one position to below another, and how many messages it read: one more than
 // maxInWindow if it gave up.
 func (r Reader) window(ctx context.Context, filter string, from, below uint64) (found []placed, n int, err error) {
-	for ; from < below && n <= maxInWindow; n++ {
-		m, err := r.Stream.Next(ctx, filter, from)
-		if err != nil || m.Seq >= below {
-			return found, n, ignoreNotFound(err)
+	for m, err := range follow.Walk(ctx, r.Stream.Next, filter, from, below-1) {
+		if err != nil {
+			return found, n, err
 		}
 		if e, ok := r.decode(m); ok && len(e.Steps) > 0 {
 			s := e.Steps[len(e.Steps)-1]
@@ -102,7 +102,10 @@ func (r Reader) window(ctx context.Context, filter string, from, below uint64) (
 			e.Steps = []events.TurnStep{s}
 			found = append(found, placed{e, m.Seq})
 		}
-		from = m.Seq + 1
+		n++
+		if n > maxInWindow {
+			break
+		}
 	}
 	return found, n, nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 )
 
 // Stream is what readers need of the stream TURNS; broker.Stream has it.
@@ -102,11 +103,8 @@ var ErrTooLarge = errors.New("the record of this turn is over 64 MiB; read it fr
 
 // walk calls fn for the records under a filter, oldest first.
 func (r Reader) walk(ctx context.Context, filter string, room *int, fn func(uint64, events.TurnRecorded)) error {
-	for from := uint64(1); ; {
-		m, err := r.Stream.Next(ctx, filter, from)
-		if errors.Is(err, events.ErrNotFound) {
-			return nil
-		} else if err != nil {
+	for m, err := range follow.Walk(ctx, r.Stream.Next, filter, 1, follow.End) {
+		if err != nil {
 			return err
 		}
 		if *room -= len(m.Data); *room < 0 {
@@ -115,8 +113,8 @@ func (r Reader) walk(ctx context.Context, filter string, room *int, fn func(uint
 		if e, ok := r.decode(m); ok {
 			fn(m.Seq, e)
 		}
-		from = m.Seq + 1
 	}
+	return nil
 }
 
 // Work returns the attempts at a piece of work, oldest first. It names each subject in full, so its cost does not grow
