@@ -68,3 +68,12 @@ func Rules() map[string]bool {
 func Halted(ctx context.Context, deps Deps, handle string) (paused, unserved bool) {
 	return adapted{newAPI(deps)}.Halted(ctx, handle)
 }
+
+// MaxOlder is how many events a subscriber reads from the log at a time.
+const MaxOlder = maxOlder
+
+// Older reads once for a subscriber that has seen nothing, and returns how many events it found and how far it read.
+func Older(ctx context.Context, deps Deps, last uint64) (found int, read uint64, err error) {
+	edges, read, err := (&subscriber{resolver: newAPI(deps).resolver}).older(ctx, last)
+	return len(edges), read, err
+}

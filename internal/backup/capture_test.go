@@ -187,3 +187,29 @@ func TestOnlyADeliveredBackupIsRecorded(t *testing.T) {
 		}
 	})
 }
+
+// hasty is a broker that tells each reader at once that it has caught up, as a leader may that was just elected.
+type hasty struct{ broker.Store }
+
+func (h hasty) Stream(st events.Stream) broker.Stream { return hastyStream{h.Store.Stream(st)} }
+
+type hastyStream struct{ broker.Stream }
+
+func (s hastyStream) Follow(ctx context.Context, from uint64, filters []string, fn func([]events.Message, bool) error) error {
+	if err := fn(nil, true); err != nil {
+		return err
+	}
+	return s.Stream.Follow(ctx, from, filters, fn)
+}
+
+func TestCopyReadsToItsMarkerWhateverTheBrokerSays(t *testing.T) {
+	bubble(t, func(f *fleet) {
+		const note = "acme.memories.x.note.kept"
+		must(f.Conn.Stream(events.StreamMemories).Append(f.t.Context(), events.Write{Subject: note}))
+		var file bytes.Buffer
+		f.check(source(hasty{f.Conn}).Create(f.t.Context(), &file, ""))
+		if !bytes.Contains(gunzip(file.Bytes()), []byte(note)) {
+			f.t.Error("the backup lacks a record")
+		}
+	})
+}

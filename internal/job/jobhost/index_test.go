@@ -112,5 +112,9 @@ func TestReadersStartOverInARecreatedStream(t *testing.T) {
 		if all := read(); len(all) != 1 || polls.Load() != 1 {
 			r.t.Errorf("%d jobs are listed and %d sandboxes polled, want 1 of each", len(all), polls.Load())
 		}
+		other.Recreate(events.StreamMemories)
+		if all := read(); len(all) != 0 {
+			r.t.Errorf("%d jobs of the former stream are listed", len(all))
+		}
 	})
 }
