@@ -12,15 +12,15 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 )
 
 // failing lists the seats whose newest turn failed. Each call reads only what is new in CURSOR,
 // because reading the cursors of 10,000 seats takes half a second.
 type failing struct {
-	mu      sync.Mutex
-	created time.Time // of the stream
-	read    uint64    // position up to which the inboxes' cursors were read
-	seats   map[string]bool
+	mu    sync.Mutex
+	read  follow.Position // up to which the inboxes' cursors were read
+	seats map[string]bool
 }
 
 // mostLag is how long a replica may take to get what the leader has.
@@ -39,10 +39,10 @@ func (f *failing) list(ctx context.Context, a answers) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !info.CreatedAt.Equal(f.created) || info.Last < f.read {
-		f.created, f.read, f.seats = info.CreatedAt, 0, map[string]bool{}
+	if !f.read.Resume(info.CreatedAt, info.Last) {
+		f.seats = map[string]bool{}
 	}
-	if info.Last > f.read {
+	if info.Last > f.read.Seq {
 		if err := f.readUpTo(ctx, a, info.Last); err != nil {
 			return nil, err
 		}
@@ -59,16 +59,16 @@ func (f *failing) readUpTo(ctx context.Context, a answers, position uint64) erro
 	if err != nil && !errors.Is(err, events.ErrNotFound) {
 		return err
 	}
-	if newest.Seq > f.read {
+	if newest.Seq > f.read.Seq {
 		ctx, cancel := context.WithTimeoutCause(ctx, mostLag, errLags)
 		defer cancel()
-		err := cursors.Follow(ctx, f.read+1, []string{inboxes}, func(batch []events.Message, _ bool) error {
+		err := cursors.Follow(ctx, f.read.Seq+1, []string{inboxes}, func(batch []events.Message, _ bool) error {
 			for _, m := range batch {
 				if err := f.note(a, m); err != nil {
 					return err
 				}
 			}
-			if f.read < newest.Seq {
+			if f.read.Seq < newest.Seq {
 				return nil
 			}
 			return errReadAll
@@ -77,7 +77,7 @@ func (f *failing) readUpTo(ctx context.Context, a answers, position uint64) erro
 			return err
 		}
 	}
-	f.read = max(f.read, position)
+	f.read.Seq = max(f.read.Seq, position)
 	return nil
 }
 
@@ -93,6 +93,6 @@ func (f *failing) note(a answers, m events.Message) error {
 	} else {
 		delete(f.seats, handle)
 	}
-	f.read = m.Seq
+	f.read.Seq = m.Seq
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/fleet/prune"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/links"
 	"github.com/seat-tenure/tenure/refusal"
@@ -173,27 +174,7 @@ func (s *Service) Press(ctx context.Context, p channel.Press) error {
 	return err
 }
 
-// FleetLog is FLEET, as pruning needs it.
-type FleetLog interface {
-	Subjects(ctx context.Context, filter string) (map[string]uint64, error)
-	Last(ctx context.Context, filter string) (events.Message, error)
-	Purge(ctx context.Context, filter string, below uint64) error
-}
-
 // Prune removes all but the newest record of each person.
-func Prune(ctx context.Context, fleet FleetLog, subjects events.Subjects) error {
-	counts, err := fleet.Subjects(ctx, subjects.Notices("*"))
-	for subject, count := range counts {
-		if err != nil || count == 1 || strings.ContainsAny(subject, "*>") { // a foreign subject could match others
-			continue
-		}
-		var newest events.Message
-		if newest, err = fleet.Last(ctx, subject); err == nil {
-			err = fleet.Purge(ctx, subject, newest.Seq)
-		}
-	}
-	if err != nil {
-		return fmt.Errorf("prune the records of notices: %w", err)
-	}
-	return nil
+func Prune(ctx context.Context, fleet prune.Stream, subjects events.Subjects) error {
+	return prune.Old(ctx, fleet, prune.Rule{Filter: subjects.Notices("*"), Keep: 1})
 }

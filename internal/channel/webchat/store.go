@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
@@ -69,11 +70,7 @@ func (s *Store) transcript(v Visitor) string { return s.subject(v.Seat, "log", v
 
 // Read calls fn with the visitor's entries after a position, oldest first, and returns the position of the last.
 func (s *Store) Read(ctx context.Context, v Visitor, after uint64, fn func(Entry) error) (last uint64, _ error) {
-	for subject := s.transcript(v); ; {
-		m, err := s.stream().Next(ctx, subject, after+1)
-		if errors.Is(err, events.ErrNotFound) {
-			return after, nil
-		}
+	for m, err := range follow.Walk(ctx, s.stream().Next, s.transcript(v), after+1, follow.End) {
 		if err != nil {
 			return after, fmt.Errorf("read a transcript: %w", err)
 		}
@@ -85,6 +82,7 @@ func (s *Store) Read(ctx context.Context, v Visitor, after uint64, fn func(Entry
 			return after, err
 		}
 	}
+	return after, nil
 }
 
 // Append adds an entry to the visitor's transcript, unless it is there.

@@ -22,7 +22,7 @@ var shell = []string{
 	"internal/estate", "internal/fleet/blob", "internal/channel/callback",
 	"internal/agent/session",
 	"internal/fleet/posture", "internal/channel/integration", "internal/job/asktimeout", "internal/agent/preflight", "internal/fleet/replicas",
-	"internal/fleet/upgrade", "internal/backup",
+	"internal/fleet/upgrade", "internal/backup", "internal/fleet/follow",
 	"internal/job/sandbox", "internal/agent/isolation", "internal/job/jobhost", "internal/support/platform",
 	"internal/channel/hook", "internal/channel/schedule", "internal/channel/slack", "internal/channel",
 	"internal/channel/hook", "internal/channel/schedule", "internal/channel/slack",
@@ -50,7 +50,7 @@ type folderRule struct {
 const everything = "*"
 
 // anywhere are the folders that every other may import: tables and parsers with no behaviour of their own.
-var anywhere = []string{"internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
+var anywhere = []string{"internal/fleet/follow", "internal/fleet/prune", "internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.
@@ -81,6 +81,8 @@ var folders = map[string]folderRule{
 	"internal/erasure/eraser": {[]string{"events", "refusal", "projections", "commands", "broker", "internal/job/approval", "internal/erasure", "internal/fleet/fleetstate", "internal/job", "internal/fleet/peer"},
 		"it reaches what a node runs through interfaces, so it knows no store but the streams"},
 	"internal/erasure":       {[]string{"events", "internal/support/identity", "internal/job"}, "what belongs to a customer follows from the stored messages alone"},
+	"internal/fleet/follow":  {[]string{"events"}, "every reader catches up with a stream in one way"},
+	"internal/fleet/prune":   {[]string{"events"}, "old messages are removed in one way"},
 	"internal/fleet/streams": {[]string{"events"}, "the streams are listed once"},
 	"internal/fleet/upgrade": {[]string{"events", "refusal", "aggregates", "projections", "commands", "broker"},
 		"raising the level needs the log and the views, and nothing that runs a seat"},
