@@ -74,12 +74,17 @@ func Read(ctx context.Context, stream Stream, span Span) iter.Seq2[events.Messag
 			})
 			defer stall.Stop()
 		}
+		left := false // the reader has left its loop, so another yield would panic
 		err := stream.Follow(ctx, span.From, span.Filters, func(batch []events.Message, caughtUp bool) error {
 			if stall != nil && len(batch) > 0 { // a consumer that is made again and again gives empty batches
 				stall.Reset(span.Patience)
 			}
 			for _, m := range batch {
-				if m.Seq > span.To || !yield(m, nil) || m.Seq == span.To {
+				if m.Seq > span.To {
+					return errDone
+				}
+				left = !yield(m, nil)
+				if left || m.Seq == span.To {
 					return errDone
 				}
 			}
@@ -93,7 +98,7 @@ func Read(ctx context.Context, stream Stream, span Span) iter.Seq2[events.Messag
 			}
 			return errDone
 		})
-		if !errors.Is(err, errDone) {
+		if !left && !errors.Is(err, errDone) { // if ctx ends meanwhile, Follow returns its cause instead of errDone
 			yield(events.Message{}, err)
 		}
 	}

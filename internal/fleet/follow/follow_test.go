@@ -133,6 +133,21 @@ func TestRead(t *testing.T) {
 	}
 }
 
+// cancelled is a stream whose context ends while it stops: it gives one message, and returns the context's error.
+type cancelled struct{}
+
+func (cancelled) Follow(_ context.Context, _ uint64, _ []string, fn func([]events.Message, bool) error) error {
+	_ = fn([]events.Message{{Seq: 13}}, false) // the broker prefers the context's error too
+	return context.Canceled
+}
+
+func TestReadYieldsNothingAfterTheReaderHasLeft(t *testing.T) {
+	got, err := collect(follow.Read(t.Context(), cancelled{}, follow.Span{To: follow.End}))
+	if !slices.Equal(got, []uint64{13}) || err != nil {
+		t.Errorf("got %v and %v, want only position 13", got, err)
+	}
+}
+
 func TestPositionResumesOnlyInTheSameStream(t *testing.T) {
 	created := time.Unix(1, 0)
 	for name, c := range map[string]struct {
