@@ -93,7 +93,6 @@ func (c *cli) operate(cmd *cobra.Command, a *act, what, mutation string, argumen
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	if a.dryRun {
 		return c.would(cmd, cl, mutation, arguments)
 	}

@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
+	"reflect"
 	"strings"
 	"time"
 
@@ -30,8 +32,12 @@ func (c *cli) addGlobalFlags(flags *pflag.FlagSet) {
 	flags.DurationVar(&c.timeout, "timeout", defaultTimeout, "how long to wait for an answer, or for the next part of a long one")
 }
 
-// client is the client that the global flags ask for.
+// client returns the client that the global flags ask for. The first call makes it, and run closes it.
+// A command checks its own flags first, so that wrong usage is reported before a bad token file.
 func (c *cli) client(cmd *cobra.Command) (*client.Client, error) {
+	if c.node != nil {
+		return c.node, nil
+	}
 	if c.timeout <= 0 {
 		return nil, exit.Usagef("--timeout: %s is not a time to wait; write one such as 30s", c.timeout)
 	}
@@ -50,8 +56,47 @@ func (c *cli) client(cmd *cobra.Command) (*client.Client, error) {
 		return nil, err
 	}
 	cl.Version = buildVersion()
-	cl.Warn = func(text string) { fmt.Fprintf(cmd.ErrOrStderr(), "tenure: %s\n", text) }
+	cl.Warn = func(text string) { warn(cmd, text) }
+	c.node = cl
 	return cl, nil
+}
+
+// warn tells the user about a problem that does not end the command.
+func warn(cmd *cobra.Command, text string) { fmt.Fprintf(cmd.ErrOrStderr(), "tenure: %s\n", text) }
+
+// connected makes the RunE of a command that begins with the client.
+func (c *cli) connected(run func(cmd *cobra.Command, cl *client.Client, args []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		cl, err := c.client(cmd)
+		if err != nil {
+			return err
+		}
+		return run(cmd, cl, args)
+	}
+}
+
+// askNode asks the node that the global flags name.
+func askNode[T any](c *cli, cmd *cobra.Command, query string, variables map[string]any) (got T, _ error) {
+	cl, err := c.client(cmd)
+	if err != nil {
+		return got, err
+	}
+	return ask[T](cmd.Context(), cl, query, variables)
+}
+
+// inspect is told each query, and the type that its answer is decoded into. A test checks both against the schema.
+var inspect = func(query string, into reflect.Type) {}
+
+// ask is client.Ask for the queries of this package.
+func ask[T any](ctx context.Context, cl *client.Client, query string, variables map[string]any) (T, error) {
+	inspect(query, reflect.TypeFor[T]())
+	return client.Ask[T](ctx, cl, query, variables)
+}
+
+// askPart is client.AskPart for the queries of this package.
+func askPart[T any](ctx context.Context, cl *client.Client, query string, variables map[string]any) (_ T, unseen, err error) {
+	inspect(query, reflect.TypeFor[T]())
+	return client.AskPart[T](ctx, cl, query, variables)
 }
 
 // giveToken gives the client the token in the file that was named, else the one that this

@@ -81,7 +81,6 @@ func (c *cli) takeBackup(cmd *cobra.Command, w io.Writer) (*backup.File, error) 
 		if err != nil {
 			return nil, err
 		}
-		defer cl.Close()
 		body, err := cl.Backup(cmd.Context())
 		if err != nil {
 			return nil, err

@@ -88,21 +88,16 @@ again learns about this call.`,
 }
 
 func (c *cli) listCalls(cmd *cobra.Command, variables map[string]any, limit int) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
 	l := callList{Calls: []outsideCall{}}
 	for more := true; more && len(l.Calls) < limit; {
 		variables["first"] = min(maxCallsAsked, limit-len(l.Calls))
-		got, err := client.Ask[struct {
+		got, err := askNode[struct {
 			Calls struct {
 				AsOf            memoryAsOf
 				Edges           []struct{ Node outsideCall }
 				client.PageInfo `json:"pageInfo"`
 			}
-		}](cmd.Context(), cl, callsQuery, variables)
+		}](c, cmd, callsQuery, variables)
 		if err != nil {
 			return err
 		}
@@ -113,13 +108,13 @@ func (c *cli) listCalls(cmd *cobra.Command, variables map[string]any, limit int)
 		if more {
 			variables["after"] = *got.Calls.EndCursor
 			if len(l.Calls) >= limit {
-				cl.Warn(moreToShow)
+				warn(cmd, moreToShow)
 			}
 		}
 	}
 	for _, call := range l.Calls {
 		if call.Outcome == "UNKNOWN" {
-			cl.Warn(meansUnknown)
+			warn(cmd, meansUnknown)
 			break
 		}
 	}

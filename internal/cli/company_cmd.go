@@ -167,7 +167,7 @@ func applyCompany(ctx context.Context, cl *client.Client, doc []byte, expected i
 	if expected >= 0 {
 		variables["expected"] = expected
 	}
-	got, err := client.Ask[struct{ ApplyCompany applyResult }](ctx, cl, applyMutation, variables)
+	got, err := ask[struct{ ApplyCompany applyResult }](ctx, cl, applyMutation, variables)
 	var lost *client.LostError
 	if errors.As(err, &lost) {
 		err = fmt.Errorf("%w; the document may have been applied: apply it again; if it was, this changes nothing", err)
@@ -183,7 +183,7 @@ func renaming(ctx context.Context, cl *client.Client, r applyResult, name string
 	}
 	was := "the company"
 	type named struct{ Company *struct{ Name string } }
-	before, err := client.Ask[named](ctx, cl, `query($revision: Int) { company(revision: $revision) { name } }`, map[string]any{"revision": r.Before})
+	before, err := ask[named](ctx, cl, `query($revision: Int) { company(revision: $revision) { name } }`, map[string]any{"revision": r.Before})
 	if err == nil && before.Company != nil {
 		was = "company " + plain.Text(before.Company.Name)
 	}
@@ -281,7 +281,6 @@ func (c *cli) applyFile(cmd *cobra.Command, path string, expected int, a *act) e
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	if !a.dryRun && !a.yes && path != "-" && c.attended(cmd) { // stdin is taken
 		if expected, err = c.confirmApply(cmd, cl, a, path, doc, next.Name, expected); err != nil {
 			return err

@@ -73,11 +73,6 @@ author.`,
 }
 
 func (c *cli) showCompany(cmd *cobra.Command, revision int) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
 	variables := map[string]any{}
 	if revision > 0 {
 		variables["revision"] = revision
@@ -86,7 +81,7 @@ func (c *cli) showCompany(cmd *cobra.Command, revision int) error {
 		AsOf    asOf         `json:"asOf"`
 		Company *apiRevision `json:"company"`
 	}
-	got, err := client.Ask[answered](cmd.Context(), cl,
+	got, err := askNode[answered](c, cmd,
 		`query($revision: Int) { `+asOfFields+` company(revision: $revision) { `+revisionFields+` document } }`, variables)
 	switch {
 	case err != nil:
@@ -131,12 +126,7 @@ start, or "-" when an older build did.`,
 }
 
 func (c *cli) listRevisions(cmd *cobra.Command, limit int) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	got, err := client.Ask[struct{ CompanyRevisions client.Page[apiRevision] }](cmd.Context(), cl, `query($first: Int) { companyRevisions(first: $first) { `+asOfFields+
+	got, err := askNode[struct{ CompanyRevisions client.Page[apiRevision] }](c, cmd, `query($first: Int) { companyRevisions(first: $first) { `+asOfFields+
 		` edges { node { `+revisionFields+` } } pageInfo { hasNextPage endCursor } } }`, map[string]any{"first": limit})
 	if err != nil {
 		return err
@@ -153,7 +143,7 @@ func (c *cli) listRevisions(cmd *cobra.Command, limit int) error {
 		},
 	}, list.AsOf)
 	if err == nil && got.CompanyRevisions.PageInfo.HasNextPage {
-		cl.Warn("there are older ones; show more with --limit")
+		warn(cmd, "there are older ones; show more with --limit")
 	}
 	return err
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -25,7 +24,7 @@ idle if no node holds the duty, because it has nothing to do, no node is able to
 next pass on another node is not due yet.`,
 		Example: "  tenure duty ls\n  tenure duty ls -o jsonl",
 		Args:    noArgs,
-		RunE:    c.connected(c.listDuties),
+		RunE:    c.listDuties,
 	})
 }
 
@@ -38,10 +37,10 @@ type dutyRow struct {
 	Why      *string    `json:"why"`
 }
 
-func (c *cli) listDuties(cmd *cobra.Command, cl *client.Client, _ []string) error {
-	got, err := client.Ask[struct {
+func (c *cli) listDuties(cmd *cobra.Command, _ []string) error {
+	got, err := askNode[struct {
 		Duties []dutyRow `json:"duties"`
-	}](cmd.Context(), cl, `query { duties { name holder epoch lastPass result why } }`, nil)
+	}](c, cmd, `query { duties { name holder epoch lastPass result why } }`, nil)
 	if err != nil {
 		return err
 	}

@@ -77,16 +77,15 @@ func (c *cli) erase(cmd *cobra.Command, f *eraseFlags) error {
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
-	ask := func(dryRun bool, reason string) (model.Erasure, error) {
-		got, err := client.Ask[struct{ Erase model.Erasure }](cmd.Context(), cl,
+	erase := func(dryRun bool, reason string) (model.Erasure, error) {
+		got, err := ask[struct{ Erase model.Erasure }](cmd.Context(), cl,
 			`mutation($name: String, $dryRun: Boolean, $reason: String!) { erase(`+kind+`: $name, dryRun: $dryRun, reason: $reason) { `+erasureFields+` } }`,
 			map[string]any{"name": name, "dryRun": dryRun, "reason": reason})
 		return got.Erase, err
 	}
 	var e model.Erasure
 	if f.dryRun || !f.yes && c.attended(cmd) {
-		if e, err = ask(true, lookOnly); err != nil {
+		if e, err = erase(true, lookOnly); err != nil {
 			return err
 		}
 	}
@@ -94,7 +93,7 @@ func (c *cli) erase(cmd *cobra.Command, f *eraseFlags) error {
 		if err := c.confirm(cmd, &f.act, fmt.Sprintf("erase %s %s for good (found %s)", kind, plain.Text(name), foundIn(e))); err != nil {
 			return err
 		}
-		if e, err = ask(false, f.reason); err == nil && !e.Done {
+		if e, err = erase(false, f.reason); err == nil && !e.Done {
 			e, err = awaitErasure(cmd, cl, *e.ID)
 		}
 		if err != nil {
@@ -132,7 +131,7 @@ func awaitErasure(cmd *cobra.Command, cl *client.Client, id string) (model.Erasu
 }
 
 func readErasure(ctx context.Context, cl *client.Client, id string) (*model.Erasure, error) {
-	got, err := client.Ask[struct{ Erasure *model.Erasure }](ctx, cl, `query($id: ID!) { erasure(id: $id) { `+erasureFields+` } }`, map[string]any{"id": id})
+	got, err := ask[struct{ Erasure *model.Erasure }](ctx, cl, `query($id: ID!) { erasure(id: $id) { `+erasureFields+` } }`, map[string]any{"id": id})
 	return got.Erasure, err
 }
 
@@ -241,16 +240,11 @@ func (c *cli) erasureCommand() *cobra.Command {
 			}
 			return nil
 		},
-		RunE: c.showErasure,
+		RunE: c.connected(c.showErasure),
 	})
 }
 
-func (c *cli) showErasure(cmd *cobra.Command, args []string) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
+func (c *cli) showErasure(cmd *cobra.Command, cl *client.Client, args []string) error {
 	e, err := readErasure(cmd.Context(), cl, args[0])
 	if err != nil {
 		return err
@@ -265,12 +259,7 @@ func (c *cli) listErasures(cmd *cobra.Command, limit int) error {
 	if err := checkLimit(limit, client.MaxPage); err != nil {
 		return err
 	}
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	got, err := client.Ask[struct{ Erasures client.Page[model.Erasure] }](cmd.Context(), cl,
+	got, err := askNode[struct{ Erasures client.Page[model.Erasure] }](c, cmd,
 		`query($first: Int) { erasures(first: $first) { edges { node { `+erasureFields+` } } pageInfo { hasNextPage } } }`, map[string]any{"first": limit})
 	if err != nil {
 		return err

@@ -50,7 +50,6 @@ func (c *cli) export(cmd *cobra.Command, file string) error {
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	var sum exported
 	receive := func(w io.Writer) error {
 		body, err := cl.Export(cmd.Context())

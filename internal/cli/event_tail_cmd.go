@@ -94,7 +94,6 @@ func (c *cli) tail(cmd *cobra.Command, t *tail) error {
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	for _, name := range t.types {
 		if !slices.Contains(events.Names(), name) {
 			cl.Warn(unknownType(name, "and waits for it"))

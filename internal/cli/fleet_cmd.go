@@ -62,12 +62,7 @@ The answer is as current as the node that you ask: the last line, on stderr, say
 which position it has read the log. What it does not know is shown as unknown.`,
 		Example: "  tenure fleet\n  tenure fleet -o json | jq .heldCount\n  tenure fleet --addr https://node-1.acme.example:8420 --token-file token",
 		Args:    noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
+		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, _ []string) error {
 			f, err := askFleet(cmd.Context(), cl)
 			if err != nil {
 				return err
@@ -81,18 +76,18 @@ which position it has read the log. What it does not know is shown as unknown.`,
 			}
 			c.standing(cmd, f.AsOf)
 			return nil
-		},
+		}),
 	}
 	cmd.AddCommand(c.fleetUpgradeCommand())
 	return cmd
 }
 
 func askFleet(ctx context.Context, cl *client.Client) (apiFleet, error) {
-	whole, err := client.Ask[struct{ Fleet apiFleet }](ctx, cl, fleetQuery, nil)
+	whole, err := ask[struct{ Fleet apiFleet }](ctx, cl, fleetQuery, nil)
 	if err != nil {
 		return apiFleet{}, err
 	}
-	part, err := client.Ask[struct{ Fleet apiFleet }](ctx, cl, unplaceableQuery, nil)
+	part, err := ask[struct{ Fleet apiFleet }](ctx, cl, unplaceableQuery, nil)
 	var refused *client.APIError
 	switch {
 	case err == nil:

@@ -22,7 +22,7 @@ func warnOfUnknownSeats(ctx context.Context, cl *client.Client, handles ...strin
 	if cmp.Or(handles...) == "" {
 		return
 	}
-	got, _ := client.Ask[struct{ Company struct{ Document string } }](ctx, cl, `query Hint { company { document } }`, nil)
+	got, _ := ask[struct{ Company struct{ Document string } }](ctx, cl, `query Hint { company { document } }`, nil)
 	c, err := company.ParseApplied("", []byte(got.Company.Document))
 	for _, handle := range handles {
 		if _, found := c.Role(handle); !found && err == nil {
@@ -50,10 +50,10 @@ func whyNoTurn(ctx context.Context, cl *client.Client, handle string, f sendFlag
 		WaitingMail struct{ Edges []edge }
 	}
 	variables := map[string]any{"handle": handle, "id": f.id}
-	got, _, err := client.AskPart[used](ctx, cl, usedIDQuery, variables)
+	got, _, err := askPart[used](ctx, cl, usedIDQuery, variables)
 	if forbidden(err) { // a send token sees no inbox
 		query, _, _ := strings.Cut(usedIDQuery, "  waitingMail(")
-		got, _, _ = client.AskPart[used](ctx, cl, query+"}", variables)
+		got, _, _ = askPart[used](ctx, cl, query+"}", variables)
 	}
 	if got.Completion == nil && !slices.ContainsFunc(got.WaitingMail.Edges, func(e edge) bool { return e.Node.ID == f.id }) {
 		return ""

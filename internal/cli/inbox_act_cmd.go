@@ -106,7 +106,6 @@ func (c *cli) decide(cmd *cobra.Command, a *act, d decision) error {
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	if len(d.positions) == 0 {
 		if d.positions, err = d.all(cmd, cl); err != nil {
 			return err

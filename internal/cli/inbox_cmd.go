@@ -97,7 +97,6 @@ says when and why the newest turn on it failed, and when the seat tries again;
 			if err != nil {
 				return err
 			}
-			defer cl.Close()
 			l, err := waiting(cmd, cl, waitingQuery, map[string]any{"handle": args[0], "first": limit})
 			if err != nil {
 				return err
@@ -114,7 +113,7 @@ says when and why the newest turn on it failed, and when the seat tries again;
 
 // waiting asks for one page.
 func waiting(cmd *cobra.Command, cl *client.Client, query string, variables map[string]any) (waitingList, error) {
-	got, err := client.Ask[struct {
+	got, err := ask[struct {
 		WaitingMail *client.Page[waitingMail] // nil: there is no mailbox
 	}](cmd.Context(), cl, query, variables)
 	if err != nil {
@@ -148,12 +147,7 @@ func (c *cli) inboxPeekCommand() *cobra.Command {
 the position that you name.`,
 		Example: "  tenure inbox peek writer\n  tenure inbox peek writer 4711 -o json | jq .data",
 		Args:    handleAndPositions("ls", 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
+		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
 			variables := map[string]any{"handle": args[0], "first": 1}
 			if len(args) > 1 {
 				variables["after"] = before(args[1])
@@ -168,7 +162,7 @@ the position that you name.`,
 				return fmt.Errorf("no mail of %s waits at %s; `tenure memory ls %[1]s` lists finished turns, and `tenure inbox parked %[1]s` lists parked mail", args[0], args[1])
 			}
 			return c.output(cmd).waiting(l.Mail[0], c.now())
-		},
+		}),
 	}
 }
 

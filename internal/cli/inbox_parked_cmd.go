@@ -88,7 +88,6 @@ its headers and what it says.`,
 			if err != nil {
 				return err
 			}
-			defer cl.Close()
 			if len(args) > 1 {
 				return c.showParked(cmd, cl, args[0], args[1])
 			}
@@ -97,7 +96,7 @@ its headers and what it says.`,
 				return err
 			}
 			if len(l.Mail) == 0 { // of a seat that there is, or of a word that was mistyped
-				if _, err := mailboxOf(cmd, cl, args[0]); err != nil {
+				if _, err := c.mailboxOf(cmd, args[0]); err != nil {
 					return err
 				}
 			}
@@ -114,7 +113,7 @@ its headers and what it says.`,
 
 // parkedOf asks for one page; more is the cursor of the next, nil when there is none.
 func parkedOf(cmd *cobra.Command, cl *client.Client, variables map[string]any) (l parkedList, more *string, err error) {
-	got, err := client.Ask[struct{ ParkedMail client.Page[parkedMail] }](cmd.Context(), cl, parkedQuery, variables)
+	got, err := ask[struct{ ParkedMail client.Page[parkedMail] }](cmd.Context(), cl, parkedQuery, variables)
 	if err != nil {
 		return l, nil, err
 	}
@@ -147,7 +146,7 @@ type parkedContent struct {
 }
 
 func (c *cli) showParked(cmd *cobra.Command, cl *client.Client, handle, position string) error {
-	got, err := client.Ask[struct {
+	got, err := ask[struct {
 		ParkedContent *parkedContent `json:"parkedContent"`
 	}](cmd.Context(), cl, parkedContentQuery, map[string]any{"handle": handle, "position": position})
 	if err != nil {

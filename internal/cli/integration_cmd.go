@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -52,14 +51,9 @@ needs a token with the role admin.`,
 }
 
 func (c *cli) listIntegrations(cmd *cobra.Command, _ []string) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	got, err := client.Ask[struct {
+	got, err := askNode[struct {
 		Integrations []model.Integration `json:"integrations"`
-	}](cmd.Context(), cl, `query { integrations { `+integrationFields+` } }`, nil)
+	}](c, cmd, `query { integrations { `+integrationFields+` } }`, nil)
 	if err != nil {
 		return err
 	}
@@ -70,12 +64,7 @@ func (c *cli) runIntegration(cmd *cobra.Command, args []string) error {
 	if !cmd.Flags().Changed("timeout") {
 		c.timeout = passTimeout
 	}
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	got, err := client.Ask[struct{ RunIntegration model.Integration }](cmd.Context(), cl,
+	got, err := askNode[struct{ RunIntegration model.Integration }](c, cmd,
 		`mutation($kind: ID!) { runIntegration(kind: $kind) { `+integrationFields+` } }`, map[string]any{"kind": args[0]})
 	if err != nil {
 		return err

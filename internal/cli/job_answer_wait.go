@@ -21,7 +21,7 @@ func (j *apiJob) followQuestion(ctx context.Context, cl *client.Client) (over bo
 	if *j.End != model.JobEndCompleted || json.Unmarshal(j.Reply, &reply) != nil || reply.Asked == nil {
 		return true
 	}
-	got, err := client.Ask[struct{ LastCompletion *completion }](ctx, cl, lastCompletionQuery, map[string]any{"handle": j.Handle, "id": j.ID + ".finished"})
+	got, err := ask[struct{ LastCompletion *completion }](ctx, cl, lastCompletionQuery, map[string]any{"handle": j.Handle, "id": j.ID + ".finished"})
 	last := got.LastCompletion
 	switch {
 	case err != nil && !client.Passing(err):

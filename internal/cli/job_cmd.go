@@ -94,7 +94,7 @@ func getJob(ctx context.Context, cl *client.Client, id string) (apiJob, error) {
 }
 
 func queryJob(ctx context.Context, cl *client.Client, query, id string) (apiJob, error) {
-	got, unseen, err := client.AskPart[struct{ Job *apiJob }](ctx, cl, query, map[string]any{"id": strings.TrimSpace(id)})
+	got, unseen, err := askPart[struct{ Job *apiJob }](ctx, cl, query, map[string]any{"id": strings.TrimSpace(id)})
 	if err := cmp.Or(err, unseen); err != nil {
 		return apiJob{}, err
 	}
@@ -102,18 +102,6 @@ func queryJob(ctx context.Context, cl *client.Client, query, id string) (apiJob,
 		return apiJob{}, fmt.Errorf("there is no job %q; `tenure job ls --all` lists those that are kept (UNKNOWN_JOB)", id)
 	}
 	return *got.Job, nil
-}
-
-// connected returns a command's RunE that gives run a client.
-func (c *cli) connected(run func(cmd *cobra.Command, cl *client.Client, args []string) error) func(*cobra.Command, []string) error {
-	return func(cmd *cobra.Command, args []string) error {
-		cl, err := c.client(cmd)
-		if err != nil {
-			return err
-		}
-		defer cl.Close()
-		return run(cmd, cl, args)
-	}
 }
 
 func (c *cli) jobListCommand() *cobra.Command {
@@ -160,7 +148,7 @@ ABOUT begins with the job's marks, such as [SAME_CALL_WAITS]; "tenure job show" 
 func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, variables map[string]any) error {
 	jobs := []apiJob{}
 	for more := true; more; {
-		got, err := client.Ask[struct{ Jobs client.Page[apiJob] }](cmd.Context(), cl, jobsQuery, variables)
+		got, err := ask[struct{ Jobs client.Page[apiJob] }](cmd.Context(), cl, jobsQuery, variables)
 		if err != nil {
 			return err
 		}

@@ -134,7 +134,7 @@ func (l *jobLog) read(ctx context.Context, cl *client.Client) (string, error) {
 		return "", fmt.Errorf("%s is of kind %s, and only sandbox jobs have a log; see `tenure job show %[1]s`", j.ID, j.Kind)
 	}
 	l.running = j.State == model.JobStateRunning || j.State == model.JobStateReady && j.Outcome == nil
-	got, unseen, err := client.AskPart[struct{ JobLog string }](ctx, cl, `query($id: ID!) { jobLog(id: $id) }`, map[string]any{"id": j.ID})
+	got, unseen, err := askPart[struct{ JobLog string }](ctx, cl, `query($id: ID!) { jobLog(id: $id) }`, map[string]any{"id": j.ID})
 	if err := cmp.Or(err, unseen); err != nil || got.JobLog == "" {
 		return "", err
 	}

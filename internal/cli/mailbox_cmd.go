@@ -91,12 +91,7 @@ const mailboxesQuery = `query($filter: MailboxFilter, $first: Int) {
 }`
 
 func (c *cli) listMailboxes(cmd *cobra.Command, variables map[string]any) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	got, err := client.Ask[struct{ Mailboxes client.Page[apiMailbox] }](cmd.Context(), cl, mailboxesQuery, variables)
+	got, err := askNode[struct{ Mailboxes client.Page[apiMailbox] }](c, cmd, mailboxesQuery, variables)
 	if err != nil {
 		return err
 	}
@@ -104,7 +99,7 @@ func (c *cli) listMailboxes(cmd *cobra.Command, variables map[string]any) error 
 		return err
 	}
 	if got.Mailboxes.PageInfo.HasNextPage {
-		cl.Warn(moreToShow)
+		warn(cmd, moreToShow)
 	}
 	return nil
 }
@@ -130,8 +125,8 @@ type mailboxShown struct {
 const mailboxQuery = `query($handle: ID!) { ` + asOfFields + ` mailbox(handle: $handle) { ` + mailboxFields + ` } }`
 
 // mailboxOf reads one mailbox; an error when there is none.
-func mailboxOf(cmd *cobra.Command, cl *client.Client, handle string) (mailboxShown, error) {
-	got, err := client.Ask[mailboxShown](cmd.Context(), cl, mailboxQuery, map[string]any{"handle": handle})
+func (c *cli) mailboxOf(cmd *cobra.Command, handle string) (mailboxShown, error) {
+	got, err := askNode[mailboxShown](c, cmd, mailboxQuery, map[string]any{"handle": handle})
 	if err == nil && got.Mailbox == nil {
 		err = fmt.Errorf("no mailbox of %q was ever registered; `tenure mailbox ls` lists those that were", handle)
 	}
@@ -146,12 +141,7 @@ func (c *cli) mailboxShowCommand() *cobra.Command {
 		Example: "  tenure mailbox show writer",
 		Args:    oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
-			got, err := mailboxOf(cmd, cl, args[0])
+			got, err := c.mailboxOf(cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -198,7 +188,6 @@ what the lost stream had for the seat.`,
 			if err != nil {
 				return err
 			}
-			defer cl.Close()
 			arguments := map[string]any{"handle": args[0], "now": now}
 			if a.dryRun {
 				return c.would(cmd, cl, retireMailbox, arguments)

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -217,21 +216,17 @@ func (c *cli) listMemory(cmd *cobra.Command, variables map[string]any, limit int
 	if err := validName(fmt.Sprint(variables["handle"])); err != nil {
 		return err
 	}
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
 	var l memoryList
 	var more bool
+	var err error
 	for try := 0; try == 0 || errors.Is(err, errMemoryChanged) && try < memoryTries; try++ {
-		l, more, err = memoryRows(cmd.Context(), cl, maps.Clone(variables), limit)
+		l, more, err = c.memoryRows(cmd, maps.Clone(variables), limit)
 	}
 	if err != nil {
 		return err
 	}
 	if more {
-		cl.Warn(moreToShow)
+		warn(cmd, moreToShow)
 	}
 	return c.writeMemory(cmd, l.AsOf, listing[memoryRow]{
 		whole: l, items: l.Rows,
@@ -244,17 +239,17 @@ func (c *cli) listMemory(cmd *cobra.Command, variables map[string]any, limit int
 
 // memoryRows asks until it has so many rows: long ones make short pages. A row that changes moves to the front of the
 // list, where the next page misses it. So all pages must be of the same memory, or the error is errMemoryChanged.
-func memoryRows(ctx context.Context, cl *client.Client, variables map[string]any, limit int) (l memoryList, more bool, err error) {
+func (c *cli) memoryRows(cmd *cobra.Command, variables map[string]any, limit int) (l memoryList, more bool, err error) {
 	l.Rows = []memoryRow{}
 	for more = true; more && len(l.Rows) < limit; {
 		variables["first"] = limit - len(l.Rows)
-		got, err := client.Ask[struct {
+		got, err := askNode[struct {
 			Memory struct {
 				AsOf            memoryAsOf
 				Edges           []struct{ Node memoryRow }
 				client.PageInfo `json:"pageInfo"`
 			}
-		}](ctx, cl, memoryQuery, variables)
+		}](c, cmd, memoryQuery, variables)
 		if err != nil {
 			return l, false, err
 		}

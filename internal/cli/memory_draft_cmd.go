@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
 
@@ -32,12 +31,7 @@ the result. Nothing is stored: read the text, correct it, and give it to seats w
 					return exit.Usagef("--like: %w", err)
 				}
 			}
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
-			got, err := client.Ask[struct{ DraftSkill string }](cmd.Context(), cl, `mutation($name: String!, $like: [ID!]!) { draftSkill(name: $name, like: $like) }`,
+			got, err := askNode[struct{ DraftSkill string }](c, cmd, `mutation($name: String!, $like: [ID!]!) { draftSkill(name: $name, like: $like) }`,
 				map[string]any{"name": args[0], "like": like})
 			if err != nil {
 				return err

@@ -35,31 +35,26 @@ type silentHolder struct {
 	Why  string `json:"why"`
 }
 
-func warnSilent(cl *client.Client, silent []silentHolder) {
+func warnSilent(cmd *cobra.Command, silent []silentHolder) {
 	for _, s := range silent {
-		cl.Warn(fmt.Sprintf("what the seats of node %s remember is unknown: %s", plain.Text(s.Node), plain.Text(s.Why)))
+		warn(cmd, fmt.Sprintf("what the seats of node %s remember is unknown: %s", plain.Text(s.Node), plain.Text(s.Why)))
 	}
 }
 
 func (c *cli) memoryOverview(cmd *cobra.Command, limit int) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	got, err := client.Ask[struct {
+	got, err := askNode[struct {
 		MemoryOverview struct {
 			client.Page[memorySize]
 			Silent []silentHolder
 		}
-	}](cmd.Context(), cl, memoryOverviewQuery, map[string]any{"first": limit})
+	}](c, cmd, memoryOverviewQuery, map[string]any{"first": limit})
 	if err != nil {
 		return err
 	}
 	page := got.MemoryOverview
-	warnSilent(cl, page.Silent)
+	warnSilent(cmd, page.Silent)
 	if page.PageInfo.HasNextPage {
-		cl.Warn(moreToShow)
+		warn(cmd, moreToShow)
 	}
 	return writeAsOf(c, cmd, listing[memorySize]{
 		whole: struct {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -63,29 +62,24 @@ with many tools and without a skill. A skill may help with such work.`,
 			if len(args) > 0 {
 				return c.recurringWork(cmd, args[0])
 			}
-			cl, err := c.client(cmd)
+			got, err := askNode[struct{ SharedSkills sharedSkills }](c, cmd, sharedSkillsQuery, map[string]any{"first": limit})
 			if err != nil {
 				return err
 			}
-			defer cl.Close()
-			got, err := client.Ask[struct{ SharedSkills sharedSkills }](cmd.Context(), cl, sharedSkillsQuery, map[string]any{"first": limit})
-			if err != nil {
-				return err
-			}
-			return c.writeShared(cmd, cl, got.SharedSkills)
+			return c.writeShared(cmd, got.SharedSkills)
 		},
 	}
 	cmd.Flags().IntVar(&limit, "limit", 50, "how many at most")
 	return cmd
 }
 
-func (c *cli) writeShared(cmd *cobra.Command, cl *client.Client, s sharedSkills) error {
-	warnSilent(cl, s.Silent)
+func (c *cli) writeShared(cmd *cobra.Command, s sharedSkills) error {
+	warnSilent(cmd, s.Silent)
 	if s.Unknown > 0 {
-		cl.Warn(fmt.Sprintf("there may be more: the skills of %s are not known", plain.Count(s.Unknown, "seat")))
+		warn(cmd, fmt.Sprintf("there may be more: the skills of %s are not known", plain.Count(s.Unknown, "seat")))
 	}
 	if len(s.Skills) < s.TotalCount {
-		cl.Warn(moreToShow)
+		warn(cmd, moreToShow)
 	}
 	err := writeAsOf(c, cmd, listing[sharedSkill]{
 		whole: s, items: s.Skills, header: []string{"SKILL", "SEATS", "ID"},
@@ -108,16 +102,11 @@ func (c *cli) recurringWork(cmd *cobra.Command, handle string) error {
 	if err := validName(handle); err != nil {
 		return err
 	}
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
 	type answer struct {
 		AsOf  memoryAsOf `json:"asOf"`
 		Works []work     `json:"works"`
 	}
-	got, err := client.Ask[struct{ RecurringWork answer }](cmd.Context(), cl,
+	got, err := askNode[struct{ RecurringWork answer }](c, cmd,
 		`query($handle: ID!) { recurringWork(handle: $handle) { `+memoryAsOfFields+` works { turns tools ended asked } } }`, map[string]any{"handle": handle})
 	if err != nil {
 		return err

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -50,14 +49,9 @@ from. If the row was forgotten, shows who had it forgotten, and why.`,
 		Example: "  tenure memory show writer note-0a1b2c3d4e5f60718293a4b5c6d7e8f9\n  tenure memory show writer note-0a1b2c3d4e5f60718293a4b5c6d7e8f9 --at 120 -o json",
 		Args:    handleAndRow,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
 			variables := map[string]any{"handle": args[0], "id": args[1]}
 			at.into(variables)
-			got, err := client.Ask[struct{ MemoryRow *memoryRow }](cmd.Context(), cl, memoryRowQuery, variables)
+			got, err := askNode[struct{ MemoryRow *memoryRow }](c, cmd, memoryRowQuery, variables)
 			if err != nil {
 				return err
 			}
@@ -160,28 +154,23 @@ weak has little of the query, and may be unrelated. The search covers all scopes
 const maxRecalled = 20 // rows that one search finds, as the API has it
 
 func (c *cli) recall(cmd *cobra.Command, variables map[string]any) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	got, err := client.Ask[struct {
+	got, err := askNode[struct {
 		Recall struct {
 			AsOf     memoryAsOf    `json:"asOf"`
 			Hits     []recalledRow `json:"hits"`
 			Searched int           `json:"searched"`
 			Cut      bool          `json:"cut"`
 		}
-	}](cmd.Context(), cl, recallQuery, variables)
+	}](c, cmd, recallQuery, variables)
 	if err != nil {
 		return err
 	}
 	r := got.Recall
 	if r.Cut {
-		cl.Warn("further matches were too long to be shown together; choose a --kind")
+		warn(cmd, "further matches were too long to be shown together; choose a --kind")
 	}
 	if len(r.Hits) == 0 {
-		cl.Warn(fmt.Sprintf("nothing matches among %s; try other words", plain.Count(r.Searched, "row")))
+		warn(cmd, fmt.Sprintf("nothing matches among %s; try other words", plain.Count(r.Searched, "row")))
 	}
 	return c.writeMemory(cmd, r.AsOf, listing[recalledRow]{
 		whole: r, items: r.Hits,

@@ -70,7 +70,6 @@ that name. The other seats still get the skill, and the command fails.`,
 			if err != nil {
 				return err
 			}
-			defer cl.Close()
 			text := skillText{Name: strings.TrimSpace(skill)}
 			if like != "" {
 				text, err = skillOf(cmd, cl, like, text.Name)
@@ -113,7 +112,7 @@ func skillOf(cmd *cobra.Command, cl *client.Client, seat, name string) (s skillT
 		return s, exit.Usagef("--like: %w", err)
 	}
 	variables := map[string]any{"handle": seat, "id": string(events.NewRowID(events.KindSkill, name))}
-	got, err := client.Ask[struct{ MemoryRow *memoryRow }](cmd.Context(), cl, memoryRowQuery, variables)
+	got, err := ask[struct{ MemoryRow *memoryRow }](cmd.Context(), cl, memoryRowQuery, variables)
 	if err != nil {
 		return s, err
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -36,12 +35,7 @@ silent; the state then says when its seats will move, unless it renews.`,
 		Example: "  tenure node ls\n  tenure node ls -o jsonl | jq -r 'select(.state==\"LAPSED\").id'",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
-			got, err := client.Ask[struct{ Fleet nodeList }](cmd.Context(), cl, nodesQuery, nil)
+			got, err := askNode[struct{ Fleet nodeList }](c, cmd, nodesQuery, nil)
 			if err != nil {
 				return err
 			}

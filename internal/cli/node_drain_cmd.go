@@ -57,7 +57,6 @@ not the drain.`,
 			if err != nil {
 				return err
 			}
-			defer cl.Close()
 			if a.dryRun {
 				return c.wouldDrain(cmd, cl, args[0])
 			}

@@ -88,7 +88,7 @@ func explainWithout(cmd *cobra.Command, cl *client.Client, node string, seats []
 	for i, s := range seats { // handles are tokens: they need no quoting beyond the quotes
 		fmt.Fprintf(&b, ` s%d: explainPlacement(handle: "%s", without: [$node]) { %s }`, i, s.Handle, explanationFields)
 	}
-	got, err := client.Ask[map[string]*explanation](cmd.Context(), cl, `query($node: ID!) {`+b.String()+` }`, map[string]any{"node": node})
+	got, err := ask[map[string]*explanation](cmd.Context(), cl, `query($node: ID!) {`+b.String()+` }`, map[string]any{"node": node})
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -22,18 +23,13 @@ desktop opens it. The address works once and within a minute; the browser then s
 in for 12 hours, and can do what your token can.`,
 		Example: "  tenure open\n  tenure open --addr https://node-1.acme.example:8420",
 		Args:    noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
+		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, _ []string) error {
 			address, err := cl.SignIn(cmd.Context())
 			if err != nil {
 				return err
 			}
 			return c.writeAddress(cmd.Context(), cmd, address)
-		},
+		}),
 	}
 }
 

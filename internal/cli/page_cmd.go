@@ -180,7 +180,6 @@ func (c *cli) putFile(cmd *cobra.Command, path string, version int, op string, d
 	if err != nil {
 		return res, err
 	}
-	defer cl.Close()
 	answer, err := cl.PutFile(cmd.Context(), path, version, op, data)
 	if err == nil && (json.Unmarshal(answer, &res) != nil || res.File == nil) {
 		err = fmt.Errorf("%s does not answer like a Tenure node; check --addr", cl.Addr())
@@ -198,7 +197,6 @@ func (c *cli) getFile(cmd *cobra.Command, path string, version int) (res records
 	if err != nil {
 		return res, nil, err
 	}
-	defer cl.Close()
 	data, err := cl.GetFile(cmd.Context(), path, cmp.Or(version, file.Version))
 	return res, data, err
 }

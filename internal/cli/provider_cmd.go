@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -143,12 +142,7 @@ func (c *cli) modelsToCheck(cmd *cobra.Command, file string, s provider.Selectio
 }
 
 func (c *cli) companyInForce(cmd *cobra.Command) (company.Company, error) {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return company.Company{}, err
-	}
-	defer cl.Close()
-	got, err := client.Ask[struct{ Company *struct{ Document *string } }](cmd.Context(), cl, `query { company { document } }`, nil)
+	got, err := askNode[struct{ Company *struct{ Document *string } }](c, cmd, `query { company { document } }`, nil)
 	if err != nil {
 		return company.Company{}, err
 	}

@@ -28,11 +28,6 @@ var estateArgumentTypes = map[string]string{
 
 // askEstate asks for one field of the API. Arguments with a nil or empty value are left out.
 func askEstate[T any](c *cli, cmd *cobra.Command, operation, field string, arguments map[string]any, selection string) (result T, err error) {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return result, err
-	}
-	defer cl.Close()
 	maps.DeleteFunc(arguments, func(_ string, v any) bool { return v == nil || v == "" })
 	var declared, passed []string
 	for _, name := range slices.Sorted(maps.Keys(arguments)) {
@@ -45,7 +40,7 @@ func askEstate[T any](c *cli, cmd *cobra.Command, operation, field string, argum
 	if len(arguments) > 0 {
 		operation, field = operation+"("+strings.Join(declared, ", ")+")", field+"("+strings.Join(passed, ", ")+")"
 	}
-	got, err := client.Ask[struct{ Result T }](cmd.Context(), cl, operation+" { result: "+field+" { "+selection+" } }", arguments)
+	got, err := askNode[struct{ Result T }](c, cmd, operation+" { result: "+field+" { "+selection+" } }", arguments)
 	op, _ := arguments["op"].(string)
 	return got.Result, withOp(err, op)
 }

@@ -147,3 +147,19 @@ func seekable(cmd *cobra.Command, name, dir string) (*os.File, error) {
 	}
 	return file, nil
 }
+
+// nodeOrExport calls fn with a client of the node, or of a replay of file if one is named.
+func (c *cli) nodeOrExport(cmd *cobra.Command, file string, fn func(context.Context, *client.Client) error) error {
+	if file == "" {
+		cl, err := c.client(cmd)
+		if err != nil {
+			return err
+		}
+		return fn(cmd.Context(), cl)
+	}
+	l, err := listenLocally(cmd.Context(), "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	return c.replaying(cmd, file, l, func(ctx context.Context, cl *client.Client, _ time.Time) error { return fn(ctx, cl) })
+}

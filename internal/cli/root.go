@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/cmd/node/demo"
 	"github.com/seat-tenure/tenure/cmd/node/dev"
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/support/units"
 	"github.com/seat-tenure/tenure/lines"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -31,7 +32,8 @@ type cli struct {
 	format    outputFormat
 	timeout   time.Duration
 
-	began bool // a command is at work: its flags and arguments were in order
+	began bool           // a command is at work: its flags and arguments were in order
+	node  *client.Client // nil until the command needs it
 
 	now   func() time.Time
 	newID func() string
@@ -55,6 +57,10 @@ func (c *cli) run(ctx context.Context, args []string, stdin io.Reader, stdout, s
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	err := root.ExecuteContext(ctx)
+	if c.node != nil {
+		c.node.Close()
+		c.node = nil
+	}
 	if err != nil && !c.began {
 		err = asUsage(err)
 	}

@@ -107,11 +107,10 @@ func (c *cli) listSagas(cmd *cobra.Command, variables map[string]any) error {
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	if flag := cmd.Flag("seat"); flag != nil {
 		warnOfUnknownSeats(cmd.Context(), cl, flag.Value.String())
 	}
-	got, err := client.Ask[struct{ Sagas client.Page[apiSaga] }](cmd.Context(), cl, sagasQuery, variables)
+	got, err := ask[struct{ Sagas client.Page[apiSaga] }](cmd.Context(), cl, sagasQuery, variables)
 	if err != nil {
 		return err
 	}

@@ -48,14 +48,9 @@ was still waiting or running).`,
 		Example: "  tenure schedule ls\n  tenure schedule ls -o jsonl",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
 			rows := []scheduleRow{}
 			for page := (client.PageInfo{HasNextPage: true}); page.HasNextPage; {
-				got, err := client.Ask[struct{ Schedules client.Page[scheduleRow] }](cmd.Context(), cl, schedulesQuery, map[string]any{"after": page.EndCursor})
+				got, err := askNode[struct{ Schedules client.Page[scheduleRow] }](c, cmd, schedulesQuery, map[string]any{"after": page.EndCursor})
 				if err != nil {
 					return err
 				}

@@ -136,7 +136,6 @@ func (c *cli) seatOperation(cmd *cobra.Command, a *act, v seatVerb) error {
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	out := c.output(cmd)
 	what, after := v.verb+" seat "+v.handle, []string(nil)
 	if v.dropMail {

@@ -78,7 +78,6 @@ func (c *cli) listSeats(cmd *cobra.Command, filter map[string]any) error {
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	out := c.output(cmd)
 	all := seatList{Seats: []apiSeat{}}
 	first, last, err := cl.SeatsWithLoad(cmd.Context(), filter, func(page []apiSeat) error {
@@ -119,7 +118,7 @@ func (c *cli) listSeats(cmd *cobra.Command, filter map[string]any) error {
 
 // warnOfUnknownNode tells an empty list from one of a node that there is not.
 func (c *cli) warnOfUnknownNode(ctx context.Context, cl *client.Client, id string) error {
-	got, err := client.Ask[struct{ Node *struct{ ID string } }](ctx, cl, `query($id: ID!) { node(id: $id) { id } }`, map[string]any{"id": id})
+	got, err := ask[struct{ Node *struct{ ID string } }](ctx, cl, `query($id: ID!) { node(id: $id) { id } }`, map[string]any{"id": id})
 	if err == nil && got.Node == nil {
 		cl.Warn(fmt.Sprintf("the fleet has never had a node %q; `tenure node ls` lists its nodes", id))
 	}

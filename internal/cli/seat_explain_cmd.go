@@ -60,16 +60,11 @@ If mail waits behind other conversations, "limited by" names the key that lets m
 					return err
 				}
 			}
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
 			variables := map[string]any{"handle": args[0]}
 			if len(without) > 0 {
 				variables["without"] = without
 			}
-			got, err := client.Ask[explained](cmd.Context(), cl, explainQuery, variables)
+			got, err := askNode[explained](c, cmd, explainQuery, variables)
 			if err != nil {
 				return err
 			}

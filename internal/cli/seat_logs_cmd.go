@@ -44,7 +44,6 @@ func (c *cli) seatLogs(cmd *cobra.Command, handle string, follow bool) error {
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	out, empty := c.output(cmd), true
 	err = cl.Transcript(cmd.Context(), handle, follow, func(e client.TranscriptEntry) error {
 		empty = false

@@ -40,12 +40,7 @@ long, only its beginning and end are kept.`, recentTenures),
 		Example: "  tenure seat show writer\n  tenure seat show writer -o json | jq -r .seat.epoch",
 		Args:    oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
-			got, err := client.Ask[shownSeat](cmd.Context(), cl, seatQuery, map[string]any{"handle": args[0], "tenures": recentTenures})
+			got, err := askNode[shownSeat](c, cmd, seatQuery, map[string]any{"handle": args[0], "tenures": recentTenures})
 			if err != nil {
 				return err
 			}

@@ -86,7 +86,7 @@ const unknownTurn = "UNKNOWN"
 
 // paused prints what a pause found, after it has dropped the waiting mail if that was asked for.
 func (c *cli) paused(cmd *cobra.Command, cl *client.Client, a *act, v seatVerb, op client.Accepted) error {
-	got, err := client.Ask[struct {
+	got, err := ask[struct {
 		PausedTurn pausedTurn `json:"pausedTurn"`
 	}](cmd.Context(), cl, pausedTurnQuery, map[string]any{"handle": v.handle, "position": op.Position})
 	t := got.PausedTurn

@@ -40,26 +40,13 @@ export and needs no node; "now" is then the end of the export.`,
 			if err := validName(args[0]); err != nil {
 				return err
 			}
-			who := func(ctx context.Context, cl *client.Client, _ time.Time) error {
+			return c.nodeOrExport(cmd, file, func(ctx context.Context, cl *client.Client) error {
 				got, err := whoHeld(ctx, cl, args[0], &at)
 				if err != nil {
 					return err
 				}
 				return c.writeWho(cmd, args[0], at.String(), got)
-			}
-			if file != "" {
-				l, err := listenLocally(cmd.Context(), "127.0.0.1:0")
-				if err != nil {
-					return err
-				}
-				return c.replaying(cmd, file, l, who)
-			}
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
-			return who(cmd.Context(), cl, time.Time{})
+			})
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "answer from this export, - for stdin, instead of a live node")
@@ -74,9 +61,9 @@ func whoHeld(ctx context.Context, cl *client.Client, handle string, at *moment) 
 	variables := map[string]any{"handle": handle}
 	if at.value != nil {
 		at.into(variables)
-		return client.Ask[heldThen](ctx, cl, whoQuery, variables)
+		return ask[heldThen](ctx, cl, whoQuery, variables)
 	}
-	got, err := client.Ask[heldThen](ctx, cl, whoNowQuery, variables)
+	got, err := ask[heldThen](ctx, cl, whoNowQuery, variables)
 	if err != nil || got.Seat == nil {
 		return got, err
 	}

@@ -126,13 +126,12 @@ func (c *cli) submit(cmd *cobra.Command, handle string, f sendFlags, mutation st
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	noTurn := whyNoTurn(cmd.Context(), cl, handle, f)
 	var got struct{ SendMessage sendResult }
 	if len(f.uploads) > 0 {
 		got.SendMessage, err = sendFiles(cmd.Context(), cl, handle, f, variables)
 	} else {
-		got, err = client.Ask[struct{ SendMessage sendResult }](cmd.Context(), cl, mutation, variables)
+		got, err = ask[struct{ SendMessage sendResult }](cmd.Context(), cl, mutation, variables)
 	}
 	var lost *client.LostError
 	if errors.As(err, &lost) {

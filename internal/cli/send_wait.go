@@ -90,10 +90,10 @@ func (w *turnWait) run(ctx context.Context) error {
 		query = followQuery
 	}
 	for pause, last := askSoon, false; ; pause = min(pause*5/4, askLate) {
-		now, _, err := client.AskPart[turnProgress](ctx, w.client, query, variables)
+		now, _, err := askPart[turnProgress](ctx, w.client, query, variables)
 		if forbidden(err) && strings.Contains(query, "  seat(") {
 			query = resultOnly(query)
-			now, _, err = client.AskPart[turnProgress](ctx, w.client, query, variables)
+			now, _, err = askPart[turnProgress](ctx, w.client, query, variables)
 		}
 		if w.sent.Completion = now.Completion; now.Completion != nil {
 			return nil

@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
@@ -45,14 +44,9 @@ keeps up with every stream. That is unknown while a stream has no leader.`,
 }
 
 func (c *cli) listServers(cmd *cobra.Command, _ []string) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	got, err := client.Ask[struct {
+	got, err := askNode[struct {
 		Servers []model.LogServer `json:"servers"`
-	}](cmd.Context(), cl, `query { servers: logServers { id online current } }`, nil)
+	}](c, cmd, `query { servers: logServers { id online current } }`, nil)
 	if err != nil {
 		return err
 	}

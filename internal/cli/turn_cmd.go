@@ -96,15 +96,10 @@ as a whole; an attempt in which only a call failed is not among them.`,
 }
 
 func (c *cli) listAttempts(cmd *cobra.Command, variables map[string]any, limit int) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
 	all := []attempt{}
 	for more := true; more && len(all) < limit; {
 		variables["first"] = limit - len(all)
-		got, err := client.Ask[struct{ Attempts client.Page[attempt] }](cmd.Context(), cl, attemptsQuery, variables)
+		got, err := askNode[struct{ Attempts client.Page[attempt] }](c, cmd, attemptsQuery, variables)
 		if err != nil {
 			return err
 		}
@@ -115,12 +110,12 @@ func (c *cli) listAttempts(cmd *cobra.Command, variables map[string]any, limit i
 		}
 		if more = got.Attempts.PageInfo.HasNextPage; more {
 			if variables["after"] = got.Attempts.PageInfo.EndCursor; len(all) >= limit {
-				cl.Warn(moreToShow)
+				warn(cmd, moreToShow)
 			}
 		}
 	}
 	if slices.ContainsFunc(all, func(a attempt) bool { return a.Outcome == nil }) {
-		cl.Warn(meansUnended)
+		warn(cmd, meansUnended)
 	}
 	return listing[attempt]{
 		whole: map[string]any{"attempts": all}, items: all,

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -51,22 +50,9 @@ longer on record. With --file, the answer comes from an export and needs no node
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ask := func(ctx context.Context, cl *client.Client, _ time.Time) error {
+			return c.nodeOrExport(cmd, file, func(ctx context.Context, cl *client.Client) error {
 				return c.explainTurn(ctx, cmd, cl, args[0], args[1])
-			}
-			if file != "" {
-				l, err := listenLocally(cmd.Context(), "127.0.0.1:0")
-				if err != nil {
-					return err
-				}
-				return c.replaying(cmd, file, l, ask)
-			}
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
-			return ask(cmd.Context(), cl, time.Time{})
+			})
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "answer from this export, - for stdin, instead of a live node")
@@ -74,7 +60,7 @@ longer on record. With --file, the answer comes from an export and needs no node
 }
 
 func (c *cli) explainTurn(ctx context.Context, cmd *cobra.Command, cl *client.Client, handle, id string) error {
-	got, unseen, err := client.AskPart[struct{ ExplainTurn *explain.TurnExplanation }](ctx, cl, explainTurnQuery, map[string]any{"handle": handle, "id": id})
+	got, unseen, err := askPart[struct{ ExplainTurn *explain.TurnExplanation }](ctx, cl, explainTurnQuery, map[string]any{"handle": handle, "id": id})
 	if err = cmp.Or(err, unseen); err != nil {
 		return err
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -75,12 +74,7 @@ that goes on after a job or a question is a turn of its own; "tenure turn ls" li
 }
 
 func (c *cli) showTurn(cmd *cobra.Command, handle, id string, full bool) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	got, err := client.Ask[struct{ TurnRecord []attemptRecord }](cmd.Context(), cl, turnRecordQuery, map[string]any{"handle": handle, "id": id})
+	got, err := askNode[struct{ TurnRecord []attemptRecord }](c, cmd, turnRecordQuery, map[string]any{"handle": handle, "id": id})
 	switch {
 	case err != nil:
 		return err
@@ -99,7 +93,7 @@ func (c *cli) showTurn(cmd *cobra.Command, handle, id string, full bool) error {
 		return err
 	}
 	if page.shortened {
-		cl.Warn("long values are shortened; --full shows them as recorded")
+		warn(cmd, "long values are shortened; --full shows them as recorded")
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strconv"
@@ -96,13 +95,8 @@ after the dollars shows.`,
 				}
 				variables["handle"] = args[0]
 			}
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
 			if at != "" {
-				today, err := askUsage(cmd.Context(), cl, nil) // a date means that day in the company's zone
+				today, err := c.askUsage(cmd, nil) // a date means that day in the company's zone
 				if err != nil {
 					return err
 				}
@@ -110,7 +104,7 @@ after the dollars shows.`,
 					return exit.Usagef("--at: %w", err)
 				}
 			}
-			got, err := askUsage(cmd.Context(), cl, variables)
+			got, err := c.askUsage(cmd, variables)
 			if err != nil {
 				return err
 			}
@@ -122,11 +116,11 @@ after the dollars shows.`,
 	return cmd
 }
 
-func askUsage(ctx context.Context, cl *client.Client, variables map[string]any) (usageAnswer, error) {
-	got, err := client.Ask[usageAnswer](ctx, cl, usageQuery, variables)
+func (c *cli) askUsage(cmd *cobra.Command, variables map[string]any) (usageAnswer, error) {
+	got, err := askNode[usageAnswer](c, cmd, usageQuery, variables)
 	if forbidden(err) { // a caller who is limited to some seats does not see the fleet
 		query, _, _ := strings.Cut(usageQuery, "  fleet {")
-		if got, err = client.Ask[usageAnswer](ctx, cl, query+"}", variables); err == nil && len(got.Usage) == 0 {
+		if got, err = askNode[usageAnswer](c, cmd, query+"}", variables); err == nil && len(got.Usage) == 0 {
 			err = errors.New("none of your seats has used anything in that window")
 		}
 	}
