@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"math"
 	"regexp"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -49,33 +49,24 @@ func doubt(a asOf) string {
 }
 
 type apiNode struct {
-	ID                string             `json:"id"`
-	Incarnation       string             `json:"incarnation"`
-	State             string             `json:"state"`
-	Roles             []string           `json:"roles"`
-	Labels            []apiLabel         `json:"labels"`
-	Protocol          int                `json:"protocol"`
-	Level             *int               `json:"level"`
-	PresenceExpiresAt *time.Time         `json:"presenceExpiresAt"`
-	Since             *time.Time         `json:"since"`
-	SeatsHeld         *int               `json:"seatsHeld"`
-	CompanyRevision   *int               `json:"companyRevision"`
-	Silence           *client.SilentNode `json:"silence"`
+	model.Node
+	Level             *int // nil from older nodes
+	PresenceExpiresAt *time.Time
+	Silence           *client.SilentNode
+	Load              *client.Load // nil: not known, or not asked for
 }
 
-type apiLabel struct {
-	Key   string `json:"key"`
-	Value string `json:"value"`
-}
+func (n *apiNode) UnmarshalJSON(b []byte) error { return unmarshalModel(b, n) }
+func (n apiNode) MarshalJSON() ([]byte, error)  { return marshalModel(n, nodeFields) }
 
 const nodeFields = `id incarnation state roles labels { key value } protocol level presenceExpiresAt since seatsHeld companyRevision ` + client.SilenceFields
 
 // condition is the node's state, and for how long it has been silent.
 func (n apiNode) condition(now time.Time) string {
 	if n.Silence == nil {
-		return n.State
+		return string(n.State)
 	}
-	return n.State + ", " + silent(*n.Silence, now) + ", its seats move " + soon(n.Silence.Moves, now)
+	return string(n.State) + ", " + silent(*n.Silence, now) + ", its seats move " + soon(n.Silence.Moves, now)
 }
 
 func silent(s client.SilentNode, now time.Time) string {
@@ -107,12 +98,10 @@ func (n apiNode) labelList() string {
 }
 
 // pause is one in force.
-type pause struct {
-	By       string     `json:"by"`
-	Reason   string     `json:"reason"`
-	Since    *time.Time `json:"since"`
-	StopTurn bool       `json:"stopTurn"`
-}
+type pause model.Pause
+
+func (p *pause) UnmarshalJSON(b []byte) error { return unmarshalModel(b, p) }
+func (p pause) MarshalJSON() ([]byte, error)  { return marshalModel(p, pauseFields) }
 
 const pauseFields = `by reason since stopTurn`
 
@@ -159,18 +148,10 @@ type tenureList struct {
 	PageInfo pageInfo `json:"pageInfo"`
 }
 
-type apiTenure struct {
-	Handle          string     `json:"handle"`
-	Epoch           string     `json:"epoch"`
-	Owner           string     `json:"owner"`
-	NodeID          string     `json:"nodeId"`
-	ClaimedAt       time.Time  `json:"claimedAt"`
-	ClaimedPosition string     `json:"claimedPosition"`
-	EndedAt         *time.Time `json:"endedAt"`
-	EndedPosition   *string    `json:"endedPosition"`
-	End             *string    `json:"end"`
-	Reason          *string    `json:"reason"`
-}
+type apiTenure model.Tenure
+
+func (t *apiTenure) UnmarshalJSON(b []byte) error { return unmarshalModel(b, t) }
+func (t apiTenure) MarshalJSON() ([]byte, error)  { return marshalModel(t, tenureFields) }
 
 const tenureFields = `handle epoch owner nodeId claimedAt claimedPosition endedAt endedPosition end reason`
 
@@ -185,21 +166,10 @@ type sendResult struct {
 	suspended bool // its turn has completed, and the work goes on
 }
 
-type completion struct {
-	Handle     string          `json:"handle"`
-	WorkKey    *string         `json:"workKey"`
-	EventIDs   []string        `json:"eventIds"`
-	Epoch      *string         `json:"epoch"`
-	Node       *string         `json:"node"`
-	At         time.Time       `json:"at"`
-	Outcome    string          `json:"outcome"`
-	Skipped    bool            `json:"skipped"`
-	Attempts   *int            `json:"attempts"`
-	Reply      json.RawMessage `json:"reply"`
-	ReplyBytes *int            `json:"replyBytes"`
-	Why        *string         `json:"why"`
-	Erased     bool            `json:"erased,omitempty"`
-}
+type completion model.Completion
+
+func (c *completion) UnmarshalJSON(b []byte) error { return unmarshalModel(b, c) }
+func (c completion) MarshalJSON() ([]byte, error)  { return marshalModel(c, completionFields, "erased") }
 
 const completionFields = `handle workKey eventIds epoch node at outcome skipped attempts reply replyBytes why erased`
 

@@ -1,13 +1,11 @@
 package cli
 
 import (
-	"encoding/json"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -23,24 +21,17 @@ call that an agent made, or may have made, even if its node died.`,
 
 const callsQuery = `query($handle: ID!, $outcomes: [CallOutcome!], $first: Int, $after: String) {
   calls(handle: $handle, outcomes: $outcomes, first: $first, after: $after) {
-    ` + memoryAsOfFields + ` edges { node { position tool outcome why arguments result began ended epoch eventIds node } } pageInfo { hasNextPage endCursor }
+    ` + memoryAsOfFields + ` edges { node { ` + callFields + ` } } pageInfo { hasNextPage endCursor }
   }
 }`
 
+const callFields = `position tool outcome why arguments result began ended epoch eventIds node`
+
 // outsideCall is a call as the API has it.
-type outsideCall struct {
-	Position  string          `json:"position"`
-	Tool      string          `json:"tool"`
-	Outcome   string          `json:"outcome"`
-	Why       *string         `json:"why"`
-	Arguments json.RawMessage `json:"arguments"`
-	Result    json.RawMessage `json:"result"`
-	Began     *time.Time      `json:"began"`
-	Ended     *time.Time      `json:"ended"`
-	Epoch     string          `json:"epoch"`
-	EventIDs  []string        `json:"eventIds"`
-	Node      *string         `json:"node"`
-}
+type outsideCall model.Call
+
+func (c *outsideCall) UnmarshalJSON(b []byte) error { return unmarshalModel(b, c) }
+func (c outsideCall) MarshalJSON() ([]byte, error)  { return marshalModel(c, callFields) }
 
 type callList struct {
 	AsOf  memoryAsOf    `json:"asOf"`
@@ -91,29 +82,21 @@ func (c *cli) listCalls(cmd *cobra.Command, variables map[string]any, limit int)
 	l := callList{Calls: []outsideCall{}}
 	for more := true; more && len(l.Calls) < limit; {
 		variables["first"] = min(maxCallsAsked, limit-len(l.Calls))
-		got, err := askNode[struct {
-			Calls struct {
-				AsOf            memoryAsOf
-				Edges           []struct{ Node outsideCall }
-				client.PageInfo `json:"pageInfo"`
-			}
-		}](c, cmd, callsQuery, variables)
+		got, err := askNode[struct{ Calls memoryPage[outsideCall] }](c, cmd, callsQuery, variables)
 		if err != nil {
 			return err
 		}
-		l.AsOf, more = got.Calls.AsOf, got.Calls.HasNextPage
-		for _, e := range got.Calls.Edges {
-			l.Calls = append(l.Calls, e.Node)
-		}
+		l.AsOf, more = got.Calls.AsOf, got.Calls.PageInfo.HasNextPage
+		l.Calls = append(l.Calls, got.Calls.Nodes()...)
 		if more {
-			variables["after"] = *got.Calls.EndCursor
+			variables["after"] = *got.Calls.PageInfo.EndCursor
 			if len(l.Calls) >= limit {
 				warn(cmd, moreToShow)
 			}
 		}
 	}
 	for _, call := range l.Calls {
-		if call.Outcome == "UNKNOWN" {
+		if call.Outcome == model.CallOutcomeUnknown {
 			warn(cmd, meansUnknown)
 			break
 		}
@@ -122,14 +105,14 @@ func (c *cli) listCalls(cmd *cobra.Command, variables map[string]any, limit int)
 		whole: l, items: l.Calls,
 		header: []string{"BEGAN", "TOOL", "OUTCOME", "TOOK", "EPOCH", "MAIL", "SAYS"},
 		row: func(call outsideCall) []string {
-			return []string{ago(call.Began, c.now()), plain.Text(call.Tool), plain.Text(call.Outcome), call.took(), plain.Text(call.Epoch), list(call.EventIDs), call.brief()}
+			return []string{ago(call.Began, c.now()), plain.Text(call.Tool), cell(call.Outcome), call.took(), cell(call.Epoch), list(call.EventIds), call.brief()}
 		},
 	})
 }
 
 func (c outsideCall) took() string {
 	switch {
-	case c.Outcome == "RUNNING":
+	case c.Outcome == model.CallOutcomeRunning:
 		return none
 	case c.Began == nil || c.Ended == nil:
 		return unknown

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/roster"
@@ -50,13 +51,10 @@ type judged struct {
 	Warnings []apiProblem `json:"warnings,omitempty"`
 }
 
-type apiProblem struct {
-	Path    string  `json:"path"`
-	Line    *int    `json:"line"`
-	Column  *int    `json:"column"`
-	Message string  `json:"message"`
-	Fix     *string `json:"fix"`
-}
+type apiProblem model.Problem
+
+func (p *apiProblem) UnmarshalJSON(b []byte) error { return unmarshalModel(b, p) }
+func (p apiProblem) MarshalJSON() ([]byte, error)  { return marshalModel(p, problemFields) }
 
 const problemFields = `path line column message fix`
 
@@ -147,19 +145,17 @@ is fine, 78 when it is not.`,
 
 const applyMutation = `mutation($document: String!, $expected: Int, $dry: Boolean, $reason: String!) {
   applyCompany(document: $document, expectedRevision: $expected, dryRun: $dry, reason: $reason) {
-    revision unchanged before added removed moved changed renamed problems { ` + problemFields + ` } } }`
+    ` + applyFields + ` } }`
+
+const applyFields = `revision unchanged before added removed moved changed renamed problems { ` + problemFields + ` }`
 
 type applyResult struct {
-	Revision  *int         `json:"revision"`
-	Unchanged bool         `json:"unchanged"`
-	Before    *int         `json:"before"`
-	Added     []string     `json:"added"`
-	Removed   []string     `json:"removed"`
-	Moved     []string     `json:"moved"`
-	Changed   []string     `json:"changed"`
-	Renamed   bool         `json:"renamed"`
-	Problems  []apiProblem `json:"problems"`
+	model.ApplyResult
+	Problems []apiProblem
 }
+
+func (r *applyResult) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
+func (r applyResult) MarshalJSON() ([]byte, error)  { return marshalModel(r, applyFields) }
 
 // applyCompany asks for an apply, or with dry for what it would do.
 func applyCompany(ctx context.Context, cl *client.Client, doc []byte, expected int, dry bool, reason string) (applyResult, error) {

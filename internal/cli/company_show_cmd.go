@@ -5,25 +5,19 @@ import (
 	"fmt"
 	"io"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
-	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
 
-type apiRevision struct {
-	Revision  int        `json:"revision"`
-	Name      string     `json:"name"`
-	Digest    string     `json:"digest"`
-	SeatCount int        `json:"seatCount"`
-	Position  string     `json:"position"`
-	AppliedAt *time.Time `json:"appliedAt"`
-	Actor     *string    `json:"actor"`
-	Reason    *string    `json:"reason"`
-	Document  *string    `json:"document,omitempty"`
+type apiRevision model.CompanyRevision
+
+func (r *apiRevision) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
+func (r apiRevision) MarshalJSON() ([]byte, error) {
+	return marshalModel(r, revisionFields+" document", "document")
 }
 
 const revisionFields = `revision name digest seatCount position appliedAt actor reason`
@@ -90,14 +84,14 @@ func (c *cli) showCompany(cmd *cobra.Command, revision int) error {
 		return fmt.Errorf("the company has no revision %d; `tenure company revisions` lists those there are", revision)
 	case got.Company == nil:
 		return errors.New("no company was applied yet; `tenure company apply FILE` applies the first")
-	case got.Company.Document == nil:
+	case got.Company.Document == "":
 		return errors.New("the document cannot be read from the log now; ask again")
 	}
 	out := c.output(cmd)
 	if out.format != formatText {
 		return out.json(got)
 	}
-	if _, err := io.WriteString(out.w, *got.Company.Document); err != nil {
+	if _, err := io.WriteString(out.w, got.Company.Document); err != nil {
 		return err
 	}
 	c.standing(cmd, got.AsOf)
@@ -139,7 +133,7 @@ func (c *cli) listRevisions(cmd *cobra.Command, limit int) error {
 		whole: list, items: list.Revisions,
 		header: []string{"REVISION", "POSITION", "APPLIED", "SEATS", "BY", "REASON"},
 		row: func(r apiRevision) []string {
-			return []string{fmt.Sprint(r.Revision), plain.Text(r.Position), ago(r.AppliedAt, c.now()), fmt.Sprint(r.SeatCount), given(r.Actor), given(r.Reason)}
+			return []string{fmt.Sprint(r.Revision), cell(r.Position), ago(r.AppliedAt, c.now()), fmt.Sprint(r.SeatCount), given(r.Actor), given(r.Reason)}
 		},
 	}, list.AsOf)
 	if err == nil && got.CompanyRevisions.PageInfo.HasNextPage {

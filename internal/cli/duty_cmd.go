@@ -1,10 +1,9 @@
 package cli
 
 import (
-	"time"
-
 	"github.com/spf13/cobra"
 
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -28,19 +27,17 @@ next pass on another node is not due yet.`,
 	})
 }
 
-type dutyRow struct {
-	Name     string     `json:"name"`
-	Holder   *string    `json:"holder"`
-	Epoch    *string    `json:"epoch"`
-	LastPass *time.Time `json:"lastPass"`
-	Result   string     `json:"result"`
-	Why      *string    `json:"why"`
-}
+const dutyFields = `name holder epoch lastPass result why`
+
+type dutyRow model.Duty
+
+func (d *dutyRow) UnmarshalJSON(b []byte) error { return unmarshalModel(b, d) }
+func (d dutyRow) MarshalJSON() ([]byte, error)  { return marshalModel(d, dutyFields) }
 
 func (c *cli) listDuties(cmd *cobra.Command, _ []string) error {
 	got, err := askNode[struct {
 		Duties []dutyRow `json:"duties"`
-	}](c, cmd, `query { duties { name holder epoch lastPass result why } }`, nil)
+	}](c, cmd, `query { duties { `+dutyFields+` } }`, nil)
 	if err != nil {
 		return err
 	}

@@ -3,10 +3,10 @@ package cli
 import (
 	"fmt"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -37,21 +37,15 @@ read. Evict a node that is gone for good. One that runs keeps its seats and uses
 	}))
 }
 
+const estateFields = `generation records bytes unembedded objectsMissing nodes { id state reason position lag }`
+
+type apiEstate model.Estate
+
+func (e *apiEstate) UnmarshalJSON(b []byte) error { return unmarshalModel(b, e) }
+func (e apiEstate) MarshalJSON() ([]byte, error)  { return marshalModel(e, estateFields) }
+
 func (c *cli) estateStatus(cmd *cobra.Command, _ []string) error {
-	e, err := askEstate[struct {
-		Generation     int    `json:"generation"`
-		Records        *int64 `json:"records"`
-		Bytes          *int64 `json:"bytes"`
-		Unembedded     *int64 `json:"unembedded"`
-		ObjectsMissing *int64 `json:"objectsMissing"`
-		Nodes          []struct {
-			ID       string  `json:"id"`
-			State    string  `json:"state"`
-			Reason   *string `json:"reason"`
-			Position *string `json:"position"`
-			Lag      *int64  `json:"lag"`
-		} `json:"nodes"`
-	}](c, cmd, "query", "estate", nil, "generation records bytes unembedded objectsMissing nodes { id state reason position lag }")
+	e, err := askEstate[apiEstate](c, cmd, "query", "estate", nil, estateFields)
 	if err != nil {
 		return err
 	}
@@ -68,7 +62,7 @@ func (c *cli) estateStatus(cmd *cobra.Command, _ []string) error {
 	fmt.Fprintln(cmd.OutOrStdout())
 	var rows [][]string
 	for _, n := range e.Nodes {
-		rows = append(rows, []string{plain.Text(n.ID), plain.Text(n.State), given(n.Reason), known(n.Position), known(n.Lag)})
+		rows = append(rows, []string{plain.Text(n.ID), cell(n.State), given(n.Reason), known(n.Position), known(n.Lag)})
 	}
 	return out.table([]string{"NODE", "STATE", "REASON", "POSITION", "LAG"}, rows)
 }
@@ -90,22 +84,22 @@ that has not read further, the newest backup, or the hold of a running rebuild o
 	}, c.reanchorCommand())
 }
 
+const retainedFields = `stream floor heldBy node since`
+
+type retainedLog model.RetainedLog
+
+func (l *retainedLog) UnmarshalJSON(b []byte) error { return unmarshalModel(b, l) }
+func (l retainedLog) MarshalJSON() ([]byte, error)  { return marshalModel(l, retainedFields) }
+
 func (c *cli) retentionStatus(cmd *cobra.Command, _ []string) error {
-	type log struct {
-		Stream string     `json:"stream"`
-		Floor  string     `json:"floor"`
-		HeldBy *string    `json:"heldBy"`
-		Node   *string    `json:"node"`
-		Since  *time.Time `json:"since"`
-	}
 	r, err := askEstate[struct {
-		Logs []log `json:"logs"`
-	}](c, cmd, "query", "retention", nil, "logs { stream floor heldBy node since }")
+		Logs []retainedLog `json:"logs"`
+	}](c, cmd, "query", "retention", nil, "logs { "+retainedFields+" }")
 	if err != nil {
 		return err
 	}
-	return listing[log]{whole: r, items: r.Logs, header: []string{"STREAM", "FLOOR", "HELD BY", "NODE", "SINCE"}, row: func(l log) []string {
-		return []string{plain.Text(l.Stream), plain.Text(l.Floor), given(l.HeldBy), given(l.Node), ago(l.Since, c.now())}
+	return listing[retainedLog]{whole: r, items: r.Logs, header: []string{"STREAM", "FLOOR", "HELD BY", "NODE", "SINCE"}, row: func(l retainedLog) []string {
+		return []string{plain.Text(l.Stream), cell(l.Floor), given(l.HeldBy), given(l.Node), ago(l.Since, c.now())}
 	}}.write(c.output(cmd))
 }
 

@@ -31,15 +31,14 @@ type apiFleet struct {
 	// LogReplicas is nil if the event log is not replicated.
 	LogReplicas *model.LogReplicas `json:"logReplicas,omitempty"`
 	// LimitsReached are exhausted caps and stopped loops.
-	LimitsReached []limitReached `json:"limitsReached,omitempty"`
+	LimitsReached []model.LimitReached `json:"limitsReached,omitempty"`
 	// Load is nil while that of a node is not known.
 	Load *client.Load `json:"load"`
 }
 
-type loadedNode struct {
-	apiNode
-	Load *client.Load `json:"load"`
-}
+type loadedNode struct{ apiNode }
+
+func (n loadedNode) MarshalJSON() ([]byte, error) { return marshalModel(n, nodeFields+" load") }
 
 const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` ` + client.LoadFields + ` } ` + client.LoadFields + ` limitsReached { seats why } logReplicas { wanted current } seatCount heldCount leaseTtl level } }`
 
@@ -117,7 +116,7 @@ const maxFailing = 10
 func (f apiFleet) counts() (nodes, seats string) {
 	live := len(f.Nodes)
 	seats = fmt.Sprintf("%d of %d held", f.HeldCount, f.SeatCount)
-	for _, state := range []string{"LAPSED", "UNKNOWN"} {
+	for _, state := range []model.NodeState{model.NodeStateLapsed, model.NodeStateUnknown} {
 		n, held := 0, 0
 		for _, node := range f.Nodes {
 			if node.State == state {
@@ -129,10 +128,10 @@ func (f apiFleet) counts() (nodes, seats string) {
 		}
 		live -= n
 		if n > 0 {
-			nodes += fmt.Sprintf(", %d %s", n, strings.ToLower(state))
+			nodes += fmt.Sprintf(", %d %s", n, strings.ToLower(string(state)))
 		}
 		if held > 0 {
-			seats += fmt.Sprintf(", %d by %s nodes", held, strings.ToLower(state))
+			seats += fmt.Sprintf(", %d by %s nodes", held, strings.ToLower(string(state)))
 		}
 	}
 	quiet := 0

@@ -221,7 +221,7 @@ func whole(cmd *cobra.Command, cl *client.Client, handle string) (positions []st
 				clipped++
 				continue
 			}
-			positions = append(positions, m.Position)
+			positions = append(positions, cell(m.Position))
 		}
 		if more == nil {
 			break

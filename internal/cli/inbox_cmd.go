@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -41,20 +42,13 @@ const peekQuery = `query($handle: ID!, $first: Int, $after: String) {
 }`
 
 type waitingMail struct {
-	Position     string           `json:"position"`
-	ID           *string          `json:"id"`
-	Type         *string          `json:"type"`
-	Conversation *string          `json:"conversation"`
-	Source       *string          `json:"source"`
-	At           time.Time        `json:"at"`
-	State        string           `json:"state"`
-	Attempts     int              `json:"attempts"`
-	Run          *string          `json:"run"`
-	ReplayOf     *string          `json:"replayOf"`
-	Bytes        int              `json:"bytes"`
-	Undecodable  *string          `json:"undecodable"`
-	Error        client.LastError `json:"lastError"`
-	Data         json.RawMessage  `json:"data,omitempty"`
+	model.WaitingMail
+	LastError client.LastError
+}
+
+func (m *waitingMail) UnmarshalJSON(b []byte) error { return unmarshalModel(b, m) }
+func (m waitingMail) MarshalJSON() ([]byte, error) {
+	return marshalModel(m, waitingFields+" data", "data")
 }
 
 // waits says in a word or two why it waits.
@@ -65,7 +59,7 @@ func (m waitingMail) waits() string {
 	case m.Run != nil:
 		return "held by " + plain.Text(*m.Run)
 	}
-	return strings.ToLower(plain.Text(m.State))
+	return strings.ToLower(cell(m.State))
 }
 
 type waitingList struct {
@@ -132,8 +126,8 @@ func (c *cli) writeWaiting(cmd *cobra.Command, l waitingList) error {
 		header: []string{"MAIL", "ID", "TYPE", "CONVERSATION", "STATE", "ATTEMPTS", "SENT", "BYTES", "LAST ERROR"},
 		row: func(m waitingMail) []string {
 			return []string{
-				plain.Text(m.Position), given(m.ID), given(m.Type), given(m.Conversation), m.waits(),
-				strconv.Itoa(m.Attempts), ago(&m.At, c.now()), strconv.Itoa(m.Bytes), errorCell(m.Error, c.now()),
+				cell(m.Position), given(m.ID), given(m.Type), given(m.Conversation), m.waits(),
+				strconv.Itoa(m.Attempts), ago(&m.At, c.now()), strconv.Itoa(m.Bytes), errorCell(m.LastError, c.now()),
 			}
 		},
 	}.write(c.output(cmd))
@@ -158,7 +152,7 @@ the position that you name.`,
 				return err
 			case len(l.Mail) == 0 && len(args) == 1:
 				return fmt.Errorf("nothing waits in the inbox of %s", args[0])
-			case len(l.Mail) == 0 || len(args) > 1 && l.Mail[0].Position != args[1]:
+			case len(l.Mail) == 0 || len(args) > 1 && cell(l.Mail[0].Position) != args[1]:
 				return fmt.Errorf("no mail of %s waits at %s; `tenure memory ls %[1]s` lists finished turns, and `tenure inbox parked %[1]s` lists parked mail", args[0], args[1])
 			}
 			return c.output(cmd).waiting(l.Mail[0], c.now())
@@ -171,10 +165,10 @@ func (o output) waiting(m waitingMail, now time.Time) error {
 		return o.json(m)
 	}
 	rows := [][]string{
-		{"mail", plain.Text(m.Position)}, {"id", given(m.ID)}, {"type", given(m.Type)}, {"conversation", given(m.Conversation)},
+		{"mail", cell(m.Position)}, {"id", given(m.ID)}, {"type", given(m.Type)}, {"conversation", given(m.Conversation)},
 		{"source", given(m.Source)}, {"sent", wallTime(&m.At)}, {"state", m.waits()}, {"attempts", strconv.Itoa(m.Attempts)},
 	}
-	rows = append(rows, errorRows(m.Error, false, now)...)
+	rows = append(rows, errorRows(m.LastError, false, now)...)
 	if m.Undecodable != nil {
 		rows = append(rows, []string{"why", plain.Text(*m.Undecodable)})
 	}
@@ -182,7 +176,7 @@ func (o output) waiting(m waitingMail, now time.Time) error {
 }
 
 // said shows what mail says on one line.
-func said(data json.RawMessage, size int) string {
+func said(data []byte, size int) string {
 	var compact bytes.Buffer
 	if len(data) == 0 || string(data) == "null" && size != len("null") || json.Compact(&compact, data) != nil {
 		return plain.Count(size, "byte") + ", not JSON"

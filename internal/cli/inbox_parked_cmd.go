@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -24,37 +24,13 @@ const parkedQuery = `query($handle: ID!, $decided: Boolean, $first: Int, $after:
 }`
 
 const parkedContentQuery = `query($handle: ID!, $position: Position!) {
-  parkedContent(handle: $handle, position: $position) { position headers data raw }
+  parkedContent(handle: $handle, position: $position) { headers data raw }
 }`
 
-type parkedMail struct {
-	Position     string    `json:"position"`
-	Handle       string    `json:"handle"`
-	ID           *string   `json:"id"`
-	Type         *string   `json:"type"`
-	Conversation *string   `json:"conversation"`
-	MailSequence string    `json:"mailSequence"`
-	At           time.Time `json:"at"`
-	Reason       string    `json:"reason"`
-	Attempts     int       `json:"attempts"`
-	History      []struct {
-		Epoch string     `json:"epoch"`
-		End   string     `json:"end"`
-		Count int        `json:"count"`
-		Why   *string    `json:"why"`
-		At    *time.Time `json:"at"`
-	} `json:"history"`
-	Bytes   int  `json:"bytes"`
-	Clipped bool `json:"clipped"`
-	Decided *struct {
-		How          string    `json:"how"`
-		By           string    `json:"by"`
-		Reason       string    `json:"reason"`
-		At           time.Time `json:"at"`
-		Position     string    `json:"position"`
-		MailSequence *string   `json:"mailSequence"`
-	} `json:"decided"`
-}
+type parkedMail model.ParkedMail
+
+func (m *parkedMail) UnmarshalJSON(b []byte) error { return unmarshalModel(b, m) }
+func (m parkedMail) MarshalJSON() ([]byte, error)  { return marshalModel(m, parkedFields) }
 
 // became is what an operator made of it.
 func (m parkedMail) became() string {
@@ -130,7 +106,7 @@ func (c *cli) writeParked(cmd *cobra.Command, l parkedList) error {
 		header: []string{"PARKED", "ID", "TYPE", "ATTEMPTS", "SINCE", "REASON", "DECIDED"},
 		row: func(m parkedMail) []string {
 			return []string{
-				plain.Text(m.Position), given(m.ID), given(m.Type), strconv.Itoa(m.Attempts),
+				cell(m.Position), given(m.ID), given(m.Type), strconv.Itoa(m.Attempts),
 				ago(&m.At, c.now()), plain.Text(m.Reason), m.became(),
 			}
 		},
@@ -139,10 +115,19 @@ func (c *cli) writeParked(cmd *cobra.Command, l parkedList) error {
 
 // parkedContent is what one parked mail says.
 type parkedContent struct {
-	Position string              `json:"position"`
-	Headers  map[string][]string `json:"headers"`
-	Data     json.RawMessage     `json:"data"`
-	Raw      *string             `json:"raw"`
+	Headers map[string][]string
+	Data    json.RawMessage
+	Raw     *string
+}
+
+// parkedInFull is a parked mail with what it says.
+type parkedInFull struct {
+	parkedMail
+	parkedContent
+}
+
+func (m parkedInFull) MarshalJSON() ([]byte, error) {
+	return marshalModel(m, parkedFields+" headers data raw")
 }
 
 func (c *cli) showParked(cmd *cobra.Command, cl *client.Client, handle, position string) error {
@@ -161,28 +146,23 @@ func (c *cli) showParked(cmd *cobra.Command, cl *client.Client, handle, position
 	if err != nil {
 		return err
 	}
-	if got.ParkedContent == nil || len(l.Mail) == 0 || l.Mail[0].Position != position {
+	if got.ParkedContent == nil || len(l.Mail) == 0 || cell(l.Mail[0].Position) != position {
 		return fmt.Errorf("no mail of %s is parked at %s; `tenure inbox parked %s --decided` lists what is", handle, position, handle)
 	}
 	out := c.output(cmd)
 	if out.format != formatText {
-		return out.json(struct {
-			parkedMail
-			Headers map[string][]string `json:"headers"`
-			Data    json.RawMessage     `json:"data"`
-			Raw     *string             `json:"raw"`
-		}{l.Mail[0], got.ParkedContent.Headers, got.ParkedContent.Data, got.ParkedContent.Raw})
+		return out.json(parkedInFull{l.Mail[0], *got.ParkedContent})
 	}
 	return out.parked(l.Mail[0], *got.ParkedContent)
 }
 
 func (o output) parked(m parkedMail, content parkedContent) error {
 	rows := [][]string{
-		{"parked", plain.Text(m.Position)}, {"id", given(m.ID)}, {"type", given(m.Type)}, {"conversation", given(m.Conversation)},
+		{"parked", cell(m.Position)}, {"id", given(m.ID)}, {"type", given(m.Type)}, {"conversation", given(m.Conversation)},
 		{"since", wallTime(&m.At)}, {"reason", plain.Text(m.Reason)}, {"attempts", strconv.Itoa(m.Attempts)},
 	}
 	for _, h := range m.History {
-		line := fmt.Sprintf("%d × %s at epoch %s", h.Count, plain.Text(h.End), plain.Text(h.Epoch))
+		line := fmt.Sprintf("%d × %s at epoch %s", h.Count, plain.Text(h.End), cell(h.Epoch))
 		if h.Why != nil {
 			line += ": " + plain.Text(*h.Why)
 		}

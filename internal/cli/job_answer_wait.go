@@ -34,7 +34,8 @@ func (j *apiJob) followQuestion(ctx context.Context, cl *client.Client) (over bo
 	default:
 		fields := map[string]json.RawMessage{}
 		_ = json.Unmarshal(j.raw, &fields) // j was decoded from it
-		fields["reply"], j.Reply = last.Reply, last.Reply
+		j.Reply = json.RawMessage(last.Reply)
+		fields["reply"] = j.Reply
 		j.raw, j.unfinished = json.Marshal(fields)
 	}
 	return true

@@ -152,9 +152,7 @@ func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, variables map[stri
 		if err != nil {
 			return err
 		}
-		for _, e := range got.Jobs.Edges {
-			jobs = append(jobs, e.Node)
-		}
+		jobs = append(jobs, got.Jobs.Nodes()...)
 		more, variables["after"] = got.Jobs.PageInfo.HasNextPage, got.Jobs.PageInfo.EndCursor
 	}
 	return listing[apiJob]{

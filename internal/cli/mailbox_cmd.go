@@ -3,11 +3,11 @@ package cli
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -26,18 +26,13 @@ retired: deleted, with its mail. The seat's memory stays.`,
 const mailboxFields = `handle agentId state pending oldestAge parked absentSince retiresAt refused retirementId retirementStep`
 
 type apiMailbox struct {
-	Handle         string     `json:"handle"`
-	AgentID        string     `json:"agentId"`
-	State          string     `json:"state"`
-	Pending        *int       `json:"pending"`
-	OldestAge      *string    `json:"oldestAge"`
-	Parked         *int       `json:"parked"`
-	AbsentSince    *time.Time `json:"absentSince"`
-	RetiresAt      *time.Time `json:"retiresAt"`
-	Refused        *string    `json:"refused"`
-	RetirementID   *string    `json:"retirementId"`
-	RetirementStep *string    `json:"retirementStep"`
+	model.Mailbox
+	Pending   *int // the model has methods for these two
+	OldestAge *string
 }
+
+func (m *apiMailbox) UnmarshalJSON(b []byte) error { return unmarshalModel(b, m) }
+func (m apiMailbox) MarshalJSON() ([]byte, error)  { return marshalModel(m, mailboxFields) }
 
 // oldest shows how long mail has waited. Without a count the broker did not answer, and this is not known either.
 func (m apiMailbox) oldest() string {
@@ -110,7 +105,7 @@ func (c *cli) writeMailboxes(cmd *cobra.Command, l mailboxList) error {
 		header: []string{"MAILBOX", "STATE", "PENDING", "OLDEST", "PARKED", "ABSENT SINCE", "RETIRES", "HELD BY"},
 		row: func(m apiMailbox) []string {
 			return []string{
-				plain.Text(m.Handle), plain.Text(m.State), known(m.Pending), m.oldest(), known(m.Parked),
+				plain.Text(m.Handle), cell(m.State), known(m.Pending), m.oldest(), known(m.Parked),
 				wallTime(m.AbsentSince), wallTime(m.RetiresAt), given(m.Refused),
 			}
 		},
@@ -150,7 +145,7 @@ func (c *cli) mailboxShowCommand() *cobra.Command {
 				return out.json(got)
 			}
 			if err := out.table(nil, [][]string{
-				{"mailbox", plain.Text(m.Handle)}, {"agent", plain.Text(m.AgentID)}, {"state", plain.Text(m.State)},
+				{"mailbox", plain.Text(m.Handle)}, {"agent", plain.Text(m.AgentID)}, {"state", cell(m.State)},
 				{"pending", known(m.Pending)}, {"oldest", m.oldest()}, {"parked", known(m.Parked)},
 				{"absent since", wallTime(m.AbsentSince)}, {"retires", wallTime(m.RetiresAt)}, {"held by", given(m.Refused)},
 				{"retirement", given(m.RetirementID)}, {"step", given(m.RetirementStep)},

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/support/units"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -40,45 +41,37 @@ const memoryQuery = `query($handle: ID!, $kinds: [MemoryKind!], $conversation: S
   }
 }`
 
-type memoryAsOf struct {
-	Holder   string `json:"holder"`
-	Epoch    string `json:"epoch"`
-	Position string `json:"position"`
-}
+type memoryAsOf model.MemoryAsOf
+
+func (a *memoryAsOf) UnmarshalJSON(b []byte) error { return unmarshalModel(b, a) }
+func (a memoryAsOf) MarshalJSON() ([]byte, error)  { return marshalModel(a, "holder epoch position") }
 
 func (a memoryAsOf) String() string {
 	text := "answered by " + plain.Text(a.Holder)
-	if a.Epoch != "0" { // a replay holds no seat
-		text += fmt.Sprintf(", which holds the seat (epoch %s)", plain.Text(a.Epoch))
+	if a.Epoch != 0 { // a replay holds no seat
+		text += fmt.Sprintf(", which holds the seat (epoch %s)", cell(a.Epoch))
 	}
-	if a.Position == "0" { // an empty list has no position
+	if a.Position == 0 { // an empty list has no position
 		return text
 	}
-	return text + ", as of position " + plain.Text(a.Position) + " of its memory"
+	return text + ", as of position " + cell(a.Position) + " of its memory"
 }
 
 type memoryRow struct {
-	ID       string          `json:"id"`
-	Kind     string          `json:"kind"`
-	Position string          `json:"position"`
-	Replaces *string         `json:"replaces"`
-	At       *time.Time      `json:"at"`
-	Epoch    *string         `json:"epoch"`
-	Source   string          `json:"source"`
-	Who      *string         `json:"who"`
-	Trust    string          `json:"trust"`
-	Scope    *string         `json:"scope,omitempty"`
-	WorkKey  *string         `json:"workKey"`
-	From     []string        `json:"from"`
-	Text     string          `json:"text"`
-	Content  json.RawMessage `json:"content,omitempty"`
+	model.MemoryRow
+	Content json.RawMessage // a union, kept as the node wrote it
+}
+
+func (r *memoryRow) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
+func (r memoryRow) MarshalJSON() ([]byte, error) {
+	return marshalModel(r, memoryRowFields+" content", "scope", "content")
 }
 
 // origin says in a few words where the row comes from.
 func (r memoryRow) origin() string {
-	says := strings.ToLower(r.Source) + ", "
-	if r.Who == nil || r.Trust != "OWN" {
-		says += strings.ToLower(r.Trust) + " "
+	says := strings.ToLower(string(r.Source)) + ", "
+	if r.Who == nil || r.Trust != model.MemoryTrustOwn {
+		says += strings.ToLower(string(r.Trust)) + " "
 	}
 	if r.Who != nil {
 		says += "by " + *r.Who
@@ -100,6 +93,12 @@ func brief(s string) string {
 		return plain.Text(string(text[:maxShownText-1])) + "…"
 	}
 	return plain.Text(string(text))
+}
+
+// memoryPage is a page of a list that a seat's holder answers.
+type memoryPage[T any] struct {
+	client.Page[T]
+	AsOf memoryAsOf `json:"asOf"`
 }
 
 type memoryList struct {
@@ -243,13 +242,7 @@ func (c *cli) memoryRows(cmd *cobra.Command, variables map[string]any, limit int
 	l.Rows = []memoryRow{}
 	for more = true; more && len(l.Rows) < limit; {
 		variables["first"] = limit - len(l.Rows)
-		got, err := askNode[struct {
-			Memory struct {
-				AsOf            memoryAsOf
-				Edges           []struct{ Node memoryRow }
-				client.PageInfo `json:"pageInfo"`
-			}
-		}](c, cmd, memoryQuery, variables)
+		got, err := askNode[struct{ Memory memoryPage[memoryRow] }](c, cmd, memoryQuery, variables)
 		if err != nil {
 			return l, false, err
 		}
@@ -257,11 +250,9 @@ func (c *cli) memoryRows(cmd *cobra.Command, variables map[string]any, limit int
 		if len(l.Rows) > 0 && page.AsOf.Position != l.AsOf.Position {
 			return l, false, fmt.Errorf("seat %v: %w", variables["handle"], errMemoryChanged)
 		}
-		for _, e := range page.Edges {
-			l.Rows = append(l.Rows, e.Node)
-		}
-		if l.AsOf, more = page.AsOf, page.HasNextPage; more {
-			variables["after"] = *page.EndCursor
+		l.Rows = append(l.Rows, page.Nodes()...)
+		if l.AsOf, more = page.AsOf, page.PageInfo.HasNextPage; more {
+			variables["after"] = *page.PageInfo.EndCursor
 		}
 	}
 	return l, more, nil

@@ -3,39 +3,29 @@ package cli
 import (
 	"fmt"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
 const memoryOverviewQuery = `query($first: Int) {
   memoryOverview(first: $first) {
-    ` + asOfFields + ` edges { node { handle holder rows { notes episodes people skills changedAt } } }
+    ` + asOfFields + ` edges { node { ` + memorySizeFields + ` } }
     silent { node why } pageInfo { hasNextPage endCursor }
   }
 }`
 
-type memorySize struct {
-	Handle string  `json:"handle"`
-	Holder *string `json:"holder"`
-	Rows   *struct {
-		Notes     int        `json:"notes"`
-		Episodes  int        `json:"episodes"`
-		People    int        `json:"people"`
-		Skills    int        `json:"skills"`
-		ChangedAt *time.Time `json:"changedAt"`
-	} `json:"rows"`
-}
+const memorySizeFields = `handle holder rows { notes episodes people skills changedAt }`
 
-type silentHolder struct {
-	Node string `json:"node"`
-	Why  string `json:"why"`
-}
+type memorySize model.MemorySize
 
-func warnSilent(cmd *cobra.Command, silent []silentHolder) {
+func (s *memorySize) UnmarshalJSON(b []byte) error { return unmarshalModel(b, s) }
+func (s memorySize) MarshalJSON() ([]byte, error)  { return marshalModel(s, memorySizeFields) }
+
+func warnSilent(cmd *cobra.Command, silent []model.SilentHolder) {
 	for _, s := range silent {
 		warn(cmd, fmt.Sprintf("what the seats of node %s remember is unknown: %s", plain.Text(s.Node), plain.Text(s.Why)))
 	}
@@ -45,7 +35,7 @@ func (c *cli) memoryOverview(cmd *cobra.Command, limit int) error {
 	got, err := askNode[struct {
 		MemoryOverview struct {
 			client.Page[memorySize]
-			Silent []silentHolder
+			Silent []model.SilentHolder
 		}
 	}](c, cmd, memoryOverviewQuery, map[string]any{"first": limit})
 	if err != nil {
@@ -58,9 +48,9 @@ func (c *cli) memoryOverview(cmd *cobra.Command, limit int) error {
 	}
 	return writeAsOf(c, cmd, listing[memorySize]{
 		whole: struct {
-			AsOf   asOf           `json:"asOf"`
-			Seats  []memorySize   `json:"seats"`
-			Silent []silentHolder `json:"silent"`
+			AsOf   asOf                 `json:"asOf"`
+			Seats  []memorySize         `json:"seats"`
+			Silent []model.SilentHolder `json:"silent"`
 		}{page.AsOf, page.Nodes(), page.Silent},
 		items:  page.Nodes(),
 		header: []string{"SEAT", "NODE", "NOTES", "TURNS", "PEOPLE", "SKILLS", "CHANGED"},

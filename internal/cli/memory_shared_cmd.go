@@ -3,10 +3,10 @@ package cli
 import (
 	"fmt"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -17,19 +17,14 @@ const sharedSkillsQuery = `query($first: Int) {
 }`
 
 type sharedSkills struct {
-	AsOf       asOf           `json:"asOf"`
-	Skills     []sharedSkill  `json:"skills"`
-	TotalCount int            `json:"totalCount"`
-	Silent     []silentHolder `json:"silent"`
-	Unknown    int            `json:"unknown"`
+	AsOf       asOf                 `json:"asOf"`
+	Skills     []sharedSkill        `json:"skills"`
+	TotalCount int                  `json:"totalCount"`
+	Silent     []model.SilentHolder `json:"silent"`
+	Unknown    int                  `json:"unknown"`
 }
 
-type sharedSkill struct {
-	Name      string   `json:"name"`
-	ID        string   `json:"id"`
-	Seats     []string `json:"seats"`
-	SeatCount int      `json:"seatCount"`
-}
+type sharedSkill model.SharedSkill
 
 const maxShownSeats = 5 // of one skill
 
@@ -91,12 +86,12 @@ func (c *cli) writeShared(cmd *cobra.Command, s sharedSkills) error {
 	return err
 }
 
-type work struct {
-	Turns []string   `json:"turns"`
-	Tools []string   `json:"tools"`
-	Ended *time.Time `json:"ended"`
-	Asked string     `json:"asked"`
-}
+const workFields = `turns tools ended asked`
+
+type work model.Work
+
+func (w *work) UnmarshalJSON(b []byte) error { return unmarshalModel(b, w) }
+func (w work) MarshalJSON() ([]byte, error)  { return marshalModel(w, workFields) }
 
 func (c *cli) recurringWork(cmd *cobra.Command, handle string) error {
 	if err := validName(handle); err != nil {
@@ -107,7 +102,7 @@ func (c *cli) recurringWork(cmd *cobra.Command, handle string) error {
 		Works []work     `json:"works"`
 	}
 	got, err := askNode[struct{ RecurringWork answer }](c, cmd,
-		`query($handle: ID!) { recurringWork(handle: $handle) { `+memoryAsOfFields+` works { turns tools ended asked } } }`, map[string]any{"handle": handle})
+		`query($handle: ID!) { recurringWork(handle: $handle) { `+memoryAsOfFields+` works { `+workFields+` } } }`, map[string]any{"handle": handle})
 	if err != nil {
 		return err
 	}

@@ -112,7 +112,7 @@ func (o output) memoryRow(r memoryRow) error {
 		rows = append(rows, []string{"scope", plain.Text(*r.Scope)})
 	}
 	rows = append(rows, []string{"from", r.origin()}, []string{"written", wallTime(r.At)}, []string{"epoch", given(r.Epoch)},
-		[]string{"position", plain.Text(r.Position)}, []string{"replaces", given(r.Replaces)}, []string{"made from", list(r.From)})
+		[]string{"position", cell(r.Position)}, []string{"replaces", given(r.Replaces)}, []string{"made from", list(r.From)})
 	return o.table(nil, rows)
 }
 

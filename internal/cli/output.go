@@ -195,12 +195,15 @@ func list(values []string) string {
 	return strings.Join(shown, ",")
 }
 
+// cell shows a value of the API that is not a plain string, such as a position or an enum.
+func cell(v any) string { return plain.Text(fmt.Sprint(v)) }
+
 // known shows a value that the node may not be able to see.
 func known[T any](v *T) string {
 	if v == nil {
 		return unknown
 	}
-	return plain.Text(fmt.Sprint(*v))
+	return cell(*v)
 }
 
 // given shows a value whose absence is an answer.
@@ -208,7 +211,7 @@ func given[T any](v *T) string {
 	if v == nil {
 		return none
 	}
-	return plain.Text(fmt.Sprint(*v))
+	return cell(*v)
 }
 
 // ago shows how long ago t was. Clocks of machines differ, so a time ahead of
@@ -245,6 +248,14 @@ func humanISO(iso *string) string {
 		return human(d)
 	}
 	return plain.Text(*iso)
+}
+
+// lasted shows a duration, if there is one.
+func lasted(d *time.Duration) string {
+	if d == nil {
+		return none
+	}
+	return human(*d)
 }
 
 // human writes a duration with the two units that matter.

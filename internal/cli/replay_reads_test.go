@@ -124,7 +124,7 @@ func TestTurnExplainGolden(t *testing.T) {
 	}
 	var got strings.Builder
 	for _, a := range slices.Backward(all.Attempts) {
-		line := "turn explain " + a.Handle + " " + a.EventIDs[0]
+		line := "turn explain " + a.Handle + " " + a.EventIds[0]
 		code, out, said := tenure(line)
 		if code != exit.Fine {
 			t.Errorf("tenure %s: %s", line, said)

@@ -2,11 +2,11 @@ package cli
 
 import (
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -29,22 +29,10 @@ const sagasQuery = `query($kind: SagaKind, $open: Boolean, $handle: ID, $first: 
   sagas(kind: $kind, open: $open, handle: $handle, first: $first) { ` + asOfFields + ` edges { node { ` + sagaFields + ` } } pageInfo { hasNextPage endCursor } }
 }`
 
-type apiSaga struct {
-	ID        string     `json:"id"`
-	Kind      string     `json:"kind"`
-	Step      string     `json:"step"`
-	Handle    string     `json:"handle"`
-	From      *string    `json:"from"`
-	To        *string    `json:"to"`
-	Reason    *string    `json:"reason"`
-	By        *string    `json:"by"`
-	StartedAt time.Time  `json:"startedAt"`
-	Deadline  *time.Time `json:"deadline"`
-	EndedAt   *time.Time `json:"endedAt"`
-	Outcome   *string    `json:"outcome"`
-	Cause     *string    `json:"cause"`
-	DarkFor   *string    `json:"darkFor"` // for how long no node served the seat
-}
+type apiSaga model.Saga
+
+func (s *apiSaga) UnmarshalJSON(b []byte) error { return unmarshalModel(b, s) }
+func (s apiSaga) MarshalJSON() ([]byte, error)  { return marshalModel(s, sagaFields) }
 
 // ended is the saga's outcome, with its cause or what holds it.
 func (s apiSaga) ended() string {
@@ -129,7 +117,7 @@ func (c *cli) writeSagas(cmd *cobra.Command, l sagaList) error {
 		header: []string{"SAGA", "FROM", "TO", "REASON", "STEP", "OUTCOME", "DARK", "STARTED", "BY"},
 		row: func(s apiSaga) []string {
 			return []string{
-				plain.Text(s.ID), given(s.From), given(s.To), given(s.Reason), plain.Text(s.Step), s.ended(), humanISO(s.DarkFor),
+				plain.Text(s.ID), given(s.From), given(s.To), given(s.Reason), plain.Text(s.Step), s.ended(), lasted(s.DarkFor),
 				ago(&s.StartedAt, c.now()), given(s.By),
 			}
 		},

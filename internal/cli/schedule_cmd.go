@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/channel/schedule"
 	"github.com/seat-tenure/tenure/internal/support/units"
 	"github.com/seat-tenure/tenure/plain"
@@ -27,16 +28,15 @@ func (c *cli) scheduleCommand() *cobra.Command {
 }
 
 const schedulesQuery = `query($after: String) {
-  schedules(first: 500, after: $after) { edges { node { handle name next lastDue lastOutcome } } pageInfo { hasNextPage endCursor } }
+  schedules(first: 500, after: $after) { edges { node { ` + scheduleFields + ` } } pageInfo { hasNextPage endCursor } }
 }`
 
-type scheduleRow struct {
-	Handle      string     `json:"handle"`
-	Name        string     `json:"name"`
-	Next        time.Time  `json:"next"`
-	LastDue     *time.Time `json:"lastDue"`
-	LastOutcome *string    `json:"lastOutcome"`
-}
+const scheduleFields = `handle name next lastDue lastOutcome`
+
+type scheduleRow model.SeatSchedule
+
+func (r *scheduleRow) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
+func (r scheduleRow) MarshalJSON() ([]byte, error)  { return marshalModel(r, scheduleFields) }
 
 func (c *cli) scheduleListCommand() *cobra.Command {
 	return &cobra.Command{

@@ -6,20 +6,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
 const explanationFields = `handle verdict holder group eligible rules why`
 
-type explanation struct {
-	Handle   string   `json:"handle"`
-	Verdict  string   `json:"verdict"`
-	Holder   *string  `json:"holder"`
-	Group    string   `json:"group"`
-	Eligible []string `json:"eligible"`
-	Rules    []string `json:"rules"`
-	Why      string   `json:"why"`
-}
+type explanation model.PlacementExplanation
+
+func (x *explanation) UnmarshalJSON(b []byte) error { return unmarshalModel(b, x) }
+func (x explanation) MarshalJSON() ([]byte, error)  { return marshalModel(x, explanationFields) }
 
 const explainQuery = `query($handle: ID!, $without: [ID!]) { ` + asOfFields + ` explanation: explainPlacement(handle: $handle, without: $without) { ` + explanationFields + ` }
   seat(handle: $handle) { budgetWait pause { ` + pauseFields + ` } ` + client.LastErrorFields + ` ` + client.LoadFields + ` } }`

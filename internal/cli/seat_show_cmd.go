@@ -126,11 +126,11 @@ func (c *cli) tenureTable(out output, tenures tenureList) error {
 	var rows [][]string
 	for _, e := range tenures.Edges {
 		t := e.Node
-		end, lasted := "in force", none
+		end, length := "in force", none
 		if t.End != nil {
-			end, lasted = *t.End, unknown
+			end, length = string(*t.End), unknown
 			if t.EndedAt != nil {
-				lasted = human(max(t.EndedAt.Sub(t.ClaimedAt), 0)) // broker times: for people
+				length = human(max(t.EndedAt.Sub(t.ClaimedAt), 0)) // broker times: for people
 			}
 		}
 		reason := none
@@ -138,8 +138,8 @@ func (c *cli) tenureTable(out output, tenures tenureList) error {
 			reason = plain.Line(events.Shorten(*t.Reason, maxErrorCell))
 		}
 		rows = append(rows, []string{
-			plain.Text(t.Epoch), plain.Text(t.Owner), ago(&t.ClaimedAt, c.now()), plain.Text(t.ClaimedPosition),
-			end, lasted, given(t.EndedPosition), reason,
+			cell(t.Epoch), plain.Text(t.Owner), ago(&t.ClaimedAt, c.now()), cell(t.ClaimedPosition),
+			end, length, given(t.EndedPosition), reason,
 		})
 	}
 	return out.table([]string{"EPOCH", "OWNER", "CLAIMED", "POSITION", "END", "LASTED", "POSITION", "REASON"}, rows)

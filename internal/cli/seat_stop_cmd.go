@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -137,8 +138,8 @@ func waitingPositions(cmd *cobra.Command, cl *client.Client, handle string, runn
 			return nil, err
 		}
 		for _, m := range l.Mail {
-			if running || m.State != "RUNNING" {
-				positions = append(positions, m.Position)
+			if running || m.State != model.WaitingMailStateRunning {
+				positions = append(positions, cell(m.Position))
 			}
 		}
 		if !l.More {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -20,6 +21,7 @@ type heldThen struct {
 	AsOf   asOf       `json:"asOf"`
 	Tenure *apiTenure `json:"tenure"` // nil: no node held the seat
 	Seat   *struct {
+		Handle  string                 `json:"handle"`
 		Tenures client.Page[apiTenure] `json:"tenures"` // the newest, if no time was given
 	} `json:"seat,omitempty"` // nil: there has never been one
 }
@@ -85,10 +87,10 @@ func (c *cli) writeWho(cmd *cobra.Command, handle, at string, got heldThen) erro
 	}
 	rows := [][]string{{"seat", plain.Text(handle)}, {"at", at}, {"node", none}}
 	if t := got.Tenure; t != nil {
-		event := func(position string, when time.Time) string {
-			return fmt.Sprintf("by event %s, at %s", position, when.UTC().Format(time.RFC3339Nano))
+		event := func(position model.Position, when time.Time) string {
+			return fmt.Sprintf("by event %d, at %s", position, when.UTC().Format(time.RFC3339Nano))
 		}
-		rows = append(rows[:2], []string{"node", plain.Text(t.NodeID)}, []string{"epoch", t.Epoch}, []string{"claimed", event(t.ClaimedPosition, t.ClaimedAt)})
+		rows = append(rows[:2], []string{"node", plain.Text(t.NodeID)}, []string{"epoch", cell(t.Epoch)}, []string{"claimed", event(t.ClaimedPosition, t.ClaimedAt)})
 		if t.EndedAt != nil && t.EndedPosition != nil {
 			rows = append(rows, []string{"ended", event(*t.EndedPosition, *t.EndedAt)})
 		} else {

@@ -62,7 +62,7 @@ roles: [{handle: clerk, servers: [bank], runner: {prompt: Pay., cli: {command: [
 	node.must(&list, "call", "ls", "clerk", "--limit", "200", "-o", "json")
 	outcomes := map[string]string{}
 	for _, call := range list.Calls {
-		outcomes[strings.TrimPrefix(call.Tool, "bank__")] += call.Outcome
+		outcomes[strings.TrimPrefix(call.Tool, "bank__")] += string(call.Outcome)
 	}
 	bank.Check(t, outcomes)
 }

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -35,29 +35,10 @@ const (
 )
 
 // attempt is an attempt at a turn as the API has it.
-type attempt struct {
-	Run          string     `json:"run"`
-	Handle       string     `json:"handle"`
-	EventIDs     []string   `json:"eventIds"`
-	Conversation *string    `json:"conversation"`
-	Sender       *string    `json:"sender"`
-	Number       int        `json:"number"`
-	Epoch        string     `json:"epoch"`
-	Node         string     `json:"node"`
-	Began        time.Time  `json:"began"`
-	StepCount    int        `json:"stepCount"`
-	Outcome      *string    `json:"outcome"`
-	Took         *string    `json:"took"`
-	Error        *string    `json:"error"`
-	Usage        *stepUsage `json:"usage"`
-}
+type attempt model.Attempt
 
-type stepUsage struct {
-	InputTokens  int64    `json:"inputTokens"`
-	CachedTokens int64    `json:"cachedTokens"`
-	OutputTokens int64    `json:"outputTokens"`
-	USD          *float64 `json:"usd"`
-}
+func (a *attempt) UnmarshalJSON(b []byte) error { return unmarshalModel(b, a) }
+func (a attempt) MarshalJSON() ([]byte, error)  { return marshalModel(a, attemptFields) }
 
 const meansUnended = "an attempt without an outcome still runs, or its node died"
 
@@ -122,7 +103,7 @@ func (c *cli) listAttempts(cmd *cobra.Command, variables map[string]any, limit i
 		header: []string{"BEGAN", "SEAT", "MAIL", "ATTEMPT", "OUTCOME", "TOOK", "STEPS", "CONVERSATION", "ERROR"},
 		row: func(a attempt) []string {
 			return []string{
-				ago(&a.Began, c.now()), plain.Text(a.Handle), list(a.EventIDs), strconv.Itoa(a.Number), known(a.Outcome), humanISO(a.Took),
+				ago(&a.Began, c.now()), plain.Text(a.Handle), list(a.EventIds), strconv.Itoa(a.Number), known(a.Outcome), lasted(a.Took),
 				strconv.Itoa(a.StepCount), given(a.Conversation), brief(*cmp.Or(a.Error, new(none))),
 			}
 		},

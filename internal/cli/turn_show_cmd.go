@@ -2,16 +2,15 @@ package cli
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -19,38 +18,16 @@ import (
 // shownOfValue is how many bytes of a value are shown without --full.
 const shownOfValue = 2000
 
-const turnRecordQuery = `query($handle: ID!, $id: ID!) {
-  turnRecord(handle: $handle, eventId: $id) {
-    attempt { ` + attemptFields + ` } missingSteps
-    steps { number kind at took revision model text tool input output error outcome ` + stepUsageFields + ` resumedSteps approved cut redacted }
-  }
-}`
+const recordFields = `attempt { ` + attemptFields + ` }
+  steps { number kind at took revision model text tool input output error outcome ` + stepUsageFields + ` resumedSteps approved cut redacted }
+  missingSteps`
 
-type turnStep struct {
-	Number       int             `json:"number"`
-	Kind         events.StepKind `json:"kind"`
-	At           time.Time       `json:"at"`
-	Took         *string         `json:"took"`
-	Revision     *int64          `json:"revision"`
-	Model        *string         `json:"model"`
-	Text         *string         `json:"text"`
-	Tool         *string         `json:"tool"`
-	Input        json.RawMessage `json:"input"`
-	Output       json.RawMessage `json:"output"`
-	Error        *string         `json:"error"`
-	Outcome      *string         `json:"outcome"`
-	Usage        *stepUsage      `json:"usage"`
-	ResumedSteps *int            `json:"resumedSteps"`
-	Approved     bool            `json:"approved"`
-	Cut          bool            `json:"cut"`
-	Redacted     bool            `json:"redacted"`
-}
+const turnRecordQuery = `query($handle: ID!, $id: ID!) { turnRecord(handle: $handle, eventId: $id) { ` + recordFields + ` } }`
 
-type attemptRecord struct {
-	Attempt      attempt    `json:"attempt"`
-	Steps        []turnStep `json:"steps"`
-	MissingSteps int        `json:"missingSteps"`
-}
+type attemptRecord model.AttemptRecord
+
+func (r *attemptRecord) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
+func (r attemptRecord) MarshalJSON() ([]byte, error)  { return marshalModel(r, recordFields) }
 
 func (c *cli) turnShowCommand() *cobra.Command {
 	var full bool
@@ -109,11 +86,11 @@ func (p *recordPage) attempt(r attemptRecord) {
 	if p.Len() > 0 {
 		p.WriteByte('\n')
 	}
-	fmt.Fprintf(p, "attempt %d on %s, epoch %s, began %s\n", a.Number, plain.Text(a.Node), plain.Text(a.Epoch), wallTime(&a.Began))
+	fmt.Fprintf(p, "attempt %d on %s, epoch %s, began %s\n", a.Number, plain.Text(a.Node), cell(a.Epoch), wallTime(&a.Began))
 	for _, s := range r.Steps {
-		fmt.Fprintf(p, "%4d  %s\n", s.Number, strings.Join(s.headline(), "  "))
+		fmt.Fprintf(p, "%4d  %s\n", s.Number, strings.Join(headline(s), "  "))
 		input, output := "arguments", "result"
-		if s.Kind == events.StepMail || s.Kind == events.StepEnded {
+		if kind := events.StepKind(s.Kind); kind == events.StepMail || kind == events.StepEnded {
 			input, output = "mail", "reply"
 		}
 		p.value("text", *cmp.Or(s.Text, new("")))
@@ -143,7 +120,7 @@ func (p *recordPage) value(name, text string) {
 	}
 }
 
-func jsonText(value json.RawMessage) string {
+func jsonText(value model.JSON) string {
 	if string(value) == "null" {
 		return ""
 	}
@@ -151,8 +128,8 @@ func jsonText(value json.RawMessage) string {
 }
 
 // headline says in a few words what a step was.
-func (s turnStep) headline() []string {
-	words := []string{plain.Text(string(s.Kind))}
+func headline(s *model.TurnStep) []string {
+	words := []string{plain.Text(s.Kind)}
 	for _, word := range []*string{s.Model, s.Tool, s.Outcome} {
 		if word != nil {
 			words = append(words, plain.Text(*word))
@@ -165,10 +142,10 @@ func (s turnStep) headline() []string {
 	}
 	add(s.Revision != nil, "company revision %s", known(s.Revision))
 	add(s.ResumedSteps != nil, "after %s earlier steps", known(s.ResumedSteps))
-	add(s.Took != nil, "%s", humanISO(s.Took))
+	add(s.Took != nil, "%s", lasted(s.Took))
 	if u := s.Usage; u != nil {
 		add(u.InputTokens+u.OutputTokens > 0, "%d tokens in (%d cached), %d out", u.InputTokens, u.CachedTokens, u.OutputTokens)
-		add(u.USD != nil, "$%s", strconv.FormatFloat(*cmp.Or(u.USD, new(0.0)), 'f', -1, 64))
+		add(u.Usd != nil, "$%s", strconv.FormatFloat(*cmp.Or(u.Usd, new(0.0)), 'f', -1, 64))
 	}
 	add(s.Approved, "approved")
 	add(s.Cut, "cut")

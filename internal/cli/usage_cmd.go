@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/support/units"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -44,17 +45,12 @@ type apiUsage struct {
 	Exhausted bool `json:"exhausted"`
 }
 
-type limitReached struct {
-	Seats []string `json:"seats"`
-	Why   string   `json:"why"`
-}
-
 type usageAnswer struct {
 	Usage []struct {
 		apiUsage
 		Timezone string
 	}
-	Fleet struct{ LimitsReached []limitReached }
+	Fleet struct{ LimitsReached []model.LimitReached }
 }
 
 func (a usageAnswer) zone() *time.Location {
@@ -188,7 +184,7 @@ func budgetRows(wait *string) [][]string {
 	return [][]string{{"budget", plain.Line(*wait)}}
 }
 
-func limitRows(reached []limitReached) (rows [][]string) {
+func limitRows(reached []model.LimitReached) (rows [][]string) {
 	for _, l := range reached {
 		rows = append(rows, []string{"limit", plain.Line(l.Why)})
 	}
