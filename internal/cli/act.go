@@ -145,14 +145,6 @@ func (o output) would(what string, at asOf) error {
 	return o.table(nil, [][]string{{"would", plain.Text(what)}})
 }
 
-// oneNode takes exactly one argument, the id of a node.
-func oneNode(cmd *cobra.Command, args []string) error {
-	if len(args) == 1 {
-		return nil
-	}
-	return exit.Usagef("expected one node id, got %d; usage: %s", len(args), usage(cmd))
-}
-
 // validName judges the name of a seat or a node before anybody is asked.
 func validName(name string) error {
 	if err := events.ValidHandle(name); err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/seat-tenure/tenure/plain"
 )
 
-// The API's answers, under the API's own names: -o json writes them again as
-// they are. A pointer is nil where the API answers null.
+// The API's answers, under the API's own names: -o json writes them again as they are. A pointer is nil
+// where the API answers null. A type that is declared over graph/model gets its JSON from model_json.go.
 
 type (
 	asOf     = client.AsOf

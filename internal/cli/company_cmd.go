@@ -28,14 +28,6 @@ which every node reads it.`,
 		companySchemaCommand())
 }
 
-// oneFile takes exactly one argument, a company file.
-func oneFile(cmd *cobra.Command, args []string) error {
-	if len(args) == 1 {
-		return nil
-	}
-	return exit.Usagef("expected one company file, got %d; usage: %s", len(args), usage(cmd))
-}
-
 // readDocument reads a company file, or stdin for "-".
 func readDocument(cmd *cobra.Command, path string) (name string, doc []byte, err error) {
 	return readWhole(cmd, "company file", path, company.MaxDocument)
@@ -113,7 +105,7 @@ func (c *cli) companyValidateCommand() *cobra.Command {
 line and column and what to write instead. No node is asked. Exit code 0 when it
 is fine, 78 when it is not.`,
 		Example: "  tenure company validate company.yaml\n  cat company.yaml | tenure company validate - -o json",
-		Args:    oneFile,
+		Args:    oneArg("company file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name, doc, err := readDocument(cmd, args[0])
 			if err != nil {
@@ -222,7 +214,7 @@ func (c *cli) companyDiffCommand() *cobra.Command {
 nothing. MOVED are seats whose placement changes. CHANGED are those whose title changes,
 or the way in which their turns run. A role that becomes a human's is REMOVED.`,
 		Example: "  tenure company diff company.yaml\n  tenure company diff company.yaml -o json | jq .removed",
-		Args:    oneFile,
+		Args:    oneArg("company file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.applyFile(cmd, args[0], int(noRevision), &act{dryRun: true})
 		},
@@ -246,7 +238,7 @@ Nodes apply the new revision by themselves. They claim new seats, give up remove
 move seats whose placement has changed. The mail of removed seats is kept for the grace
 period. A running turn ends with the old runner.`,
 		Example: "  tenure company apply company.yaml --reason 'a second writer'\n  tenure company apply company.yaml --dry-run\n  tenure company apply company.yaml --expected-revision 7 --reason 'a second writer'",
-		Args:    oneFile,
+		Args:    oneArg("company file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := a.check(); err != nil {
 				return err

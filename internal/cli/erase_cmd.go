@@ -234,13 +234,8 @@ func (c *cli) erasureCommand() *cobra.Command {
 		Short:   "print the receipt of an erasure",
 		Long:    "Prints what an erasure removed, what it masked and what it cannot reach, or how far it has got.",
 		Example: "  tenure erasure show 5f2c9a1e",
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return exit.Usagef("expected one id, got %d; usage: %s", len(args), usage(cmd))
-			}
-			return nil
-		},
-		RunE: c.connected(c.showErasure),
+		Args:    oneArg("id"),
+		RunE:    c.connected(c.showErasure),
 	})
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
-	"github.com/seat-tenure/tenure/plain/exit"
 )
 
 func (c *cli) jobCommand() *cobra.Command {
@@ -80,13 +79,6 @@ func (j apiJob) flags() string {
 		return ""
 	}
 	return "[" + plain.Text(strings.Join(slices.Compact(kinds), " ")) + "] "
-}
-
-func oneJob(cmd *cobra.Command, args []string) error {
-	if len(args) == 1 {
-		return nil
-	}
-	return exit.Usagef("expected one job id, got %d; usage: %s", len(args), usage(cmd))
 }
 
 func getJob(ctx context.Context, cl *client.Client, id string) (apiJob, error) {
@@ -176,7 +168,7 @@ func (c *cli) jobShowCommand() *cobra.Command {
 is made. While it waits, it also shows who wrote the mail that led to it, that mail, and the
 agent's reason. Senders choose their own names.`,
 		Example: "  tenure job show ID\n  tenure job show ID -o json | jq -r .result",
-		Args:    oneJob,
+		Args:    oneArg("job id"),
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
 			j, err := queryJob(cmd.Context(), cl, jobShowQuery, args[0])
 			if err != nil {

@@ -42,25 +42,25 @@ A job that is for a person needs a token of that name, or an admin token.`,
 		Long: `Has the node make the call at most once, and resume the agent with its result. A job that is
 for a person needs a token of that name, or an admin token. The first decision wins.`,
 		Example: "  tenure job approve ID\n  tenure job approve ID --dry-run",
-		Args:    oneJob,
+		Args:    oneArg("job id"),
 	}, {
 		Use:     "deny ID",
 		Short:   "refuse a call",
 		Long:    "Resumes the agent without making the call. The agent is told the reason. The first decision wins.",
 		Example: "  tenure job deny ID --reason 'offer a voucher instead'",
-		Args:    oneJob,
+		Args:    oneArg("job id"),
 	}, {
 		Use:     "cancel ID",
 		Short:   "end a job without resuming its agent",
 		Long:    "Ends the job and deletes its sandbox. Seats that wait for the agent's answer are told the reason.",
 		Example: "  tenure job cancel ID --reason 'no longer needed'",
-		Args:    oneJob,
+		Args:    oneArg("job id"),
 	}, {
 		Use:     "retry ID",
 		Short:   "resume a stuck job again",
 		Long:    "Gives a STUCK job a new set of attempts. Its command or approved call is not repeated.",
 		Example: "  tenure job retry ID",
-		Args:    oneJob,
+		Args:    oneArg("job id"),
 	}}
 	for _, cmd := range commands {
 		var a act

@@ -39,7 +39,7 @@ func (c *cli) jobWaitCommand() *cobra.Command {
 so on. Then it shows the last job. If the agent asked another seat, it waits for the end of
 that work, and shows its reply. Exit code 0 if that ended as COMPLETED, 4 at the timeout, else 1.`,
 		Example: "  tenure job wait ID\n  tenure job wait ID --timeout 8h -o json | jq .reply",
-		Args:    oneJob,
+		Args:    oneArg("job id"),
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
 			if timeout <= 0 {
 				return exit.Usagef("--timeout: %s is not a time to wait; write one such as 10m", timeout)
@@ -94,7 +94,7 @@ func (c *cli) jobLogsCommand() *cobra.Command {
 		Long: `Shows the last 16 KiB that the job's latest launch wrote to stderr, without secrets. With -f it
 goes on until the command exits, and may miss lines if that writes more than 16 KiB a second.`,
 		Example: "  tenure job logs ID\n  tenure job logs ID -f",
-		Args:    oneJob,
+		Args:    oneArg("job id"),
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) (err error) {
 			l := jobLog{id: args[0]}
 			interrupted := repeatUntil(cmd.Context(), nil, func() bool {

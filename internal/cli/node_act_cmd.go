@@ -31,7 +31,7 @@ type nodeVerb struct {
 func (c *cli) nodeVerb(v nodeVerb) *cobra.Command {
 	var a act
 	cmd := &cobra.Command{
-		Use: v.verb + " ID", Short: v.short, Long: v.long, Example: v.example, Args: oneNode,
+		Use: v.verb + " ID", Short: v.short, Long: v.long, Example: v.example, Args: oneArg("node id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := validName(args[0]); err != nil {
 				return err

@@ -45,7 +45,7 @@ not the drain.`,
 		Example: `  tenure node drain node-1 --reason 'kernel update'
   tenure node drain node-1 --deadline 15m --reason 'kernel update'
   tenure node drain node-1 --dry-run`,
-		Args: oneNode,
+		Args: oneArg("node id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := errors.Join(validName(args[0]), bounded("--deadline", deadline, maxDeadline)); err != nil {
 				return exit.Usagef("%w", err)

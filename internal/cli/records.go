@@ -107,21 +107,13 @@ func (l *recordList[T]) addFlags(cmd *cobra.Command) {
 func (l *recordList[T]) run(c *cli, cmd *cobra.Command, arguments map[string]any) error {
 	arguments["first"], arguments["after"] = l.limit, l.after
 	page, err := askEstate[struct {
-		Edges    []struct{ Node T }
-		PageInfo struct {
-			HasNextPage bool
-			EndCursor   *string
-		}
+		client.Page[T]
 		Lag *int64
 	}](c, cmd, "query", l.field, arguments, "edges { node { "+l.selection+" } } pageInfo { hasNextPage endCursor } lag")
 	if err != nil {
 		return err
 	}
-	items := make([]T, len(page.Edges))
-	for i, e := range page.Edges {
-		items[i] = e.Node
-	}
-	next := page.PageInfo.EndCursor
+	items, next := page.Nodes(), page.PageInfo.EndCursor
 	if !page.PageInfo.HasNextPage {
 		next = nil
 	}

@@ -225,6 +225,16 @@ func dashed(flag string) string {
 	return "--" + flag
 }
 
+// oneArg takes exactly one argument, such as a "job id".
+func oneArg(what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) != 1 {
+			return exit.Usagef("expected one %s, got %d; usage: %s", what, len(args), usage(cmd))
+		}
+		return nil
+	}
+}
+
 // oneHandle takes exactly one argument, the handle of a seat.
 func oneHandle(cmd *cobra.Command, args []string) error {
 	if len(args) == 1 {

@@ -21,7 +21,7 @@ a server started from it could rejoin. It needs a token with the role admin.
 Refusals: UNKNOWN_SERVER, SERVER_ONLINE, TOO_FEW_SERVERS (start the replacement first),
 NO_QUORUM (restore a backup instead), NOT_EMBEDDED (ask a node that hosts a server).`,
 		Example: "  tenure server remove node-3 --dry-run\n  tenure server remove node-3 --reason 'disk failed'",
-		Args:    oneNode,
+		Args:    oneArg("node id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.operate(cmd, &a, "remove server "+plain.Text(args[0]), "removeLogServer", map[string]any{"id": args[0]})
 		},
