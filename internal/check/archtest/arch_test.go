@@ -260,7 +260,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/dgraph-io/", []string{"badgerstore", "bench"}, nil, "only badgerstore/ knows Badger: rows and checkpoint share one transaction there"},
 	{"github.com/segmentio/encoding", []string{"badgerstore"}, nil, "it decodes disposable rows; events and input from outside go through the standard library"},
 	{"github.com/99designs/gqlgen", []string{"graph"}, nil, "GraphQL ends at graph/"},
-	{"github.com/vektah/gqlparser", []string{"internal/check", "graph"}, []string{"process"}, "GraphQL ends at graph/"},
+	{"github.com/vektah/gqlparser", []string{"internal/check", "graph"}, []string{"process", "internal/cli"}, "GraphQL ends at graph/"},
 	{"github.com/coder/websocket", []string{"graph", "internal/channel/slack"}, []string{"process"}, "only the API and Slack's Socket Mode speak WebSocket"},
 	{"github.com/hashicorp/golang-lru/v2", []string{"graph", "internal/channel/webchat"}, nil, "recent events and addresses are kept in memory"},
 	{"github.com/golang-jwt/jwt/v5", []string{"internal/channel/webchat"}, nil, "sites sign their users in with the libraries that they have"},
