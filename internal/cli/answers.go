@@ -3,10 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
-	"math"
-	"regexp"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/client"
@@ -172,31 +169,6 @@ func (c *completion) UnmarshalJSON(b []byte) error { return unmarshalModel(b, c)
 func (c completion) MarshalJSON() ([]byte, error)  { return marshalModel(c, completionFields, "erased") }
 
 const completionFields = `handle workKey eventIds epoch node at outcome skipped attempts reply replyBytes why erased`
-
-// isoDuration is what of ISO 8601 the API writes: no years and no months, which
-// have no length.
-var isoDuration = regexp.MustCompile(`^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$`)
-
-// parseISO reads a duration of the API.
-func parseISO(s string) (time.Duration, bool) {
-	parts := isoDuration.FindStringSubmatch(s)
-	if parts == nil || s == "P" || strings.HasSuffix(s, "T") {
-		return 0, false
-	}
-	seconds := 0.0
-	for i, unit := range []float64{24 * 60 * 60, 60 * 60, 60, 1} {
-		if parts[i+1] == "" {
-			continue
-		}
-		n, err := strconv.ParseFloat(parts[i+1], 64)
-		if err != nil {
-			return 0, false
-		}
-		seconds += n * unit
-	}
-	d := seconds * float64(time.Second)
-	return time.Duration(math.Round(d)), d < math.MaxInt64
-}
 
 // writeISO writes a duration for the API.
 func writeISO(d time.Duration) string {

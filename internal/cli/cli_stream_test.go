@@ -16,6 +16,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
 
@@ -181,21 +182,25 @@ func TestCLIDurations(t *testing.T) {
 			t.Errorf("%d: got %s, want %s", d, got, want)
 		}
 	}
-	for s, want := range map[string]time.Duration{
-		"PT45S": 45 * time.Second, "PT10M": 10 * time.Minute, "P1DT2H3M4.5S": 26*time.Hour + 3*time.Minute + 4500*time.Millisecond, "PT0S": 0, "P2D": 48 * time.Hour,
+	for iso, want := range map[string]string{
+		"PT45S": "45s", "PT10M": "10m00s", "P1DT2H3M4.5S": "1d02h", "PT0S": "0s", "P2D": "2d00h",
+		"": "", "45S": "45S", "PT-1S": "PT-1S", "PT1S ": "PT1S ", "PT1e3S": "PT1e3S", // no durations: shown as they are
 	} {
-		if got, ok := parseISO(s); !ok || got != want {
-			t.Errorf("%s: got %s, %v, want %s", s, got, ok, want)
+		if got := humanISO(&iso); got != want {
+			t.Errorf("%q: got %q, want %q", iso, got, want)
 		}
 	}
-	for _, s := range []string{"", "P", "PT", "P1DT", "P1M", "45S", "PT-1S", "PT1S ", "PT1e3S", "P999999999999D"} {
-		if got, ok := parseISO(s); ok {
-			t.Errorf("%q: got %s, want it refused", s, got)
+	// The API writes long durations with weeks, months and years.
+	for _, d := range []time.Duration{8 * 24 * time.Hour, 40 * 24 * time.Hour, 400 * 24 * time.Hour} {
+		var iso strings.Builder
+		model.MarshalDuration(d).MarshalGQL(&iso)
+		if got := humanISO(new(strings.Trim(iso.String(), `"`))); got != human(d) {
+			t.Errorf("%s: got %s, want %s", &iso, got, human(d))
 		}
 	}
 	for _, d := range []time.Duration{time.Millisecond, 1500 * time.Millisecond, 10 * time.Minute} {
-		if got, ok := parseISO(writeISO(d)); !ok || got != d {
-			t.Errorf("%s: got %s, %v back from %s", d, got, ok, writeISO(d))
+		if got, err := model.UnmarshalDuration(writeISO(d)); err != nil || got != d {
+			t.Errorf("%s: got %s, %v back from %s", d, got, err, writeISO(d))
 		}
 	}
 }

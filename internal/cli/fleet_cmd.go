@@ -151,10 +151,7 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 	if f.Unplaceable != nil {
 		unplaceable = list(f.Unplaceable)
 	}
-	ttl := plain.Text(cmp.Or(f.LeaseTTL, unknown))
-	if d, ok := parseISO(f.LeaseTTL); ok {
-		ttl = human(d)
-	}
+	ttl := humanISO(new(cmp.Or(f.LeaseTTL, unknown)))
 	failing := unknown
 	switch n := len(f.Failing); {
 	case n == maxFailing:

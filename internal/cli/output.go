@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -244,7 +245,7 @@ func humanISO(iso *string) string {
 	if iso == nil {
 		return none
 	}
-	if d, ok := parseISO(*iso); ok {
+	if d, err := model.UnmarshalDuration(*iso); err == nil {
 		return human(d)
 	}
 	return plain.Text(*iso)
