@@ -25,7 +25,7 @@ type memorySize model.MemorySize
 func (s *memorySize) UnmarshalJSON(b []byte) error { return unmarshalModel(b, s) }
 func (s memorySize) MarshalJSON() ([]byte, error)  { return marshalModel(s, memorySizeFields) }
 
-func warnSilent(cmd *cobra.Command, silent []model.SilentHolder) {
+func warnSilent(cmd *cobra.Command, silent []*model.SilentHolder) {
 	for _, s := range silent {
 		warn(cmd, fmt.Sprintf("what the seats of node %s remember is unknown: %s", plain.Text(s.Node), plain.Text(s.Why)))
 	}
@@ -35,7 +35,7 @@ func (c *cli) memoryOverview(cmd *cobra.Command, limit int) error {
 	got, err := askNode[struct {
 		MemoryOverview struct {
 			client.Page[memorySize]
-			Silent []model.SilentHolder
+			Silent []*model.SilentHolder
 		}
 	}](c, cmd, memoryOverviewQuery, map[string]any{"first": limit})
 	if err != nil {
@@ -48,9 +48,9 @@ func (c *cli) memoryOverview(cmd *cobra.Command, limit int) error {
 	}
 	return writeAsOf(c, cmd, listing[memorySize]{
 		whole: struct {
-			AsOf   asOf                 `json:"asOf"`
-			Seats  []memorySize         `json:"seats"`
-			Silent []model.SilentHolder `json:"silent"`
+			AsOf   asOf                  `json:"asOf"`
+			Seats  []memorySize          `json:"seats"`
+			Silent []*model.SilentHolder `json:"silent"`
 		}{page.AsOf, page.Nodes(), page.Silent},
 		items:  page.Nodes(),
 		header: []string{"SEAT", "NODE", "NOTES", "TURNS", "PEOPLE", "SKILLS", "CHANGED"},

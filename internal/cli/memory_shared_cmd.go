@@ -17,19 +17,14 @@ const sharedSkillsQuery = `query($first: Int) {
 }`
 
 type sharedSkills struct {
-	AsOf       asOf                 `json:"asOf"`
-	Skills     []sharedSkill        `json:"skills"`
-	TotalCount int                  `json:"totalCount"`
-	Silent     []model.SilentHolder `json:"silent"`
-	Unknown    int                  `json:"unknown"`
+	AsOf asOf `json:"asOf"`
+	model.SharedSkills
 }
-
-type sharedSkill model.SharedSkill
 
 const maxShownSeats = 5 // of one skill
 
 // having names the first seats that have the skill, and counts the others.
-func (s sharedSkill) having() string {
+func having(s *model.SharedSkill) string {
 	shown := s.Seats[:min(len(s.Seats), maxShownSeats)]
 	if more := s.SeatCount - len(shown); more > 0 {
 		return fmt.Sprintf("%s and %d more", list(shown), more)
@@ -76,9 +71,9 @@ func (c *cli) writeShared(cmd *cobra.Command, s sharedSkills) error {
 	if len(s.Skills) < s.TotalCount {
 		warn(cmd, moreToShow)
 	}
-	err := writeAsOf(c, cmd, listing[sharedSkill]{
+	err := writeAsOf(c, cmd, listing[*model.SharedSkill]{
 		whole: s, items: s.Skills, header: []string{"SKILL", "SEATS", "ID"},
-		row: func(k sharedSkill) []string { return []string{plain.Text(k.Name), k.having(), plain.Text(k.ID)} },
+		row: func(k *model.SharedSkill) []string { return []string{plain.Text(k.Name), having(k), plain.Text(k.ID)} },
 	}, s.AsOf)
 	if err == nil && c.format == formatText && len(s.Skills) > 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "to give one to other seats: tenure memory teach HANDLE... --skill SKILL --like SEAT --reason WHY")

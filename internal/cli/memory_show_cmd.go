@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -156,10 +157,9 @@ const maxRecalled = 20 // rows that one search finds, as the API has it
 func (c *cli) recall(cmd *cobra.Command, variables map[string]any) error {
 	got, err := askNode[struct {
 		Recall struct {
-			AsOf     memoryAsOf    `json:"asOf"`
-			Hits     []recalledRow `json:"hits"`
-			Searched int           `json:"searched"`
-			Cut      bool          `json:"cut"`
+			AsOf memoryAsOf    `json:"asOf"`
+			Hits []recalledRow `json:"hits"`
+			model.Recalled
 		}
 	}](c, cmd, recallQuery, variables)
 	if err != nil {

@@ -14,6 +14,9 @@ func TestModelsKeepTheJSONOfTheAPI(t *testing.T) {
 		`"skipped":false,"attempts":null,"reply":{"z":1.0,"a":12345678901234567890},"replyBytes":0,"why":null`
 	const nested = `{"generation":1,"records":null,"bytes":null,"unembedded":null,"objectsMissing":null,"nodes":[` +
 		`{"id":"a","state":"CURRENT","reason":null,"position":"7","lag":0},{"id":"b","state":"UNKNOWN","reason":"r","position":null,"lag":null}]}`
+	const shared = `{"asOf":{"answeredBy":"a","position":"7","asOf":null,"lag":null,"copy":"NEWER"},` +
+		`"skills":[{"name":"k","id":"i","seats":["s"],"seatCount":1}],"totalCount":1,"silent":[],"unknown":0}`
+	long := strings.Replace(saga, "PT1M0.123456789S", "P1Y2M1W1DT0.5S", 1)
 	for name, c := range map[string]struct {
 		into       any
 		read, want string
@@ -22,6 +25,8 @@ func TestModelsKeepTheJSONOfTheAPI(t *testing.T) {
 		"large numbers and raw JSON":                    {new(completion), done + `,"erased":true}`, done + `,"erased":true}`},
 		"an optional field that is zero":                {new(completion), done + `,"erased":false}`, done + `}`},
 		"lists of objects":                              {new(apiEstate), nested, nested},
+		"a duration of weeks and more":                  {new(apiSaga), long, long},
+		"a field that hides the model's":                {new(sharedSkills), shared, shared},
 		"missing and unknown fields":                    {new(work), `{"other":1,"asked":"a"}`, `{"turns":null,"tools":null,"ended":null,"asked":"a"}`},
 	} {
 		var got strings.Builder
