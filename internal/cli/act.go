@@ -93,7 +93,6 @@ func (c *cli) operate(cmd *cobra.Command, a *act, what, mutation string, argumen
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	if a.dryRun {
 		return c.would(cmd, cl, mutation, arguments)
 	}
@@ -144,14 +143,6 @@ func (o output) would(what string, at asOf) error {
 		}{at, what})
 	}
 	return o.table(nil, [][]string{{"would", plain.Text(what)}})
-}
-
-// oneNode takes exactly one argument, the id of a node.
-func oneNode(cmd *cobra.Command, args []string) error {
-	if len(args) == 1 {
-		return nil
-	}
-	return exit.Usagef("expected one node id, got %d; usage: %s", len(args), usage(cmd))
 }
 
 // validName judges the name of a seat or a node before anybody is asked.

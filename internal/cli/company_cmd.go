@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/roster"
@@ -27,14 +28,6 @@ which every node reads it.`,
 		companySchemaCommand())
 }
 
-// oneFile takes exactly one argument, a company file.
-func oneFile(cmd *cobra.Command, args []string) error {
-	if len(args) == 1 {
-		return nil
-	}
-	return exit.Usagef("expected one company file, got %d; usage: %s", len(args), usage(cmd))
-}
-
 // readDocument reads a company file, or stdin for "-".
 func readDocument(cmd *cobra.Command, path string) (name string, doc []byte, err error) {
 	return readWhole(cmd, "company file", path, company.MaxDocument)
@@ -50,13 +43,10 @@ type judged struct {
 	Warnings []apiProblem `json:"warnings,omitempty"`
 }
 
-type apiProblem struct {
-	Path    string  `json:"path"`
-	Line    *int    `json:"line"`
-	Column  *int    `json:"column"`
-	Message string  `json:"message"`
-	Fix     *string `json:"fix"`
-}
+type apiProblem model.Problem
+
+func (p *apiProblem) UnmarshalJSON(b []byte) error { return unmarshalModel(b, p) }
+func (p apiProblem) MarshalJSON() ([]byte, error)  { return marshalModel(p, problemFields) }
 
 const problemFields = `path line column message fix`
 
@@ -115,7 +105,7 @@ func (c *cli) companyValidateCommand() *cobra.Command {
 line and column and what to write instead. No node is asked. Exit code 0 when it
 is fine, 78 when it is not.`,
 		Example: "  tenure company validate company.yaml\n  cat company.yaml | tenure company validate - -o json",
-		Args:    oneFile,
+		Args:    oneArg("company file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name, doc, err := readDocument(cmd, args[0])
 			if err != nil {
@@ -147,19 +137,17 @@ is fine, 78 when it is not.`,
 
 const applyMutation = `mutation($document: String!, $expected: Int, $dry: Boolean, $reason: String!) {
   applyCompany(document: $document, expectedRevision: $expected, dryRun: $dry, reason: $reason) {
-    revision unchanged before added removed moved changed renamed problems { ` + problemFields + ` } } }`
+    ` + applyFields + ` } }`
+
+const applyFields = `revision unchanged before added removed moved changed renamed problems { ` + problemFields + ` }`
 
 type applyResult struct {
-	Revision  *int         `json:"revision"`
-	Unchanged bool         `json:"unchanged"`
-	Before    *int         `json:"before"`
-	Added     []string     `json:"added"`
-	Removed   []string     `json:"removed"`
-	Moved     []string     `json:"moved"`
-	Changed   []string     `json:"changed"`
-	Renamed   bool         `json:"renamed"`
-	Problems  []apiProblem `json:"problems"`
+	model.ApplyResult
+	Problems []apiProblem
 }
+
+func (r *applyResult) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
+func (r applyResult) MarshalJSON() ([]byte, error)  { return marshalModel(r, applyFields) }
 
 // applyCompany asks for an apply, or with dry for what it would do.
 func applyCompany(ctx context.Context, cl *client.Client, doc []byte, expected int, dry bool, reason string) (applyResult, error) {
@@ -167,7 +155,7 @@ func applyCompany(ctx context.Context, cl *client.Client, doc []byte, expected i
 	if expected >= 0 {
 		variables["expected"] = expected
 	}
-	got, err := client.Ask[struct{ ApplyCompany applyResult }](ctx, cl, applyMutation, variables)
+	got, err := ask[struct{ ApplyCompany applyResult }](ctx, cl, applyMutation, variables)
 	var lost *client.LostError
 	if errors.As(err, &lost) {
 		err = fmt.Errorf("%w; the document may have been applied: apply it again; if it was, this changes nothing", err)
@@ -183,7 +171,7 @@ func renaming(ctx context.Context, cl *client.Client, r applyResult, name string
 	}
 	was := "the company"
 	type named struct{ Company *struct{ Name string } }
-	before, err := client.Ask[named](ctx, cl, `query($revision: Int) { company(revision: $revision) { name } }`, map[string]any{"revision": r.Before})
+	before, err := ask[named](ctx, cl, `query($revision: Int) { company(revision: $revision) { name } }`, map[string]any{"revision": r.Before})
 	if err == nil && before.Company != nil {
 		was = "company " + plain.Text(before.Company.Name)
 	}
@@ -226,7 +214,7 @@ func (c *cli) companyDiffCommand() *cobra.Command {
 nothing. MOVED are seats whose placement changes. CHANGED are those whose title changes,
 or the way in which their turns run. A role that becomes a human's is REMOVED.`,
 		Example: "  tenure company diff company.yaml\n  tenure company diff company.yaml -o json | jq .removed",
-		Args:    oneFile,
+		Args:    oneArg("company file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.applyFile(cmd, args[0], int(noRevision), &act{dryRun: true})
 		},
@@ -250,7 +238,7 @@ Nodes apply the new revision by themselves. They claim new seats, give up remove
 move seats whose placement has changed. The mail of removed seats is kept for the grace
 period. A running turn ends with the old runner.`,
 		Example: "  tenure company apply company.yaml --reason 'a second writer'\n  tenure company apply company.yaml --dry-run\n  tenure company apply company.yaml --expected-revision 7 --reason 'a second writer'",
-		Args:    oneFile,
+		Args:    oneArg("company file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := a.check(); err != nil {
 				return err
@@ -281,7 +269,6 @@ func (c *cli) applyFile(cmd *cobra.Command, path string, expected int, a *act) e
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	if !a.dryRun && !a.yes && path != "-" && c.attended(cmd) { // stdin is taken
 		if expected, err = c.confirmApply(cmd, cl, a, path, doc, next.Name, expected); err != nil {
 			return err

@@ -1,11 +1,9 @@
 package cli
 
 import (
-	"time"
-
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -25,23 +23,21 @@ idle if no node holds the duty, because it has nothing to do, no node is able to
 next pass on another node is not due yet.`,
 		Example: "  tenure duty ls\n  tenure duty ls -o jsonl",
 		Args:    noArgs,
-		RunE:    c.connected(c.listDuties),
+		RunE:    c.listDuties,
 	})
 }
 
-type dutyRow struct {
-	Name     string     `json:"name"`
-	Holder   *string    `json:"holder"`
-	Epoch    *string    `json:"epoch"`
-	LastPass *time.Time `json:"lastPass"`
-	Result   string     `json:"result"`
-	Why      *string    `json:"why"`
-}
+const dutyFields = `name holder epoch lastPass result why`
 
-func (c *cli) listDuties(cmd *cobra.Command, cl *client.Client, _ []string) error {
-	got, err := client.Ask[struct {
+type dutyRow model.Duty
+
+func (d *dutyRow) UnmarshalJSON(b []byte) error { return unmarshalModel(b, d) }
+func (d dutyRow) MarshalJSON() ([]byte, error)  { return marshalModel(d, dutyFields) }
+
+func (c *cli) listDuties(cmd *cobra.Command, _ []string) error {
+	got, err := askNode[struct {
 		Duties []dutyRow `json:"duties"`
-	}](cmd.Context(), cl, `query { duties { name holder epoch lastPass result why } }`, nil)
+	}](c, cmd, `query { duties { `+dutyFields+` } }`, nil)
 	if err != nil {
 		return err
 	}

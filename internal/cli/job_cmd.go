@@ -13,7 +13,6 @@ import (
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
-	"github.com/seat-tenure/tenure/plain/exit"
 )
 
 func (c *cli) jobCommand() *cobra.Command {
@@ -82,19 +81,12 @@ func (j apiJob) flags() string {
 	return "[" + plain.Text(strings.Join(slices.Compact(kinds), " ")) + "] "
 }
 
-func oneJob(cmd *cobra.Command, args []string) error {
-	if len(args) == 1 {
-		return nil
-	}
-	return exit.Usagef("expected one job id, got %d; usage: %s", len(args), usage(cmd))
-}
-
 func getJob(ctx context.Context, cl *client.Client, id string) (apiJob, error) {
 	return queryJob(ctx, cl, jobQuery, id)
 }
 
 func queryJob(ctx context.Context, cl *client.Client, query, id string) (apiJob, error) {
-	got, unseen, err := client.AskPart[struct{ Job *apiJob }](ctx, cl, query, map[string]any{"id": strings.TrimSpace(id)})
+	got, unseen, err := askPart[struct{ Job *apiJob }](ctx, cl, query, map[string]any{"id": strings.TrimSpace(id)})
 	if err := cmp.Or(err, unseen); err != nil {
 		return apiJob{}, err
 	}
@@ -102,18 +94,6 @@ func queryJob(ctx context.Context, cl *client.Client, query, id string) (apiJob,
 		return apiJob{}, fmt.Errorf("there is no job %q; `tenure job ls --all` lists those that are kept (UNKNOWN_JOB)", id)
 	}
 	return *got.Job, nil
-}
-
-// connected returns a command's RunE that gives run a client.
-func (c *cli) connected(run func(cmd *cobra.Command, cl *client.Client, args []string) error) func(*cobra.Command, []string) error {
-	return func(cmd *cobra.Command, args []string) error {
-		cl, err := c.client(cmd)
-		if err != nil {
-			return err
-		}
-		defer cl.Close()
-		return run(cmd, cl, args)
-	}
 }
 
 func (c *cli) jobListCommand() *cobra.Command {
@@ -160,13 +140,11 @@ ABOUT begins with the job's marks, such as [SAME_CALL_WAITS]; "tenure job show" 
 func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, variables map[string]any) error {
 	jobs := []apiJob{}
 	for more := true; more; {
-		got, err := client.Ask[struct{ Jobs client.Page[apiJob] }](cmd.Context(), cl, jobsQuery, variables)
+		got, err := ask[struct{ Jobs client.Page[apiJob] }](cmd.Context(), cl, jobsQuery, variables)
 		if err != nil {
 			return err
 		}
-		for _, e := range got.Jobs.Edges {
-			jobs = append(jobs, e.Node)
-		}
+		jobs = append(jobs, got.Jobs.Nodes()...)
 		more, variables["after"] = got.Jobs.PageInfo.HasNextPage, got.Jobs.PageInfo.EndCursor
 	}
 	return listing[apiJob]{
@@ -190,7 +168,7 @@ func (c *cli) jobShowCommand() *cobra.Command {
 is made. While it waits, it also shows who wrote the mail that led to it, that mail, and the
 agent's reason. Senders choose their own names.`,
 		Example: "  tenure job show ID\n  tenure job show ID -o json | jq -r .result",
-		Args:    oneJob,
+		Args:    oneArg("job id"),
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
 			j, err := queryJob(cmd.Context(), cl, jobShowQuery, args[0])
 			if err != nil {

@@ -3,11 +3,11 @@ package cli
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -26,18 +26,13 @@ retired: deleted, with its mail. The seat's memory stays.`,
 const mailboxFields = `handle agentId state pending oldestAge parked absentSince retiresAt refused retirementId retirementStep`
 
 type apiMailbox struct {
-	Handle         string     `json:"handle"`
-	AgentID        string     `json:"agentId"`
-	State          string     `json:"state"`
-	Pending        *int       `json:"pending"`
-	OldestAge      *string    `json:"oldestAge"`
-	Parked         *int       `json:"parked"`
-	AbsentSince    *time.Time `json:"absentSince"`
-	RetiresAt      *time.Time `json:"retiresAt"`
-	Refused        *string    `json:"refused"`
-	RetirementID   *string    `json:"retirementId"`
-	RetirementStep *string    `json:"retirementStep"`
+	model.Mailbox
+	Pending   *int // the model has methods for these two
+	OldestAge *string
 }
+
+func (m *apiMailbox) UnmarshalJSON(b []byte) error { return unmarshalModel(b, m) }
+func (m apiMailbox) MarshalJSON() ([]byte, error)  { return marshalModel(m, mailboxFields) }
 
 // oldest shows how long mail has waited. Without a count the broker did not answer, and this is not known either.
 func (m apiMailbox) oldest() string {
@@ -91,12 +86,7 @@ const mailboxesQuery = `query($filter: MailboxFilter, $first: Int) {
 }`
 
 func (c *cli) listMailboxes(cmd *cobra.Command, variables map[string]any) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	got, err := client.Ask[struct{ Mailboxes client.Page[apiMailbox] }](cmd.Context(), cl, mailboxesQuery, variables)
+	got, err := askNode[struct{ Mailboxes client.Page[apiMailbox] }](c, cmd, mailboxesQuery, variables)
 	if err != nil {
 		return err
 	}
@@ -104,7 +94,7 @@ func (c *cli) listMailboxes(cmd *cobra.Command, variables map[string]any) error 
 		return err
 	}
 	if got.Mailboxes.PageInfo.HasNextPage {
-		cl.Warn(moreToShow)
+		warn(cmd, moreToShow)
 	}
 	return nil
 }
@@ -115,7 +105,7 @@ func (c *cli) writeMailboxes(cmd *cobra.Command, l mailboxList) error {
 		header: []string{"MAILBOX", "STATE", "PENDING", "OLDEST", "PARKED", "ABSENT SINCE", "RETIRES", "HELD BY"},
 		row: func(m apiMailbox) []string {
 			return []string{
-				plain.Text(m.Handle), plain.Text(m.State), known(m.Pending), m.oldest(), known(m.Parked),
+				plain.Text(m.Handle), cell(m.State), known(m.Pending), m.oldest(), known(m.Parked),
 				wallTime(m.AbsentSince), wallTime(m.RetiresAt), given(m.Refused),
 			}
 		},
@@ -130,8 +120,8 @@ type mailboxShown struct {
 const mailboxQuery = `query($handle: ID!) { ` + asOfFields + ` mailbox(handle: $handle) { ` + mailboxFields + ` } }`
 
 // mailboxOf reads one mailbox; an error when there is none.
-func mailboxOf(cmd *cobra.Command, cl *client.Client, handle string) (mailboxShown, error) {
-	got, err := client.Ask[mailboxShown](cmd.Context(), cl, mailboxQuery, map[string]any{"handle": handle})
+func (c *cli) mailboxOf(cmd *cobra.Command, handle string) (mailboxShown, error) {
+	got, err := askNode[mailboxShown](c, cmd, mailboxQuery, map[string]any{"handle": handle})
 	if err == nil && got.Mailbox == nil {
 		err = fmt.Errorf("no mailbox of %q was ever registered; `tenure mailbox ls` lists those that were", handle)
 	}
@@ -146,12 +136,7 @@ func (c *cli) mailboxShowCommand() *cobra.Command {
 		Example: "  tenure mailbox show writer",
 		Args:    oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
-			got, err := mailboxOf(cmd, cl, args[0])
+			got, err := c.mailboxOf(cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -160,7 +145,7 @@ func (c *cli) mailboxShowCommand() *cobra.Command {
 				return out.json(got)
 			}
 			if err := out.table(nil, [][]string{
-				{"mailbox", plain.Text(m.Handle)}, {"agent", plain.Text(m.AgentID)}, {"state", plain.Text(m.State)},
+				{"mailbox", plain.Text(m.Handle)}, {"agent", plain.Text(m.AgentID)}, {"state", cell(m.State)},
 				{"pending", known(m.Pending)}, {"oldest", m.oldest()}, {"parked", known(m.Parked)},
 				{"absent since", wallTime(m.AbsentSince)}, {"retires", wallTime(m.RetiresAt)}, {"held by", given(m.Refused)},
 				{"retirement", given(m.RetirementID)}, {"step", given(m.RetirementStep)},
@@ -198,7 +183,6 @@ what the lost stream had for the seat.`,
 			if err != nil {
 				return err
 			}
-			defer cl.Close()
 			arguments := map[string]any{"handle": args[0], "now": now}
 			if a.dryRun {
 				return c.would(cmd, cl, retireMailbox, arguments)

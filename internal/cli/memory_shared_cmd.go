@@ -3,11 +3,10 @@ package cli
 import (
 	"fmt"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -18,24 +17,14 @@ const sharedSkillsQuery = `query($first: Int) {
 }`
 
 type sharedSkills struct {
-	AsOf       asOf           `json:"asOf"`
-	Skills     []sharedSkill  `json:"skills"`
-	TotalCount int            `json:"totalCount"`
-	Silent     []silentHolder `json:"silent"`
-	Unknown    int            `json:"unknown"`
-}
-
-type sharedSkill struct {
-	Name      string   `json:"name"`
-	ID        string   `json:"id"`
-	Seats     []string `json:"seats"`
-	SeatCount int      `json:"seatCount"`
+	AsOf asOf `json:"asOf"`
+	model.SharedSkills
 }
 
 const maxShownSeats = 5 // of one skill
 
 // having names the first seats that have the skill, and counts the others.
-func (s sharedSkill) having() string {
+func having(s *model.SharedSkill) string {
 	shown := s.Seats[:min(len(s.Seats), maxShownSeats)]
 	if more := s.SeatCount - len(shown); more > 0 {
 		return fmt.Sprintf("%s and %d more", list(shown), more)
@@ -63,33 +52,28 @@ with many tools and without a skill. A skill may help with such work.`,
 			if len(args) > 0 {
 				return c.recurringWork(cmd, args[0])
 			}
-			cl, err := c.client(cmd)
+			got, err := askNode[struct{ SharedSkills sharedSkills }](c, cmd, sharedSkillsQuery, map[string]any{"first": limit})
 			if err != nil {
 				return err
 			}
-			defer cl.Close()
-			got, err := client.Ask[struct{ SharedSkills sharedSkills }](cmd.Context(), cl, sharedSkillsQuery, map[string]any{"first": limit})
-			if err != nil {
-				return err
-			}
-			return c.writeShared(cmd, cl, got.SharedSkills)
+			return c.writeShared(cmd, got.SharedSkills)
 		},
 	}
 	cmd.Flags().IntVar(&limit, "limit", 50, "how many at most")
 	return cmd
 }
 
-func (c *cli) writeShared(cmd *cobra.Command, cl *client.Client, s sharedSkills) error {
-	warnSilent(cl, s.Silent)
+func (c *cli) writeShared(cmd *cobra.Command, s sharedSkills) error {
+	warnSilent(cmd, s.Silent)
 	if s.Unknown > 0 {
-		cl.Warn(fmt.Sprintf("there may be more: the skills of %s are not known", plain.Count(s.Unknown, "seat")))
+		warn(cmd, fmt.Sprintf("there may be more: the skills of %s are not known", plain.Count(s.Unknown, "seat")))
 	}
 	if len(s.Skills) < s.TotalCount {
-		cl.Warn(moreToShow)
+		warn(cmd, moreToShow)
 	}
-	err := writeAsOf(c, cmd, listing[sharedSkill]{
+	err := writeAsOf(c, cmd, listing[*model.SharedSkill]{
 		whole: s, items: s.Skills, header: []string{"SKILL", "SEATS", "ID"},
-		row: func(k sharedSkill) []string { return []string{plain.Text(k.Name), k.having(), plain.Text(k.ID)} },
+		row: func(k *model.SharedSkill) []string { return []string{plain.Text(k.Name), having(k), plain.Text(k.ID)} },
 	}, s.AsOf)
 	if err == nil && c.format == formatText && len(s.Skills) > 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "to give one to other seats: tenure memory teach HANDLE... --skill SKILL --like SEAT --reason WHY")
@@ -97,28 +81,23 @@ func (c *cli) writeShared(cmd *cobra.Command, cl *client.Client, s sharedSkills)
 	return err
 }
 
-type work struct {
-	Turns []string   `json:"turns"`
-	Tools []string   `json:"tools"`
-	Ended *time.Time `json:"ended"`
-	Asked string     `json:"asked"`
-}
+const workFields = `turns tools ended asked`
+
+type work model.Work
+
+func (w *work) UnmarshalJSON(b []byte) error { return unmarshalModel(b, w) }
+func (w work) MarshalJSON() ([]byte, error)  { return marshalModel(w, workFields) }
 
 func (c *cli) recurringWork(cmd *cobra.Command, handle string) error {
 	if err := validName(handle); err != nil {
 		return err
 	}
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
 	type answer struct {
 		AsOf  memoryAsOf `json:"asOf"`
 		Works []work     `json:"works"`
 	}
-	got, err := client.Ask[struct{ RecurringWork answer }](cmd.Context(), cl,
-		`query($handle: ID!) { recurringWork(handle: $handle) { `+memoryAsOfFields+` works { turns tools ended asked } } }`, map[string]any{"handle": handle})
+	got, err := askNode[struct{ RecurringWork answer }](c, cmd,
+		`query($handle: ID!) { recurringWork(handle: $handle) { `+memoryAsOfFields+` works { `+workFields+` } } }`, map[string]any{"handle": handle})
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -86,7 +87,7 @@ const unknownTurn = "UNKNOWN"
 
 // paused prints what a pause found, after it has dropped the waiting mail if that was asked for.
 func (c *cli) paused(cmd *cobra.Command, cl *client.Client, a *act, v seatVerb, op client.Accepted) error {
-	got, err := client.Ask[struct {
+	got, err := ask[struct {
 		PausedTurn pausedTurn `json:"pausedTurn"`
 	}](cmd.Context(), cl, pausedTurnQuery, map[string]any{"handle": v.handle, "position": op.Position})
 	t := got.PausedTurn
@@ -137,8 +138,8 @@ func waitingPositions(cmd *cobra.Command, cl *client.Client, handle string, runn
 			return nil, err
 		}
 		for _, m := range l.Mail {
-			if running || m.State != "RUNNING" {
-				positions = append(positions, m.Position)
+			if running || m.State != model.WaitingMailStateRunning {
+				positions = append(positions, cell(m.Position))
 			}
 		}
 		if !l.More {

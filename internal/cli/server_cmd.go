@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
@@ -22,7 +21,7 @@ a server started from it could rejoin. It needs a token with the role admin.
 Refusals: UNKNOWN_SERVER, SERVER_ONLINE, TOO_FEW_SERVERS (start the replacement first),
 NO_QUORUM (restore a backup instead), NOT_EMBEDDED (ask a node that hosts a server).`,
 		Example: "  tenure server remove node-3 --dry-run\n  tenure server remove node-3 --reason 'disk failed'",
-		Args:    oneNode,
+		Args:    oneArg("node id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.operate(cmd, &a, "remove server "+plain.Text(args[0]), "removeLogServer", map[string]any{"id": args[0]})
 		},
@@ -45,14 +44,9 @@ keeps up with every stream. That is unknown while a stream has no leader.`,
 }
 
 func (c *cli) listServers(cmd *cobra.Command, _ []string) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	got, err := client.Ask[struct {
+	got, err := askNode[struct {
 		Servers []model.LogServer `json:"servers"`
-	}](cmd.Context(), cl, `query { servers: logServers { id online current } }`, nil)
+	}](c, cmd, `query { servers: logServers { id online current } }`, nil)
 	if err != nil {
 		return err
 	}

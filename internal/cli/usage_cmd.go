@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/support/units"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -45,17 +45,12 @@ type apiUsage struct {
 	Exhausted bool `json:"exhausted"`
 }
 
-type limitReached struct {
-	Seats []string `json:"seats"`
-	Why   string   `json:"why"`
-}
-
 type usageAnswer struct {
 	Usage []struct {
 		apiUsage
 		Timezone string
 	}
-	Fleet struct{ LimitsReached []limitReached }
+	Fleet struct{ LimitsReached []model.LimitReached }
 }
 
 func (a usageAnswer) zone() *time.Location {
@@ -96,13 +91,8 @@ after the dollars shows.`,
 				}
 				variables["handle"] = args[0]
 			}
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
 			if at != "" {
-				today, err := askUsage(cmd.Context(), cl, nil) // a date means that day in the company's zone
+				today, err := c.askUsage(cmd, nil) // a date means that day in the company's zone
 				if err != nil {
 					return err
 				}
@@ -110,7 +100,7 @@ after the dollars shows.`,
 					return exit.Usagef("--at: %w", err)
 				}
 			}
-			got, err := askUsage(cmd.Context(), cl, variables)
+			got, err := c.askUsage(cmd, variables)
 			if err != nil {
 				return err
 			}
@@ -122,11 +112,11 @@ after the dollars shows.`,
 	return cmd
 }
 
-func askUsage(ctx context.Context, cl *client.Client, variables map[string]any) (usageAnswer, error) {
-	got, err := client.Ask[usageAnswer](ctx, cl, usageQuery, variables)
+func (c *cli) askUsage(cmd *cobra.Command, variables map[string]any) (usageAnswer, error) {
+	got, err := askNode[usageAnswer](c, cmd, usageQuery, variables)
 	if forbidden(err) { // a caller who is limited to some seats does not see the fleet
 		query, _, _ := strings.Cut(usageQuery, "  fleet {")
-		if got, err = client.Ask[usageAnswer](ctx, cl, query+"}", variables); err == nil && len(got.Usage) == 0 {
+		if got, err = askNode[usageAnswer](c, cmd, query+"}", variables); err == nil && len(got.Usage) == 0 {
 			err = errors.New("none of your seats has used anything in that window")
 		}
 	}
@@ -194,7 +184,7 @@ func budgetRows(wait *string) [][]string {
 	return [][]string{{"budget", plain.Line(*wait)}}
 }
 
-func limitRows(reached []limitReached) (rows [][]string) {
+func limitRows(reached []model.LimitReached) (rows [][]string) {
 	for _, l := range reached {
 		rows = append(rows, []string{"limit", plain.Line(l.Why)})
 	}
