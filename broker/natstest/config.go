@@ -2,6 +2,7 @@ package natstest
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // ServerConfig returns a copy of what server i starts with.
@@ -36,21 +38,17 @@ func (b *Brokers) HasStream(tb testing.TB, name string) (has bool) {
 func (b *Brokers) AwaitReplicas(tb testing.TB) {
 	tb.Helper()
 	b.admin(tb, func(ctx context.Context, js jetstream.JetStream) error {
-		for {
+		return poll.For(ctx, ready, 50*time.Millisecond, func() error {
 			all, joined := js.ListStreams(ctx), true
 			for info := range all.Info() {
 				c := info.Cluster
 				joined = joined && c != nil && c.Leader != "" && len(c.Replicas) == len(b.servers)-1 &&
 					!slices.ContainsFunc(c.Replicas, func(p *jetstream.PeerInfo) bool { return !p.Current })
 			}
-			if joined && all.Err() == nil {
-				return nil
+			if !joined {
+				return errors.New("a stream lacks a leader or a current replica")
 			}
-			select {
-			case <-ctx.Done():
-				return context.Cause(ctx)
-			case <-time.After(50 * time.Millisecond):
-			}
-		}
+			return all.Err()
+		})
 	})
 }

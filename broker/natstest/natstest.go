@@ -11,12 +11,9 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"math/rand/v2"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -26,6 +23,8 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // Leaks are goroutines that nats-server itself leaves behind now and then, when
@@ -109,41 +108,15 @@ func (b *Brokers) startAll() {
 	}
 }
 
-// Ports of tests lie below the range from which the kernel gives any connection its
-// own, and above the fleets' of `tenure dev`.
-const lowestPort, highestPort = 30_000, 32_700
-
 // FreePorts finds addresses, of ports in a row, that nothing else listens on until the
 // test ends, also while its servers are stopped.
 func FreePorts(tb testing.TB, n int) []string {
 	tb.Helper()
-	for range 1000 {
-		if addrs := takePorts(tb, lowestPort+rand.IntN(highestPort-lowestPort), n); len(addrs) == n {
-			return addrs
-		}
-	}
-	tb.Fatalf("no %d ports in a row are free from %d on", n, lowestPort)
-	return nil
-}
-
-// takePorts returns the addresses up to the first that is not free. Who has a port's UDP
-// side has the port, among tests: its TCP side comes and goes with their servers.
-func takePorts(tb testing.TB, first, n int) (addrs []string) {
-	tb.Helper()
-	var lc net.ListenConfig
-	for port := first; port < first+n; port++ {
-		addr := net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
-		mine, err := lc.ListenPacket(tb.Context(), "udp", addr)
-		if err != nil {
-			return addrs
-		}
-		tb.Cleanup(func() { _ = mine.Close() })
-		l, err := lc.Listen(tb.Context(), "tcp", addr)
-		if err != nil {
-			return addrs
-		}
-		_ = l.Close()
-		addrs = append(addrs, addr)
+	ctx, release := context.WithCancel(context.WithoutCancel(tb.Context())) // after the cleanups that stop the servers
+	tb.Cleanup(release)
+	addrs, err := launcher.FreeAddrs(ctx, n)
+	if err != nil {
+		tb.Fatal(err)
 	}
 	return addrs
 }
@@ -344,9 +317,8 @@ func streamName(tb testing.TB, prefix string, st events.Stream) string {
 // none for a moment.
 func (b *Brokers) Leader(tb testing.TB, st events.Stream) int {
 	tb.Helper()
-	again := time.NewTicker(100 * time.Millisecond)
-	defer again.Stop()
-	for over := time.Now().Add(ready); ; <-again.C {
+	leader := -1
+	poll.Until(tb, ready, 100*time.Millisecond, fmt.Sprint("a server leads ", st), func() bool {
 		name := ""
 		b.admin(tb, func(ctx context.Context, js jetstream.JetStream) error {
 			s, err := js.Stream(ctx, streamName(tb, Prefix, st))
@@ -355,13 +327,10 @@ func (b *Brokers) Leader(tb testing.TB, st events.Stream) int {
 			}
 			return err
 		})
-		if i := slices.IndexFunc(b.configs, func(c broker.ServerConfig) bool { return c.Name == name }); i >= 0 {
-			return i
-		}
-		if time.Now().After(over) {
-			tb.Fatalf("no server leads %s", st)
-		}
-	}
+		leader = slices.IndexFunc(b.configs, func(c broker.ServerConfig) bool { return c.Name == name })
+		return leader >= 0
+	})
+	return leader
 }
 
 // Consumers counts a stream's consumers.

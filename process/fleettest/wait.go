@@ -3,6 +3,8 @@ package fleettest
 import (
 	"testing"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // Patiently is how long a test waits for what an idle machine does well within limit:
@@ -13,14 +15,5 @@ func Patiently(limit time.Duration) time.Duration { return 5 * limit }
 // from outside, and what they hold is asked for.
 func Eventually(tb testing.TB, limit time.Duration, what string, ok func() bool) time.Duration {
 	tb.Helper()
-	limit = Patiently(limit)
-	began, tick := time.Now(), time.NewTicker(20*time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		if time.Since(began) > limit {
-			tb.Fatalf("within %v it did not come to this: %s", limit, what)
-		}
-		<-tick.C
-	}
-	return time.Since(began)
+	return poll.Until(tb, Patiently(limit), 20*time.Millisecond, what, ok)
 }
