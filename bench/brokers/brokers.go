@@ -12,7 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
+	"net/netip"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -23,6 +23,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
 // Prefix is the subject prefix of the fleet that is measured.
@@ -46,7 +47,7 @@ func Start(ctx context.Context, replicas int, fsync bool) (*Fleet, error) {
 		return nil, err
 	}
 	f := &Fleet{Replicas: replicas, Fsync: fsync, dir: dir}
-	routes, err := freePorts(ctx, replicas)
+	routes, err := launcher.FreeAddrs(ctx, replicas)
 	if err != nil {
 		f.Close()
 		return nil, err
@@ -60,7 +61,7 @@ func Start(ctx context.Context, replicas int, fsync bool) (*Fleet, error) {
 	return f, nil
 }
 
-func (f *Fleet) start(i int, routes []*net.TCPAddr) error {
+func (f *Fleet) start(i int, routes []string) error {
 	name := fmt.Sprintf("n%d", i+1)
 	opts := &server.Options{
 		ServerName: name, StoreDir: filepath.Join(f.dir, name), JetStream: true, SyncAlways: f.Fsync,
@@ -72,9 +73,9 @@ func (f *Fleet) start(i int, routes []*net.TCPAddr) error {
 		},
 	}
 	if len(routes) > 1 {
-		opts.Cluster = server.ClusterOpts{Name: "acme", Host: "127.0.0.1", Port: routes[i].Port}
+		opts.Cluster = server.ClusterOpts{Name: "acme", Host: "127.0.0.1", Port: int(netip.MustParseAddrPort(routes[i]).Port())}
 		for _, route := range routes {
-			opts.Routes = append(opts.Routes, &url.URL{Scheme: "nats-route", Host: route.String()})
+			opts.Routes = append(opts.Routes, &url.URL{Scheme: "nats-route", Host: route})
 		}
 	}
 	s, err := server.NewServer(opts)
@@ -87,21 +88,6 @@ func (f *Fleet) start(i int, routes []*net.TCPAddr) error {
 		return errors.New("the broker did not start")
 	}
 	return nil
-}
-
-// freePorts reserves addresses for a moment: a cluster must know them all before
-// the first server starts.
-func freePorts(ctx context.Context, n int) ([]*net.TCPAddr, error) {
-	var addrs []*net.TCPAddr
-	for range n {
-		l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer l.Close()
-		addrs = append(addrs, l.Addr().(*net.TCPAddr))
-	}
-	return addrs, nil
 }
 
 // Conditions name the fleet in figures.

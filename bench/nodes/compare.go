@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/bench/measure"
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // The two builds that are compared.
@@ -90,7 +91,7 @@ func trial(ctx context.Context, program string, seats, count int) (s speeds, err
 	if err != nil {
 		return s, err
 	}
-	defer a.kill()
+	defer a.Kill()
 	took, err := a.established(ctx, began, seats)
 	if err != nil {
 		return s, err
@@ -105,7 +106,7 @@ func trial(ctx context.Context, program string, seats, count int) (s speeds, err
 	if err != nil {
 		return s, err
 	}
-	defer b.kill()
+	defer b.Kill()
 	dark, err := drained(ctx, fleet, a, seats)
 	s.moves = 1 / dark.Seconds()
 	return s, err
@@ -116,16 +117,17 @@ func trial(ctx context.Context, program string, seats, count int) (s speeds, err
 func drained(ctx context.Context, fleet *brokers.Fleet, a *node, seats int) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, upWithin)
 	defer cancel()
-	for {
+	err := poll.For(ctx, upWithin, lookEvery, func() error {
 		answer, err := ask[struct {
 			Fleet struct{ Nodes []struct{ ID string } }
 		}](ctx, a, `{fleet{nodes{id}}}`, nil)
-		if err == nil && len(answer.Fleet.Nodes) == 2 {
-			break
+		if err == nil && len(answer.Fleet.Nodes) != 2 {
+			return fmt.Errorf("the fleet has %d nodes", len(answer.Fleet.Nodes))
 		}
-		if pause(ctx, lookEvery) != nil {
-			return 0, fmt.Errorf("the second node did not come: %w", err)
-		}
+		return err
+	})
+	if err != nil {
+		return 0, fmt.Errorf("the second node did not come: %w", err)
 	}
 	if _, err := a.api.Operate(ctx, "drainNode", map[string]any{"id": "a", "reason": "benchmark"}); err != nil {
 		return 0, err

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/seat-tenure/tenure/bench/measure"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // A Workload is a number of conversations with one role. Each sends its next message when the last is answered.
@@ -226,18 +227,16 @@ func (s *Serving) watch(ctx context.Context, name string, until time.Time) (usag
 // ready sends messages without a wait through every server, until each is answered. They are enough to reach every
 // partition of a system that has some.
 func (s *Serving) ready(ctx context.Context, servers int) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, peerUpWithin)
 	defer cancel()
 	var g errgroup.Group
 	g.SetLimit(16)
 	for i := range 200 {
 		g.Go(func() error {
-			for id := fmt.Sprint("ready-", i); ; {
-				err := s.Send(ctx, i%servers, id, id, `{"text":"hello","wait":0}`)
-				if err == nil || pause(ctx, 10*lookEvery) != nil {
-					return err
-				}
-			}
+			id := fmt.Sprint("ready-", i)
+			return poll.For(ctx, peerUpWithin, 10*lookEvery, func() error {
+				return s.Send(ctx, i%servers, id, id, `{"text":"hello","wait":0}`)
+			})
 		})
 	}
 	return g.Wait()

@@ -48,7 +48,7 @@ func (n *node) counts(s *server.Server) (c idle, err error) {
 		c.received += float64(conn.OutMsgs)
 		c.bytes += float64(conn.InBytes + conn.OutBytes)
 	}
-	c.cpu, err = processorTime(n.cmd.Process.Pid)
+	c.cpu, err = processorTime(n.Cmd.Process.Pid)
 	return c, err
 }
 

@@ -89,7 +89,7 @@ func one(ctx context.Context, program, dir string, s Sizes, seats int) (f found,
 	if err != nil {
 		return f, err
 	}
-	defer func() { n.kill() }()
+	defer func() { n.Kill() }()
 	cold, err := n.established(ctx, began, seats)
 	if err != nil {
 		return f, err

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
 // multiplexedHandler echoes each turn's mail after the wait that it names.
@@ -39,14 +41,14 @@ func MultiplexedHandler(name, program, profiles string, handler []string) System
 		s := &Serving{Stop: func() (logs string) {
 			client.CloseIdleConnections()
 			for _, n := range fleet {
-				n.kill()
-				logs += n.errs.String()
+				n.Kill()
+				logs += n.Log.Text() + "\n"
 			}
 			return logs[max(0, len(logs)-4000):]
 		}}
 		fleet, err := startFleet(ctx, program, dir, servers, handler)
 		for _, n := range fleet {
-			if s.Processes = append(s.Processes, n.cmd.Process.Pid); err == nil {
+			if s.Processes = append(s.Processes, n.Cmd.Process.Pid); err == nil {
 				_, err = n.established(ctx, time.Now(), 1)
 			}
 		}
@@ -83,11 +85,9 @@ func startFleet(ctx context.Context, program, dir string, servers int, handler [
 	if err := os.WriteFile(doc, fmt.Appendf(nil, format, Seat(0), maxConversations, command), 0o600); err != nil {
 		return nil, err
 	}
-	routes := make([]string, servers)
-	for i := range routes {
-		if routes[i], err = freeAddr(ctx); err != nil {
-			return nil, err
-		}
+	routes, err := launcher.FreeAddrs(ctx, servers)
+	if err != nil {
+		return nil, err
 	}
 	for i, route := range routes {
 		id := fmt.Sprint("node-", i+1)

@@ -4,56 +4,32 @@
 package nodes
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
 // Build builds the program into dir, with the product's own modules: who calls this may
 // belong to another one.
-func Build(ctx context.Context, dir string) (program string, err error) { return build(ctx, dir) }
-
-func sourceDir(ctx context.Context) (string, error) {
-	source, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/seat-tenure/tenure").Output()
-	if err != nil {
-		return "", fmt.Errorf("find the program's source: %w", err)
-	}
-	return strings.TrimSpace(string(source)), nil
-}
-
-func build(ctx context.Context, dir string, flags ...string) (program string, err error) {
-	program = filepath.Join(dir, "tenure")
-	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-buildvcs=false", "-o", program}, flags, []string{"./cmd/node"})...)
-	if cmd.Dir, err = sourceDir(ctx); err != nil {
-		return "", err
-	}
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the program: %w\n%s", err, out)
-	}
-	return program, nil
+func Build(ctx context.Context, dir string) (program string, err error) {
+	return launcher.Build(ctx, dir)
 }
 
 // node is one process.
 type node struct {
-	cmd  *exec.Cmd
-	api  *client.Client
-	dir  string // its data, where its token is
-	errs bytes.Buffer
-	done chan struct{} // closed when it has ended
-	end  error         // how; set before
+	*launcher.Process
+	api *client.Client
+	dir string // its data, where its token is
 }
 
 // company is a company of that many seats.
@@ -70,63 +46,35 @@ func company(dir string, seats int, runner string) (string, error) {
 // Seat is the handle of the i-th seat.
 func Seat(i int) string { return fmt.Sprintf("s%05d", i) }
 
-func freeAddr(ctx context.Context) (string, error) {
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	return l.Addr().String(), l.Close()
-}
-
 // start runs the program with these flags besides those every node here has.
 func start(ctx context.Context, program, dataDir string, flags ...string) (*node, error) {
-	addr, err := freeAddr(ctx)
+	addrs, err := launcher.FreeAddrs(ctx, 1)
 	if err != nil {
 		return nil, err
 	}
-	api, err := client.New(addr, time.Minute)
+	api, err := client.New(addrs[0], time.Minute)
 	if err != nil {
 		return nil, err
 	}
-	n := &node{api: api, dir: dataDir, done: make(chan struct{})}
-	args := append([]string{"run", "--data-dir", dataDir, "--api-listen", addr, "--logging-level", "warn"}, flags...)
-	n.cmd = exec.CommandContext(ctx, program, args...)
-	n.cmd.Stderr = &n.errs
-	if err := n.cmd.Start(); err != nil {
+	args := append([]string{"run", "--data-dir", dataDir, "--api-listen", addrs[0], "--logging-level", "warn"}, flags...)
+	p, err := launcher.Start(exec.CommandContext(ctx, program, args...))
+	if err != nil {
 		return nil, err
 	}
-	go func() {
-		defer close(n.done)
-		n.end = n.cmd.Wait()
-	}()
-	return n, nil
+	return &node{Process: p, api: api, dir: dataDir}, nil
 }
 
 // stop tells the process to stop and waits until it has.
 func (n *node) stop() error {
-	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := n.Signal(syscall.SIGTERM); err != nil {
 		return err
 	}
-	return n.ended()
-}
-
-// kill ends the process as a power cut would.
-func (n *node) kill() {
-	_ = n.cmd.Process.Kill()
-	_ = n.ended()
-}
-
-func (n *node) ended() error {
-	<-n.done
-	if n.end != nil {
-		return fmt.Errorf("the node ended: %w\n%s", n.end, n.errs.String())
-	}
-	return nil
+	return n.Err()
 }
 
 // rss is how much memory of the process is resident, in bytes.
 func (n *node) rss() (int, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.cmd.Process.Pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.Cmd.Process.Pid))
 	if err != nil {
 		return 0, err
 	}
@@ -162,8 +110,9 @@ func pause(ctx context.Context, d time.Duration) error {
 }
 
 const (
-	lookEvery = 50 * time.Millisecond
-	upWithin  = 10 * time.Minute
+	lookEvery    = 50 * time.Millisecond
+	upWithin     = 10 * time.Minute
+	peerUpWithin = 2 * time.Minute
 )
 
 // established waits until that many seats admit turns, and returns how long that
@@ -171,21 +120,18 @@ const (
 func (n *node) established(ctx context.Context, began time.Time, seats int) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, upWithin)
 	defer cancel()
-	for {
+	held := 0
+	var asked error
+	err := n.Ready(ctx, upWithin, lookEvery*time.Duration(1+seats/1000), func() bool { // the query may read every seat
 		answer, err := ask[struct {
 			Fleet struct{ HeldCount int }
 			Seats struct{ Edges []struct{} }
 		}](ctx, n, `{fleet{heldCount} seats(filter:{state:ESTABLISHING},first:1){edges{cursor}}}`, nil)
-		if err == nil && answer.Fleet.HeldCount >= seats && len(answer.Seats.Edges) == 0 {
-			return time.Since(began), nil
-		}
-		select {
-		case <-n.done:
-			return 0, fmt.Errorf("the node ended early: %w", n.ended())
-		default:
-		}
-		if pause(ctx, lookEvery*time.Duration(1+seats/1000)) != nil { // the query may read every seat
-			return 0, fmt.Errorf("%d of %d seats run after %v (%w)", answer.Fleet.HeldCount, seats, time.Since(began), err)
-		}
+		held, asked = answer.Fleet.HeldCount, err
+		return err == nil && held >= seats && len(answer.Seats.Edges) == 0
+	})
+	if err != nil {
+		return 0, fmt.Errorf("%d of %d seats run after %v: %w", held, seats, time.Since(began), errors.Join(err, asked))
 	}
+	return time.Since(began), nil
 }

@@ -9,6 +9,9 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/check/launcher"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // profiler is a file of package main. It profiles the processor from SIGUSR1 to SIGUSR2, and then the heap.
@@ -44,35 +47,33 @@ func init() {
 
 // BuildProfiled is Build for a program that can write profiles into that folder, which the product cannot.
 func BuildProfiled(ctx context.Context, dir, profiles string) (program string, err error) {
-	source, err := sourceDir(ctx)
+	source, err := launcher.Source(ctx)
 	if err != nil {
 		return "", err
 	}
 	file, overlay := filepath.Join(dir, "profiler.go"), filepath.Join(dir, "overlay.json")
-	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(source, "cmd", "node", "profiler.go"): file}})
+	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(source, "cmd", "tenure", "profiler.go"): file}})
 	err = errors.Join(err, os.MkdirAll(profiles, 0o755), os.WriteFile(file, fmt.Appendf(nil, profiler, profiles), 0o600), os.WriteFile(overlay, replace, 0o600))
 	if err != nil {
 		return "", err
 	}
-	return build(ctx, dir, "-overlay", overlay)
+	return launcher.Build(ctx, dir, "-overlay", overlay)
 }
 
 // profile profiles the nodes until stop is called, which leaves NAME-node-N.cpu and .heap in the folder.
 func profile(ctx context.Context, fleet []*node, profiles, name string) (stop func() error) {
 	var err error
 	for _, n := range fleet {
-		err = errors.Join(err, n.cmd.Process.Signal(syscall.SIGUSR1))
+		err = errors.Join(err, n.Signal(syscall.SIGUSR1))
 	}
 	return func() error {
-		ctx, cancel := context.WithTimeout(ctx, time.Minute)
-		defer cancel()
 		for _, n := range fleet {
-			err = errors.Join(err, n.cmd.Process.Signal(syscall.SIGUSR2))
+			err = errors.Join(err, n.Signal(syscall.SIGUSR2))
 		}
 		for i, n := range fleet {
-			from, to := filepath.Join(profiles, fmt.Sprint(n.cmd.Process.Pid)), filepath.Join(profiles, fmt.Sprint(name, "-node-", i+1))
-			for err == nil && os.Remove(from+".done") != nil {
-				err = pause(ctx, lookEvery)
+			from, to := filepath.Join(profiles, fmt.Sprint(n.Cmd.Process.Pid)), filepath.Join(profiles, fmt.Sprint(name, "-node-", i+1))
+			if err == nil {
+				err = poll.For(ctx, time.Minute, lookEvery, func() error { return os.Remove(from + ".done") })
 			}
 			err = errors.Join(err, os.Rename(from+".cpu", to+".cpu"), os.Rename(from+".heap", to+".heap"))
 		}

@@ -44,7 +44,7 @@ func startAndStop(ctx context.Context, program, dir, doc string, seats int) (tim
 	if err != nil {
 		return 0, err
 	}
-	defer n.kill()
+	defer n.Kill()
 	took, err := n.established(ctx, began, seats)
 	if err != nil {
 		return 0, err

@@ -9,7 +9,9 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
-	"time"
+
+	"github.com/seat-tenure/tenure/internal/check/launcher"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // restateHandler is a virtual object that stores one key, as a seat remembers its turn.
@@ -39,13 +41,12 @@ disable-telemetry = true
 
 // Restate is Restate's server with a JavaScript handler. modules is the absolute path of the node_modules that has both.
 func Restate(modules string) Peer {
-	return Peer{Name: "restate", Start: func(ctx context.Context, dir string) (_ *Running, err error) {
-		var admin, ingress, fabric, service string
-		for _, addr := range []*string{&admin, &ingress, &fabric, &service} {
-			if *addr, err = freeAddr(ctx); err != nil {
-				return nil, err
-			}
+	return Peer{Name: "restate", Start: func(ctx context.Context, dir string) (*Running, error) {
+		addrs, err := launcher.FreeAddrs(ctx, 4)
+		if err != nil {
+			return nil, err
 		}
+		admin, ingress, fabric, service := addrs[0], addrs[1], addrs[2], addrs[3]
 		if err := os.WriteFile(filepath.Join(dir, "restate.toml"), fmt.Appendf(nil, restateConfig, admin, ingress, fabric), 0o600); err != nil {
 			return nil, err
 		}
@@ -66,20 +67,27 @@ func Restate(modules string) Peer {
 			},
 			Stop: func() { client.CloseIdleConnections(); Kill(server); Kill(handler) },
 		}
-		starting, cancel := context.WithTimeout(ctx, 2*time.Minute)
-		defer cancel()
-		for {
-			if err = post(starting, client, admin+"/deployments", "deploy", `{"uri":"http://`+service+`"}`); err == nil {
-				if err = r.Send(starting, Seat(0), "ready"); err == nil {
-					return r, nil
-				}
-			}
-			if pause(starting, lookEvery) != nil {
-				r.Stop()
-				return nil, fmt.Errorf("it did not start (its SDK needs Node.js 22): %w", err)
-			}
+		err = deploy(ctx, client, admin, service)
+		if err == nil {
+			starting, cancel := context.WithTimeout(ctx, peerUpWithin)
+			defer cancel()
+			err = poll.For(starting, peerUpWithin, lookEvery, func() error { return r.Send(starting, Seat(0), "ready") })
 		}
+		if err != nil {
+			r.Stop()
+			return nil, fmt.Errorf("it did not start (its SDK needs Node.js 22): %w", err)
+		}
+		return r, nil
 	}}
+}
+
+// deploy tells Restate's server where the handler is, as soon as both listen.
+func deploy(ctx context.Context, client *http.Client, admin, service string) error {
+	ctx, cancel := context.WithTimeout(ctx, peerUpWithin)
+	defer cancel()
+	return poll.For(ctx, peerUpWithin, lookEvery, func() error {
+		return post(ctx, client, admin+"/deployments", "deploy", `{"uri":"http://`+service+`"}`)
+	})
 }
 
 func restateServer(modules string) string {

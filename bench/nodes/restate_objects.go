@@ -6,7 +6,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"time"
+
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
 // restateWaiting is restateHandler with a wait. A plain timer costs Restate less than a journaled step would.
@@ -34,12 +35,10 @@ metadata-client.addresses = [%s]
 
 // RestateObjects is Restate with a virtual object for each conversation. modules is as for Restate.
 func RestateObjects(modules string) System {
-	return System{Name: "restate", Start: func(ctx context.Context, dir string, servers int) (_ *Serving, err error) {
-		addrs := make([]string, 3*servers+1)
-		for i := range addrs {
-			if addrs[i], err = freeAddr(ctx); err != nil {
-				return nil, err
-			}
+	return System{Name: "restate", Start: func(ctx context.Context, dir string, servers int) (*Serving, error) {
+		addrs, err := launcher.FreeAddrs(ctx, 3*servers+1)
+		if err != nil {
+			return nil, err
 		}
 		admin, ingress, fabric, service := addrs[:servers], addrs[servers:2*servers], addrs[2*servers:3*servers], addrs[3*servers]
 		handler := Command(ctx, "node", "-e", restateWaiting, service)
@@ -77,14 +76,7 @@ func RestateObjects(modules string) System {
 			}
 			s.Processes = append(s.Processes, cmd.Process.Pid)
 		}
-		starting, cancel := context.WithTimeout(ctx, 2*time.Minute)
-		defer cancel()
-		for {
-			err = post(starting, client, admin[0]+"/deployments", "deploy", `{"uri":"http://`+service+`"}`)
-			if err == nil || pause(starting, lookEvery) != nil {
-				break
-			}
-		}
+		err = deploy(ctx, client, admin[0], service)
 		if err == nil {
 			err = s.ready(ctx, servers)
 		}

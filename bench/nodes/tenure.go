@@ -24,10 +24,10 @@ func tenure(name, program, runner string) Peer {
 			return nil, err
 		}
 		if _, err := n.established(ctx, time.Now(), PeerSeats); err != nil {
-			n.kill()
+			n.Kill()
 			return nil, err
 		}
-		return &Running{Send: n.send, Processes: []int{n.cmd.Process.Pid}, Stop: n.kill}, nil
+		return &Running{Send: n.send, Processes: []int{n.Cmd.Process.Pid}, Stop: n.Kill}, nil
 	}}
 }
 

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"net"
 	"net/url"
 	"os"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 
 	"github.com/seat-tenure/tenure/bench/measure"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
 // nameEtcd is the contender's name in figures.
@@ -35,17 +35,11 @@ func startEtcd(ctx context.Context, fsync bool) (client *clientv3.Client, stop f
 	cfg := embed.NewConfig()
 	cfg.Dir, cfg.UnsafeNoFsync = dir, !fsync
 	cfg.LogLevel, cfg.LogOutputs = "fatal", []string{"/dev/null"}
-	var urls [2]url.URL
-	for i := range urls {
-		l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, nil, err
-		}
-		urls[i] = url.URL{Scheme: "http", Host: l.Addr().String()}
-		if err := l.Close(); err != nil {
-			return nil, nil, err
-		}
+	addrs, err := launcher.FreeAddrs(ctx, 2)
+	if err != nil {
+		return nil, nil, err
 	}
+	urls := []url.URL{{Scheme: "http", Host: addrs[0]}, {Scheme: "http", Host: addrs[1]}}
 	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = urls[:1], urls[:1]
 	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = urls[1:], urls[1:]
 	cfg.InitialCluster = cfg.InitialClusterFromName(cfg.Name)

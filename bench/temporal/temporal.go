@@ -3,9 +3,9 @@ package main
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"go.temporal.io/sdk/client"
@@ -14,6 +14,8 @@ import (
 	"go.temporal.io/sdk/workflow"
 
 	"github.com/seat-tenure/tenure/bench/nodes"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // Names that the senders and the worker share.
@@ -74,10 +76,12 @@ func work(addr string) error {
 // temporal is the development server with a database file that it flushes, and a worker.
 func temporal(program string) nodes.Peer {
 	return nodes.Peer{Name: "temporal", Start: func(ctx context.Context, dir string) (*nodes.Running, error) {
-		addr, port, err := freePort(ctx)
+		addrs, err := launcher.FreeAddrs(ctx, 1)
 		if err != nil {
 			return nil, err
 		}
+		addr := addrs[0]
+		_, port, _ := strings.Cut(addr, ":")
 		server := nodes.Command(ctx, program, "server", "start-dev", "--headless", "--log-level", "never", "--ip", "127.0.0.1", "--port", port,
 			"--db-filename", filepath.Join(dir, "temporal.db"), "--sqlite-pragma", "journal_mode=wal", "--sqlite-pragma", "synchronous=full")
 		server.Env = append(os.Environ(), "TEMPORAL_VERSION_CHECK_DISABLED=1")
@@ -107,16 +111,6 @@ func temporal(program string) nodes.Peer {
 	}}
 }
 
-func freePort(ctx context.Context) (addr, port string, err error) {
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", "", err
-	}
-	defer l.Close()
-	_, port, err = net.SplitHostPort(l.Addr().String())
-	return l.Addr().String(), port, err
-}
-
 // dial returns when the server has started all its seats: it tells of no edge before.
 func dial(ctx context.Context, addr string) (client.Client, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
@@ -125,17 +119,14 @@ func dial(ctx context.Context, addr string) (client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	for i := 0; i < nodes.PeerSeats; {
-		o := client.StartWorkflowOptions{ID: nodes.Seat(i), TaskQueue: queue}
-		if _, err = c.ExecuteWorkflow(ctx, o, seat); err == nil {
-			i++
-			continue
-		}
-		select {
-		case <-ctx.Done():
+	for i := range nodes.PeerSeats {
+		err := poll.For(ctx, time.Minute, 50*time.Millisecond, func() error {
+			_, err := c.ExecuteWorkflow(ctx, client.StartWorkflowOptions{ID: nodes.Seat(i), TaskQueue: queue}, seat)
+			return err
+		})
+		if err != nil {
 			c.Close()
 			return nil, fmt.Errorf("the server did not start: %w", err)
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 	return c, nil
