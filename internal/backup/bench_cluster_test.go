@@ -1,7 +1,6 @@
 package backup_test
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -31,40 +31,20 @@ func (s site) cluster() (servers []site) {
 // server is a running node of a cluster.
 type server struct {
 	site
-	log  *fleettest.Log
-	kill func()
+	process *launcher.Process
 }
 
 func (s site) serve() server {
-	cmd, log := s.command("run --config node.yaml --company company.yaml"), fleettest.NewLog()
-	lines := bufio.NewScanner(must(cmd.StderrPipe()))
-	if err := cmd.Start(); err != nil {
-		s.Fatal(err)
-	}
-	var reading sync.WaitGroup
-	reading.Go(func() {
-		for lines.Scan() {
-			log.Add(lines.Text())
-		}
-	})
-	kill := sync.OnceFunc(func() {
-		cmd.Process.Kill()
-		reading.Wait()
-		cmd.Wait()
-		if all, _ := log.From(0); s.Failed() {
-			s.Log(strings.Join(all, "\n"))
-		}
-	})
-	s.Cleanup(kill)
-	return server{s, log, kill}
+	return server{s, launcher.Run(s, s.command("run --config node.yaml --company company.yaml"), launcher.WholeLog)}
 }
 
 // up waits until the node has started, and returns when that was.
 func (s server) up() time.Time {
-	const started = "msg=node_started"
-	fleettest.Eventually(s, time.Minute, started, func() bool { return s.log.Count(started) > 0 })
-	all, _ := s.log.From(0)
-	return fleettest.TimeOf(s, all[slices.IndexFunc(all, func(line string) bool { return strings.Contains(line, started) })])
+	line, err := s.process.AwaitLine(0, fleettest.Patiently(time.Minute), func(line string) bool { return strings.Contains(line, "msg=node_started") })
+	if err != nil {
+		s.Fatal("waiting for node_started: ", err)
+	}
+	return fleettest.TimeOf(s, line)
 }
 
 // answer waits until the seat has completed a new mail.
@@ -90,7 +70,7 @@ func BenchmarkCrashRestart(b *testing.B) {
 			seat := fleettest.SeatName(27 + i)
 			n.up()
 			n.answer(seat)
-			n.kill()
+			n.process.Kill()
 			began := time.Now()
 			nodes[i] = n.serve()
 			up := nodes[i].up()
@@ -98,7 +78,7 @@ func BenchmarkCrashRestart(b *testing.B) {
 			toUp, toAnswer = max(toUp, up.Sub(began)), max(toAnswer, time.Since(up))
 		}
 		for _, n := range nodes {
-			n.kill()
+			n.process.Kill()
 		}
 	}
 	b.ReportMetric(float64(toUp.Milliseconds()), "start-to-up-ms")

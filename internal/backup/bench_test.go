@@ -21,6 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -32,8 +33,7 @@ type site struct {
 }
 
 func newSite(b *testing.B) site {
-	s := site{b, b.TempDir(), filepath.Join(b.TempDir(), "tenure"), natstest.FreePorts(b, 1)[0], nil}
-	must(exec.Command("go", "build", "-buildvcs=false", "-o", s.program, "../../cmd/tenure").Output())
+	s := site{b, b.TempDir(), must(launcher.Build(b.Context(), b.TempDir())), natstest.FreePorts(b, 1)[0], nil}
 	os.WriteFile(filepath.Join(s.dir, "company.yaml"), fleettest.Echoes(8, ""), 0o600)
 	return s
 }
@@ -60,18 +60,14 @@ func (s site) do(line string) (peak float64) {
 
 // node starts a node, and returns what stops it.
 func (s site) node() (stop func() (peak float64)) {
-	cmd := s.command("run --data-dir node --company company.yaml --api-listen " + s.addr)
-	if err := cmd.Start(); err != nil {
-		s.Fatal(err)
-	}
-	stop = sync.OnceValue(func() float64 {
-		cmd.Process.Signal(syscall.SIGTERM)
-		cmd.Wait()
-		return peakMB(cmd)
-	})
-	s.Cleanup(func() { stop() })
+	p := launcher.Run(s, s.command("run --data-dir node --company company.yaml --api-listen "+s.addr), 60)
 	fleettest.Eventually(s, time.Minute, "the node is ready", func() bool { return s.command("send s000 --wait").Run() == nil })
-	return stop
+	return func() float64 {
+		if err := p.Stop(syscall.SIGTERM, 10*time.Minute); err != nil {
+			s.Fatal(err)
+		}
+		return peakMB(p.Cmd)
+	}
 }
 
 // writeLarge adds that many megabytes of waiting mail, 4 kB each, to a backup. It also makes every message 100 days

@@ -7,7 +7,6 @@ import (
 	"image/png"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -80,8 +79,8 @@ func TestRealACPGeminiMoves(t *testing.T) {
 		holderOf(t, map[string]*running{"a": a})
 		a.script("ann", "word=false notes=", "write", "order", "touch "+dir+"/touched")
 	}()
-	a.kill()
-	if err := os.RemoveAll(a.cmd.Args[slices.Index(a.cmd.Args, "--data-dir")+1]); err != nil {
+	a.Kill()
+	if err := os.RemoveAll(a.dataDir()); err != nil {
 		t.Fatal(err)
 	}
 	newHome()

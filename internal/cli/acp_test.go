@@ -80,7 +80,7 @@ func TestACPSession(t *testing.T) {
 	node.script("ann", "Done.", "learn poison", "say Done.") // the agent refuses to load that
 	node.script("ann", `"[] [rose] Help.`, "recall", "read notes", "learn lily", "prompt", "tell")
 	node.script("ann", `"[lily]"`, "recall", "tell")
-	if node.logs.Count("msg=session_dropped") != 1 || !strings.Contains(node.must(nil, "seat", "logs", "clerk"), "you start afresh") {
+	if node.Log.Count("msg=session_dropped") != 1 || !strings.Contains(node.must(nil, "seat", "logs", "clerk"), "you start afresh") {
 		t.Error("the session was not dropped once, with a notice")
 	}
 }

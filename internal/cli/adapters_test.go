@@ -189,7 +189,7 @@ roles: [{handle: desk, concurrency: 16, learning: {by: chat}, runner: {model: {p
 		fleettest.Eventually(t, 2*time.Minute, question+" is being answered", func() bool { return t.Failed() || model.count(model.began, question, 0) > 0 })
 	}
 	behind.Store(other)
-	holder.kill()
+	holder.Kill()
 	other.await(2*time.Minute, `msg=seat_claimed`)
 	close(model.released)
 	asking.Wait()

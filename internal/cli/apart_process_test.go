@@ -90,7 +90,7 @@ roles:
 	}
 	writeFile(t, filepath.Join(data, "node.yaml"), "data_dir: "+data+"\napi: {listen: 127.0.0.1:0}\n")
 	p := launchIn(t, dir, []string{"NODE_SECRET=1", "XDG_STATE_HOME=" + state}, "run", "--config", filepath.Join(data, "node.yaml"), "--company", "company.yaml")
-	p.url = apiLine.FindStringSubmatch(p.await(startLimit, apiLine.String()))[1]
+	p.awaitAPI(startLimit)
 	const own = "own-home own-tmp own-work own-stderr"
 	want := map[string]string{"writer": "54321 54321 54321 got " + own}
 	if err := child.CanConfine(); err != nil {

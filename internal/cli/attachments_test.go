@@ -86,7 +86,7 @@ func TestProgramsGetAttachments(t *testing.T) {
 	if got := send(handle, "web:bob", "bob's", "--wait"); handle == "once-confined" && !strings.Contains(got, `of 1"`) {
 		t.Errorf("beside another scope's turn, it answers %s", got)
 	}
-	node.kill()
+	node.Kill()
 	left := placedFiles(data)
 	node = startNode(t, args...)
 	fleettest.Eventually(t, time.Minute, "the killed node's files are removed", func() bool { _, err := os.Stat(left[0]); return err != nil })

@@ -54,7 +54,7 @@ func (s logServers) launch(t *testing.T, args ...string) (all []*running) {
 func (s logServers) start(t *testing.T, args ...string) []*running {
 	all := s.launch(t, append([]string{"run"}, args...)...)
 	for _, p := range all {
-		p.url = apiLine.FindStringSubmatch(p.await(time.Minute, apiLine.String()))[1]
+		p.awaitAPI(time.Minute)
 	}
 	return all
 }
@@ -66,20 +66,18 @@ func (s logServers) restore(t *testing.T, file string) []*running {
 func wantExits(t *testing.T, all []*running, code int, said string) {
 	t.Helper()
 	for _, p := range all {
-		select {
-		case <-p.done:
-		case <-time.After(fleettest.Patiently(30 * time.Second)):
-			t.Fatalf("%v did not exit", p.cmd.Args)
+		if err := p.Wait(fleettest.Patiently(30 * time.Second)); err != nil {
+			t.Fatal(err)
 		}
-		if got := p.cmd.ProcessState.ExitCode(); got != code || said != "" && p.logs.Count(said) == 0 {
-			t.Fatalf("%v: exit code %d, want %d with %q", p.cmd.Args, got, code, said)
+		if got := p.ExitCode(); got != code || said != "" && p.Log.Count(said) == 0 {
+			t.Fatalf("%v: exit code %d, want %d with %q", p.Cmd.Args, got, code, said)
 		}
 	}
 }
 
 func killEach(all []*running) {
 	for _, p := range all {
-		p.kill()
+		p.Kill()
 	}
 }
 
@@ -127,14 +125,14 @@ func TestBackupOntoOneServerAndThree(t *testing.T) {
 		}
 		all := slices.Clone(nodes)
 		for i := range min(len(servers), fleettest.Times(0, 3)) {
-			nodes[i].kill()
+			nodes[i].Kill()
 			nodes[i] = servers[i : i+1].start(t)[0]
 			nodes[i].must(nil, "send", "a", "--data", `{"left":0}`, "--wait=3m")
 			all = append(all, nodes[i])
 		}
 		nodes[0].must(nil, "audit")
 		for _, p := range all {
-			if p.kill(); p.logs.Count(`swapped|not_served|objects_missing`) > 0 {
+			if p.Kill(); p.Log.Count(`swapped|not_served|objects_missing`) > 0 {
 				t.Error("a node took the restored log for a wrong one")
 			}
 		}
@@ -153,10 +151,10 @@ func interruptRestores(t *testing.T, servers logServers, file string) {
 		nodes := servers.launch(t, "run")
 		// The last of them may be left without a quorum, and waits.
 		fleettest.Eventually(t, time.Minute, "a node refuses to start", func() bool {
-			return slices.ContainsFunc(nodes, func(p *running) bool { return p.logs.Count("restore of this log has not finished") > 0 })
+			return slices.ContainsFunc(nodes, func(p *running) bool { return p.Log.Count("restore of this log has not finished") > 0 })
 		})
 		for _, p := range nodes {
-			if p.kill(); p.logs.Count("node_started") > 0 {
+			if p.Kill(); p.Log.Count("node_started") > 0 {
 				t.Fatalf("a node serves a restore that was killed at %s", stream)
 			}
 		}
@@ -233,7 +231,7 @@ func TestNodeLeftRunningDuringARestore(t *testing.T) {
 	wantExits(t, []*running{p}, 75, "restored from a backup")
 
 	p = node.start(t)[0]
-	if out := p.must(nil, "send", "s000", "--id", "lost", "--wait"); !regexp.MustCompile(`epoch +\d{13}`).MatchString(out) || p.logs.Count("swapped") > 0 {
+	if out := p.must(nil, "send", "s000", "--id", "lost", "--wait"); !regexp.MustCompile(`epoch +\d{13}`).MatchString(out) || p.Log.Count("swapped") > 0 {
 		t.Errorf("the node kept its views from before the restore:\n%s", out)
 	}
 	p.must(nil, "audit")

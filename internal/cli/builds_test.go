@@ -2,11 +2,10 @@ package cli
 
 import (
 	"os"
-	"os/exec"
-	"path/filepath"
 	"sync"
 	"testing"
 
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -41,11 +40,9 @@ func releasedBuild(t *testing.T) (program string) {
 
 func buildProgram(t *testing.T, dir string, args ...string) (program string) {
 	t.Helper()
-	program = filepath.Join(dir, "tenure")
-	build := exec.CommandContext(t.Context(), "go", append(append([]string{"build", "-buildvcs=false"}, args...), "-o", program, "../../cmd/tenure")...)
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // shares what `make build` compiled
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
+	program, err := launcher.Build(t.Context(), dir, args...)
+	if err != nil {
+		t.Fatal(err)
 	}
 	return program
 }

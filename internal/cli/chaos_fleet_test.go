@@ -64,7 +64,7 @@ func startChaosFleet(t *testing.T, seed uint64, n, seats int, url, company strin
 	}
 	all := func(line string) (n int) {
 		for _, node := range f.nodes {
-			n += node.p.logs.Count(line)
+			n += node.p.Log.Count(line)
 		}
 		return n
 	}
@@ -75,7 +75,7 @@ func startChaosFleet(t *testing.T, seed uint64, n, seats int, url, company strin
 
 func (f *chaosFleet) start(n *chaosNode) {
 	n.p = launchProgram(f.t, n.program, "", nil, n.args...)
-	n.logs = append(n.logs, n.p.logs)
+	n.logs = append(n.logs, n.p.Log)
 }
 
 // serves says whether the node's run has come up, and notes where.
@@ -83,7 +83,7 @@ func (n *chaosNode) serves() bool {
 	if n.p.url != "" {
 		return true
 	}
-	all, _ := n.p.logs.From(0)
+	all, _ := n.p.Log.From(0)
 	for _, line := range all {
 		if m := apiLine.FindStringSubmatch(line); m != nil {
 			n.p.url = m[1]
@@ -122,9 +122,9 @@ func (f *chaosFleet) disturb() {
 
 func (f *chaosFleet) strike(n *chaosNode, how string, signal syscall.Signal) {
 	n.out, n.since = how, time.Now()
-	n.p.signal(signal)
+	n.p.Signal(signal)
 	if signal == syscall.SIGKILL {
-		<-n.p.done
+		<-n.p.Done()
 	}
 	f.done[how]++
 }
@@ -135,7 +135,7 @@ func (f *chaosFleet) back(n *chaosNode) {
 	if n.out == "killed" {
 		f.start(n)
 	} else {
-		n.p.signal(syscall.SIGCONT)
+		n.p.Signal(syscall.SIGCONT)
 	}
 	n.out = ""
 }

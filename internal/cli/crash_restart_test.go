@@ -24,8 +24,8 @@ func TestCrashRestart(t *testing.T) {
 		n := start(dir)
 		n.await(startLimit, "msg=fast_restart_unavailable .*"+why)
 		n.await(startLimit, "msg=node_id_in_use")
-		n.kill()
-		if n.logs.Count("msg=(seat_attached|duty_claimed .*maintenance)") > 0 {
+		n.Kill()
+		if n.Log.Count("msg=(seat_attached|duty_claimed .*maintenance)") > 0 {
 			t.Errorf("%s: it took leases", why)
 		}
 	}
@@ -47,12 +47,12 @@ func TestCrashRestart(t *testing.T) {
 		n.must(nil, "send", "writer", "--wait")
 		n.must(nil, "audit")
 		if crashes == 0 {
-			n.signal(syscall.SIGSTOP)
+			n.Signal(syscall.SIGSTOP)
 			waits(copyOf("LOCK", "RUNS"), "copied") // with the ID of a directory in use it would not even start
-			n.kill()
+			n.Kill()
 			waits(copyOf("LOCK", "RUNS", "ID"), "copied")
 		}
-		n.kill()
+		n.Kill()
 	}
 	waits(dir, "crashed more than 3 times")
 }

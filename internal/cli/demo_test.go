@@ -19,7 +19,7 @@ func TestDemoTeam(t *testing.T) {
 	node.await(time.Minute, `msg=turn_failed .*seat=ops .*out of paper`)
 	node.await(time.Minute, `delivers the poster: HELLO`)
 
-	logged, _ := node.logs.From(0)
+	logged, _ := node.Log.From(0)
 	var did []string
 	for _, line := range logged {
 		if m := regexp.MustCompile(`msg=turn_started seat=(\S+) .* attempt=1 `).FindStringSubmatch(line); m != nil && m[1] != "support" { // which has a schedule too

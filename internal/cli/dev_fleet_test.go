@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/process/fleettest"
@@ -73,17 +74,15 @@ func awaitEnd(t *testing.T, pidfd int) {
 // awaitCount waits until so many lines match.
 func awaitCount(t *testing.T, p *running, n int, pattern string) {
 	t.Helper()
-	over := time.After(fleettest.Patiently(fleetLimit))
-	for {
-		_, news := p.logs.From(0)
-		if p.logs.Count(pattern) >= n {
-			return
+	re, count := regexp.MustCompile(pattern), 0
+	_, err := p.AwaitLine(0, fleettest.Patiently(fleetLimit), func(line string) bool {
+		if re.MatchString(line) {
+			count++
 		}
-		select {
-		case <-news:
-		case <-over:
-			t.Fatalf("%d lines match %s, want %d", p.logs.Count(pattern), pattern, n)
-		}
+		return count >= n
+	})
+	if err != nil {
+		t.Fatalf("%d lines match %s, want %d: %v", count, pattern, n, err)
 	}
 }
 
@@ -96,34 +95,13 @@ var (
 // nodes that are named hold so many seats.
 func awaitSpread(t *testing.T, want map[string]int, processes ...*running) {
 	t.Helper()
-	over := time.After(fleettest.Patiently(fleetLimit))
-	news := make(chan struct{}, 1)
-	stop := make(chan struct{})
-	defer close(stop)
-	for _, p := range processes {
-		go func() { // wakes the count below; ends with it
-			for seen := 0; ; {
-				fresh, more := p.logs.From(seen)
-				seen += len(fresh)
-				select {
-				case news <- struct{}{}:
-				default:
-				}
-				select {
-				case <-more:
-				case <-stop:
-					return
-				}
-			}
-		}()
-	}
-	for {
+	poll.UntilNil(t, fleettest.Patiently(fleetLimit), 100*time.Millisecond, "the seats are spread", func() error {
 		held := map[string]map[string]bool{}
 		for node := range want {
 			held[node] = map[string]bool{}
 		}
 		for _, p := range processes {
-			all, _ := p.logs.From(0)
+			all, _ := p.Log.From(0)
 			for _, line := range all {
 				if m := attachment.FindStringSubmatch(line); m != nil && held[m[2]] != nil {
 					held[m[2]][m[3]] = m[1] == "attached"
@@ -141,35 +119,31 @@ func awaitSpread(t *testing.T, want map[string]int, processes ...*running) {
 				}
 			}
 		}
-		if maps.Equal(got, want) {
-			return
+		if !maps.Equal(got, want) {
+			return fmt.Errorf("the nodes hold %v, want %v", got, want)
 		}
-		select {
-		case <-news:
-		case <-over:
-			t.Fatalf("the nodes hold %v, want %v", got, want)
-		}
-	}
+		return nil
+	})
 }
 
 // awaitSeen reads, from one node, how many seats each live node holds, until that
 // node's view shows what is wanted.
 func awaitSeen(t *testing.T, p *running, want map[string]int) {
 	t.Helper()
-	got := map[string]int{}
-	for deadline := time.Now().Add(fleettest.Patiently(fleetLimit)); !maps.Equal(got, want); {
-		if time.Now().After(deadline) {
-			t.Fatalf("node ls shows %v, want %v", got, want)
-		}
+	poll.UntilNil(t, fleettest.Patiently(fleetLimit), 20*time.Millisecond, "the node sees the seats", func() error {
 		var list struct{ Nodes []apiNode }
 		p.must(&list, "node", "ls", "-o", "json")
-		clear(got)
+		got := map[string]int{}
 		for _, n := range list.Nodes {
 			if n.State == "READY" && n.SeatsHeld != nil {
 				got[n.ID] = *n.SeatsHeld
 			}
 		}
-	}
+		if !maps.Equal(got, want) {
+			return fmt.Errorf("node ls shows %v, want %v", got, want)
+		}
+		return nil
+	})
 }
 
 // awaitAlone waits until a node says that the log does not answer, although its own server runs.
@@ -220,7 +194,7 @@ func TestFleetLosesANode(t *testing.T) {
 	}
 
 	const warnings = `level=(WARN|ERROR) msg=broker_server`
-	if n := p.logs.Count(warnings) - p.logs.Count(warnings+`.* NO quorum`); n > 0 { // on a slow machine a server can wait long for the others
+	if n := p.Log.Count(warnings) - p.Log.Count(warnings+`.* NO quorum`); n > 0 { // on a slow machine a server can wait long for the others
 		t.Errorf("%d warnings of the embedded servers about what is routine in a cluster", n)
 	}
 
@@ -234,12 +208,12 @@ func TestFleetLosesANode(t *testing.T) {
 	judgeLossAndReturn(t, exportOf(t, p), "node-2", killed, config.MinReplicatedTTLSeconds*time.Second)
 
 	others := []int{nodePID(t, dir, 1), nodePID(t, dir, 3)}
-	back.kill()
+	back.Kill()
 	if err := unix.PidfdSendSignal(others[1], unix.SIGKILL, nil, 0); err != nil {
 		t.Fatal(err)
 	}
 	awaitAlone(t, p)
-	p.kill()
+	p.Kill()
 	for _, pidfd := range others {
 		awaitEnd(t, pidfd)
 	}
@@ -273,7 +247,7 @@ func TestFleetKeepsItsData(t *testing.T) {
 	if code := p.stop(); code != 0 {
 		t.Fatalf("told to stop, the fleet ended with %d", code)
 	}
-	if n := p.logs.Count(`msg=node_stopped node=\S+$`); n != 4 {
+	if n := p.Log.Count(`msg=node_stopped node=\S+$`); n != 4 {
 		t.Errorf("%d of 4 nodes stopped in order", n)
 	}
 
@@ -303,9 +277,9 @@ func TestFleetKeepsItsData(t *testing.T) {
 	}
 	p.must(nil, "send", "worker", "--id", "job-2")
 	line := p.await(fleetLimit, `msg=turn_started .*event=job-2`)
-	p.signal(syscall.SIGTERM)
+	p.Signal(syscall.SIGTERM)
 	awaitCount(t, p, 3, `msg=node_seats_returned`)
-	if n := p.logs.Count(`msg=node_stopped .*node=`); n != 0 {
+	if n := p.Log.Count(`msg=node_stopped .*node=`); n != 0 {
 		t.Errorf("%d nodes took the log away from one that still works", n)
 	}
 	stuck := 4
@@ -322,9 +296,9 @@ func TestFleetKeepsItsData(t *testing.T) {
 	t.Logf("hurried, the seat of a turn in flight is given back after %v", time.Since(hurried))
 	awaitCount(t, p, 3, `msg=node_stopped .*node=`)
 	p.signalAgain()
-	<-p.done
+	<-p.Done()
 	awaitEnd(t, frozen)
-	if code := p.cmd.ProcessState.ExitCode(); code != exit.Failed {
+	if code := p.ExitCode(); code != exit.Failed {
 		t.Errorf("killed by a third signal, the fleet ended with %d, want %d", code, exit.Failed)
 	}
 }
@@ -356,10 +330,8 @@ func TestFleetBadStarts(t *testing.T) {
 	}
 	defer l.Close()
 	p := launch(t, "dev", "--nodes", "3", "--data-dir", t.TempDir(), "--listen", ports[0])
-	<-p.done
-	all, _ := p.logs.From(0)
-	text := strings.Join(all, "\n")
-	if code := p.cmd.ProcessState.ExitCode(); code != exit.Failed || !strings.Contains(text, "node-2 did not start") ||
+	code, text := p.ExitCode(), p.Log.Text()
+	if code != exit.Failed || !strings.Contains(text, "node-2 did not start") ||
 		!strings.Contains(text, "\n  tenure: api.listen "+ports[1]+": address already in use") {
 		t.Errorf("got code %d and\n%s", code, text)
 	}
@@ -377,7 +349,7 @@ func TestFleetBadStarts(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out, errs bytes.Buffer
-	code := run(t.Context(), []string{"dev", "--nodes", "3", "--data-dir", single}, nil, &out, &errs)
+	code = run(t.Context(), []string{"dev", "--nodes", "3", "--data-dir", single}, nil, &out, &errs)
 	if files := tree(t, single); code != exit.Usage || !strings.Contains(errs.String(), "holds a single node") || len(files) != 2 {
 		t.Errorf("on a single node's directory: got code %d, %q and %v", code, errs.String(), files)
 	}
@@ -419,8 +391,8 @@ func TestExampleFleet(t *testing.T) {
 	}
 	nodes = append(nodes, start("node-4"))
 	for i, p := range nodes {
-		m := p.await(fleetLimit, apiLine.String())
-		if p.url = apiLine.FindStringSubmatch(m)[1]; p.url != "http://"+port[fmt.Sprint("127.0.0.1:843", i+1)] {
+		p.awaitAPI(fleetLimit)
+		if p.url != "http://"+port[fmt.Sprint("127.0.0.1:843", i+1)] {
 			t.Errorf("node %d serves at %s", i+1, p.url)
 		}
 	}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"fmt"
@@ -14,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/process/fleettest"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
 // What a page may take, starts of nodes included.
@@ -210,34 +209,10 @@ func (r *docsRun) start(args []string) {
 // launch is launchIn for a page's program, with what it prints among its log.
 func (r *docsRun) launch(args []string) *running {
 	r.t.Helper()
-	reader, writer, err := os.Pipe()
-	if err != nil {
-		r.t.Fatal(err)
-	}
 	cmd := exec.Command(filepath.Join(r.dir, "bin", "tenure"), args...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = r.dir, append(os.Environ(), r.env()...), writer, writer
+	cmd.Dir, cmd.Env = r.dir, append(os.Environ(), r.env()...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	err = cmd.Start()
-	_ = writer.Close()
-	if err != nil {
-		r.t.Fatal(err, reader.Close())
-	}
-	p := &running{t: r.t, cmd: cmd, logs: fleettest.NewLog(), done: make(chan struct{})}
-	go func() { // ends with the program, which the cleanup below kills
-		defer close(p.done)
-		for lines := bufio.NewScanner(reader); lines.Scan(); {
-			p.logs.Add(lines.Text())
-		}
-		_ = cmd.Wait()
-		_ = reader.Close()
-	}()
-	r.t.Cleanup(func() {
-		p.kill()
-		if all, _ := p.logs.From(0); r.t.Failed() {
-			r.t.Logf("log of %v:\n%s", args, strings.Join(all, "\n"))
-		}
-	})
-	return p
+	return &running{Process: launcher.Run(r.t, cmd, launcher.WholeLog), t: r.t}
 }
 
 // makeTargets are the Makefile's, each with the line of it that runs the program.

@@ -206,7 +206,7 @@ func TestEstateWrongCopiesOfProcesses(t *testing.T) {
 	awaitBoth("wrong_stream")
 	a.must(nil, "retention", "reanchor", "--from", "b", "--reason", "test")
 	awaitBoth("CURRENT")
-	if !a.ready() || a.logs.Count("msg=seat_detached") > 0 {
+	if !a.ready() || a.Log.Count("msg=seat_detached") > 0 {
 		t.Error("a wrong copy cost the node its readiness or its seat")
 	}
 	b.must(nil, "audit")

@@ -45,18 +45,18 @@ func TestCase23ProcessExits(t *testing.T) {
 		again int           // turns on the second message
 		ttl   time.Duration // short only where the next process waits for it
 	}{
-		"killed": {func(p *running, _ func()) { p.kill() }, 2, config.MinTTLSeconds * time.Second},
+		"killed": {func(p *running, _ func()) { p.Kill() }, 2, config.MinTTLSeconds * time.Second},
 		"told to stop": {func(p *running, goOn func()) {
-			p.signal(syscall.SIGTERM)
+			p.Signal(syscall.SIGTERM)
 			p.await(30*time.Second, `msg=node_stopping( |$)`)
 			goOn() // the turn in flight ends
-			<-p.done
+			<-p.Done()
 		}, 1, config.Default().TTL()},
 		"told to stop at once": {func(p *running, _ func()) {
-			p.signal(syscall.SIGTERM)
+			p.Signal(syscall.SIGTERM)
 			p.await(30*time.Second, `msg=node_stopping( |$)`)
 			p.signalAgain()
-			<-p.done
+			<-p.Done()
 		}, 2, config.Default().TTL()},
 	} {
 		t.Run(name, func(t *testing.T) {

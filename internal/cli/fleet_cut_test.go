@@ -25,11 +25,11 @@ func TestCase7StoppedAndResumed(t *testing.T) {
 	p.awaitHeld(0, 2, 30*time.Second)
 	for i := range fleettest.Depth(1, 2, 10) {
 		mark := p.mark()
-		p.signal(syscall.SIGSTOP)
+		p.Signal(syscall.SIGSTOP)
 		<-time.After([]time.Duration{ttl * 3 / 2, 3 * ttl}[i%2])
-		p.signal(syscall.SIGCONT)
+		p.Signal(syscall.SIGCONT)
 		p.awaitHeld(mark, 2, 30*time.Second)
-		fresh, _ := p.logs.From(mark)
+		fresh, _ := p.Log.From(mark)
 		text := strings.Join(fresh, "\n")
 		for _, seat := range []string{"worker", "sink"} {
 			gone := regexp.MustCompile(`msg=seat_detached .*seat=` + seat + ` .*reason=(ttl_grace|renew_refused)`).FindStringIndex(text)
@@ -65,10 +65,8 @@ func TestCase7ShortOfProcessors(t *testing.T) {
 	loops.Wait()
 	var done completionJSON
 	p.must(&done, "send", "sink", "--wait", "-o", "json")
-	select {
-	case <-p.done:
-		t.Errorf("the process ended: %v", p.cmd.ProcessState)
-	default:
+	if p.Ended() {
+		t.Errorf("the process ended: %v", p.Cmd.ProcessState)
 	}
 	p.must(nil, "audit")
 }

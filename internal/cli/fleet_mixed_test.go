@@ -136,7 +136,7 @@ func startMixedFleet(t *testing.T, brokers *natstest.Brokers, company string) *m
 func (f *mixedFleet) start(id string) {
 	f.t.Helper()
 	f.nodes[id] = startProgram(f.t, f.progs[id], f.args[id]...)
-	f.runs[id] = append(f.runs[id], f.nodes[id].logs)
+	f.runs[id] = append(f.runs[id], f.nodes[id].Log)
 }
 
 // said counts the lines that the runs of a node logged; most is the most in one.
@@ -202,10 +202,10 @@ func TestCase22RestartsWithOtherSettings(t *testing.T) {
 			return slices.ContainsFunc([]int{0, 1, 2, 3}, func(i int) bool { return len(done[fmt.Sprintf("slow-%d-%d", round, i)]) > 0 })
 		})
 		if round%4 == 0 || round%4 == 3 {
-			f.nodes[victim].signal(syscall.SIGTERM)
-			<-f.nodes[victim].done
+			f.nodes[victim].Signal(syscall.SIGTERM)
+			<-f.nodes[victim].Done()
 		} else {
-			f.nodes[victim].kill()
+			f.nodes[victim].Kill()
 		}
 		if round == 0 { // the other one has the duty meanwhile
 			f.nodes["b"].await(20*time.Second, `msg=seat_mailbox_grace_differs .*judged_by=48h0m0s file=1s`)
@@ -217,8 +217,8 @@ func TestCase22RestartsWithOtherSettings(t *testing.T) {
 	}
 
 	if fleettest.Full { // the rollout is finished: a newer node claims nothing beside an older (V1)
-		f.nodes["b"].signal(syscall.SIGTERM)
-		<-f.nodes["b"].done
+		f.nodes["b"].Signal(syscall.SIGTERM)
+		<-f.nodes["b"].Done()
 		f.progs["b"] = f.progs["a"]
 		f.start("b")
 	}
@@ -289,10 +289,8 @@ func (f *mixedFleet) judgeSettings(watch *streamWatch, before map[events.Stream]
 	// A file that needs other streams, last: it must not bend them to itself.
 	other := append(slices.Clone(f.args["a"]), "--node-id", "c", "--data-dir", t.TempDir(), "--stream-replicas", "3", "--coordination-lease-ttl-seconds", "15")
 	p := launch(t, other...)
-	<-p.done
-	lines, _ := p.logs.From(0)
-	if text := strings.Join(lines, "\n"); p.cmd.ProcessState.ExitCode() == 0 || !strings.Contains(text, "exists with other settings: num_replicas is 1, needed is 3") {
-		t.Errorf("a node that needs three replicas ended with %v:\n%s", p.cmd.ProcessState, text)
+	if code, text := p.ExitCode(), p.Log.Text(); code == 0 || !strings.Contains(text, "exists with other settings: num_replicas is 1, needed is 3") {
+		t.Errorf("a node that needs three replicas ended with %v:\n%s", p.Cmd.ProcessState, text)
 	}
 	if now := watch.settings(); !reflect.DeepEqual(now, before) || len(watch.heard()) > 0 {
 		t.Errorf("changes %q; the streams are\n%+v, were\n%+v", watch.heard(), now, before)

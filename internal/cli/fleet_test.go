@@ -56,8 +56,7 @@ func tenureOf(t *testing.T, nodes map[string]*running, seat string) (holder stri
 	fleettest.Eventually(t, fleetLimit, "a node holds "+seat, func() bool {
 		for id, node := range nodes {
 			var held uint64
-			lines, _ := node.logs.From(0)
-			for _, m := range change.FindAllStringSubmatch(strings.Join(lines, "\n"), -1) {
+			for _, m := range change.FindAllStringSubmatch(node.Log.Text(), -1) {
 				held = 0
 				if m[1] == "attached" {
 					held = epochOf(t, m[2])
@@ -95,14 +94,14 @@ func TestCase4StoppedPastItsTTL(t *testing.T) {
 	victim.await(30*time.Second, `msg=turn_started .*event=job-1`)
 	fleettest.AwaitNote(t, dir, "worker call 1 epoch "+old)
 	mark := heir.mark()
-	victim.signal(syscall.SIGSTOP)
+	victim.Signal(syscall.SIGSTOP)
 	heir.awaitFrom(mark, 30*time.Second, `msg=seat_attached .*seat=worker`)
 	heir.awaitFrom(mark, 30*time.Second, `msg=turn_rerun_after_unfinished_attempt .*event=job-1`)
 
 	fleettest.AwaitNote(t, dir, fmt.Sprintf("worker started epoch %d", next))
 	fleettest.Eventually(t, time.Minute, "only the heir's agent runs", func() bool { return agentsIn(t, dir) == 1 })
 	resumed := victim.mark()
-	victim.signal(syscall.SIGCONT)
+	victim.Signal(syscall.SIGCONT)
 	victim.awaitFrom(resumed, 30*time.Second, `msg=(turn_fenced|turn_broke_after_acting) .*event=job-1`)
 	fleettest.OpenGate(t, dir, next)
 	var got completionJSON
@@ -115,7 +114,7 @@ func TestCase4StoppedPastItsTTL(t *testing.T) {
 	if regexp.MustCompile(`call 2 epoch ` + old + ` answer .*"ok":true`).MatchString(all) {
 		t.Errorf("the stopped holder made a call after its TTL:\n%s", all)
 	}
-	if n := victim.logs.Count(`msg=turn_completed .*seat=worker epoch=` + old); n != 0 {
+	if n := victim.Log.Count(`msg=turn_completed .*seat=worker epoch=` + old); n != 0 {
 		t.Errorf("the stopped holder completed a turn under its old epoch")
 	}
 	// Both turns' first call is one piece of mail: the sink worked on it once.
@@ -124,7 +123,7 @@ func TestCase4StoppedPastItsTTL(t *testing.T) {
 		t.Fatalf("the heir's second call has no answer:\n%s", all)
 	}
 	heir.must(nil, "send", "sink", "--id", second[1], "--wait") // whoever has the sink by now
-	sinks := victim.logs.Count(`msg=turn_started seat=sink`) + heir.logs.Count(`msg=turn_started seat=sink`)
+	sinks := victim.Log.Count(`msg=turn_started seat=sink`) + heir.Log.Count(`msg=turn_started seat=sink`)
 	if sinks != 2 {
 		t.Errorf("the sink started %d turns, want 2: one for each of the two calls", sinks)
 	}
@@ -178,10 +177,8 @@ func TestBadStarts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := launch(t, c.args...)
-			<-p.done
-			all, _ := p.logs.From(0)
-			text := strings.Join(all, "\n")
-			if code := p.cmd.ProcessState.ExitCode(); code != c.code {
+			code, text := p.ExitCode(), p.Log.Text()
+			if code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
 			}
 			if !regexp.MustCompile(c.want).MatchString(text) || strings.Contains(text, "goroutine ") {

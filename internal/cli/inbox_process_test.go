@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
@@ -25,23 +26,17 @@ type parkedJSON struct {
 }
 
 // awaitParked waits until so much mail of the seat is parked and undecided.
-func (p *running) awaitParked(seat string, n int) parkedJSON {
+func (p *running) awaitParked(seat string, n int) (got parkedJSON) {
 	p.t.Helper()
-	over := time.After(fleettest.Patiently(30 * time.Second))
-	for {
-		mark := p.mark()
-		var got parkedJSON
-		if p.must(&got, "inbox", "parked", seat, "-o", "json"); len(got.Mail) == n {
-			return got
+	poll.UntilNil(p.t, fleettest.Patiently(30*time.Second), 50*time.Millisecond, "the mail is parked", func() error {
+		got = parkedJSON{}
+		p.must(&got, "inbox", "parked", seat, "-o", "json")
+		if len(got.Mail) != n {
+			return fmt.Errorf("got %+v, want %d", got.Mail, n)
 		}
-		_, news := p.logs.From(mark) // the view follows the log in its own time
-		select {
-		case <-news:
-		case <-time.After(50 * time.Millisecond):
-		case <-over:
-			p.t.Fatalf("parked: %+v, want %d", got.Mail, n)
-		}
-	}
+		return nil
+	})
+	return got
 }
 
 // TestPlainNATSPublish: whoever speaks plain NATS and puts the documented headers on
@@ -84,7 +79,7 @@ func TestPlainNATSPublish(t *testing.T) {
 		t.Errorf("order-1: %+v", c)
 	}
 	p.await(30*time.Second, `msg=turn_completed .*event=order-2`)
-	if n := p.logs.Count(`msg=turn_started .*event=order-1`); n != 1 {
+	if n := p.Log.Count(`msg=turn_started .*event=order-1`); n != 1 {
 		t.Errorf("%d turns on order-1", n)
 	}
 	parked := p.awaitParked("writer", 3)

@@ -83,7 +83,7 @@ roles:
 	isolationtest.Write(t, top, map[string]string{"vault/shop": "the shop's token", "get-secret": "#!/bin/sh\ncat " + top + "/vault/$1"})
 	p := launchIn(t, top+"/fleet/node-0", nil, "run", "--company", "company.yaml", "--api-listen", "127.0.0.1:0",
 		"--data-dir", top+"/data", "--secrets-command", "../../get-secret", "--confine-hide", "../../vault")
-	p.url = apiLine.FindStringSubmatch(p.await(startLimit, apiLine.String()))[1]
+	p.awaitAPI(startLimit)
 	p.awaitHeld(0, 1+len(roles), startLimit)
 	for handle, r := range roles {
 		if said := p.must(nil, "--token-file", fleet.TokenFile, "send", handle, "--wait"); !strings.Contains(said, r.want) {
@@ -94,7 +94,7 @@ roles:
 		t.Error("the company file has changed")
 	}
 	for _, risk := range []string{"seat=free key=budget", "seat=inside key=dir"} {
-		if n := p.logs.Count("msg=isolation_incomplete .*" + risk); n != 1 {
+		if n := p.Log.Count("msg=isolation_incomplete .*" + risk); n != 1 {
 			t.Errorf("%s is logged %d times", risk, n)
 		}
 	}

@@ -74,10 +74,10 @@ roles:
 	b := startNode(t, fleetNode(t, "b", url, company, lease...)...)
 	b.must(nil, "send", "boss")
 	a.await(time.Minute, `msg=turn_completed .*seat=clerk`)
-	a.kill()
+	a.Kill()
 	b.await(fleetLimit, `msg=seat_attached .*seat=clerk`)
 	os.Remove(dir + "/gate")
-	startNode(t, a.cmd.Args[1:]...) // it has the result
+	startNode(t, a.Cmd.Args[1:]...) // it has the result
 
 	j := b.jobEnd(strings.TrimSpace(read(t, dir+"/launches")))
 	fleettest.Eventually(t, time.Minute, "the answer", func() bool { return read(t, dir+"/answers") != "" })

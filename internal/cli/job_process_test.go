@@ -75,7 +75,7 @@ func (p *running) jobEnd(id string) (j apiJob) {
 
 func awaitNoSandbox(t *testing.T, p *running) {
 	t.Helper()
-	dir := filepath.Join(p.cmd.Args[slices.Index(p.cmd.Args, "--data-dir")+1], "seats", "_sandboxes")
+	dir := filepath.Join(p.dataDir(), "seats", "_sandboxes")
 	fleettest.Eventually(t, time.Minute, "the sandbox is removed", func() bool { left, err := os.ReadDir(dir); return err == nil && len(left) == 0 })
 }
 
@@ -89,8 +89,8 @@ func TestJobSurvivesKillRestartAndMove(t *testing.T) {
 	id := a.suspend("run").ID
 	fleettest.Eventually(t, time.Minute, "the command runs", func() bool { return a.must(nil, "job", "logs", id) == "begun\n" })
 	a.must(nil, "send", "clerk", "--id", "first")
-	a.kill()
-	a = startNode(t, a.cmd.Args[1:]...)
+	a.Kill()
+	a = startNode(t, a.Cmd.Args[1:]...)
 	a.awaitHeld(0, 1, fleetLimit)
 	a.must(nil, "send", "clerk", "--id", "second")
 	b := startNode(t, fleetNode(t, "b", url, company, shortLease...)...)
@@ -153,11 +153,11 @@ func TestApprovedCallIsMadeAtMostOnce(t *testing.T) {
 	writeFile(t, dir+"/mute", "")
 	b.must(nil, "job", "approve", cut.ID)
 	fleettest.Eventually(t, time.Minute, "the order", func() bool { return strings.Contains(read(t, dir+"/orders"), "buy-cut") })
-	a.signal(syscall.SIGSTOP)
+	a.Signal(syscall.SIGSTOP)
 	os.Remove(dir + "/mute")
 	b.must(nil, "job", "approve", later.ID) // reaches the frozen node first, and is retried
 	cut, later = b.jobEnd(cut.ID), b.jobEnd(later.ID)
-	a.signal(syscall.SIGCONT)
+	a.Signal(syscall.SIGCONT)
 	a.stop()
 	if *cut.Outcome != model.JobOutcomeUnknown || *later.Outcome != model.JobOutcomeMade {
 		t.Errorf("got %s and %s, want UNKNOWN and MADE", *cut.Outcome, *later.Outcome)

@@ -70,7 +70,7 @@ func TestKeptProgramOnANode(t *testing.T) {
 	ends("another scope", 0, func() { send("--from", "chat:bob"); awaitPids(t, pids) })
 	ends("its role", time.Minute, func() { node.must(nil, "company", "apply", company("Chief"), "--reason", "test") })
 	ends("a job", time.Minute, func() { node.must(nil, "send", "clerk", "--from", "chat:ada", "--id", "job") })
-	ends("its node", time.Minute, func() { node.kill() })
+	ends("its node", time.Minute, func() { node.Kill() })
 }
 
 // TestKeptProgramOfAZombie: the node is stopped, and its idle program ends with the lease.
@@ -83,13 +83,13 @@ func TestKeptProgramOfAZombie(t *testing.T) {
 	node.await(fleetLimit, `msg=seat_attached`)
 	node.must(nil, "send", "clerk", "--wait")
 	fds := awaitPids(t, pids)
-	node.signal(syscall.SIGSTOP)
+	node.Signal(syscall.SIGSTOP)
 	for _, fd := range fds {
 		if !fleettest.Ended(t, fd, time.Minute) {
 			t.Error("a process outlived its lease")
 		}
 	}
-	node.signal(syscall.SIGCONT)
+	node.Signal(syscall.SIGCONT)
 	node.must(nil, "send", "clerk", "--wait")
 	node.must(nil, "audit")
 }
@@ -117,7 +117,7 @@ done`})
 	for i := range kills * each {
 		if send(i); (i+1)%each == 0 {
 			node.await(time.Minute, `msg=runner_stderr .*hanging`)
-			node.kill()
+			node.Kill()
 			node = startNode(t, args...)
 		}
 	}

@@ -71,8 +71,7 @@ func TestThreeSignals(t *testing.T) {
 				node.signalAgain()
 				node.await(30*time.Second, `msg=`+told+`( |$)`)
 			}
-			<-node.done
-			if code := node.cmd.ProcessState.ExitCode(); code != c.code {
+			if code := node.ExitCode(); code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
 			}
 			if strings.Contains(fleettest.Notes(t, dir), "done") {

@@ -65,8 +65,8 @@ func TestCase2RevisionBeforeItsMailbox(t *testing.T) {
 	if _, errs, code := c.tenure("send", late, "--id", "too-early"); code != exit.Failed || !strings.Contains(errs, "the company has no seat") {
 		t.Errorf("mail before the revision: exit %d, %s", code, errs)
 	}
-	a.signal(syscall.SIGSTOP)
-	b.signal(syscall.SIGSTOP)
+	a.Signal(syscall.SIGSTOP)
+	b.Signal(syscall.SIGSTOP)
 	allow, mark := brokers.RefuseBatches(t, events.StreamCursor), c.mark()
 	c.must(nil, "company", "apply", work.Company(4), "--reason", "one more seat")
 	publish("published")
@@ -78,8 +78,8 @@ func TestCase2RevisionBeforeItsMailbox(t *testing.T) {
 		t.Errorf("%d mails are kept: %v", kept[subject], err)
 	}
 
-	a.signal(syscall.SIGCONT)
-	b.signal(syscall.SIGCONT)
+	a.Signal(syscall.SIGCONT)
+	b.Signal(syscall.SIGCONT)
 	allow()
 	publish("published")
 	for _, from := range []*running{a, b, c} {

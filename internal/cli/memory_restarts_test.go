@@ -123,8 +123,8 @@ func TestCase27MemoryWhileAllNodesRestart(t *testing.T) {
 	asking.Go(func() { q.run(ctx, handles) })
 	for _, id := range ids {
 		q.serves(id, nil)
-		nodes[id].signal(syscall.SIGTERM)
-		<-nodes[id].done
+		nodes[id].Signal(syscall.SIGTERM)
+		<-nodes[id].Done()
 		start(id)
 		for _, handle := range handles {
 			for _, at := range ids {

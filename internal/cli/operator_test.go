@@ -245,7 +245,7 @@ func (p *pair) uncordoned() {
 	beforeA, beforeB := a.mark(), b.mark()
 	a.must(nil, "seat", "release", fleettest.SeatName(0), "--reason", "test")
 	b.awaitFrom(beforeB, 20*time.Second, `msg=seat_attached .*seat=`+fleettest.SeatName(0))
-	if fresh, _ := a.logs.From(beforeA); strings.Contains(strings.Join(fresh, "\n"), "msg=seat_claimed") {
+	if fresh, _ := a.Log.From(beforeA); strings.Contains(strings.Join(fresh, "\n"), "msg=seat_claimed") {
 		p.t.Errorf("the cordoned node claimed a seat")
 	}
 	b.must(nil, "node", "uncordon", "a", "--reason", "test")
@@ -284,6 +284,6 @@ func TestDrainEndsAtItsDeadline(t *testing.T) {
 	node.await(30*time.Second, `msg=node_drain_ended .*err="its time was up"`)
 	fleettest.OpenGate(t, dir, 1)
 	node.await(30*time.Second, `msg=turn_completed .*seat=worker`)
-	node.signal(syscall.SIGTERM)
-	<-node.done
+	node.Signal(syscall.SIGTERM)
+	<-node.Done()
 }

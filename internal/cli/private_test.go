@@ -39,7 +39,7 @@ func TestDataDirIsPrivate(t *testing.T) {
 		}
 		return gone(err)
 	}))
-	if n.logs.Count(`msg=data_dir_closed .*entries=4`) != 1 {
+	if n.Log.Count(`msg=data_dir_closed .*entries=4`) != 1 {
 		t.Error("it does not say that it closed what was open")
 	}
 	want, err := os.Stat(plain)

@@ -65,7 +65,7 @@ roles:
 				_, err := os.Stat(orders)
 				return err == nil
 			})
-			nodes[first].kill()
+			nodes[first].Kill()
 			delete(nodes, first)
 			if err := os.Remove(mute); err != nil {
 				t.Fatal(err)

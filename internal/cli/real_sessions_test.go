@@ -96,7 +96,7 @@ func (r *sessionRig) had(who string, want ...string) {
 
 // lose kills a node, and deletes its data and the agent's home.
 func (r *sessionRig) lose(node *running) {
-	node.kill()
+	node.Kill()
 	for _, dir := range []string{dataDirOf(node), r.home} {
 		if child.Remove(dir); os.Mkdir(dir, 0o700) != nil {
 			r.t.Fatalf("%s is still there", dir)
@@ -105,7 +105,7 @@ func (r *sessionRig) lose(node *running) {
 }
 
 func dataDirOf(node *running) string {
-	return node.cmd.Args[slices.Index(node.cmd.Args, "--data-dir")+1]
+	return node.dataDir()
 }
 
 // TestRealAgentsKeepTheirSessions: a session and its files outlive their node, belong to one customer, last through an
@@ -127,7 +127,7 @@ func TestRealAgentsKeepTheirSessions(t *testing.T) {
 			r.turn(b, "chat:bob")
 
 			b.must(nil, "send", "clerk", "--from", "chat:ann", "--conversation", "c")
-			fleettest.Eventually(t, 3*time.Minute, "the turn suspends", func() bool { return b.logs.Count("msg=turn_completed") == 3 })
+			fleettest.Eventually(t, 3*time.Minute, "the turn suspends", func() bool { return b.Log.Count("msg=turn_completed") == 3 })
 			job := regexp.MustCompile(`job-[\w-]+`).FindString(b.must(nil, "job", "ls"))
 			child.Remove(filepath.Join(dataDirOf(b), "seats/clerk/sessions"))
 			b.must(nil, "job", "approve", job)
@@ -156,7 +156,7 @@ func TestRealAgentsDropARejectedSession(t *testing.T) {
 			r.turn(node, "chat:ann", learnt)
 			r.rejects.Store(true)
 			r.turn(node, "chat:ann", noted)
-			if !r.saw(3, "you start afresh") || !r.saw(3, "The last exchanges") || node.logs.Count("msg=turn_failed") > 0 {
+			if !r.saw(3, "you start afresh") || !r.saw(3, "The last exchanges") || node.Log.Count("msg=turn_failed") > 0 {
 				t.Error("it was not told, or an attempt failed")
 			}
 		})

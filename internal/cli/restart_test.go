@@ -36,7 +36,7 @@ func TestSameIDRunsOnce(t *testing.T) {
 		t.Errorf("completion has epoch %s, the seat %s", first.Completion.Epoch, seat.Epoch)
 	}
 	p.await(30*time.Second, `msg=turn_trigger_skipped .*event=order-1`)
-	if n := p.logs.Count(`msg=turn_started .*event=order-1`); n != 1 {
+	if n := p.Log.Count(`msg=turn_started .*event=order-1`); n != 1 {
 		t.Errorf("%d turns were started on order-1, want 1", n)
 	}
 }
@@ -53,7 +53,7 @@ func TestCase15KilledInATurn(t *testing.T) {
 	p.awaitHeld(0, 2, 30*time.Second)
 	p.must(nil, "send", "worker", "--id", "job-1")
 	p.await(30*time.Second, `msg=turn_started .*event=job-1`)
-	p.kill()
+	p.Kill()
 
 	p = startNode(t, args...)
 	served := time.Now()

@@ -36,7 +36,7 @@ func TestTwoEmptiedServersStayOut(t *testing.T) {
 	started = append(started, emptied[1:].launch(t, "run")...)
 	fleettest.Eventually(t, time.Minute, "an emptied server refuses to start", func() bool {
 		return slices.ContainsFunc(started, func(p *running) bool {
-			return p.logs.Count("it is on n2, and the data directories of n0, n1 are empty") > 0
+			return p.Log.Count("it is on n2, and the data directories of n0, n1 are empty") > 0
 		})
 	})
 }
@@ -47,7 +47,7 @@ func TestRestoredFleetSaysThatItWaits(t *testing.T) {
 	p := newLogServers(t, 1).start(t, "--company", fileOf(t, "company.yaml", string(fleettest.Echoes(1, ""))))[0]
 	p.must(nil, "send", "s000", "--wait")
 	p.must(nil, "backup", "create", "--file", file)
-	p.kill()
+	p.Kill()
 
 	target := logServers{append(newLogServers(t, 1)[0], "--coordination-lease-ttl-seconds", "300")}
 	wantExits(t, target.restore(t, file), 0, "seats wait about 5m0s")

@@ -1,20 +1,23 @@
 package cli
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
+	"io"
 	"log/slog"
 	"net/http"
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/check/launcher"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -25,11 +28,9 @@ const asTenure = "TENURE_TEST_AS_PROGRAM"
 
 // running is a node that runs as a process of its own.
 type running struct {
-	t    *testing.T
-	cmd  *exec.Cmd
-	url  string
-	logs *fleettest.Log
-	done chan struct{} // closed when it has ended
+	*launcher.Process
+	t   *testing.T
+	url string
 }
 
 var apiLine = regexp.MustCompile(`msg=node_started .*api=(\S+)`)
@@ -44,8 +45,7 @@ func startNode(t *testing.T, args ...string) *running {
 func startProgram(t *testing.T, program string, args ...string) *running {
 	t.Helper()
 	p := launchProgram(t, program, "", nil, args...)
-	m := p.await(startLimit, apiLine.String())
-	p.url = apiLine.FindStringSubmatch(m)[1]
+	p.awaitAPI(startLimit)
 	return p
 }
 
@@ -68,59 +68,32 @@ func launchProgram(t *testing.T, program, dir string, env []string, args ...stri
 	cmd.Dir = dir
 	cmd.Env = append(append(os.Environ(), asTenure+"=1", "GORACE=atexit_sleep_ms=0", "TMPDIR="+t.TempDir()), env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	stderr, err := cmd.StderrPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	p := &running{t: t, cmd: cmd, logs: fleettest.NewLog(), done: make(chan struct{})}
-	go func() {
-		defer close(p.done)
-		s := bufio.NewScanner(stderr)
-		s.Buffer(nil, 1<<20)
-		for s.Scan() {
-			p.logs.Add(s.Text())
-		}
-		_ = cmd.Wait()
-	}()
-	t.Cleanup(func() {
-		p.signal(syscall.SIGCONT)
-		p.signal(syscall.SIGKILL)
-		<-p.done
-		if t.Failed() {
-			all, _ := p.logs.From(0)
-			t.Logf("log of %v:\n%s", args, strings.Join(all, "\n"))
-		}
-	})
-	return p
+	cmd.Stdout = io.Discard
+	return &running{Process: launcher.Run(t, cmd, launcher.WholeLog), t: t}
 }
-
-func (p *running) signal(s syscall.Signal) { _ = p.cmd.Process.Signal(s) }
 
 // signalAgain asks it once more to stop. Two signals at once would count as one.
 func (p *running) signalAgain() {
 	<-time.After(200 * time.Millisecond)
-	p.signal(syscall.SIGTERM)
+	p.Signal(syscall.SIGTERM)
 }
 
-// kill ends the process without warning and waits until it is gone.
-func (p *running) kill() {
-	p.signal(syscall.SIGKILL)
-	<-p.done
-}
-
-// stop asks it to stop and waits until it has.
+// stop asks it to stop, and returns its exit code.
 func (p *running) stop() int {
 	p.t.Helper()
-	p.signal(syscall.SIGTERM)
-	select {
-	case <-p.done:
-	case <-time.After(fleettest.Patiently(time.Minute)):
-		p.t.Fatal("the node did not stop when it was told to")
+	if err := p.Stop(syscall.SIGTERM, fleettest.Patiently(time.Minute)); err != nil {
+		p.t.Fatal(err)
 	}
-	return p.cmd.ProcessState.ExitCode()
+	return p.ExitCode()
+}
+
+// dataDir is the value of its flag --data-dir.
+func (p *running) dataDir() string { return p.Cmd.Args[slices.Index(p.Cmd.Args, "--data-dir")+1] }
+
+// awaitAPI waits until the node has started, and notes where it serves.
+func (p *running) awaitAPI(limit time.Duration) {
+	p.t.Helper()
+	p.url = apiLine.FindStringSubmatch(p.await(limit, apiLine.String()))[1]
 }
 
 // await waits until a line matches and returns it.
@@ -131,31 +104,17 @@ func (p *running) await(limit time.Duration, pattern string) string {
 
 // mark returns where the log stands, for awaitFrom.
 func (p *running) mark() int {
-	all, _ := p.logs.From(0)
+	all, _ := p.Log.From(0)
 	return len(all)
 }
 
 func (p *running) awaitFrom(mark int, limit time.Duration, pattern string) string {
 	p.t.Helper()
-	re, over := regexp.MustCompile(pattern), time.After(fleettest.Patiently(limit))
-	for {
-		fresh, news := p.logs.From(mark)
-		for _, line := range fresh {
-			if re.MatchString(line) {
-				return line
-			}
-		}
-		mark += len(fresh)
-		select {
-		case <-news:
-		case <-p.done:
-			if fresh, _ := p.logs.From(mark); len(fresh) == 0 {
-				p.t.Fatalf("the node ended (%v) before it logged %q", p.cmd.ProcessState, pattern)
-			}
-		case <-over:
-			p.t.Fatalf("no line %q within %v", pattern, fleettest.Patiently(limit))
-		}
+	line, err := p.AwaitLine(mark, fleettest.Patiently(limit), regexp.MustCompile(pattern).MatchString)
+	if err != nil {
+		p.t.Fatalf("waiting for %q in the log: %v", pattern, err)
 	}
+	return line
 }
 
 // tenure runs a client command of the program against the node, in this process.
@@ -197,38 +156,21 @@ func (p *running) ready() bool {
 // awaitReady waits until the node says that it is ready.
 func (p *running) awaitReady() {
 	p.t.Helper()
-	again := time.NewTicker(100 * time.Millisecond)
-	defer again.Stop()
-	for !p.ready() {
-		select {
-		case <-again.C:
-		case <-p.done:
-			p.t.Fatalf("the node ended: %v", p.cmd.ProcessState)
-		}
-	}
+	poll.Until(p.t, 10*time.Minute, 100*time.Millisecond, "the node is ready", p.ready) // which fails if the node has ended
 }
 
 // awaitHeld waits until the node's log shows n attached seats since mark.
 func (p *running) awaitHeld(mark, n int, limit time.Duration) {
 	p.t.Helper()
-	seats, over := map[string]bool{}, time.After(fleettest.Patiently(limit))
-	re := regexp.MustCompile(`msg=seat_attached .*seat=(\S+)`)
-	for {
-		fresh, news := p.logs.From(mark)
-		for _, line := range fresh {
-			if m := re.FindStringSubmatch(line); m != nil {
-				seats[m[1]] = true
-			}
+	seats, re := map[string]bool{}, regexp.MustCompile(`msg=seat_attached .*seat=(\S+)`)
+	_, err := p.AwaitLine(mark, fleettest.Patiently(limit), func(line string) bool {
+		if m := re.FindStringSubmatch(line); m != nil {
+			seats[m[1]] = true
 		}
-		if len(seats) >= n {
-			return
-		}
-		mark += len(fresh)
-		select {
-		case <-news:
-		case <-over:
-			p.t.Fatalf("%d of %d seats attached within %v: %v", len(seats), n, fleettest.Patiently(limit), seats)
-		}
+		return len(seats) >= n
+	})
+	if err != nil {
+		p.t.Fatalf("%d of %d seats attached, %v: %v", len(seats), n, seats, err)
 	}
 }
 

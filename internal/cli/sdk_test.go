@@ -127,7 +127,7 @@ roles:
 	a.must(nil, "send", "clerk", "--id", "order", "--data", `{"text":"We need paper."}`)
 	a.await(3*time.Minute, `msg=turn_completed .*seat=clerk`)
 	id := a.suspend("order").ID
-	a.kill()
+	a.Kill()
 
 	b := start("b")
 	if _, err := os.Stat(dir + "/orders"); err == nil {
@@ -135,7 +135,7 @@ roles:
 	}
 	b.must(nil, "job", "approve", id)
 	fleettest.Eventually(t, 3*time.Minute, "the model reads the result", func() bool { return resumes.Load() > 0 })
-	b.kill()
+	b.Kill()
 
 	c := start("c")
 	j := c.jobEnd(id)

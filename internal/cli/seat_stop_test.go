@@ -81,7 +81,7 @@ func TestSeatStop(t *testing.T) {
 	var holder string
 	fleettest.Eventually(t, startLimit, "a node holds the seat", func() bool {
 		for id, node := range nodes {
-			if node.logs.Count(`msg=seat_attached .*seat=writer`) > 0 {
+			if node.Log.Count(`msg=seat_attached .*seat=writer`) > 0 {
 				holder = id
 			}
 		}
@@ -141,11 +141,11 @@ func TestDropAllBesideRunningTurns(t *testing.T) {
 	t.Parallel()
 	company := companyFile(t, "company.yaml", `handle: writer, concurrency: 2, runner: {exec: [sleep, "1000"]}`)
 	node := startFleetNode(t, "a", externalBroker(t), company)
-	fleettest.Eventually(t, startLimit, "the node holds the seat", func() bool { return node.logs.Count(`msg=seat_attached .*seat=writer`) > 0 })
+	fleettest.Eventually(t, startLimit, "the node holds the seat", func() bool { return node.Log.Count(`msg=seat_attached .*seat=writer`) > 0 })
 	for _, id := range []string{"a1", "b1", "c1", "d1"} {
 		node.must(nil, "send", "writer", "--id", id, "--conversation", id[:1])
 	}
-	fleettest.Eventually(t, time.Minute, "two turns run", func() bool { return node.logs.Count(`msg=turn_started`) == 2 })
+	fleettest.Eventually(t, time.Minute, "two turns run", func() bool { return node.Log.Count(`msg=turn_started`) == 2 })
 	node.must(nil, "inbox", "drop", "writer", "--waiting", "--all", "--yes", "--reason", "a test")
 	if left := node.must(nil, "inbox", "ls", "writer", "-o", "jsonl"); strings.Count(left, "\n") != 2 || strings.Count(left, `"RUNNING"`) != 2 {
 		t.Errorf("after the drop there is\n%s", left)

@@ -66,7 +66,7 @@ func TestSecretsStayUntold(t *testing.T) {
 			t.Errorf("%q: exit %d, %s%s", ask, code, answer, errs)
 		}
 	}
-	if logs, _ := p.logs.From(0); strings.Contains(strings.Join(logs, "\n"), value) {
+	if strings.Contains(p.Log.Text(), value) {
 		t.Error("the node's log has the secret")
 	}
 }

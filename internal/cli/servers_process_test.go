@@ -108,7 +108,7 @@ func TestCallsSurviveTheirNode(t *testing.T) {
 		if got := nodes[now].must(nil, "call", "ls", "clerk", "--limit", "1"); !strings.Contains(got, want) || !strings.Contains(got, what) {
 			t.Errorf("before its node ends, the call for %s is %s: want %s", what, got, want)
 		}
-		nodes[now].kill()
+		nodes[now].Kill()
 		delete(nodes, now)
 		return nodes[holderOf(t, nodes)].must(nil, "send", "clerk", "--id", what, "--data", `{"order":"`+what+`"}`, "--wait", "-o", "json")
 	}
@@ -157,7 +157,7 @@ func TestZombieAgent(t *testing.T) {
 	}
 	fleettest.Eventually(t, time.Minute, "the agent is at work", func() bool { return len(ordered()) > 10 })
 	zombie := holderOf(t, nodes)
-	nodes[zombie].signal(syscall.SIGSTOP)
+	nodes[zombie].Signal(syscall.SIGSTOP)
 	next := nodes[other(zombie)]
 	var told struct {
 		Completion struct {
@@ -170,7 +170,7 @@ func TestZombieAgent(t *testing.T) {
 	}
 	next.await(fleetLimit, `msg=seat_attached .*seat=clerk`)
 	next.must(&told, "send", "clerk", "--id", "endless", "--wait", "-o", "json")
-	nodes[zombie].signal(syscall.SIGCONT)
+	nodes[zombie].Signal(syscall.SIGCONT)
 	nodes[zombie].await(fleetLimit, `msg=(seat_lost|seat_detached) .*seat=clerk`)
 	heard := map[string]bool{}
 	for _, call := range told.Completion.Reply.Before {
@@ -191,10 +191,10 @@ func TestZombieAgent(t *testing.T) {
 func TestServersLeaveNoTemporaryFiles(t *testing.T) {
 	t.Parallel()
 	node := shopFleet(t, t.TempDir(), clerk, "a")["a"]
-	args := node.cmd.Args[1:]
+	args := node.Cmd.Args[1:]
 	left := filepath.Join(args[slices.Index(args, "--data-dir")+1], "seats", "clerk", "tmp-servers", "left")
 	for _, end := range []func(){
-		func() { node.kill(); node = startProgram(t, os.Args[0], args...) },
+		func() { node.Kill(); node = startProgram(t, os.Args[0], args...) },
 		func() { node.stop() },
 	} {
 		node.await(fleetLimit, `msg=seat_attached .*seat=clerk`)

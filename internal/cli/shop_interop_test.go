@@ -105,13 +105,13 @@ func (s *shopRun) start(nodes ...int) {
 	}
 	for _, i := range nodes {
 		p := s.nodes[i]
-		p.url = apiLine.FindStringSubmatch(p.await(fleetLimit, apiLine.String()))[1]
+		p.awaitAPI(fleetLimit)
 		s.until(shopNode(i)+" is ready", p.ready)
 	}
 }
 
 func (s *shopRun) kill(i int) {
-	s.nodes[i].kill()
+	s.nodes[i].Kill()
 	s.asked = (i + 1) % len(s.nodes)
 }
 
@@ -278,8 +278,8 @@ func (s *shopRun) backUpAndRestore() {
 		s.nodes[i] = launchIn(s.t, s.dir, nil, append([]string{"backup", "restore", "--config", shopNode(i) + ".yaml"}, args...)...)
 	}
 	for _, p := range s.nodes {
-		if <-p.done; !p.cmd.ProcessState.Success() {
-			s.t.Fatalf("%v: %v", p.cmd.Args, p.cmd.ProcessState)
+		if err := p.Err(); err != nil {
+			s.t.Fatal(err)
 		}
 	}
 	s.start(0, 1, 2)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/cli/setup"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/process/fleettest"
@@ -54,18 +55,12 @@ func (r *serversRun) follow(b docsBlock) {
 // until repeats a command, as a reader would, until it prints what is shown.
 func (r *serversRun) until(command, shown string) {
 	r.t.Helper()
-	over := time.After(fleettest.Patiently(30 * time.Second))
-	for {
-		got := r.sh(strings.TrimSpace(command) + " || true")
-		if prints(shown, got) {
-			return
+	poll.UntilNil(r.t, fleettest.Patiently(30*time.Second), 500*time.Millisecond, command+" prints what the page shows", func() error {
+		if got := r.sh(strings.TrimSpace(command) + " || true"); !prints(shown, got) {
+			return fmt.Errorf("got\n%s\nwant\n%s", got, shown)
 		}
-		select {
-		case <-time.After(500 * time.Millisecond):
-		case <-over:
-			r.t.Fatalf("%s: got\n%s\nwant\n%s", command, got, shown)
-		}
-	}
+		return nil
+	})
 }
 
 // TestThreeServers follows the how-to on loopback addresses: the files of init run unedited over TLS, and a server
@@ -80,7 +75,7 @@ func TestThreeServers(t *testing.T) {
 	for _, b := range blocks {
 		if b.text == "tenure fleet\n" {
 			refused("c", "SERVER_ONLINE")
-			r.nodes["fleet/c"].kill()
+			r.nodes["fleet/c"].Kill()
 			refused("c", "TOO_FEW_SERVERS")
 		}
 		if b.language == "sh" {
@@ -89,12 +84,12 @@ func TestThreeServers(t *testing.T) {
 	}
 	refused("c", "UNKNOWN_SERVER")
 	wantSecretRequired(t, filepath.Join(r.dir, "fleet/a"))
-	r.nodes["fleet/b"].kill()
+	r.nodes["fleet/b"].Kill()
 	for _, seat := range strings.Fields("lead writer reviewer support ops research") {
 		r.until("tenure send "+seat+" --id after --wait=1m &>/dev/null && echo answered", "answered")
 	}
 	r.sh("tenure audit")
-	r.nodes["fleet/d"].kill()
+	r.nodes["fleet/d"].Kill()
 	refused("b", "NO_QUORUM")
 }
 
@@ -145,7 +140,7 @@ func TestInitSingleNode(t *testing.T) {
 		t.Fatalf("got %+v", made)
 	}
 	n := launchIn(t, filepath.Dir(made.Nodes[0].Config), nil, "run", "--config", "node.yaml", "--company", "company.yaml", "--api-listen", "127.0.0.1:0")
-	n.url = apiLine.FindStringSubmatch(n.await(startLimit, apiLine.String()))[1]
+	n.awaitAPI(startLimit)
 	n.must(nil, "--token-file", made.TokenFile, "send", "writer", "--wait")
 	got := n.must(nil, "--token-file", made.TokenFile, "server", "ls", "-o", "jsonl")
 	if want := `{"id":"node-0","online":true,"current":true}` + "\n"; got != want {

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -57,7 +56,7 @@ func TestOtherUsersStayOut(t *testing.T) {
 	node.stop()
 	node = launchIn(t, "", []string{"XDG_STATE_HOME=", "HOME="}, "run", "--node-id", "a", "--data-dir", data, "--api-listen", "127.0.0.1:0")
 	node.await(startLimit, `msg=api_token_not_left .*file=`+token+` .*--token-file`)
-	node.url = apiLine.FindStringSubmatch(node.await(startLimit, apiLine.String()))[1]
+	node.awaitAPI(startLimit)
 	if read(t, token) != minted {
 		t.Error("the restarted node has another token")
 	}
@@ -109,11 +108,11 @@ func TestRenewedFiles(t *testing.T) {
 	check("the new token", newRoots, "fedcba9876543210", http.StatusOK)
 
 	mark := node.mark()
-	node.signal(syscall.SIGHUP)
+	node.Signal(syscall.SIGHUP)
 	node.awaitFrom(mark, startLimit, `msg=api_files_renewed setting=api.tokens`)
 	node.awaitFrom(mark, startLimit, `msg=api_files_renewed setting=api.tls`)
 	check("after SIGHUP", newRoots, "fedcba9876543210", http.StatusOK)
-	if all, _ := node.logs.From(mark); strings.Contains(strings.Join(all, "\n"), "seat_detached") {
+	if all, _ := node.Log.From(mark); strings.Contains(strings.Join(all, "\n"), "seat_detached") {
 		t.Errorf("SIGHUP moved seats:\n%s", strings.Join(all, "\n"))
 	}
 	if code := node.stop(); code != exit.Fine {
@@ -129,14 +128,12 @@ func TestDevEndsWithItsTerminal(t *testing.T) {
 	defer signal.Stop(handled)
 	node := startNode(t, "dev", "--ephemeral", "--listen", "127.0.0.1:0")
 	node.awaitHeld(0, 5, startLimit)
-	node.signal(syscall.SIGHUP)
+	node.Signal(syscall.SIGHUP)
 	node.await(startLimit, `msg=node_emptied`)
-	select {
-	case <-node.done:
-	case <-time.After(startLimit):
-		t.Fatal("it runs on without a terminal")
+	if err := node.Wait(startLimit); err != nil {
+		t.Fatal("it runs on without a terminal: ", err)
 	}
-	if code := node.cmd.ProcessState.ExitCode(); code != exit.Fine {
+	if code := node.ExitCode(); code != exit.Fine {
 		t.Errorf("got exit %d", code)
 	}
 }

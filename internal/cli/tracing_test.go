@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -22,6 +21,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
 )
 
@@ -50,12 +50,8 @@ func TestInteropCollector(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-C", "../../tools/collector", "-o", program).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	l.Close()
-	cmd := exec.Command(program, l.Addr().String())
+	addr := natstest.FreePorts(t, 1)[0]
+	cmd := exec.Command(program, addr)
 	cmd.Stderr = os.Stderr
 	stdin, _ := cmd.StdinPipe()
 	stdout, _ := cmd.StdoutPipe()
@@ -71,7 +67,7 @@ func TestInteropCollector(t *testing.T) {
 		}
 	})
 	t.Cleanup(func() { stdin.Close(); reading.Wait(); cmd.Wait() })
-	checkOneTrace(t, "http://"+l.Addr().String(), batches)
+	checkOneTrace(t, "http://"+addr, batches)
 }
 
 // checkOneTrace sends mail over HTTP to a program, which asks a model on another node, which calls an MCP server. All
@@ -112,7 +108,7 @@ roles:
 		r.Out.Header.Set("traceparent", "00-"+traceID+"-"+caller+"-01")
 	}})
 	defer proxy.Close()
-	dataDir := a.cmd.Args[slices.Index(a.cmd.Args, "--data-dir")+1]
+	dataDir := a.dataDir()
 	a.must(nil, "--addr", proxy.URL, "--token-file", filepath.Join(dataDir, "token"), "send", "sales", "--data", `{"text":"confidential"}`)
 
 	const sales, clerk = "/invoke_agent sales", "/invoke_agent sales/invoke_agent clerk"

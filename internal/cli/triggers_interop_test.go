@@ -67,7 +67,7 @@ func TestInteropWebhooks(t *testing.T) {
 		holder.expectHook(401, "POST /hooks/"+d.Hook, string(changed), d.Header)
 		for _, n := range nodes {
 			if n.expectHook(202, "POST /hooks/"+d.Hook, d.Body, d.Header); i == len(deliveries)/2 {
-				n.kill()
+				n.Kill()
 				nodes = nodes[1:]
 				break
 			}
@@ -75,7 +75,7 @@ func TestInteropWebhooks(t *testing.T) {
 	}
 	holder.must(nil, "send", "support", "--wait=5m", "--id", "last")
 	holder.await(startLimit, "msg=turn_completed .*event=last")
-	if got := holder.logs.Count("msg=turn_started .*event=hook:"); got != len(deliveries) || got < 400 {
+	if got := holder.Log.Count("msg=turn_started .*event=hook:"); got != len(deliveries) || got < 400 {
 		t.Errorf("%d turns for %d deliveries", got, len(deliveries))
 	}
 }
@@ -137,7 +137,7 @@ func TestInteropSlackEmulator(t *testing.T) {
 		}
 		fleettest.Eventually(t, 10*time.Second, "the node posts", func() bool { return len(reached) > 0 })
 	}
-	first.kill()
+	first.Kill()
 	second := startNode(t, args...)
 	second.awaitReady()
 	fleettest.Eventually(t, 20*time.Second, "the inbox is empty", func() bool {
@@ -148,7 +148,7 @@ func TestInteropSlackEmulator(t *testing.T) {
 			t.Errorf("%s has %s", channel, posts)
 		}
 	}
-	if turns := first.logs.Count("msg=turn_started") + second.logs.Count("msg=turn_started"); turns != len(threads) {
+	if turns := first.Log.Count("msg=turn_started") + second.Log.Count("msg=turn_started"); turns != len(threads) {
 		t.Errorf("%d turns for %d messages", turns, len(threads))
 	}
 	second.must(nil, "integration", "run", "slack")

@@ -45,7 +45,7 @@ func TestCapBindsAcrossProcesses(t *testing.T) {
 		nodes[1].must(nil, "send", fmt.Sprint("s", i), "--data", "{}")
 	}
 	fleettest.Eventually(t, time.Minute, "all seats work", func() bool { return tally.Load() >= 2*seats })
-	nodes[0].kill()
+	nodes[0].Kill()
 	close(killed)
 	fleettest.Eventually(t, time.Minute, "all seats wait on the other nodes", func() bool {
 		list := nodes[1].must(nil, "seat", "ls", "-o", "jsonl")

@@ -157,8 +157,8 @@ func TestStoppedNodeIsCalledSilent(t *testing.T) {
 		out, _, _ := b.tenure("seat", "ls") // it fails until b has read the log
 		return strings.Contains(out, "HELD")
 	})
-	a.signal(syscall.SIGSTOP)
-	defer a.signal(syscall.SIGCONT)
+	a.Signal(syscall.SIGSTOP)
+	defer a.Signal(syscall.SIGCONT)
 	fleettest.Eventually(t, 20*time.Second, "b calls a silent", func() bool {
 		return strings.Contains(b.must(nil, "node", "ls"), "silent for 1")
 	})

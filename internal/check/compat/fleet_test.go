@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
@@ -54,21 +55,18 @@ func (s site) cluster(b build, flags ...string) *cluster {
 }
 
 // insist tries a command on one node after another until it succeeds. Any goroutine may call it.
-func (c *cluster) insist(command string) string {
+func (c *cluster) insist(command string) (out string) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
 	defer cancel()
-	for {
-		out, err := c.nodes[int(c.asked.Add(1))%len(c.nodes)].try(ctx, current, command)
-		if err == nil {
-			return out
-		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-		case <-ctx.Done():
-			c.t.Errorf("no node accepts the command: %v", err)
-			return ""
-		}
+	err := poll.For(ctx, patience, 100*time.Millisecond, func() (err error) {
+		out, err = c.nodes[int(c.asked.Add(1))%len(c.nodes)].try(ctx, current, command)
+		return err
+	})
+	if err != nil {
+		c.t.Errorf("no node accepts the command: %v", err)
+		return ""
 	}
+	return out
 }
 
 // meanwhile calls step with 0, 1 and so on, until stop is called or the test has failed.
@@ -184,10 +182,10 @@ func oldNodesKeepNoSeat(t *testing.T, release build) {
 	eventually(t, "the starter waits", func() bool { return len(starter.logged("node_id_in_use")) > 0 })
 
 	a.refuses("fleet upgrade", "by sleeper:")
-	sleeper.cmd.Process.Signal(syscall.SIGSTOP)
+	sleeper.process.Signal(syscall.SIGSTOP)
 	a.await("fleet upgrade", "accepted")
 	b.stop(syscall.SIGTERM)
-	sleeper.cmd.Process.Signal(syscall.SIGCONT)
+	sleeper.process.Signal(syscall.SIGCONT)
 	for _, id := range []string{"sleeper", "b"} {
 		eventually(t, id+" is fenced", func() bool { return len(a.logged("older_node_fenced lease=node:"+id+" ")) > 0 })
 	}
@@ -205,7 +203,7 @@ func oldNodesKeepNoSeat(t *testing.T, release build) {
 		t.Error("an old node applied a revision")
 	}
 	late := s.node("late", flags...).start(release)
-	eventually(t, "an old build refuses to start", late.exited)
+	eventually(t, "an old build refuses to start", late.process.Ended)
 	if len(late.logged(fmt.Sprintf(`"company-applied" version "%d" is not known`, levels[current]))) == 0 {
 		t.Error("the old build did not say why it does not start")
 	}

@@ -1,7 +1,6 @@
 package compat_test
 
 import (
-	"bytes"
 	"context"
 	"flag"
 	"fmt"
@@ -16,6 +15,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
@@ -35,7 +36,8 @@ const (
 	module = "github.com/seat-tenure/tenure"
 	root   = "../../.."
 
-	patience = 3 * time.Minute // for any one step
+	patience = 3 * time.Minute        // for any one step
+	pause    = 250 * time.Millisecond // between polls, most of which start a process
 )
 
 // levels has the highest feature level of each build.
@@ -81,13 +83,8 @@ func needBuilds(t *testing.T) {
 // run returns a program's stdout. The error has its stderr.
 func run(ctx context.Context, dir string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	var stderr bytes.Buffer
-	cmd.Dir, cmd.Stderr = dir, &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		err = fmt.Errorf("%s: %w: %s", strings.Join(args, " "), err, &stderr)
-	}
-	return string(out), err
+	cmd.Dir = dir
+	return launcher.Output(cmd)
 }
 
 func must(t *testing.T, dir string, args ...string) string {
@@ -99,16 +96,9 @@ func must(t *testing.T, dir string, args ...string) string {
 	return out
 }
 
-// eventually polls less often than fleettest.Eventually, since most polls start a process.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for limit := time.After(patience); !ok(); {
-		select {
-		case <-limit:
-			t.Fatalf("timed out waiting until %s", what)
-		case <-time.After(250 * time.Millisecond):
-		}
-	}
+	poll.Until(t, patience, pause, what, ok)
 }
 
 // site is a folder with a company file, its programs, and what they write.
@@ -154,23 +144,15 @@ type node struct {
 	hooks      string // the address of its hooks listener, if it has one
 	flags      []string
 
-	build build
-	cmd   *exec.Cmd
-	ended chan struct{}
+	build   build
+	process *launcher.Process // the last that was started
+	logs    []*launcher.Log   // of all
 }
 
 func (s site) node(name string, flags ...string) *node {
 	n := &node{site: s, name: name, addr: natstest.FreePorts(s.t, 1)[0]}
 	n.flags = append([]string{"run", "--node-id", name, "--data-dir", name + ".data", "--api-listen", n.addr,
 		"--company", "company.yaml", "--seat-sweep-interval", "500ms"}, flags...)
-	s.t.Cleanup(func() {
-		if n.cmd != nil {
-			n.stop(syscall.SIGKILL)
-		}
-		if log := n.logged(""); s.t.Failed() {
-			s.t.Logf("log of %s:\n%s", name, strings.Join(log[max(0, len(log)-60):], "\n"))
-		}
-	})
 	return n
 }
 
@@ -182,50 +164,30 @@ func (n *node) withHooks() *node {
 
 func (n *node) start(b build) *node {
 	n.t.Helper()
-	log, err := os.OpenFile(filepath.Join(n.dir, n.name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	defer log.Close()
-	cmd, ended := exec.Command(b.program(), n.flags...), make(chan struct{})
-	cmd.Dir, cmd.Stderr = n.dir, log
-	cmd.Env = append(os.Environ(), "PATH="+n.dir+":"+os.Getenv("PATH")) // see installCodex
-	if err := cmd.Start(); err != nil {
-		n.t.Fatal(err)
-	}
-	n.build, n.cmd, n.ended = b, cmd, ended
-	go func() { cmd.Wait(); close(ended) }()
+	cmd := exec.Command(b.program(), n.flags...)
+	cmd.Dir, cmd.Env = n.dir, append(os.Environ(), "PATH="+n.dir+":"+os.Getenv("PATH")) // see installCodex
+	n.build, n.process = b, launcher.Run(n.t, cmd, 60)
+	n.logs = append(n.logs, n.process.Log)
 	return n
-}
-
-func (n *node) exited() bool {
-	select {
-	case <-n.ended:
-		return true
-	default:
-		return false
-	}
 }
 
 func (n *node) ready() *node {
 	n.t.Helper()
 	api := fleettest.Client(n.t, n.addr)
 	defer api.Close()
-	eventually(n.t, n.name+" is ready", func() bool {
-		if n.exited() {
-			n.t.Fatalf("%s (%s) did not start: %v", n.name, n.build, n.cmd.ProcessState)
-		}
-		return api.Ready(n.t.Context())
-	})
+	if err := n.process.Ready(n.t.Context(), patience, pause, func() bool { return api.Ready(n.t.Context()) }); err != nil {
+		n.t.Fatal(err)
+	}
 	return n
 }
 
 func (n *node) stop(signal syscall.Signal) *node {
 	n.t.Helper()
-	n.cmd.Process.Signal(signal)
-	eventually(n.t, n.name+" has ended", n.exited)
-	if signal == syscall.SIGTERM && !n.cmd.ProcessState.Success() {
-		n.t.Errorf("%s (%s) ended with %v", n.name, n.build, n.cmd.ProcessState)
+	if err := n.process.Stop(signal, patience); err != nil {
+		n.t.Fatal(err)
+	}
+	if signal == syscall.SIGTERM && n.process.ExitCode() != 0 {
+		n.t.Error(n.process.Err())
 	}
 	return n
 }
@@ -274,9 +236,13 @@ func (n *node) refuses(command, why string) {
 }
 
 // logged returns the lines of the node's log, of all its builds, that match.
-func (n *node) logged(pattern string) []string {
+func (n *node) logged(pattern string) (all []string) {
 	re := regexp.MustCompile(pattern)
-	return slices.DeleteFunc(n.lines(n.name+".log"), func(line string) bool { return !re.MatchString(line) })
+	for _, log := range n.logs {
+		lines, _ := log.From(0)
+		all = append(all, lines...)
+	}
+	return slices.DeleteFunc(all, func(line string) bool { return !re.MatchString(line) })
 }
 
 // wantNoAlarm fails if the node has logged a line that the page of alarms lists, unless it contains one of expected.

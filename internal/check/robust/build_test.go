@@ -1,12 +1,15 @@
 package robust_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
 // What the overlay changes in the standard library, and why no other way will
@@ -53,9 +56,8 @@ func wallShift() int64 {
 
 // buildTenure builds the program with the clock seam, and with a wall clock that
 // can be stepped when wall says so, which compiles everything anew once.
-func buildTenure(dir string, wall bool) (string, error) {
-	out := filepath.Join(dir, "tenure")
-	args := []string{"build", "-buildvcs=false", "-tags", "tenure_test_clock", "-o", out}
+func buildTenure(ctx context.Context, dir string, wall bool) (string, error) {
+	args := []string{"-tags", "tenure_test_clock"}
 	if wall {
 		overlay, err := wallOverlay(dir)
 		if err != nil {
@@ -63,12 +65,7 @@ func buildTenure(dir string, wall bool) (string, error) {
 		}
 		args = append(args, "-overlay", overlay)
 	}
-	cmd := exec.Command("go", append(args, "github.com/seat-tenure/tenure/cmd/node")...)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off")
-	if text, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("go %s: %w\n%s", strings.Join(args, " "), err, text)
-	}
-	return out, nil
+	return launcher.Build(ctx, dir, args...)
 }
 
 func wallOverlay(dir string) (string, error) {

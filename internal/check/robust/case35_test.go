@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // TestCase35ClocksOfBrokerAndNode: on six real processes with their log in three
@@ -24,7 +26,7 @@ func TestCase35ClocksOfBrokerAndNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if w.tenure = os.Getenv(envTenure); w.tenure == "" {
-		if w.tenure, err = buildTenure(w.dir, true); err != nil {
+		if w.tenure, err = buildTenure(t.Context(), w.dir, true); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -77,18 +79,15 @@ func TestCase35ClocksOfBrokerAndNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	died := time.Now()
-	for taken := false; !taken; pause(t.Context(), 100*ms) {
-		if time.Since(died) > 2*ttl {
-			t.Fatalf("not all seats of a dead node were taken within %v", 2*ttl)
-		}
+	poll.Until(t, 2*ttl, 100*ms, "all seats of the dead node are taken", func() bool {
 		now := w.holders(t)
-		taken = true
 		for seat, was := range before {
 			if was.owner[:2] == victim.id && now[seat].epoch == was.epoch {
-				taken = false
+				return false
 			}
 		}
-	}
+		return true
+	})
 	t.Logf("the dead node's seats were taken after %v, with a TTL of %v", time.Since(died), ttl)
 	if early := ttl - ttl/3; time.Since(died) < early {
 		t.Errorf("they were taken before %v", early)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,6 +15,8 @@ import (
 
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -59,14 +60,13 @@ func TestConversations(t *testing.T) {
 
 func startDesk(t *testing.T) *desk {
 	dir := t.TempDir()
-	d := &desk{
-		world:   &world{dir: dir, tenure: filepath.Join(dir, "tenure"), began: time.Now(), free: natstest.FreePorts(t, 3*brokers)},
-		witness: &witness{}, conversations: fleettest.Times(8, 200), messages: fleettest.Times(4, 20), concurrency: fleettest.Times(4, 32),
+	program, err := launcher.Build(t.Context(), dir)
+	if err != nil {
+		t.Fatal(err)
 	}
-	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", d.tenure, "../../../cmd/tenure")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // shares what `make build` compiled
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
+	d := &desk{
+		world:   &world{dir: dir, tenure: program, began: time.Now(), free: natstest.FreePorts(t, 3*brokers)},
+		witness: &witness{}, conversations: fleettest.Times(8, 200), messages: fleettest.Times(4, 20), concurrency: fleettest.Times(4, 32),
 	}
 	server := httptest.NewServer(d.witness)
 	t.Cleanup(server.Close)
@@ -183,14 +183,8 @@ func (d *desk) converse(ctx context.Context, seat, conversation string, numbers 
 // await waits until try succeeds.
 func await(t *testing.T, try func() error) {
 	t.Helper()
-	for began := time.Now(); ; pause(t.Context(), 20*ms) {
-		err := try()
-		if err == nil {
-			return
-		}
-		if time.Since(began) > stepLimit {
-			t.Fatalf("after %v: %v", stepLimit, err)
-		}
+	if err := poll.For(t.Context(), stepLimit, 20*ms, try); err != nil {
+		t.Fatal(err)
 	}
 }
 

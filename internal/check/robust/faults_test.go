@@ -256,8 +256,8 @@ func (w *world) hitAll(ctx context.Context, f fault) error {
 		for _, n := range w.nodes {
 			n.mu.Lock()
 			n.wanted = false
-			if n.cmd != nil {
-				_ = n.cmd.Process.Kill()
+			if n.process != nil {
+				_ = n.process.Signal(syscall.SIGKILL)
 			}
 			n.mu.Unlock()
 		}

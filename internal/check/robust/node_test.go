@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
 // envNode tells an agent on which node it runs: the node passes it on.
@@ -55,8 +56,8 @@ type node struct {
 	w         *world
 
 	mu       sync.Mutex
-	cmd      *exec.Cmd
-	gone     chan struct{} // closed when cmd has ended
+	process  *launcher.Process
+	gone     chan struct{} // closed when its end has been recorded
 	wanted   bool          // to be started again when it ends
 	once     []string      // further arguments of the next start
 	starts   int
@@ -102,7 +103,7 @@ func (n *node) start(more ...string) {
 
 // launch runs the process; the caller holds mu.
 func (n *node) launch() {
-	if n.cmd != nil || !n.wanted {
+	if n.process != nil || !n.wanted {
 		return
 	}
 	line := append([]string{n.w.tenure, "run"}, append(append([]string{}, n.args...), n.once...)...)
@@ -125,26 +126,27 @@ func (n *node) launch() {
 		cmd.Stderr = n.unheard
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	if err := cmd.Start(); err != nil {
+	p, err := launcher.Start(cmd)
+	if err != nil {
 		n.w.fail("%s: start: %v", n.id, err)
 		return
 	}
 	gone, began := make(chan struct{}), time.Now()
-	n.cmd, n.gone = cmd, gone
-	n.w.waiters.Go(func() { n.attend(cmd, gone, began) })
+	n.process, n.gone = p, gone
+	n.w.waiters.Go(func() { n.attend(p, gone, began) })
 }
 
 // attend waits for the process to end, judges how it did, and starts another when one is wanted.
-func (n *node) attend(cmd *exec.Cmd, gone chan struct{}, began time.Time) {
-	_ = cmd.Wait()
+func (n *node) attend(p *launcher.Process, gone chan struct{}, began time.Time) {
+	<-p.Done()
 	n.mu.Lock()
-	how, again, full := cmd.ProcessState.String(), n.wanted, n.diskFull
+	how, again, full := p.Cmd.ProcessState.String(), n.wanted, n.diskFull
 	well := endedWell(how, !again, full)
 	if full {
 		how += " (disk full)"
 	}
 	n.exits[how]++
-	n.cmd = nil
+	n.process = nil
 	close(gone)
 	if again {
 		if time.Since(began) > 10*againAfter {
@@ -174,35 +176,28 @@ func (n *node) attend(cmd *exec.Cmd, gone chan struct{}, began time.Time) {
 func (n *node) end(s syscall.Signal, limit time.Duration) error {
 	n.mu.Lock()
 	n.wanted = false
-	cmd, gone := n.cmd, n.gone
+	p, gone := n.process, n.gone
 	n.mu.Unlock()
-	if cmd == nil {
+	if p == nil {
 		return nil
 	}
-	_ = cmd.Process.Signal(s)
+	defer func() { <-gone }()
 	if limit == 0 {
-		<-gone
+		_ = p.Signal(s) // it may have ended
 		return nil
 	}
-	select {
-	case <-gone:
-		return nil
-	case <-time.After(limit):
-		_ = cmd.Process.Signal(syscall.SIGKILL)
-		<-gone
-		return fmt.Errorf("%s did not end within %v of %v and was killed", n.id, limit, s)
-	}
+	return p.Stop(s, limit)
 }
 
 // pause stops the process where it is.
 func (n *node) pause() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.cmd == nil {
+	if n.process == nil {
 		return false
 	}
 	n.stopped = append(n.stopped, span{from: monotonic()})
-	return n.cmd.Process.Signal(syscall.SIGSTOP) == nil
+	return n.process.Signal(syscall.SIGSTOP) == nil
 }
 
 // resume lets it go on. hide takes the pause out of its clocks.
@@ -221,10 +216,10 @@ func (n *node) resume(hide bool) error {
 			return err
 		}
 	}
-	if n.cmd == nil {
+	if n.process == nil {
 		return nil // it was killed meanwhile
 	}
-	return n.cmd.Process.Signal(syscall.SIGCONT)
+	return n.process.Signal(syscall.SIGCONT)
 }
 
 // bend writes the clock file; the caller holds mu.

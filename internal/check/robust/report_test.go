@@ -59,8 +59,8 @@ func (w *world) stopAll(tell func(format string, args ...any)) {
 func (w *world) down() {
 	for _, n := range w.nodes {
 		n.mu.Lock()
-		if n.cmd != nil {
-			_ = n.cmd.Process.Signal(syscall.SIGCONT)
+		if n.process != nil {
+			_ = n.process.Signal(syscall.SIGCONT)
 		}
 		n.mu.Unlock()
 		_ = n.end(syscall.SIGKILL, 0)

@@ -2,7 +2,6 @@ package robust_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -15,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // What `make robust` sets.
@@ -124,7 +125,7 @@ func runOnce(ctx context.Context, t *testing.T, dir string, seed uint64, length 
 	}
 	if w.tenure = os.Getenv(envTenure); w.tenure == "" {
 		w.say("building")
-		if w.tenure, err = buildTenure(dir, wall); err != nil {
+		if w.tenure, err = buildTenure(t.Context(), dir, wall); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -214,8 +215,8 @@ func (w *world) heal() {
 	}
 	for _, n := range w.nodes {
 		n.mu.Lock()
-		if n.cmd != nil {
-			_ = n.cmd.Process.Signal(syscall.SIGCONT)
+		if n.process != nil {
+			_ = n.process.Signal(syscall.SIGCONT)
 		}
 		n.mu.Unlock()
 		n.start()
@@ -231,14 +232,8 @@ const backlogFor = 30 * time.Second
 func (w *world) settled(ctx context.Context, limit time.Duration, l *load) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	why, logEnd := errors.New("nobody was asked"), w.watch.end()
-	for ctx.Err() == nil {
-		if why = w.rest(ctx, logEnd, l); why == nil {
-			return nil
-		}
-		pause(ctx, 500*ms)
-	}
-	return why
+	logEnd := w.watch.end()
+	return poll.For(ctx, limit, 500*ms, func() error { return w.rest(ctx, logEnd, l) })
 }
 
 func (w *world) rest(ctx context.Context, logEnd uint64, l *load) error {

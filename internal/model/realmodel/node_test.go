@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,8 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/process/fleettest"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
 // patience is long, so that a busy machine changes no score.
@@ -35,46 +35,23 @@ func supportPrompt(t *testing.T) string {
 	return role.Runner.Model.Prompt
 }
 
-func freeAddress(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
-
-// start runs a server until the test ends, and returns the path of its log.
-func start(t *testing.T, cmd *exec.Cmd, ready func() bool) (log string) {
+// start runs a server until the test ends, and returns its log.
+func start(t *testing.T, cmd *exec.Cmd, ready func() bool) *launcher.Log {
 	t.Helper()
-	out, err := os.Create(filepath.Join(t.TempDir(), "log"))
-	if err != nil {
+	cmd.WaitDelay = 10 * time.Second
+	p := launcher.Run(t, cmd, 20)
+	t.Cleanup(func() { p.Stop(syscall.SIGTERM, cmd.WaitDelay) }) // so that Ollama ends its children
+	if err := p.Ready(t.Context(), 10*time.Minute, 200*time.Millisecond, ready); err != nil {
 		t.Fatal(err)
 	}
-	defer out.Close()
-	cmd.Stdout, cmd.Stderr = out, out
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, 10*time.Second
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan struct{})
-	go func() { cmd.Wait(); close(ended) }()
-	t.Cleanup(func() { <-ended })
-	fleettest.Eventually(t, 2*time.Minute, cmd.Path+" is ready", func() bool {
-		select {
-		case <-ended:
-			t.Fatalf("%s has ended:\n%s", cmd.Path, read(t, out.Name()))
-		case <-time.After(200 * time.Millisecond):
-		}
-		return ready()
-	})
-	return out.Name()
+	return p.Log
 }
 
 // node is one node with the shop's support and its owner.
 type node struct {
-	t            *testing.T
-	address, log string
+	t       *testing.T
+	address string
+	log     *launcher.Log
 }
 
 // startNode starts a node whose support asks the model in this protocol. more are further keys of that role.
@@ -98,8 +75,8 @@ func startNode(t *testing.T, m model, api, prompt string, s *shop, more object) 
 		"servers": object{"shop": object{"url": s.serve(t), "reads": []string{"get_order"}}},
 		"roles":   []object{{"handle": "ada", "title": "Owner", "kind": "human"}, support},
 	})
-	n := &node{t: t, address: freeAddress(t)}
-	cmd := exec.CommandContext(t.Context(), *tenure, "run", "--company", "company.json", "--api-listen", n.address)
+	n := &node{t: t, address: natstest.FreePorts(t, 1)[0]}
+	cmd := exec.Command(*tenure, "run", "--company", "company.json", "--api-listen", n.address)
 	cmd.Dir = t.TempDir()
 	if err := os.WriteFile(filepath.Join(cmd.Dir, "company.json"), file, 0o600); err != nil {
 		t.Fatal(err)
@@ -133,10 +110,10 @@ func (n *node) write(id, text string) (reply string, ok bool) {
 			Completion struct{ Reply struct{ Text string } }
 		}
 		code := n.run(&sent, "send", "support", "--id", id, "--data", string(data), "--conversation", "customer", "--wait=5s", "--follow")
-		if why := notPlayed.Find(read(n.t, n.log)); why != nil {
+		if why := notPlayed.FindString(n.log.Text()); why != "" {
 			n.t.Fatalf("this is no fault of the model: %s", why)
 		}
-		if why := attemptFailed.Find(read(n.t, n.log)); why != nil || code == 1 {
+		if why := attemptFailed.FindString(n.log.Text()); why != "" || code == 1 {
 			n.t.Logf("no reply: %.500s", why)
 			return "", false
 		}
@@ -157,7 +134,7 @@ func (n *node) write(id, text string) (reply string, ok bool) {
 			}
 		}
 	}
-	n.t.Fatalf("no reply after %v:\n%s", patience, read(n.t, n.log))
+	n.t.Fatalf("no reply after %v:\n%s", patience, n.log.Text())
 	return "", false
 }
 

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/seat-tenure/tenure/broker/natstest"
 )
 
 // model is served at a URL, below which are /v1/chat/completions and the like.
@@ -89,8 +91,8 @@ func startOllama(t *testing.T) string {
 	if err != nil {
 		t.Fatalf("%v: install Ollama, which conda-forge has too, or name it with OLLAMA=path", err)
 	}
-	address := freeAddress(t)
-	cmd := exec.CommandContext(t.Context(), program, "serve")
+	address := natstest.FreePorts(t, 1)[0]
+	cmd := exec.Command(program, "serve")
 	cmd.Env = append(os.Environ(), "HOME="+filepath.Join(*cache, "home"), "OLLAMA_MODELS="+filepath.Join(*cache, "imported"),
 		"OLLAMA_HOST="+address, "OLLAMA_NO_CLOUD=1", "OLLAMA_CONTEXT_LENGTH=8192", "OLLAMA_NUM_PARALLEL=1")
 	start(t, cmd, func() bool {

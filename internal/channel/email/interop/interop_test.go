@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
 // agent answers "Where is order 7?" with "Is it order 7?".
@@ -27,11 +28,11 @@ type fleet struct {
 	*site
 	brokers *natstest.Brokers
 	store   *broker.JetStream
-	nodes   map[string]*program
+	nodes   map[string]*launcher.Process
 }
 
 func newFleet(s *site) *fleet {
-	f := &fleet{site: s, brokers: natstest.R1(s.tb), nodes: map[string]*program{}}
+	f := &fleet{site: s, brokers: natstest.R1(s.tb), nodes: map[string]*launcher.Process{}}
 	doc := "company: {name: Shop}\nroles:\n"
 	for _, name := range []string{"support", "sales"} {
 		doc += fmt.Sprintf(`  - handle: %s
@@ -51,7 +52,7 @@ func newFleet(s *site) *fleet {
 }
 
 func (f *fleet) start(id string) {
-	f.nodes[id] = f.run(id, os.Getenv("TENURE_PROGRAM"), "run", "--node-id", id, "--data-dir", id, "--company", "company.yaml",
+	f.nodes[id] = f.run(os.Getenv("TENURE_PROGRAM"), "run", "--node-id", id, "--data-dir", id, "--company", "company.yaml",
 		"--secrets-dir", "secrets", "--api-listen", natstest.FreePorts(f.tb, 1)[0], "--seat-sweep-interval", "1s",
 		"--stream-type", "external", "--stream-urls", f.brokers.Server(0).NodeURL(),
 		"--coordination-type", "embedded-kv", "--coordination-lease-ttl-seconds", "6")
@@ -59,7 +60,7 @@ func (f *fleet) start(id string) {
 
 func (f *fleet) logged(text string) (n int) {
 	for _, p := range f.nodes {
-		n += strings.Count(p.output(), text)
+		n += strings.Count(p.Log.Text(), text)
 	}
 	return n
 }
@@ -139,7 +140,7 @@ func mailsUnderKills(t *testing.T, f *fleet) {
 		f.answered(round*25 + 1)
 		if f.deliver("support", batch[5:]...); round < kills {
 			f.answered(round*25 + 6)
-			f.nodes[running].kill()
+			f.nodes[running].KillGroup()
 			running = map[string]string{"a": "b", "b": "a"}[running]
 			f.start(running)
 		}
@@ -194,7 +195,7 @@ func renumbering(t *testing.T, f *fleet) {
 	}
 	stored := sent()
 	for _, p := range f.nodes {
-		p.kill()
+		p.KillGroup()
 	}
 	f.deliver("support", letter(customer(200), 200))
 	f.renumber("support")

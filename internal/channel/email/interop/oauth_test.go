@@ -13,6 +13,7 @@ import (
 	"github.com/emersion/go-imap/v2"
 
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
 // An issuer hands out access tokens, and tells Dovecot whose they are. They are as long as Microsoft's.
@@ -57,7 +58,7 @@ func (i *issuer) revoke() int {
 
 // takeTokens makes Dovecot take the issuer's tokens, also for SMTP at the returned address, which leads to Mailpit.
 func (s *site) takeTokens(issuerURL string) (submission string) {
-	s.dovecot.kill()
+	s.dovecot.KillGroup()
 	s.must(os.RemoveAll(filepath.Join(s.dir, "run")))
 	s.must(os.Chmod(s.write("oauth2.conf", "introspection_mode = post\nintrospection_url = "+issuerURL+"/introspect\n"+
 		"username_attribute = email\nactive_attribute = active\nactive_value = true\n"), 0o644))
@@ -123,7 +124,7 @@ func TestRealServersWithOAuth(t *testing.T) {
 `, name, s.dir, s.imap, submission, sent, endpoint.URL, grant)
 	}
 	s.write("company.yaml", doc)
-	f := &fleet{site: s, brokers: natstest.R1(t), nodes: map[string]*program{}}
+	f := &fleet{site: s, brokers: natstest.R1(t), nodes: map[string]*launcher.Process{}}
 	f.start("a")
 	s.await("both seats connect", func() bool { return f.logged("email_started") == 2 })
 

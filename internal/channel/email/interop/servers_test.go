@@ -22,6 +22,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -33,44 +34,19 @@ type site struct {
 	dir             string
 	imap, smtp, api string
 	certs           broker.Certificates
-	dovecot         *program
+	dovecot         *launcher.Process
 	fetched         map[string]reply // by Mailpit's id
 }
 
-// A program runs in a process group of its own, and writes into a file.
-type program struct {
-	cmd *exec.Cmd
-	log string
-}
-
-func (s *site) run(name, path string, args ...string) *program {
-	p := &program{exec.Command(path, args...), filepath.Join(s.dir, name+".log")}
-	out, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	s.must(err)
-	defer out.Close()
-	p.cmd.Stdout, p.cmd.Stderr, p.cmd.Dir = out, out, s.dir
-	p.cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + s.dir, "SSL_CERT_FILE=" + s.certs.CA}
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	s.must(p.cmd.Start())
-	s.tb.Cleanup(func() {
-		if p.kill(); s.tb.Failed() {
-			text := p.output()
-			s.tb.Logf("%s:\n%s", name, text[max(len(text)-3000, 0):])
-		}
-	})
+// run starts a program in a process group of its own.
+func (s *site) run(path string, args ...string) *launcher.Process {
+	cmd := exec.Command(path, args...)
+	cmd.Dir, cmd.Env = s.dir, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + s.dir, "SSL_CERT_FILE=" + s.certs.CA}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.WaitDelay = 5 * time.Second // a child that has left the group may keep the output open
+	p := launcher.Run(s.tb, cmd, 30)
+	s.tb.Cleanup(p.KillGroup)
 	return p
-}
-
-func (p *program) kill() {
-	if p.cmd.ProcessState == nil {
-		syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL)
-		p.cmd.Wait()
-	}
-}
-
-func (p *program) output() string {
-	text, _ := os.ReadFile(p.log)
-	return string(text)
 }
 
 func (s *site) must(err error) {
@@ -104,7 +80,7 @@ func newSite(tb testing.TB) *site {
 	s.configureDovecot()
 	s.startDovecot()
 	logins := s.write("logins", "relay:relay\nsupport@shop.example:"+password+"\nsales@shop.example:"+password+"\n")
-	s.run("mailpit", mailpit, "--listen", s.api, "--smtp", s.smtp, "--database", "mailpit.db", "--max", "0", "--disable-version-check",
+	s.run(mailpit, "--listen", s.api, "--smtp", s.smtp, "--database", "mailpit.db", "--max", "0", "--disable-version-check",
 		"--smtp-disable-rdns", "--smtp-auth-file", logins, "--smtp-require-tls", "--smtp-tls-cert", s.certs.Cert, "--smtp-tls-key", s.certs.Key)
 	s.await("Mailpit", func() bool { return s.get("messages") != nil })
 	return s
@@ -158,7 +134,7 @@ service imap-login {
 }
 
 func (s *site) startDovecot() {
-	s.dovecot = s.run("dovecot", "dovecot", "-F", "-c", filepath.Join(s.dir, "dovecot.conf"))
+	s.dovecot = s.run("dovecot", "-F", "-c", filepath.Join(s.dir, "dovecot.conf"))
 	s.await("Dovecot", func() bool {
 		c, err := s.login("support", nil)
 		return err == nil && c.Close() == nil
@@ -193,7 +169,7 @@ func (s *site) deliver(name string, messages ...string) {
 
 // renumber does what a careless restore does: Dovecot loses its UIDs and indexes, and each file gets a new date.
 func (s *site) renumber(name string) {
-	s.dovecot.kill()
+	s.dovecot.KillGroup()
 	s.must(os.RemoveAll(filepath.Join(s.dir, "run")))
 	maildir := filepath.Join(s.dir, "mail", name, "Maildir")
 	lists, _ := filepath.Glob(filepath.Join(maildir, "dovecot*"))

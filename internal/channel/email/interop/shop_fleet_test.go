@@ -1,7 +1,6 @@
 package interop_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -13,6 +12,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -26,7 +27,7 @@ type shopFleet struct {
 }
 
 type shopNode struct {
-	*program
+	*launcher.Process
 	name, api, hooks string
 	up               bool
 }
@@ -79,17 +80,12 @@ func (f *shopFleet) read(path string) string {
 // until waits for longer than a lease and an e-mail's retry take together.
 func (f *shopFleet) until(what string, ok func() bool) {
 	f.t.Helper()
-	pace := time.NewTicker(200 * time.Millisecond) // looking must leave the nodes the processors
-	defer pace.Stop()
-	took := fleettest.Eventually(f.t, time.Minute, what, func() bool {
+	const pause = 200 * time.Millisecond // looking must leave the nodes the processors
+	took := poll.Until(f.t, fleettest.Patiently(time.Minute), pause, what, func() bool {
 		if f.t.Failed() {
 			f.t.FailNow()
 		}
-		if ok() {
-			return true
-		}
-		<-pace.C
-		return false
+		return ok()
 	})
 	f.t.Logf("%s: %.1f s", what, took.Seconds())
 }
@@ -97,7 +93,7 @@ func (f *shopFleet) until(what string, ok func() bool) {
 func (f *shopFleet) start(nodes ...int) {
 	for _, i := range nodes {
 		n := &f.nodes[i]
-		n.program = f.run(n.name, os.Getenv("TENURE_PROGRAM"), "run", "--config", n.name+".yaml", "--company", "company.yaml",
+		n.Process = f.run(os.Getenv("TENURE_PROGRAM"), "run", "--config", n.name+".yaml", "--company", "company.yaml",
 			"--secrets-dir", "secrets", "--hooks-listen", n.hooks, "--seat-sweep-interval", "1s",
 			"--slack-url", f.url+"/slack/", "--chat-url", f.url+"/v1/chat/completions", "--chat-model", "scripted")
 	}
@@ -109,7 +105,7 @@ func (f *shopFleet) start(nodes ...int) {
 }
 
 func (f *shopFleet) kill(i int) {
-	f.nodes[i].kill()
+	f.nodes[i].KillGroup()
 	f.nodes[i].up = false
 	f.balance()
 }
@@ -141,19 +137,16 @@ func (f *shopFleet) holder(seat string) int {
 // try runs a command against the node at api.
 func (f *shopFleet) try(api string, args ...string) (string, error) {
 	cmd := exec.CommandContext(f.t.Context(), os.Getenv("TENURE_PROGRAM"), append([]string{"--addr", api, "--timeout", "2m"}, args...)...)
-	var stderr bytes.Buffer
-	cmd.Dir, cmd.Env, cmd.Stderr = f.dir, []string{"HOME=" + f.dir}, &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		err = fmt.Errorf("tenure %s: %w\n%s%s", strings.Join(args, " "), err, out, &stderr)
-	}
-	return string(out), err
+	cmd.Dir, cmd.Env = f.dir, []string{"HOME=" + f.dir}
+	return launcher.Output(cmd)
 }
 
 // tenure runs a command that must succeed.
 func (f *shopFleet) tenure(api string, args ...string) string {
 	f.t.Helper()
 	out, err := f.try(api, args...)
-	f.must(err)
+	if err != nil {
+		f.t.Fatalf("%v\n%s", err, out)
+	}
 	return out
 }

@@ -173,9 +173,9 @@ func (d *day) showsNoMarker(name, api string) {
 // replay serves an export of the fleet, and returns its address.
 func (d *day) replay() (api string) {
 	d.tenure(d.anyAPI(), "event", "export", "--file", "history.jsonl")
-	p := d.run("replay", os.Getenv("TENURE_PROGRAM"), "replay", "history.jsonl")
+	p := d.run(os.Getenv("TENURE_PROGRAM"), "replay", "history.jsonl")
 	d.until("the replay listens", func() bool {
-		api = regexp.MustCompile(`http://127\.0\.0\.1:\d+/`).FindString(p.output())
+		api = regexp.MustCompile(`http://127\.0\.0\.1:\d+/`).FindString(p.Log.Text())
 		return api != ""
 	})
 	return strings.TrimSuffix(api, "/")

@@ -63,7 +63,7 @@ func newDay(t *testing.T) *day {
 
 	d.shopFleet = newShopFleet(s, newWorld(t, early))
 	d.until("support reads its mailbox", func() bool {
-		return slices.ContainsFunc(d.nodes[:], func(n shopNode) bool { return strings.Contains(n.output(), "msg=email_started") })
+		return slices.ContainsFunc(d.nodes[:], func(n shopNode) bool { return strings.Contains(n.Log.Text(), "msg=email_started") })
 	})
 	for n := 0; n < shoppers; n += 2 {
 		d.all[n].chat = &chat{url: d.url + "/chat/support"}
