@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 var echo = map[string]broker.CommandHandler{
@@ -27,17 +28,12 @@ var echo = map[string]broker.CommandHandler{
 // other in their own time.
 func askUntil(t *testing.T, asker ops, node string, req broker.Request) string {
 	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(enough); ; <-tick.C {
-		reply, err := asker.Ask(t.Context(), node, "echo", req)
-		if err == nil {
-			return string(reply)
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("node %s does not answer: %v", node, err)
-		}
-	}
+	var reply []byte
+	poll.UntilNil(t, enough, 20*time.Millisecond, "node "+node+" answers", func() (err error) {
+		reply, err = asker.Ask(t.Context(), node, "echo", req)
+		return err
+	})
+	return string(reply)
 }
 
 // Commands fail while the broker is away, those under way at once and as

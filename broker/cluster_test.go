@@ -165,17 +165,13 @@ func TestLoneLeaderKnowsNoAbsence(t *testing.T) {
 	}
 }
 
-func readUntil(t *testing.T, s broker.Stream, filter string) events.Message {
+func readUntil(t *testing.T, s broker.Stream, filter string) (m events.Message) {
 	t.Helper()
-	for deadline := time.Now().Add(60 * time.Second); ; {
-		m, err := s.Last(t.Context(), filter)
-		if err == nil {
-			return m
-		}
-		if !errors.Is(err, events.ErrUnavailable) || time.Now().After(deadline) {
-			t.Fatalf("read %s: %v", filter, err)
-		}
-	}
+	answered(t, func() (err error) {
+		m, err = s.Last(t.Context(), filter)
+		return err
+	})
+	return m
 }
 
 // Field case 33: a reader lives through restarts of its broker, one after the

@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 var errEnough = errors.New("enough")
@@ -34,15 +35,13 @@ func fill(t *testing.T, f fleet, n int) {
 // stream that was just made may not have heard of it, and a busy one is silent for a while.
 func answered(t *testing.T, ask func() error) {
 	t.Helper()
-	for end := time.Now().Add(enough); ; <-time.After(100 * time.Millisecond) {
+	poll.UntilNil(t, enough, 100*time.Millisecond, "the broker answers", func() error {
 		err := ask()
-		if err == nil {
-			return
-		}
-		if !errors.Is(err, events.ErrUnavailable) || time.Now().After(end) {
+		if err != nil && !errors.Is(err, events.ErrUnavailable) {
 			t.Fatal(err)
 		}
-	}
+		return err
+	})
 }
 
 // follow collects what Follow hands over until it has caught up.

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // A fleet is not founded with fewer copies of its log than servers. Earlier builds did so: one that
@@ -75,15 +76,12 @@ func TestReplacedServerTakesItsPlace(t *testing.T) {
 	}
 	await := func(what string, there func() (bool, error)) {
 		t.Helper()
-		for over := time.Now().Add(time.Minute); ; <-time.After(50 * time.Millisecond) {
-			is, err := there()
-			if is {
-				return
+		poll.UntilNil(t, time.Minute, 50*time.Millisecond, what, func() error {
+			if is, err := there(); !is {
+				return errors.Join(errors.New("it has not happened"), err)
 			}
-			if time.Now().After(over) {
-				t.Fatalf("%s: %v", what, err)
-			}
-		}
+			return nil
+		})
 	}
 	missing := func(want ...string) func() (bool, error) {
 		return func() (bool, error) {

@@ -21,6 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 func single(t *testing.T, listen string) *broker.Server {
@@ -188,18 +189,13 @@ func TestServerRestartKeepsStreams(t *testing.T) {
 	if err != nil || !after.CreatedAt.Equal(before.CreatedAt) || after.Last != before.Last {
 		t.Errorf("before %+v, after %+v, %v", before, after, err)
 	}
-	for deadline := time.Now().Add(30 * time.Second); ; {
+	poll.UntilNil(t, 30*time.Second, 20*time.Millisecond, "the old connection is back", func() error {
 		m, err := s.Last(t.Context(), "crewlet.fleet.host.ada")
-		if err == nil {
-			if string(m.Data) != "1" {
-				t.Errorf("found %q", m.Data)
-			}
-			break
+		if err == nil && string(m.Data) != "1" {
+			t.Errorf("found %q", m.Data)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the old connection did not come back: %v", err)
-		}
-	}
+		return err
+	})
 }
 
 // A broker that is not there is told within the caller's time, without its

@@ -1,19 +1,18 @@
 package servers_test
 
 import (
-	"bufio"
-	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/servers"
 )
 
@@ -27,23 +26,14 @@ func everything(t *testing.T) string {
 }
 
 // everythingAt runs the reference server over HTTP, on loopback only, and returns a function that kills it.
-func everythingAt(t *testing.T, port int) (kill func()) {
+func everythingAt(t *testing.T, port string) (kill func()) {
 	const loopback = `data:text/javascript,import net from "node:net"; const listen = net.Server.prototype.listen;` +
 		`net.Server.prototype.listen = function (port, done) { return listen.call(this, port, "127.0.0.1", done) }`
 	cmd := exec.Command("node", "--import", loopback, everything(t), "streamableHttp")
-	cmd.Env = append(os.Environ(), fmt.Sprint("PORT=", port))
-	lines := bufio.NewScanner(must(cmd.StderrPipe()))
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	kill = func() { cmd.Process.Kill(); cmd.Wait() }
-	t.Cleanup(kill)
-	for !strings.Contains(lines.Text(), "listening") {
-		if !lines.Scan() {
-			t.Fatal("the server ended before it listened")
-		}
-	}
-	return kill
+	cmd.Env = append(os.Environ(), "PORT="+port)
+	p := launcher.Run(t, cmd, 60)
+	must(p.AwaitLine(0, 10*time.Minute, func(line string) bool { return strings.Contains(line, "listening") }))
+	return p.Kill
 }
 
 func must[T any](v T, err error) T {
@@ -62,11 +52,10 @@ func TestInteropEverything(t *testing.T) {
 		compareAnswers(t, direct, agentOf(t, b.Servers, "writer"))
 	})
 	t.Run("http", func(t *testing.T) {
-		l := must(net.Listen("tcp", "127.0.0.1:0"))
-		l.Close()
-		port := l.Addr().(*net.TCPAddr).Port
+		addr := must(launcher.FreeAddrs(t.Context(), 1))[0]
+		_, port, _ := strings.Cut(addr, ":")
 		kill := everythingAt(t, port)
-		agent := agentOf(t, upWith(t, servers.Spec{Name: "all", URL: "http://" + l.Addr().String() + "/mcp"}).Servers, "writer")
+		agent := agentOf(t, upWith(t, servers.Spec{Name: "all", URL: "http://" + addr + "/mcp"}).Servers, "writer")
 		compareAnswers(t, direct, agent)
 		kill()
 		everythingAt(t, port)

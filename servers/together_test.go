@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/servers"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -55,13 +56,9 @@ func TestReplacedServersStayForTheirTurns(t *testing.T) {
 		t.Errorf("the turn beside it gets %s, %v", got, err)
 	}
 	end()
-	for tick, late := time.Tick(10*time.Millisecond), time.After(time.Minute); *b.started.Count("writer:servers") > one; {
-		select {
-		case <-tick:
-		case <-late:
-			t.Fatal("the old server outlives its turn")
-		}
-	}
+	poll.Until(t, time.Minute, 10*time.Millisecond, "the old server has ended with its turn", func() bool {
+		return *b.started.Count("writer:servers") <= one
+	})
 }
 
 // TestStoppedTurnsLeaveTheCallsBesideThem: half of 100 turns are stopped during a call. The other calls succeed.

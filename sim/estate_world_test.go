@@ -15,6 +15,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/estate/records"
 	node "github.com/seat-tenure/tenure/process"
@@ -83,11 +84,7 @@ func (o *office) start(ids string) {
 
 func (o *office) await(what string, ok func() bool) {
 	o.t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !ok(); o.Advance(250 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			o.t.Fatalf("it never happened that %s", what)
-		}
-	}
+	poll.Until(o.t, 2*time.Minute, 250*time.Millisecond, what, ok)
 }
 
 func (o *office) check(err error) {

@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/seat/seattest"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -246,16 +247,7 @@ func (f *mailFleet) parked(handle string) []events.Recorded {
 // until waits for what must come to be, or fails.
 func (f *mailFleet) until(what string, ok func() bool) {
 	f.t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	late := time.After(2 * time.Minute)
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-late:
-			f.t.Fatalf("it did not come to this: %s", what)
-		}
-	}
+	poll.Until(f.t, 2*time.Minute, 5*time.Millisecond, what, ok)
 }
 
 // ran waits until these turns were run, each written with its events joined by +,

@@ -21,6 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
@@ -47,15 +48,7 @@ func check(tb testing.TB, err error) {
 
 func eventually(tb testing.TB, what string, ok func() bool) {
 	tb.Helper()
-	ctx, cancel := context.WithTimeout(tb.Context(), 5*time.Minute)
-	defer cancel()
-	for !ok() {
-		select {
-		case <-time.After(20 * time.Millisecond):
-		case <-ctx.Done():
-			tb.Fatalf("it never happened that %s", what)
-		}
-	}
+	poll.Until(tb, 5*time.Minute, 20*time.Millisecond, what, ok)
 }
 
 // start runs a data node's service, which has no peers, until stop or the end of the test.

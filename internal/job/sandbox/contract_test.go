@@ -13,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
@@ -41,13 +42,7 @@ func shell(script string) sandbox.Ref {
 
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for tick, timeout := time.Tick(20*time.Millisecond), time.After(time.Minute); !ok(); {
-		select {
-		case <-tick:
-		case <-timeout:
-			t.Fatal("timed out waiting for ", what)
-		}
-	}
+	poll.Until(t, time.Minute, 20*time.Millisecond, what, ok)
 }
 
 func start(t *testing.T, p sandbox.Provider, ref sandbox.Ref, in sandbox.Input) {

@@ -2,12 +2,13 @@ package sandbox_test
 
 import (
 	"fmt"
-	"net"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
@@ -19,12 +20,11 @@ func startSSHD(t *testing.T) (config string) {
 			t.Fatalf("ssh-keygen: %v: %s", err, out)
 		}
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	addrs, err := launcher.FreeAddrs(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.Close()
-	port := l.Addr().(*net.TCPAddr).Port
+	port := netip.MustParseAddrPort(addrs[0]).Port()
 	os.WriteFile(dir+"/sshd_config", fmt.Appendf(nil, `ListenAddress 127.0.0.1:%d
 HostKey %[2]s/host
 AuthorizedKeysFile %[2]s/client.pub
