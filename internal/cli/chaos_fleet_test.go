@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
@@ -19,10 +20,10 @@ type chaosNode struct {
 	args    []string
 
 	p        *running
-	logs     []*fleettest.Log // of every run
-	out      string           // "killed" or "stopped"; empty while it runs
-	since    time.Time        // when that began
-	cordoned bool             // it was asked to drain
+	logs     []*launcher.Log // of every run
+	out      string          // "killed" or "stopped"; empty while it runs
+	since    time.Time       // when that began
+	cordoned bool            // it was asked to drain
 	faults   []nodeFault
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -106,14 +107,14 @@ type mixedFleet struct {
 	args    map[string][]string
 	progs   map[string]string // each one's build
 	nodes   map[string]*running
-	runs    map[string][]*fleettest.Log
+	runs    map[string][]*launcher.Log
 }
 
 // startMixedFleet starts the node "a".
 func startMixedFleet(t *testing.T, brokers *natstest.Brokers, company string) *mixedFleet {
 	t.Helper()
 	url := brokers.Server(0).NodeURL()
-	f := &mixedFleet{t: t, brokers: brokers, progs: map[string]string{"a": releasedBuild(t), "b": releasedBuild(t)}, nodes: map[string]*running{}, runs: map[string][]*fleettest.Log{}}
+	f := &mixedFleet{t: t, brokers: brokers, progs: map[string]string{"a": releasedBuild(t), "b": releasedBuild(t)}, nodes: map[string]*running{}, runs: map[string][]*launcher.Log{}}
 	node := func(id string, own ...string) []string {
 		return append([]string{
 			"run", "--node-id", id, "--data-dir", t.TempDir(), "--api-listen", "127.0.0.1:0", "--stream-type", "external",
