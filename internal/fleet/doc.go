@@ -1,5 +1,5 @@
 // Package fleet groups the packages below it, and has no code.
 //
-// This area owns what nodes share besides the event log: the feature level, streams, blobs and requests between
-// nodes. Start reading at fleet/level, then fleet/peer.
+// This area owns what nodes share besides leases: the feature level, the streams and how to follow and prune them,
+// blobs, and requests between nodes. Start reading at fleet/level, then fleet/peer.
 package fleet

@@ -40,7 +40,8 @@ func onlyGroups(pkg goPackage) bool {
 	return pkg.path == "internal/"+areaOf(pkg.path) && len(pkg.files) == 1 && len(pkg.files[0].ast.Decls) == 0
 }
 
-// checkAreas: a newcomer can read internal/ area by area, and needs no later one to understand an earlier one.
+// checkAreas: a newcomer can read internal/ area by area. The packages at the root are outside this order, and
+// import any area that their rows allow.
 func checkAreas(whole tree) []string {
 	var violations []string
 	for _, pkg := range whole.packages {

@@ -50,7 +50,7 @@ type folderRule struct {
 
 const everything = "*"
 
-// anywhere are the folders that every other may import: tables and parsers with no behaviour of their own.
+// anywhere are the folders that every other may import: tables, parsers and small helpers that keep no state.
 var anywhere = []string{"internal/fleet/follow", "internal/fleet/prune", "internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;

@@ -87,3 +87,17 @@ func TestWhoMaySeeAJob(t *testing.T) {
 		}
 	}
 }
+
+func TestRecipient(t *testing.T) {
+	for address, want := range map[string]string{
+		"mailto:ada@example.com":        "email:ada@example.com",
+		"mailto:ada@example.com thread": "email:ada@example.com",
+		"mailto:staff":                  "mailto:staff",
+		"slack:ada@example.com":         "slack:ada@example.com",
+		"visitor:42":                    "visitor:42",
+	} {
+		if got := identity.Recipient(address); got != want {
+			t.Errorf("Recipient(%q) = %q, want %q", address, got, want)
+		}
+	}
+}
