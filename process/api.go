@@ -20,18 +20,23 @@ import (
 
 // handler is what the API's listener serves.
 func (n *Node) handler() http.Handler {
-	n.Metrics.Read(metrics.State{
+	state := metrics.State{
 		Host: n.host, Copies: answers{n}, Streams: followed, Foreign: n.foreign.Count, LogClock: n.logClock,
-		Connected: n.answered, StoreStopped: n.StoreStopped, NotReady: n.NotReady, MissingReplicas: n.logServers.Missing,
-	})
-	n.Metrics.ReadBudgets(n.meter.Overview)
+		Connected: n.answered, StoreStopped: n.StoreStopped, NotReady: n.NotReady,
+	}
+	n.modules.metrics(&state)
+	n.Metrics.Read(state)
 	n.Metrics.ReadLoads(n.host.Held, n.inboxes.Load)
 	deps := n.apiDeps()
 	mux := http.NewServeMux()
 	mux.Handle("/metrics", graph.Beside(deps, n.Metrics.Handler()))
 	api := tracing.Handler(graph.New(deps))
 	mux.Handle("/", api)
-	mux.Handle(links.Path, n.notices.Pages()) // the link is the credential, so it is not traced
+	for _, m := range n.modules {
+		if m.linkPage != nil {
+			mux.Handle(links.Path, m.linkPage) // the link is the credential, so it is not traced
+		}
+	}
 	mux.Handle("GET /{$}", web.Handler())
 	mux.Handle("GET /assets/", web.Handler())
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -53,6 +58,14 @@ func (n *Node) apiDeps() graph.Deps {
 	}
 	n.modules.api(&deps)
 	return deps
+}
+
+// bulkLog returns the log for long reads: over the API's own connection, if the node has the role api.
+func (n *Node) bulkLog() broker.Store {
+	if n.API != nil && n.API.Log != nil {
+		return n.API.Log
+	}
+	return n.Store
 }
 
 // publicHosts returns the names under which a proxy may serve this node.
@@ -133,18 +146,18 @@ func (a answers) Expires(ctx context.Context, lease events.Lease, epoch uint64) 
 
 // Bounds implements graph.EventSource.
 func (a answers) Bounds(ctx context.Context, st events.Stream) (graph.Bounds, error) {
-	info, err := a.n.API.Log.Stream(st).Info(ctx)
+	info, err := a.n.bulkLog().Stream(st).Info(ctx)
 	return graph.Bounds{CreatedAt: info.CreatedAt, First: info.First, Last: info.Last}, err
 }
 
 // GetEach implements graph.EventSource.
 func (a answers) GetEach(ctx context.Context, st events.Stream, positions []uint64) ([]events.Message, error) {
-	return a.n.API.Log.Stream(st).GetEach(ctx, positions...)
+	return a.n.bulkLog().Stream(st).GetEach(ctx, positions...)
 }
 
 // Follow implements graph.EventSource.
 func (a answers) Follow(ctx context.Context, st events.Stream, from uint64, fn func([]events.Message, bool) error) error {
-	return a.n.API.Log.Stream(st).Follow(ctx, from, nil, fn)
+	return a.n.bulkLog().Stream(st).Follow(ctx, from, nil, fn)
 }
 
 // Company implements graph.Company.

@@ -31,15 +31,14 @@ type apiFleet struct {
 	// LogReplicas is nil if the event log is not replicated.
 	LogReplicas *model.LogReplicas `json:"logReplicas,omitempty"`
 	// LimitsReached are exhausted caps and stopped loops.
-	LimitsReached []limitReached `json:"limitsReached,omitempty"`
+	LimitsReached []model.LimitReached `json:"limitsReached,omitempty"`
 	// Load is nil while that of a node is not known.
 	Load *client.Load `json:"load"`
 }
 
-type loadedNode struct {
-	apiNode
-	Load *client.Load `json:"load"`
-}
+type loadedNode struct{ apiNode }
+
+func (n loadedNode) MarshalJSON() ([]byte, error) { return marshalModel(n, nodeFields+" load") }
 
 const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` ` + client.LoadFields + ` } ` + client.LoadFields + ` limitsReached { seats why } logReplicas { wanted current } seatCount heldCount leaseTtl level } }`
 
@@ -62,12 +61,7 @@ The answer is as current as the node that you ask: the last line, on stderr, say
 which position it has read the log. What it does not know is shown as unknown.`,
 		Example: "  tenure fleet\n  tenure fleet -o json | jq .heldCount\n  tenure fleet --addr https://node-1.acme.example:8420 --token-file token",
 		Args:    noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
+		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, _ []string) error {
 			f, err := askFleet(cmd.Context(), cl)
 			if err != nil {
 				return err
@@ -81,18 +75,18 @@ which position it has read the log. What it does not know is shown as unknown.`,
 			}
 			c.standing(cmd, f.AsOf)
 			return nil
-		},
+		}),
 	}
 	cmd.AddCommand(c.fleetUpgradeCommand())
 	return cmd
 }
 
 func askFleet(ctx context.Context, cl *client.Client) (apiFleet, error) {
-	whole, err := client.Ask[struct{ Fleet apiFleet }](ctx, cl, fleetQuery, nil)
+	whole, err := ask[struct{ Fleet apiFleet }](ctx, cl, fleetQuery, nil)
 	if err != nil {
 		return apiFleet{}, err
 	}
-	part, err := client.Ask[struct{ Fleet apiFleet }](ctx, cl, unplaceableQuery, nil)
+	part, err := ask[struct{ Fleet apiFleet }](ctx, cl, unplaceableQuery, nil)
 	var refused *client.APIError
 	switch {
 	case err == nil:
@@ -122,7 +116,7 @@ const maxFailing = 10
 func (f apiFleet) counts() (nodes, seats string) {
 	live := len(f.Nodes)
 	seats = fmt.Sprintf("%d of %d held", f.HeldCount, f.SeatCount)
-	for _, state := range []string{"LAPSED", "UNKNOWN"} {
+	for _, state := range []model.NodeState{model.NodeStateLapsed, model.NodeStateUnknown} {
 		n, held := 0, 0
 		for _, node := range f.Nodes {
 			if node.State == state {
@@ -134,10 +128,10 @@ func (f apiFleet) counts() (nodes, seats string) {
 		}
 		live -= n
 		if n > 0 {
-			nodes += fmt.Sprintf(", %d %s", n, strings.ToLower(state))
+			nodes += fmt.Sprintf(", %d %s", n, strings.ToLower(string(state)))
 		}
 		if held > 0 {
-			seats += fmt.Sprintf(", %d by %s nodes", held, strings.ToLower(state))
+			seats += fmt.Sprintf(", %d by %s nodes", held, strings.ToLower(string(state)))
 		}
 	}
 	quiet := 0
@@ -157,10 +151,7 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 	if f.Unplaceable != nil {
 		unplaceable = list(f.Unplaceable)
 	}
-	ttl := plain.Text(cmp.Or(f.LeaseTTL, unknown))
-	if d, ok := parseISO(f.LeaseTTL); ok {
-		ttl = human(d)
-	}
+	ttl := humanISO(new(cmp.Or(f.LeaseTTL, unknown)))
 	failing := unknown
 	switch n := len(f.Failing); {
 	case n == maxFailing:

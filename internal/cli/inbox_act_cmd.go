@@ -106,7 +106,6 @@ func (c *cli) decide(cmd *cobra.Command, a *act, d decision) error {
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
 	if len(d.positions) == 0 {
 		if d.positions, err = d.all(cmd, cl); err != nil {
 			return err
@@ -222,7 +221,7 @@ func whole(cmd *cobra.Command, cl *client.Client, handle string) (positions []st
 				clipped++
 				continue
 			}
-			positions = append(positions, m.Position)
+			positions = append(positions, cell(m.Position))
 		}
 		if more == nil {
 			break

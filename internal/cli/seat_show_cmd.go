@@ -40,12 +40,7 @@ long, only its beginning and end are kept.`, recentTenures),
 		Example: "  tenure seat show writer\n  tenure seat show writer -o json | jq -r .seat.epoch",
 		Args:    oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
-			got, err := client.Ask[shownSeat](cmd.Context(), cl, seatQuery, map[string]any{"handle": args[0], "tenures": recentTenures})
+			got, err := askNode[shownSeat](c, cmd, seatQuery, map[string]any{"handle": args[0], "tenures": recentTenures})
 			if err != nil {
 				return err
 			}
@@ -131,11 +126,11 @@ func (c *cli) tenureTable(out output, tenures tenureList) error {
 	var rows [][]string
 	for _, e := range tenures.Edges {
 		t := e.Node
-		end, lasted := "in force", none
+		end, length := "in force", none
 		if t.End != nil {
-			end, lasted = *t.End, unknown
+			end, length = string(*t.End), unknown
 			if t.EndedAt != nil {
-				lasted = human(max(t.EndedAt.Sub(t.ClaimedAt), 0)) // broker times: for people
+				length = human(max(t.EndedAt.Sub(t.ClaimedAt), 0)) // broker times: for people
 			}
 		}
 		reason := none
@@ -143,8 +138,8 @@ func (c *cli) tenureTable(out output, tenures tenureList) error {
 			reason = plain.Line(events.Shorten(*t.Reason, maxErrorCell))
 		}
 		rows = append(rows, []string{
-			plain.Text(t.Epoch), plain.Text(t.Owner), ago(&t.ClaimedAt, c.now()), plain.Text(t.ClaimedPosition),
-			end, lasted, given(t.EndedPosition), reason,
+			cell(t.Epoch), plain.Text(t.Owner), ago(&t.ClaimedAt, c.now()), cell(t.ClaimedPosition),
+			end, length, given(t.EndedPosition), reason,
 		})
 	}
 	return out.table([]string{"EPOCH", "OWNER", "CLAIMED", "POSITION", "END", "LASTED", "POSITION", "REASON"}, rows)

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -20,6 +21,7 @@ type heldThen struct {
 	AsOf   asOf       `json:"asOf"`
 	Tenure *apiTenure `json:"tenure"` // nil: no node held the seat
 	Seat   *struct {
+		Handle  string                 `json:"handle"`
 		Tenures client.Page[apiTenure] `json:"tenures"` // the newest, if no time was given
 	} `json:"seat,omitempty"` // nil: there has never been one
 }
@@ -40,26 +42,13 @@ export and needs no node; "now" is then the end of the export.`,
 			if err := validName(args[0]); err != nil {
 				return err
 			}
-			who := func(ctx context.Context, cl *client.Client, _ time.Time) error {
+			return c.nodeOrExport(cmd, file, func(ctx context.Context, cl *client.Client) error {
 				got, err := whoHeld(ctx, cl, args[0], &at)
 				if err != nil {
 					return err
 				}
 				return c.writeWho(cmd, args[0], at.String(), got)
-			}
-			if file != "" {
-				l, err := listenLocally(cmd.Context(), "127.0.0.1:0")
-				if err != nil {
-					return err
-				}
-				return c.replaying(cmd, file, l, who)
-			}
-			cl, err := c.client(cmd)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
-			return who(cmd.Context(), cl, time.Time{})
+			})
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "answer from this export, - for stdin, instead of a live node")
@@ -74,9 +63,9 @@ func whoHeld(ctx context.Context, cl *client.Client, handle string, at *moment) 
 	variables := map[string]any{"handle": handle}
 	if at.value != nil {
 		at.into(variables)
-		return client.Ask[heldThen](ctx, cl, whoQuery, variables)
+		return ask[heldThen](ctx, cl, whoQuery, variables)
 	}
-	got, err := client.Ask[heldThen](ctx, cl, whoNowQuery, variables)
+	got, err := ask[heldThen](ctx, cl, whoNowQuery, variables)
 	if err != nil || got.Seat == nil {
 		return got, err
 	}
@@ -98,10 +87,10 @@ func (c *cli) writeWho(cmd *cobra.Command, handle, at string, got heldThen) erro
 	}
 	rows := [][]string{{"seat", plain.Text(handle)}, {"at", at}, {"node", none}}
 	if t := got.Tenure; t != nil {
-		event := func(position string, when time.Time) string {
-			return fmt.Sprintf("by event %s, at %s", position, when.UTC().Format(time.RFC3339Nano))
+		event := func(position model.Position, when time.Time) string {
+			return fmt.Sprintf("by event %d, at %s", position, when.UTC().Format(time.RFC3339Nano))
 		}
-		rows = append(rows[:2], []string{"node", plain.Text(t.NodeID)}, []string{"epoch", t.Epoch}, []string{"claimed", event(t.ClaimedPosition, t.ClaimedAt)})
+		rows = append(rows[:2], []string{"node", plain.Text(t.NodeID)}, []string{"epoch", cell(t.Epoch)}, []string{"claimed", event(t.ClaimedPosition, t.ClaimedAt)})
 		if t.EndedAt != nil && t.EndedPosition != nil {
 			rows = append(rows, []string{"ended", event(*t.EndedPosition, *t.EndedAt)})
 		} else {

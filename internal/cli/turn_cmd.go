@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -35,29 +35,10 @@ const (
 )
 
 // attempt is an attempt at a turn as the API has it.
-type attempt struct {
-	Run          string     `json:"run"`
-	Handle       string     `json:"handle"`
-	EventIDs     []string   `json:"eventIds"`
-	Conversation *string    `json:"conversation"`
-	Sender       *string    `json:"sender"`
-	Number       int        `json:"number"`
-	Epoch        string     `json:"epoch"`
-	Node         string     `json:"node"`
-	Began        time.Time  `json:"began"`
-	StepCount    int        `json:"stepCount"`
-	Outcome      *string    `json:"outcome"`
-	Took         *string    `json:"took"`
-	Error        *string    `json:"error"`
-	Usage        *stepUsage `json:"usage"`
-}
+type attempt model.Attempt
 
-type stepUsage struct {
-	InputTokens  int64    `json:"inputTokens"`
-	CachedTokens int64    `json:"cachedTokens"`
-	OutputTokens int64    `json:"outputTokens"`
-	USD          *float64 `json:"usd"`
-}
+func (a *attempt) UnmarshalJSON(b []byte) error { return unmarshalModel(b, a) }
+func (a attempt) MarshalJSON() ([]byte, error)  { return marshalModel(a, attemptFields) }
 
 const meansUnended = "an attempt without an outcome still runs, or its node died"
 
@@ -96,15 +77,10 @@ as a whole; an attempt in which only a call failed is not among them.`,
 }
 
 func (c *cli) listAttempts(cmd *cobra.Command, variables map[string]any, limit int) error {
-	cl, err := c.client(cmd)
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
 	all := []attempt{}
 	for more := true; more && len(all) < limit; {
 		variables["first"] = limit - len(all)
-		got, err := client.Ask[struct{ Attempts client.Page[attempt] }](cmd.Context(), cl, attemptsQuery, variables)
+		got, err := askNode[struct{ Attempts client.Page[attempt] }](c, cmd, attemptsQuery, variables)
 		if err != nil {
 			return err
 		}
@@ -115,19 +91,19 @@ func (c *cli) listAttempts(cmd *cobra.Command, variables map[string]any, limit i
 		}
 		if more = got.Attempts.PageInfo.HasNextPage; more {
 			if variables["after"] = got.Attempts.PageInfo.EndCursor; len(all) >= limit {
-				cl.Warn(moreToShow)
+				warn(cmd, moreToShow)
 			}
 		}
 	}
 	if slices.ContainsFunc(all, func(a attempt) bool { return a.Outcome == nil }) {
-		cl.Warn(meansUnended)
+		warn(cmd, meansUnended)
 	}
 	return listing[attempt]{
 		whole: map[string]any{"attempts": all}, items: all,
 		header: []string{"BEGAN", "SEAT", "MAIL", "ATTEMPT", "OUTCOME", "TOOK", "STEPS", "CONVERSATION", "ERROR"},
 		row: func(a attempt) []string {
 			return []string{
-				ago(&a.Began, c.now()), plain.Text(a.Handle), list(a.EventIDs), strconv.Itoa(a.Number), known(a.Outcome), humanISO(a.Took),
+				ago(&a.Began, c.now()), plain.Text(a.Handle), list(a.EventIds), strconv.Itoa(a.Number), known(a.Outcome), lasted(a.Took),
 				strconv.Itoa(a.StepCount), given(a.Conversation), brief(*cmp.Or(a.Error, new(none))),
 			}
 		},

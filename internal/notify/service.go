@@ -14,9 +14,11 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/fleet/prune"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/links"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -33,15 +35,19 @@ type Jobs interface {
 	Load(ctx context.Context, j job.Record, v events.JobData) ([]byte, error)
 }
 
+// An Explainer tells a person what she should know before she decides a job; *jobinfo.Reader does.
+type Explainer interface {
+	Marks(ctx context.Context, j job.Record) ([]outcome.Mark, error)
+	Background(ctx context.Context, j job.Record) (job.Background, error)
+}
+
 // Service is a node's part in notices about jobs.
 type Service struct {
 	*Sender
 	Records Records
 	Jobs    Jobs
-	// Marks returns the texts of each job's marks, as the person may see them. A zero record has none.
-	Marks func(ctx context.Context, person string, jobs []job.Record) ([][]string, error)
-	// Background returns what led to a job, as the person may see it.
-	Background func(ctx context.Context, person string, j job.Record) (job.Background, error)
+	// Explainer returns what reads jobs as the person may see them. It serves one message or page.
+	Explainer func(person string) Explainer
 	// Decide takes a decision to the holder of its job's seat.
 	Decide func(context.Context, job.Decision) error
 	// Sends reports whether this node sends the notices of a seat: it holds the seat, or is its StandIn.
@@ -174,27 +180,7 @@ func (s *Service) Press(ctx context.Context, p channel.Press) error {
 	return err
 }
 
-// FleetLog is FLEET, as pruning needs it.
-type FleetLog interface {
-	Subjects(ctx context.Context, filter string) (map[string]uint64, error)
-	Last(ctx context.Context, filter string) (events.Message, error)
-	Purge(ctx context.Context, filter string, below uint64) error
-}
-
 // Prune removes all but the newest record of each person.
-func Prune(ctx context.Context, fleet FleetLog, subjects events.Subjects) error {
-	counts, err := fleet.Subjects(ctx, subjects.Notices("*"))
-	for subject, count := range counts {
-		if err != nil || count == 1 || strings.ContainsAny(subject, "*>") { // a foreign subject could match others
-			continue
-		}
-		var newest events.Message
-		if newest, err = fleet.Last(ctx, subject); err == nil {
-			err = fleet.Purge(ctx, subject, newest.Seq)
-		}
-	}
-	if err != nil {
-		return fmt.Errorf("prune the records of notices: %w", err)
-	}
-	return nil
+func Prune(ctx context.Context, fleet prune.Stream, subjects events.Subjects) error {
+	return prune.Old(ctx, fleet, prune.Rule{Filter: subjects.Notices("*"), Keep: 1})
 }

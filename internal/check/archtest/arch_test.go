@@ -15,14 +15,14 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/work/outcome", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
 	"internal/estate", "internal/fleet/blob", "internal/channel/callback",
 	"internal/agent/session",
 	"internal/fleet/posture", "internal/channel/integration", "internal/job/asktimeout", "internal/agent/preflight", "internal/fleet/replicas",
-	"internal/fleet/upgrade", "internal/backup",
+	"internal/fleet/upgrade", "internal/backup", "internal/fleet/follow",
 	"internal/job/sandbox", "internal/agent/isolation", "internal/job/jobhost", "internal/support/platform",
 	"internal/channel/hook", "internal/channel/schedule", "internal/channel/slack", "internal/channel",
 	"internal/channel/hook", "internal/channel/schedule", "internal/channel/slack",
@@ -34,6 +34,7 @@ var shell = []string{
 	"openai", "internal/budget/meter", "internal/support/retry",
 	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
 	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/check/robust",
+	"internal/check/launcher", "internal/check/poll",
 	"internal/work/live", "internal/work/intake",
 	"internal/api/chatapi", "internal/api/mcpapi",
 	"internal/agent/mcpclient", "internal/support/oauth", "internal/support/tracing", "internal/model/provider",
@@ -49,8 +50,8 @@ type folderRule struct {
 
 const everything = "*"
 
-// anywhere are the folders that every other may import: tables and parsers with no behaviour of their own.
-var anywhere = []string{"internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
+// anywhere are the folders that every other may import: tables, parsers and small helpers that keep no state.
+var anywhere = []string{"internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/fleet/follow", "internal/fleet/prune", "internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.
@@ -81,6 +82,8 @@ var folders = map[string]folderRule{
 	"internal/erasure/eraser": {[]string{"events", "refusal", "projections", "commands", "broker", "internal/job/approval", "internal/erasure", "internal/fleet/fleetstate", "internal/job", "internal/fleet/peer"},
 		"it reaches what a node runs through interfaces, so it knows no store but the streams"},
 	"internal/erasure":       {[]string{"events", "internal/support/identity", "internal/job"}, "what belongs to a customer follows from the stored messages alone"},
+	"internal/fleet/follow":  {[]string{"events"}, "every reader catches up with a stream in one way"},
+	"internal/fleet/prune":   {[]string{"events"}, "old messages are removed in one way"},
 	"internal/fleet/streams": {[]string{"events"}, "the streams are listed once"},
 	"internal/fleet/upgrade": {[]string{"events", "refusal", "aggregates", "projections", "commands", "broker"},
 		"raising the level needs the log and the views, and nothing that runs a seat"},
@@ -116,10 +119,10 @@ var folders = map[string]folderRule{
 		"a turn asks for admission through an interface; it may not reach into the host"},
 	"internal/support/identity": {nil, "who may do what is decided in one place, whichever way they came in"},
 	"internal/work/live":        {[]string{"events", "secret", "internal/fleet/peer"}, "previews pass between nodes, and nothing that is true depends on them"},
-	"internal/work/intake":      {[]string{"events", "company", "projections", "internal/support/identity", "internal/job", "internal/work/live"}, "every API and chat is an adapter over it, so it may know none of them"},
-	"internal/api/adapter":      {[]string{"events", "company", "projections", "internal/channel", "internal/support/identity", "internal/work/intake"}, "adapters reach a seat only through the API's rights and limits"},
-	"internal/api/chatapi":      {[]string{"events", "internal/api/adapter", "internal/work/attach", "internal/support/identity", "internal/work/intake"}, "it translates a protocol, and keeps no state"},
-	"internal/api/mcpapi":       {[]string{"events", "internal/api/adapter", "internal/support/identity", "internal/work/intake", "internal/estate/records"}, "it translates a protocol, and can neither decide jobs nor operate"},
+	"internal/work/intake":      {[]string{"internal/work/outcome", "events", "company", "projections", "internal/support/identity", "internal/job", "internal/work/live"}, "every API and chat is an adapter over it, so it may know none of them"},
+	"internal/api/adapter":      {[]string{"internal/work/outcome", "events", "company", "projections", "internal/support/identity", "internal/work/intake"}, "adapters reach a seat only through the API's rights and limits"},
+	"internal/api/chatapi":      {[]string{"internal/work/outcome", "events", "internal/api/adapter", "internal/work/attach", "internal/support/identity", "internal/work/intake"}, "it translates a protocol, and keeps no state"},
+	"internal/api/mcpapi":       {[]string{"internal/work/outcome", "events", "internal/api/adapter", "internal/support/identity", "internal/work/intake", "internal/estate/records"}, "it translates a protocol, and can neither decide jobs nor operate"},
 	"internal/agent/acp":        {[]string{"internal/budget"}, "it speaks with an agent, and knows neither its process nor its turn"},
 	"internal/support/coalesce": {nil, "sharing a read needs nothing of Tenure"},
 	"internal/fleet/peer": {[]string{"events", "refusal", "broker"},
@@ -128,7 +131,7 @@ var folders = map[string]folderRule{
 		"a sandbox outlives turns and tenures, so it may depend on neither"},
 	"internal/agent/isolation": {[]string{"child", "company", "process/config", "process/statedir"},
 		"what a confined program may see follows from the node file and the company alone"},
-	"internal/work/conversation": {[]string{"events", "projections", "internal/job"}, "the list of conversations follows from a view and the open work, on a node and in a replay"},
+	"internal/work/conversation": {[]string{"internal/work/outcome", "events", "projections", "internal/job"}, "the list of conversations follows from a view and the open work, on a node and in a replay"},
 	"internal/job":               {[]string{"internal/support/identity", "events", "refusal"}, "how a job changes, and what it owes, follows from its record alone"},
 	"internal/job/approval": {[]string{"internal/support/identity", "events", "company", "tool", "internal/job"},
 		"the holder and the API must agree on what a revision says about a job"},
@@ -144,13 +147,13 @@ var folders = map[string]folderRule{
 		"the scheduler sends ordinary mail, and sees the fleet through an interface of its own"},
 	"internal/channel/hook": {[]string{"internal/job/links", "events", "company"},
 		"strangers reach this listener, so it can store mail and nothing else"},
-	"internal/channel": {[]string{"internal/job", "internal/job/links", "turn", "events", "company"}, "one outbox serves every channel, and knows none of them"},
-	"internal/channel/slack": {[]string{"internal/job/links", "internal/work/attach", "internal/channel", "turn", "events", "company", "internal/channel/hook"},
+	"internal/channel": {[]string{"internal/work/outcome", "internal/job", "internal/job/links", "turn", "events", "company"}, "one outbox serves every channel, and knows none of them"},
+	"internal/channel/slack": {[]string{"internal/work/outcome", "internal/job/links", "internal/work/attach", "internal/channel", "turn", "events", "company", "internal/channel/hook"},
 		"Slack's events become mail and replies become posts; turns reach it through their hooks"},
-	"internal/channel/webchat": {[]string{"events", "company", "projections", "broker", "internal/work/attach", "internal/channel", "internal/channel/hook", "internal/support/identity", "internal/work/intake"},
+	"internal/channel/webchat": {[]string{"internal/work/outcome", "events", "company", "projections", "broker", "internal/work/attach", "internal/channel", "internal/channel/hook", "internal/support/identity", "internal/work/intake"},
 		"a visitor reaches a seat only through intake, and hears from it only through the outbox"},
 	"internal/job/links": {[]string{"events"}, "whatever lets text in or out must be able to find a link in it"},
-	"internal/notify": {[]string{"events", "refusal", "company", "internal/job/approval", "internal/channel", "internal/support/identity", "internal/job", "internal/job/links"},
+	"internal/notify": {[]string{"internal/work/outcome", "events", "refusal", "company", "internal/job/approval", "internal/channel", "internal/support/identity", "internal/job", "internal/job/links"},
 		"it reaches Slack, e-mail and the holders of seats through interfaces"},
 	"internal/channel/email": {[]string{"internal/support/oauth", "internal/job/links", "internal/channel", "internal/work/attach", "commands", "part", "events", "company"},
 		"messages become mail and replies become posts; it knows no turn"},
@@ -168,7 +171,7 @@ var folders = map[string]folderRule{
 		"a seat's memory is told about tenures; it may not reach into the host"},
 	"transcript": {[]string{"internal/fleet/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
 		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
-	"graph": {[]string{"internal/api/companyschema", "internal/work/conversation", "internal/api/adapter", "internal/api/chatapi", "internal/api/mcpapi", "internal/api/signin", "internal/work/attach", "internal/support/identity", "internal/work/intake", "internal/work/live", "internal/work/steps", "internal/job/approval", "internal/work/explain", "internal/support/spool", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/budget", "internal/fleet/posture", "internal/channel/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
+	"graph": {[]string{"internal/work/jobinfo", "internal/work/outcome", "internal/api/companyschema", "internal/work/conversation", "internal/api/adapter", "internal/api/chatapi", "internal/api/mcpapi", "internal/api/signin", "internal/work/attach", "internal/support/identity", "internal/work/intake", "internal/work/live", "internal/work/steps", "internal/job/approval", "internal/work/explain", "internal/support/spool", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/budget", "internal/fleet/posture", "internal/channel/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
 		"the API reads views and sends commands; broker, store and host come as interfaces"},
 	"internal/estate/records": {[]string{"events", "refusal"},
 		"the rules of tasks, pages and files are pure, and the same for tools, API and command line"},
@@ -184,7 +187,10 @@ var folders = map[string]folderRule{
 	"internal/fleet/replicas":  {[]string{"broker"}, "a missing replica is found from the streams alone"},
 	"internal/channel/integration": {[]string{"events", "refusal", "aggregates", "company", "commands", "duty", "child", "plain", "internal/fleet/peer"},
 		"a pass holds a worker lease and runs a program; it runs no seats"},
-	"internal/work/explain": {[]string{"events", "projections", "internal/job"},
+	"internal/work/outcome": {[]string{"events", "projections", "internal/job"}, "every interface asks it what became of a mail, so it may know none of them"},
+	"internal/work/jobinfo": {[]string{"events", "refusal", "company", "projections", "internal/job", "internal/job/approval", "internal/support/identity", "internal/work/outcome"},
+		"the API and the notices both ask it, so it takes what it reads as interfaces"},
+	"internal/work/explain": {[]string{"internal/work/outcome", "events", "projections", "internal/job"},
 		"an explanation follows from recorded facts alone, so a node and a replay give the same one"},
 	"replay": {[]string{"learning", "aggregates", "broker", "commands", "internal/estate", "internal/channel/integration", "internal/job/jobhost", "internal/budget/meter", "events", "placement", "projections", "audit", "company", "badgerstore", "knowledge", "graph", "roster", "web"},
 		"an exported history is read with what nodes read theirs with; nothing of it runs a seat"},
@@ -226,14 +232,16 @@ var folders = map[string]folderRule{
 		"every node registers its company's mailboxes, whatever runs there"},
 	"operate": {[]string{"internal/job/approval", "internal/backup", "internal/job", "internal/fleet/upgrade", "internal/fleet/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
 		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
-	"process": {[]string{"internal/budget/parties", "internal/erasure/eraser", "internal/erasure", "internal/notify/alert", "internal/notify", "internal/api/signin", "internal/job/links", "internal/fleet/fleetstate", "internal/channel/email", "internal/channel/webchat", "internal/agent/session", "internal/fleet/blob", "internal/work/attach", "internal/model/provider", "internal/backup", "internal/estate", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/job/jobhost", "internal/budget/meter", "internal/fleet/posture", "internal/channel/integration", "internal/fleet/upgrade", "internal/job/sandbox", "internal/channel/hook", "internal/channel/schedule", "internal/channel/slack", "internal/channel", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore", "internal/channel/callback",
+	"process": {[]string{"internal/work/jobinfo", "internal/work/outcome", "internal/support/identity", "internal/budget/parties", "internal/erasure/eraser", "internal/erasure", "internal/notify/alert", "internal/notify", "internal/api/signin", "internal/job/links", "internal/fleet/fleetstate", "internal/channel/email", "internal/channel/webchat", "internal/agent/session", "internal/fleet/blob", "internal/work/attach", "internal/model/provider", "internal/backup", "internal/estate", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/job/jobhost", "internal/budget/meter", "internal/fleet/posture", "internal/channel/integration", "internal/fleet/upgrade", "internal/job/sandbox", "internal/channel/hook", "internal/channel/schedule", "internal/channel/slack", "internal/channel", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore", "internal/channel/callback",
 		"internal/agent/isolation", "internal/fleet/restart", "internal/job/asktimeout", "internal/fleet/borrow", "internal/agent/preflight", "internal/fleet/replicas", "internal/support/coalesce", "internal/fleet/peer", "lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir", "internal/work/intake", "internal/work/live"},
 		"a node runs without a command line, and asks no other through its API"},
-	"bench":                 {[]string{everything}, "measures whatever there is"},
-	"sim":                   {[]string{everything}, "drives whatever there is"},
-	"internal/check/compat": {nil, "runs released builds beside this one; it has only tests"},
-	"internal/check/proof":  {nil, "puts faults into the source and runs what must notice; it knows files, not packages"},
-	"internal/check/robust": {[]string{everything}, "breaks whatever there is"},
+	"bench":                   {[]string{everything}, "measures whatever there is"},
+	"sim":                     {[]string{everything}, "drives whatever there is"},
+	"internal/check/compat":   {nil, "runs released builds beside this one; it has only tests"},
+	"internal/check/launcher": {[]string{"internal/check/poll"}, "runs any build of the program from outside, for tests and benchmarks"},
+	"internal/check/poll":     {nil, "the tests of every package use it"},
+	"internal/check/proof":    {nil, "puts faults into the source and runs what must notice; it knows files, not packages"},
+	"internal/check/robust":   {[]string{everything}, "breaks whatever there is"},
 }
 
 // commandLine are the folders of the program, which may import each other.
@@ -263,7 +271,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/dgraph-io/", []string{"badgerstore", "bench"}, nil, "only badgerstore/ knows Badger: rows and checkpoint share one transaction there"},
 	{"github.com/segmentio/encoding", []string{"badgerstore"}, nil, "it decodes disposable rows; events and input from outside go through the standard library"},
 	{"github.com/99designs/gqlgen", []string{"graph"}, nil, "GraphQL ends at graph/"},
-	{"github.com/vektah/gqlparser", []string{"internal/check", "graph"}, []string{"process"}, "GraphQL ends at graph/"},
+	{"github.com/vektah/gqlparser", []string{"internal/check", "graph"}, []string{"process", "internal/cli"}, "GraphQL ends at graph/"},
 	{"github.com/coder/websocket", []string{"graph", "internal/channel/slack"}, []string{"process"}, "only the API and Slack's Socket Mode speak WebSocket"},
 	{"github.com/hashicorp/golang-lru/v2", []string{"graph", "internal/channel/webchat"}, nil, "recent events and addresses are kept in memory"},
 	{"github.com/golang-jwt/jwt/v5", []string{"internal/channel/webchat"}, nil, "sites sign their users in with the libraries that they have"},
@@ -310,6 +318,8 @@ var checks = map[string]func(tree) []string{
 	"assembly":     checkAssembly,
 	"core wiring":  checkCoreWiring,
 	"modules":      checkModules,
+	"module needs": checkModuleNeeds,
+	"reading up":   checkReadingUp,
 	"channels":     checkChannels,
 	"copies":       checkCopies,
 	"borrowing":    checkBorrowing,
