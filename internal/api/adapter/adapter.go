@@ -3,9 +3,7 @@
 package adapter
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"time"
@@ -13,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/preview"
@@ -91,9 +90,6 @@ func Ended(c projections.Completion) Progress {
 
 // JSON encodes a value of an adapter's own types on one line. It leaves <, > and & as they are, since models read it.
 func JSON(v any) []byte {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	_ = enc.Encode(v) // texts, numbers and lists always encode
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n"))
+	data, _ := plainjson.Marshal(v) // texts, numbers and lists always encode
+	return data
 }

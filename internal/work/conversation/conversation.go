@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -161,9 +162,6 @@ func wordsOf(data json.RawMessage) string { return outcome.Words(data, "question
 
 func summary(text string) string {
 	const maxSummary = 160 // characters
-	line := []rune(strings.Join(strings.Fields(text[:min(len(text), 8*maxSummary)]), " "))
-	if len(line) > maxSummary {
-		return string(line[:maxSummary]) + "…"
-	}
-	return string(line)
+	words := strings.Fields(shorten.Bytes(text, 8*maxSummary, ""))
+	return shorten.Runes(strings.Join(words, " "), maxSummary, shorten.Ellipsis)
 }
