@@ -34,42 +34,43 @@ func (b batch) seqs() []uint64 {
 	return seqs
 }
 
-// nextBatch returns what to work on: open mail that is due, or unread mail, with what else waits in its
-// conversation.
-func (b *mailbox) nextBatch(ctx context.Context, due []events.OpenMail) (batch, error) {
-	// Mail that failed or met a rate limit comes behind newer mail (D1).
-	if len(due) == 0 || b.yields(due[0]) && time.Since(b.due[due[0].Seq]) < lane.YieldFor {
+// nextBatch returns what to work on, of the open mail that waits and the unread mail, with what else waits in its
+// conversation. It reads unread mail only if that may change the order.
+func (b *mailbox) nextBatch(ctx context.Context, waiting []*lane.Mail) (batch, error) {
+	now := time.Now()
+	order := lane.Order(waiting, now)
+	if len(order) == 0 || order[0].GivesWay(now) {
 		msg, err := b.unread(ctx)
-		seen := slices.IndexFunc(due, func(o events.OpenMail) bool { return !b.yields(o) })
-		switch {
-		case err == nil && seen < 0:
-			return b.gather(ctx, msg, due)
-		case err == nil: // unread mail must not overtake open mail of its conversation
-			due = slices.Concat(due[seen:seen+1], due[:seen], due[seen+1:])
-		case !errors.Is(err, errNothing) || len(due) == 0:
+		if err == nil {
+			order = lane.Order(append(waiting, &lane.Mail{OpenMail: events.OpenMail{Seq: msg.Seq}, Message: &msg}), now)
+		} else if !errors.Is(err, errNothing) || len(order) == 0 {
 			return batch{}, err
 		}
 	}
-	msg, err := b.open(ctx, due[0].Seq)
-	if err != nil {
-		return batch{}, err
+	first := order[0]
+	if first.Message == nil {
+		msg, err := b.open(ctx, first.Seq)
+		if err != nil {
+			return batch{}, err
+		}
+		first.Message = &msg
 	}
-	return b.gather(ctx, msg, due[1:])
+	return b.gather(ctx, first, order[1:])
 }
 
-// dueNow lists the open mail that is due, the longest due first.
-func (b *mailbox) dueNow() (due []events.OpenMail) {
-	now := time.Now()
+// openMail lists the open mail that waits for a turn.
+func (b *mailbox) openMail() (waiting []*lane.Mail) {
 	for _, o := range b.cursor().Open {
-		if o.Run == "" && b.blocked[o.Seq] == nil && !b.due[o.Seq].After(now) {
-			due = append(due, o)
+		if b.waits(o) {
+			_, yields := b.yielding[o.Seq]
+			waiting = append(waiting, &lane.Mail{OpenMail: o, Due: b.due[o.Seq], Passed: true, Yields: yields})
 		}
 	}
-	slices.SortStableFunc(due, func(x, y events.OpenMail) int {
-		return cmp.Or(b.due[x.Seq].Compare(b.due[y.Seq]), cmp.Compare(x.Seq, y.Seq))
-	})
-	return due
+	return waiting
 }
+
+// waits reports whether open mail waits for a turn, and not for a job or a reply.
+func (b *mailbox) waits(o events.OpenMail) bool { return o.Run == "" && b.blocked[o.Seq] == nil }
 
 // unread returns the first message that was not seen yet.
 func (b *mailbox) unread(ctx context.Context) (events.Message, error) {
@@ -101,48 +102,37 @@ func (b *mailbox) after(ctx context.Context, seq uint64) (events.Message, error)
 	return b.mail.Next(ctx, b.seat(), b.m.Box, seq+1)
 }
 
-// gather adds to a message what waits with it in its conversation: open mail that
-// is due, then unread mail. Mail without a conversation, unreadable mail and mail
-// that failed often enough runs alone.
-func (b *mailbox) gather(ctx context.Context, first events.Message, due []events.OpenMail) (batch, error) {
-	g := b.gathering(first)
-	found := g.batch
-	if g.full() {
-		return found, nil
-	}
-	before, _ := aggregates.OpenMail(b.cursor().Open, first.Seq)
+// gather adds to a message what waits with it in its conversation: the open mail that may join it, then unread mail.
+func (b *mailbox) gather(ctx context.Context, first *lane.Mail, joining []*lane.Mail) (batch, error) {
+	g := b.gathering(*first.Message)
 	looked := 0
-	for _, o := range due {
-		// An attempt that never finished is run again as it was: under the same work
-		// key, so that what it sent is not sent under another id (W1).
-		if o.Attempts >= lane.SinglyAfter || lane.Unfinished(o) != lane.Unfinished(before) || lane.Unfinished(o) && o.RanAt != before.RanAt {
-			continue
-		}
-		if looked++; looked > maxLook || g.full() {
+	for _, m := range joining {
+		if !m.Passed || looked == maxLook || g.full() {
 			break
 		}
-		msg, there, err := b.reread(ctx, o.Seq)
+		looked++
+		msg, there, err := b.reread(ctx, m.Seq)
 		if err != nil {
-			return found, err
+			return batch{}, err
 		}
 		if there { // else it is looked after when its own turn comes
 			g.take(msg)
 		}
 	}
-	if lane.Unfinished(before) {
-		return g.ordered(), nil
-	}
-	if err := b.ahead(ctx, g, max(first.Seq, b.cursor().Read), maxLook-looked); err != nil {
-		return found, err
+	if unread := new(lane.Mail); !g.full() && first.Admits(unread) {
+		if err := b.ahead(ctx, g, max(first.Seq, b.cursor().Read), maxLook-looked); err != nil {
+			return batch{}, err
+		}
 	}
 	return g.ordered(), nil
 }
 
-// gathering begins a batch, which is full if the message has to run alone.
+// gathering begins a batch. It is full if the message has to run alone, as mail without a conversation does.
 func (b *mailbox) gathering(first events.Message) *gathering {
 	g := &gathering{batch: batch{msgs: []events.Message{first}}, worker: b.worker}
 	mail, err := b.worker.decode(first)
-	if g.shut = err != nil || !b.worker.takes(mail.Type) || mail.Conversation == "" || b.attempts(first.Seq) >= lane.SinglyAfter || b.singly(mail); !g.shut {
+	g.shut = err != nil || !b.worker.takes(mail.Type) || mail.Conversation == "" || b.singly(mail)
+	if !g.shut {
 		g.mail, g.ids, g.bytes = mail, map[string]bool{mail.ID: true}, len(mail.Data)
 	}
 	return g
@@ -177,11 +167,6 @@ func (b *mailbox) ahead(ctx context.Context, g *gathering, from uint64, most int
 		}
 	}
 	return nil
-}
-
-func (b *mailbox) attempts(seq uint64) int {
-	o, _ := aggregates.OpenMail(b.cursor().Open, seq)
-	return o.Attempts
 }
 
 // gathering is a batch on its way.

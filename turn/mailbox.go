@@ -112,7 +112,7 @@ func (b *mailbox) state(holder string, now time.Time) boxState {
 		if !known {
 			due = now
 		}
-		if o.Run == "" && b.blocked[o.Seq] == nil {
+		if b.waits(o) {
 			s.Due = earlier(s.Due, due)
 		}
 	}
@@ -132,11 +132,11 @@ func (b *mailbox) peek(ctx context.Context) disposition {
 
 // fetch returns the next batch, if the disposition is proceed. With onlyNew it passes over open mail.
 func (b *mailbox) fetch(ctx context.Context, onlyNew bool) (batch, disposition) {
-	var due []events.OpenMail
+	var waiting []*lane.Mail
 	if !onlyNew {
-		due = b.dueNow()
+		waiting = b.openMail()
 	}
-	found, err := b.nextBatch(ctx, due)
+	found, err := b.nextBatch(ctx, waiting)
 	b.head = nil
 	return found, b.afterRead(ctx, err)
 }

@@ -40,12 +40,6 @@ func (b *mailbox) yield(todo []trigger, until time.Time) {
 	}
 }
 
-// yields reports whether open mail goes behind unread mail for a while.
-func (b *mailbox) yields(o events.OpenMail) bool {
-	_, yields := b.yielding[o.Seq]
-	return yields || lane.Failed(o)
-}
-
 // behindYielding makes the triggers wait if earlier mail of their conversation yields, and reports whether some does. They
 // become due together with that mail, which then runs first because of its position.
 func (b *mailbox) behindYielding(todo []trigger, open []events.OpenMail) bool {
@@ -54,7 +48,7 @@ func (b *mailbox) behindYielding(todo []trigger, open []events.OpenMail) bool {
 		return false
 	}
 	i := slices.IndexFunc(open, func(o events.OpenMail) bool {
-		return b.yielding[o.Seq] == conversation && o.Seq < todo[0].seq && o.Run == "" && b.blocked[o.Seq] == nil
+		return b.yielding[o.Seq] == conversation && o.Seq < todo[0].seq && b.waits(o)
 	})
 	if i >= 0 {
 		b.yield(todo, b.due[open[i].Seq])

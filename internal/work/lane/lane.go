@@ -1,5 +1,6 @@
 // Package lane decides which conversations of a seat run when (ADR 0072). Each conversation has a lane, with its
-// unsettled mail, and at most one run at a time. The package does no I/O and reads no clock.
+// unsettled mail, and at most one run at a time. [Order] decides within a lane, and for a seat without lanes (ADR 0108).
+// The package does no I/O and reads no clock.
 package lane
 
 import (
@@ -46,13 +47,9 @@ type Mail struct {
 	Answer  bool            // it may answer a question of this seat
 	Due     time.Time       // when it was read, or is tried again
 	Message *events.Message // nil if it has to be read again
+	Passed  bool            // a seat without lanes has read past it, so it goes before unread mail
+	Yields  bool            // a provider has interrupted it, and other mail is to go first
 }
-
-// Unfinished reports whether the last attempt on the message was cut off rather than failed.
-func Unfinished(o events.OpenMail) bool { return o.Running || o.Interrupted }
-
-// Failed reports whether the last attempt on the message failed.
-func Failed(o events.OpenMail) bool { return o.Attempts > 0 && !Unfinished(o) }
 
 // Kind is what a run does.
 type Kind int
@@ -138,47 +135,18 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// first chooses the message that the lane's next run is about. Control mail comes first. Mail that failed comes
-// behind newer mail (D1), for a while.
-func (l *lane) first(now time.Time) *Mail {
-	var control, fresh, failed *Mail
-	for _, m := range l.mail {
-		switch {
-		case m.Due.After(now) || !l.serves(l.kind, m):
-		case m.Job != "":
-			control = cmp.Or(control, m)
-		case !Failed(m.OpenMail):
-			fresh = cmp.Or(fresh, m)
-		case failed == nil || m.Due.Before(failed.Due):
-			failed = m
-		}
-	}
-	if failed != nil && now.Sub(failed.Due) >= YieldFor {
-		return cmp.Or(control, failed)
-	}
-	return cmp.Or(control, fresh, failed)
-}
-
 // next returns the run that the lane is queued for.
 func (l *lane) next(now time.Time) *Run {
 	r := &Run{Key: l.key, Kind: l.kind, Holder: l.holder}
 	if l.kind == Post {
 		return r
 	}
-	first := l.first(now)
-	if r.Mail = []*Mail{first}; l.kind != Turn || first.Job != "" || first.Attempts >= SinglyAfter {
-		return r
+	waiting, most := l.mail, MaxBatch
+	if l.kind != Turn {
+		waiting, most = slices.DeleteFunc(slices.Clone(l.mail), func(m *Mail) bool { return !l.serves(l.kind, m) }), 1
 	}
-	for _, m := range l.mail {
-		if len(r.Mail) == MaxBatch {
-			break
-		}
-		// An attempt that never finished runs again as it was, under the same work key (W1).
-		alike := Unfinished(m.OpenMail) == Unfinished(first.OpenMail) && (!Unfinished(m.OpenMail) || m.RanAt == first.RanAt)
-		if m != first && m.Job == "" && !m.Due.After(now) && m.Attempts < SinglyAfter && alike {
-			r.Mail = append(r.Mail, m)
-		}
-	}
+	order := Order(waiting, now)
+	r.Mail = slices.Clone(order[:min(len(order), most)]) // the rest may be a long backlog
 	return r
 }
 
