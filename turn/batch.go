@@ -74,20 +74,21 @@ func (b *mailbox) waits(o events.OpenMail) bool { return o.Run == "" && b.blocke
 
 // unread returns the first message that was not seen yet.
 func (b *mailbox) unread(ctx context.Context) (events.Message, error) {
-	if b.none(b.position()) || b.atBound() {
+	read := b.progress().read
+	if b.none(read) || b.atBound() {
 		return events.Message{}, errNothing
 	}
 	if b.head != nil {
 		return *b.head, nil
 	}
-	msg, err := b.after(ctx, b.position())
+	msg, err := b.after(ctx, read)
 	if err == nil {
 		b.head = &msg
 	}
 	if errors.Is(err, events.ErrNotFound) {
 		b.caught, b.follows = true, true
 		if b.level.at.IsZero() {
-			b.level = level{time.Now(), b.position()}
+			b.level = level{time.Now(), read}
 		}
 		return events.Message{}, errNothing
 	}

@@ -110,7 +110,7 @@ func (b *mailbox) waiting(ctx context.Context, seq uint64) (events.Message, erro
 	if _, open := b.m.Unsettled(seq); errors.Is(err, events.ErrNotFound) || err == nil && (msg.Seq != seq || !open) {
 		return msg, refusal.New(refusal.UnknownMail, "no mail of %s waits at %d; `tenure inbox ls %s` lists what does", b.seat(), seq, b.seat())
 	}
-	if b.reader != nil && b.reader.working(seq) {
+	if b.progress().working(seq) {
 		return msg, refusal.New(refusal.TurnRunning, "seat %q is running a turn on the mail at %d; leave that out, or end the turn with `tenure seat stop %[1]s --conversation NAME`", b.seat(), seq)
 	}
 	return msg, err
@@ -119,8 +119,8 @@ func (b *mailbox) waiting(ctx context.Context, seq uint64) (events.Message, erro
 // unreadBefore lists the unread mail before a position, if the cursor has room for it.
 func (b *mailbox) unreadBefore(ctx context.Context, seq uint64) ([]uint64, error) {
 	var seen []uint64
-	open, limit := b.bound()
-	for from := b.position() + 1; from < seq; {
+	p := b.progress()
+	for from := p.read + 1; from < seq; {
 		before, err := b.mail.Next(ctx, b.seat(), b.m.Box, from)
 		if err != nil {
 			return nil, err
@@ -128,8 +128,8 @@ func (b *mailbox) unreadBefore(ctx context.Context, seq uint64) ([]uint64, error
 		if before.Seq >= seq {
 			break
 		}
-		if seen = append(seen, before.Seq); len(seen)+open >= limit {
-			return nil, &aggregates.FullError{Handle: b.seat(), Open: open}
+		if seen = append(seen, before.Seq); len(seen)+p.open >= p.limit {
+			return nil, &aggregates.FullError{Handle: b.seat(), Open: p.open}
 		}
 		from = before.Seq + 1
 	}

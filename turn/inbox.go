@@ -3,6 +3,7 @@ package turn
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +16,18 @@ import (
 // errDetached ends an inbox's work when the seat is released.
 var errDetached = errors.New("the seat lets go of its inbox")
 
+// mode is how a seat's loop serves its foreground mailboxes: as serial, or as lanes (ADR 0108). Only the loop calls it.
+type mode interface {
+	// busy reports whether runs are under way beside the loop. While they are, their processes cannot be told from leftovers.
+	busy() bool
+	// observe fills in what the scheduler knows of those mailboxes, and of the runs.
+	observe(s *loopState, now time.Time)
+	// do carries out a drop, or an action that the mode's own state has led to.
+	do(ctx context.Context, what verb, box *mailbox) disposition
+	// drain waits for all runs.
+	drain(ctx context.Context)
+}
+
 // inbox is the loop that serves the mailboxes of one seat for one tenure. It asks next what to do, and does it.
 type inbox struct {
 	main    *mailbox   // the seat's inbox proper
@@ -25,6 +38,8 @@ type inbox struct {
 	watch   func(name string) watchdog.Beat
 	lanes   atomic.Pointer[lanes] // nil while the seat runs one turn at a time; only the loop stores it
 
+	jobsChanged atomic.Bool // since lanes last asked which jobs hold conversations
+
 	wake, quiesce chan struct{} // one slot each, never closed
 	drops         chan drop     // unbuffered: the loop answers each drop that it takes
 	done          chan struct{} // closed by the loop when it ends
@@ -34,6 +49,7 @@ type inbox struct {
 	state      loopState
 	drop       drop        // valid while state.Drop
 	reflection *reflection // under way; nil for none
+	narrowed   time.Time   // when lanes ask the limits again; zero unless one refused
 	leftovers  bool        // processes of an earlier turn are alive, and that was logged
 }
 
@@ -53,54 +69,42 @@ func (b *inbox) run(ctx context.Context, established <-chan struct{}) {
 		box.restart()
 	}
 	for {
-		l := b.fit(ctx)
+		m := b.fit(ctx)
 		b.poll(ctx)
-		change := b.observe(ctx, l)
+		change := b.observe(ctx, m)
 		switch a := next(b.state, time.Now()); a.Verb {
 		case doStop:
-			if l != nil {
-				l.drain(ctx)
-			}
+			m.drain(ctx)
 			return
 		case doWait:
 			b.wait(ctx, a.Until, change)
 		default:
-			b.do(ctx, a, l)
+			b.do(ctx, a, m)
 		}
 	}
 }
 
+// foreground returns the control mailbox, if the seat has one, and the inbox. They are the first of its boxes.
+func (b *inbox) foreground() []*mailbox { return b.boxes[:slices.Index(b.boxes, b.main)+1] }
+
 // observe brings the state up to date. It returns the channel that announces the gate's next change, if that
 // matters: an idle seat is not woken by every renewal.
-func (b *inbox) observe(ctx context.Context, l *lanes) (change <-chan struct{}) {
+func (b *inbox) observe(ctx context.Context, m mode) (change <-chan struct{}) {
 	s, now := &b.state, time.Now()
-	s.Reflecting, s.Lanes, s.Start = b.reflection != nil, l != nil, time.Time{}
-	alone := s.Reflecting || s.Stopping || l.busy() || b.alone(ctx)
+	s.Reflecting = b.reflection != nil
+	alone := s.Reflecting || s.Stopping || m.busy() || b.alone(ctx)
 	holds, change := b.gate.watch()
 	s.Shut, s.Paused = !alone || !holds.Lift(sagas.HoldPause).Free(), holds.Has(sagas.HoldPause)
 	if wait := b.gate.wait.Load(); wait != nil {
 		s.WaitUntil = wait.Until
 	}
-	var holder string
-	if l != nil {
-		l.observe(s, now)
-	} else {
-		holder = b.main.worker.holder(b.main)
-		s.Held = holder != ""
-	}
-	for i, box := range b.boxes {
-		if s.Reflecting && box == b.reflection.box { // it belongs to the reflection's goroutine
-			s.Boxes[i] = boxState{Background: true}
-			continue
-		}
-		if box.reader != nil {
-			s.Boxes[i] = l.state(box, now)
-			continue
-		}
-		s.Boxes[i] = box.state(holder, now)
-		if s.Boxes[i].Background {
-			s.notePending(s.Boxes[i], now)
-		}
+	m.observe(s, now)
+	switch last := len(b.boxes) - 1; {
+	case s.Reflecting: // the mailbox belongs to the reflection's goroutine
+		s.Boxes[last] = boxState{Background: true}
+	case b.boxes[last].m.Box == events.Reflect:
+		s.Boxes[last] = b.boxes[last].state("", now)
+		s.notePending(s.Boxes[last], now)
 	}
 	if s.Shut || s.Paused || s.Reflecting {
 		return change
@@ -118,22 +122,11 @@ func (b *inbox) watched(ctx context.Context) (_ context.Context, done func()) {
 	return context.WithValue(ctx, beating{}, beat), beat.Done
 }
 
-func (b *inbox) do(ctx context.Context, a action, l *lanes) {
+func (b *inbox) do(ctx context.Context, a action, m mode) {
 	ctx, done := b.watched(ctx)
 	defer done()
 	box, v := b.boxes[a.Box], proceed
 	switch a.Verb {
-	case doDrop:
-		b.main.serve(ctx, b.drop)
-		if b.drop, b.state.Drop = (drop{}), false; l != nil {
-			l.dropped()
-		}
-	case doRead:
-		b.subscribe(ctx, box)
-		v = l.read(ctx, box)
-		l.start() //nolint:contextcheck // runs outlive the action that starts them
-	case doStart:
-		l.start() //nolint:contextcheck // runs outlive the action that starts them
 	case doPreempt:
 		b.reflection.preempt(errMadeWay)
 		b.reflected(ctx, <-b.reflection.done)
@@ -141,28 +134,20 @@ func (b *inbox) do(ctx context.Context, a action, l *lanes) {
 		b.state.Pending, b.state.SliceEnd = time.Now(), time.Now().Add(reflectSlice)
 	case doReflect:
 		v = b.reflect(ctx, box)
-	case doFree:
-		if l != nil {
-			v = l.free(ctx, box)
-		} else {
-			v = box.free(ctx)
-		}
 	case doPost:
 		v = box.deliver(ctx)
-	case doPeek:
-		b.subscribe(ctx, box)
-		v = box.peek(ctx)
-	case doWork, doReceive:
-		var found batch
-		if found, v = box.fetch(ctx, a.Verb == doReceive); v == proceed {
-			v = box.process(ctx, found)
-			b.state.LastTurn = time.Now()
-		}
 	case doTidy:
 		v = box.tidy(ctx)
-	case doWait, doStop:
+	default:
+		v = m.do(ctx, a.Verb, box)
 	}
 	b.apply(ctx, box, v)
+}
+
+// serveDrop answers the drop that waits.
+func (b *inbox) serveDrop(ctx context.Context) {
+	b.main.serve(ctx, b.drop)
+	b.drop, b.state.Drop = drop{}, false
 }
 
 // apply draws the consequences of an action on a mailbox for the loop.
@@ -183,10 +168,10 @@ func (b *inbox) apply(ctx context.Context, box *mailbox, v disposition) {
 	}
 }
 
-// subscribe listens for control mail once a job holds the seat, so that moving a seat without jobs costs no
-// second subscription. If it fails, the mail is found at the next heartbeat.
+// subscribe listens for control mail. It is called only once a job holds the seat or a conversation, so that moving a
+// seat without jobs costs no second subscription. If it fails, the mail is found at the next heartbeat.
 func (b *inbox) subscribe(ctx context.Context, box *mailbox) {
-	if box.unsubscribe != nil || !b.state.Held {
+	if box.unsubscribe != nil {
 		return
 	}
 	if stop, err := box.mail.Subscribe(ctx, box.seat(), box.m.Box, func(events.Wake) { b.remind(box.m.Box) }); err == nil {
@@ -255,9 +240,7 @@ func (b *inbox) wait(ctx context.Context, until time.Time, change <-chan struct{
 		b.reflected(ctx, v)
 	case <-ctx.Done():
 	case <-b.wake:
-		if l := b.lanes.Load(); l != nil {
-			l.narrowed = time.Time{} // a limit may have room now
-		}
+		b.narrowed = time.Time{} // a limit may have room now
 	case <-change:
 	case <-timer:
 	}

@@ -80,21 +80,29 @@ type TurnEnd struct {
 // ErrJobEnded is the error of JobAttempt.Open if the job was cancelled after its control mail was read.
 var ErrJobEnded = errors.New("the job has ended")
 
-// control handles one message of the control mailbox. Results are recorded at once. Resumes and launches wait
-// for whatever other turns wait for.
-func (w *Worker) control(ctx context.Context, b *mailbox, found batch, t trigger) disposition {
-	due, err := w.Jobs.Receive(ctx, t.seq, t.mail)
+// receive records what control mail reports. With proceed it returns the job, which is due for a launch or a resume.
+func (w *Worker) receive(ctx context.Context, b *mailbox, msg events.Message) (DueJob, disposition) {
+	mail, err := w.decode(msg)
+	if err != nil {
+		return nil, w.parkUnreadable(ctx, b, msg, mail, err)
+	}
+	due, err := w.Jobs.Receive(ctx, msg.Seq, mail)
 	switch {
 	case refusal.Is(err, refusal.BadArguments):
-		return w.park(ctx, b, found.msgs[0], t.mail, err.Error())
+		return nil, w.park(ctx, b, msg, mail, err.Error())
 	case err != nil || due == nil:
-		return w.settleControl(ctx, b, t.seq, err)
-	case b.run != nil && b.run.receives:
-		if err := insist(ctx, due.Claim); err != nil {
-			return w.jobFailed(b, err)
-		}
-		b.run.received = due
-		return held
+		return nil, w.settleControl(ctx, b, msg.Seq, err)
+	}
+	return due, proceed
+}
+
+// control handles one message of the control mailbox. Results are recorded at once. Resumes and launches wait
+// for whatever other turns wait for.
+func (w *Worker) control(ctx context.Context, b *mailbox, found batch) disposition {
+	seq := found.msgs[0].Seq
+	due, v := w.receive(ctx, b, found.msgs[0])
+	if v != proceed {
+		return v
 	}
 	holder := w.holder(b)
 	if behind := holder != "" && holder != due.ID(); behind || !b.gate.admits() {
@@ -110,12 +118,12 @@ func (w *Worker) control(ctx context.Context, b *mailbox, found batch, t trigger
 		if w.Scope != nil { // the role may have been given a scope since
 			mail.Baggage.Scope = w.Scope(mail)
 		}
-		return w.start(ctx, &attempt{box: b, batch: found, todo: []trigger{{t.seq, mail}}, due: due})
+		return w.start(ctx, &attempt{box: b, batch: found, todo: []trigger{{seq, mail}}, due: due})
 	}
 	if v := w.admit(ctx, b); v != proceed {
 		return v
 	}
-	return w.settleControl(ctx, b, t.seq, due.Launch(ctx))
+	return w.settleControl(ctx, b, seq, due.Launch(ctx))
 }
 
 // settleControl settles a control message, unless the change that it asked for failed.
@@ -145,9 +153,7 @@ func (w *Worker) holder(b *mailbox) string {
 // JobsChanged tells a seat's loop that it has control mail, or that the job that holds it may have changed.
 func (x *Inboxes) JobsChanged(handle string) {
 	if b := x.of(handle); b != nil {
-		if l := b.lanes.Load(); l != nil {
-			l.jobsChanged.Store(true)
-		}
+		b.jobsChanged.Store(true)
 		b.remind(events.Control)
 	}
 }

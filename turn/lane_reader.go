@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/lane"
 )
@@ -48,14 +47,6 @@ func (b *mailbox) closeReader() {
 	b.reschedule(batch{}, acked)
 }
 
-// position returns up to where the mailbox was read.
-func (b *mailbox) position() uint64 {
-	if b.reader != nil {
-		return b.reader.position
-	}
-	return b.cursor().Read
-}
-
 // nextUnsorted returns the index of the first open message to read, and when; -1 if there is none.
 func (b *mailbox) nextUnsorted(now time.Time) (index int, due time.Time) {
 	index = -1
@@ -72,18 +63,15 @@ func (b *mailbox) nextUnsorted(now time.Time) (index int, due time.Time) {
 
 // recovering reports whether a batch that was cut off may be in its lane only in part. It must run again whole (W1).
 func (b *mailbox) recovering() bool {
-	if b.reader == nil {
-		return false
-	}
 	i := slices.IndexFunc(b.reader.unsorted, func(seq uint64) bool { _, lacked := b.missing[seq]; return !lacked })
 	return i >= 0 && b.reader.unsorted[i] <= b.reader.cutOff
 }
 
 // state describes a mailbox to the scheduler.
 func (l *lanes) state(b *mailbox, now time.Time) boxState {
-	b.refresh(b.position())
+	b.refresh(b.reader.position)
 	s := boxState{Control: b.m.Box == events.Control, Tidy: b.tidyAt, Backoff: b.backoff}
-	s.Unknown = b.woken || !b.none(b.position()) && !b.atBound()
+	s.Unknown = b.woken || !b.none(b.reader.position) && !b.atBound()
 	_, s.Due = b.nextUnsorted(now)
 	if _, s.Stale = l.stale(b); b.jobFailure.Load() != nil {
 		s.Post = now
@@ -192,13 +180,18 @@ func (l *lanes) receive(ctx context.Context, b *mailbox, msg events.Message) (Du
 		return nil, held
 	}
 	defer b.gate.leave()
-	r := &laneRun{receives: true}
-	v := b.worker.handle(ctx, r.on(b), batch{msgs: []events.Message{msg}})
-	if v == acked {
-		b.noteSettled(1)
+	switch due, v := b.worker.receive(ctx, b, msg); v {
+	case acked:
+		b.noteSettledInLane()
 		return nil, proceed
+	case proceed:
+		if err := insist(ctx, due.Claim); err != nil {
+			return nil, b.worker.jobFailed(b, err)
+		}
+		return due, proceed
+	default:
+		return nil, v
 	}
-	return r.received, v
 }
 
 // refresh brings a message of the table up to date, and reports whether it stays there.
@@ -207,7 +200,7 @@ func (l *lanes) refresh(m *lane.Mail) bool {
 	o, open := b.m.Unsettled(m.Seq)
 	if !open {
 		l.forget(m)
-		b.noteSettled(1)
+		b.noteSettledInLane()
 		return false
 	}
 	if m.OpenMail = o; o.Run != "" {
@@ -219,12 +212,4 @@ func (l *lanes) refresh(m *lane.Mail) bool {
 func (l *lanes) forget(m *lane.Mail) {
 	l.cached -= sizeOf(m.Message)
 	l.boxOf(m).reader.sorted--
-}
-
-// bound returns how much open mail the mailbox has, and how much it may have.
-func (b *mailbox) bound() (open, limit int) {
-	if r := b.reader; r != nil {
-		return r.sorted + len(r.unsorted), aggregates.MaxWideMail
-	}
-	return len(b.cursor().Open), aggregates.MaxOpenMail
 }

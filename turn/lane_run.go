@@ -13,29 +13,23 @@ import (
 // laneRun is one run of a lane. Its goroutine owns it until it is among the results.
 type laneRun struct {
 	*lane.Run
-	box     *mailbox // its own, with the seat's cursor and gate
+	box     *mailbox // see forRun
 	release []func() // of the limits
 
-	receives bool   // it only takes control mail in, and belongs to no lane yet
-	received DueJob // the job that such mail is about
-
-	batch    batch
-	v        disposition
-	after    time.Time // when its lane may run again, if a provider has interrupted it
-	missing  bool      // the log lacks its first message
-	leftover bool      // processes of its turn are alive
+	batch   batch
+	v       disposition
+	missing bool // the log lacks its first message
 }
 
-// on returns the mailbox through which the run works on the mail of b.
-func (r *laneRun) on(b *mailbox) *mailbox {
-	r.box = &mailbox{worker: b.worker, mail: b.mail, m: b.m, gate: b.gate, node: b.node, run: r}
-	return r.box
+// forRun returns a mailbox of its own for a run on the mail of b. It shares only the seat's cursor and gate with b.
+func (b *mailbox) forRun(r *lane.Run) *mailbox {
+	return &mailbox{worker: b.worker, mail: b.mail, m: b.m, gate: b.gate, node: b.node, run: r, due: map[uint64]time.Time{}}
 }
 
 // start starts all runs that may start now.
 func (l *lanes) start() {
 	b, g := l.inbox, l.gate()
-	l.narrowed = time.Time{}
+	b.narrowed = time.Time{}
 	for {
 		next := l.table.Next(time.Now(), g)
 		if next == nil {
@@ -43,7 +37,7 @@ func (l *lanes) start() {
 		}
 		r := &laneRun{Run: next}
 		if next.Kind.Places() && !l.reserve(r) {
-			g.Turns, l.narrowed = false, time.Now().Add(readAgain)
+			g.Turns, b.narrowed = false, time.Now().Add(readAgain)
 			continue
 		}
 		if next.Kind != lane.Post && !b.gate.enter() {
@@ -54,7 +48,7 @@ func (l *lanes) start() {
 		l.prepare(r)
 		go l.run(r)
 	}
-	if l.narrowed.IsZero() {
+	if b.narrowed.IsZero() {
 		l.limit.Store(nil)
 	}
 }
@@ -89,7 +83,8 @@ func (l *lanes) prepare(r *laneRun) {
 	if len(r.Mail) > 0 {
 		from = l.boxOf(r.Mail[0])
 	}
-	b, s := r.on(from), l.idle[r.Key]
+	r.box = from.forRun(r.Run)
+	b, s := r.box, l.idle[r.Key]
 	delete(l.idle, r.Key)
 	if b.posts, b.patience = s.posts, s.patience; r.Kind == lane.Post {
 		l.table.SetPost(r.Key, time.Time{})
@@ -174,7 +169,7 @@ func (l *lanes) collect(ctx context.Context) {
 			seen[r.v] = l.boxOf(r.Mail[0])
 		}
 		l.finish(r)
-		l.narrowed, l.inbox.state.LastTurn = time.Time{}, time.Now()
+		l.inbox.narrowed, l.inbox.state.LastTurn = time.Time{}, time.Now()
 	}
 	if seen[ended] != nil {
 		l.end(errDetached)
@@ -189,7 +184,7 @@ func (l *lanes) collect(ctx context.Context) {
 // finish follows what became of a run's mail.
 func (l *lanes) finish(r *laneRun) {
 	now := time.Now()
-	after := r.after // if it is zero, a run that did nothing keeps its lane's place in the queue
+	after := r.box.yieldsUntil() // if it is zero, a run that did nothing keeps its lane's place in the queue
 	switch {
 	case r.v == postponed || r.v == unasked:
 		after = now.Add(readAgain)
@@ -199,7 +194,7 @@ func (l *lanes) finish(r *laneRun) {
 	for _, m := range r.Mail {
 		l.recent.add(m.ID, now)
 	}
-	l.leftover = l.leftover || r.leftover
+	l.leftover = l.leftover || r.box.leftover
 	l.keep(r.Key, laneState{r.box.posts, r.box.patience})
 	tried := r.batch.seqs()
 	l.table.Finish(r.Run, after, func(m *lane.Mail) bool {

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/lane"
 )
 
@@ -22,13 +21,12 @@ type ConversationRuns interface {
 // holdsFor is how long a busy seat relies on JobsChanged alone.
 const holdsFor = time.Second
 
-// lanes serves the control mailbox and the inbox of a seat whose concurrency is above 1 (ADR 0072). The seat's loop
-// reads ahead into a table, and starts the runs that the table chooses, each in a goroutine of its own.
+// lanes is the mode of a seat whose concurrency is above 1 (ADR 0072). The seat's loop reads its foreground mailboxes
+// ahead into a table, and starts the runs that the table chooses, each in a goroutine of its own.
 type lanes struct {
 	table       lane.Table
 	concurrency atomic.Int64
 	limit       atomic.Pointer[string] // the name of the Limit that refused last; nil for none
-	jobsChanged atomic.Bool
 
 	mu      sync.Mutex
 	results []*laneRun // guarded by mu
@@ -43,9 +41,8 @@ type lanes struct {
 	holdsAt  time.Time
 	heldBy   map[heldMail]bool // behind which the cursors hold mail
 	recent   recentWork
-	cached   int       // bytes of the messages in the table
-	narrowed time.Time // when to ask the limits again; zero unless one refused
-	leftover bool      // a run has left processes behind, so nothing starts beside them (H6)
+	cached   int  // bytes of the messages in the table
+	leftover bool // a run has left processes behind, so nothing starts beside them (H6)
 }
 
 // laneState is what a lane keeps between its runs.
@@ -67,11 +64,11 @@ func (w *Worker) concurrency(handle string) int {
 	return max(w.Concurrency(handle), 1)
 }
 
-// fit changes between one turn at a time and lanes, as the seat's role asks. Lanes end once their runs have.
-func (b *inbox) fit(ctx context.Context) *lanes {
+// fit returns the mode that the seat's role asks for. Lanes end once their runs have.
+func (b *inbox) fit(ctx context.Context) mode {
 	n, l := b.main.worker.concurrency(b.main.seat()), b.lanes.Load()
 	if l == nil && n == 1 {
-		return nil
+		return serial{b}
 	}
 	if l == nil {
 		l = b.openLanes(ctx)
@@ -81,7 +78,7 @@ func (b *inbox) fit(ctx context.Context) *lanes {
 	l.collect(ctx)
 	if _, running := l.table.Running(); n == 1 && running == 0 && len(l.heldBy) == 0 {
 		l.close()
-		return nil
+		return serial{b}
 	}
 	return l
 }
@@ -89,14 +86,13 @@ func (b *inbox) fit(ctx context.Context) *lanes {
 func (b *inbox) openLanes(ctx context.Context) *lanes {
 	l := &lanes{inbox: b, idle: map[lane.Key]laneState{}, heldBy: map[heldMail]bool{}, recent: newRecentWork(time.Now())}
 	l.life, l.end = context.WithCancelCause(ctx)
-	for _, box := range b.boxes {
-		if box.m.Box == events.Control {
+	for _, box := range b.foreground() {
+		if box != b.main {
 			l.control = box
 		}
-		if box.m.Box != events.Reflect {
-			l.openReader(box)
-		}
+		l.openReader(box)
 	}
+	b.narrowed = time.Time{}
 	l.adoptPosts()
 	return l
 }
@@ -114,16 +110,34 @@ func (l *lanes) close() {
 			main.block(p, p.seqs...)
 		}
 	}
-	for _, box := range l.inbox.boxes {
-		if box.reader != nil {
-			box.closeReader()
-		}
+	for _, box := range l.inbox.foreground() {
+		box.closeReader()
 	}
 	l.end(nil)
 	l.inbox.lanes.Store(nil)
 }
 
-// drain waits for all runs.
+func (l *lanes) do(ctx context.Context, what verb, box *mailbox) disposition {
+	v := proceed
+	switch what {
+	case doDrop:
+		l.inbox.serveDrop(ctx)
+		l.adoptPosts()
+		l.table.Refresh(l.refresh)
+		return v
+	case doFree:
+		return l.free(ctx, box)
+	case doRead:
+		if len(l.holds) > 0 {
+			l.inbox.subscribe(ctx, box)
+		}
+		v = l.read(ctx, box)
+	default: // doStart
+	}
+	l.start() //nolint:contextcheck // runs outlive the action that starts them
+	return v
+}
+
 func (l *lanes) drain(ctx context.Context) {
 	for {
 		l.collect(ctx)
@@ -163,26 +177,24 @@ func (l *lanes) keep(key lane.Key, s laneState) {
 	}
 }
 
-// observe tells the scheduler of the lanes.
 func (l *lanes) observe(s *loopState, now time.Time) {
-	if runs, ok := l.inbox.main.worker.Runs.(ConversationRuns); ok && (l.jobsChanged.Swap(false) || now.Sub(l.holdsAt) >= holdsFor) {
-		l.holds, l.holdsAt = runs.Holds(l.inbox.main.seat()), now
+	b := l.inbox
+	if runs, ok := b.main.worker.Runs.(ConversationRuns); ok && (b.jobsChanged.Swap(false) || now.Sub(l.holdsAt) >= holdsFor) {
+		l.holds, l.holdsAt = runs.Holds(b.main.seat()), now
 		l.table.SetHolds(l.holds)
 	}
 	g := l.gate()
-	g.Turns = l.narrowed.IsZero()
-	s.Start = earlier(l.table.Due(g), l.narrowed)
-	s.Held = len(l.holds) > 0
+	g.Turns = b.narrowed.IsZero()
+	s.Lanes, s.Start, s.Held = true, earlier(l.table.Due(g), b.narrowed), false
+	for i, box := range b.foreground() {
+		s.Boxes[i] = l.state(box, now)
+	}
 	if turns, _ := l.table.Running(); turns > 0 {
 		s.LastTurn = now
 	}
 }
 
-// busy reports whether runs are under way. While they are, their processes cannot be told from leftovers.
 func (l *lanes) busy() bool {
-	if l == nil {
-		return false
-	}
 	_, running := l.table.Running()
 	l.leftover = l.leftover && running > 0 // from then on the loop looks for itself
 	return running > 0
@@ -191,7 +203,7 @@ func (l *lanes) busy() bool {
 // gate says what may start now, before the limits are asked.
 func (l *lanes) gate() lane.Gate {
 	b, n := l.inbox, int(l.concurrency.Load())
-	if n == 1 || b.state.Shut || slices.ContainsFunc(b.boxes, (*mailbox).recovering) { // with 1, the lanes are closing
+	if n == 1 || b.state.Shut || slices.ContainsFunc(b.foreground(), (*mailbox).recovering) { // with 1, the lanes are closing
 		return lane.Gate{}
 	}
 	return lane.Gate{Concurrency: n, Mail: !l.leftover && b.gate.admits(), Turns: true}
@@ -222,12 +234,6 @@ func (l *lanes) free(ctx context.Context, box *mailbox) disposition {
 	}
 	delete(l.heldBy, heldMail{box, job})
 	return proceed
-}
-
-// dropped brings the lanes up to date after an operator's drop.
-func (l *lanes) dropped() {
-	l.adoptPosts()
-	l.table.Refresh(l.refresh)
 }
 
 // load reports what the lanes do. Any goroutine may call it.

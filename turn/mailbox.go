@@ -50,9 +50,9 @@ type mailbox struct {
 	m           *commands.Mailbox
 	gate        *gate // the seat's
 	node        *slog.Logger
-	unsubscribe func()   // nil without a subscription
-	reader      *reader  // nil unless the loop reads it into lanes
-	run         *laneRun // nil unless it is the mailbox of one run in a lane
+	unsubscribe func()    // nil without a subscription
+	reader      *reader   // nil unless the loop reads it into lanes
+	run         *lane.Run // nil unless it is the mailbox of one run in a lane
 
 	news
 	outbox
@@ -63,6 +63,7 @@ type mailbox struct {
 	full     bool                 // the cursor is full, and that was logged
 	heldBy   string               // the job behind which it holds mail; "" for none
 	backoff  time.Time
+	leftover bool // processes of its last turn were alive when that ended
 
 	level    level
 	worked   string   // the event whose work may be this tenure's newest record in the ledger
@@ -72,6 +73,21 @@ type mailbox struct {
 func (b *mailbox) seat() string { return b.m.Tenure.Lease.ID }
 
 func (b *mailbox) cursor() events.CursorSnapshot { return b.m.Cursor().CursorSnapshot }
+
+// progress is how far a mailbox has come. With lanes, the reader is ahead of the cursor.
+type progress struct {
+	read        uint64                // the position up to which mail was read
+	open, limit int                   // how much of that is not settled, and how much may be
+	working     func(seq uint64) bool // whether a run beside the loop has the mail
+}
+
+func (b *mailbox) progress() progress {
+	if r := b.reader; r != nil {
+		return progress{r.position, r.sorted + len(r.unsorted), aggregates.MaxWideMail, r.working}
+	}
+	c := b.cursor()
+	return progress{c.Read, len(c.Open), aggregates.MaxOpenMail, func(uint64) bool { return false }}
+}
 
 // log returns the node's log for lines about this mailbox. It is made anew for each line: kept for each of 10,000
 // seats, it takes 10 MB.
@@ -287,10 +303,10 @@ func (b *mailbox) sameMail(ctx context.Context) bool {
 // atBound says whether the cursor has as much open mail as it may keep, once in
 // the log.
 func (b *mailbox) atBound() bool {
-	open, limit := b.bound()
-	full := open >= limit
+	p := b.progress()
+	full := p.open >= p.limit
 	if full && !b.full {
-		b.log().Error(logMailboxFull, "open", open, "do", "find out why this seat's turns keep failing, or what run it waits for; its newer mail waits")
+		b.log().Error(logMailboxFull, "open", p.open, "do", "find out why this seat's turns keep failing, or what run it waits for; its newer mail waits")
 	}
 	b.full = full
 	return full

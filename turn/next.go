@@ -21,7 +21,7 @@ type loopState struct {
 	Shut       bool      // no mail may be touched: a handoff, or an unproven lease
 	Paused     bool      // by a person
 	WaitUntil  time.Time // a rate limit or a budget allows no turn before
-	Held       bool      // by a job; with Lanes, some conversation is
+	Held       bool      // the whole seat, by a job
 	Lanes      bool      // turns run beside the loop, which reads the control mailbox and the inbox into lanes
 	Start      time.Time // with Lanes: when a run can start
 	LastTurn   time.Time // when the last turn ended
@@ -117,7 +117,7 @@ func (s *scheduler) choose() action {
 		return action{Verb: doStop}
 	}
 	turns := !s.Shut && !s.Paused && !s.before(s.WaitUntil)
-	reflects := turns && (!s.Held || s.Lanes) && !s.Pending.IsZero()
+	reflects := turns && !s.Held && !s.Pending.IsZero()
 	ahead := reflects && s.before(s.SliceEnd)
 	if reflects && !ahead && s.reached(s.Pending.Add(reflectWithin)) {
 		return action{Verb: doPromote}

@@ -31,6 +31,10 @@ func (w *Worker) park(ctx context.Context, b *mailbox, msg events.Message, mail 
 	return b.settleParked(ctx, trigger{msg.Seq, mail}, p.Reason, nil)
 }
 
+func (w *Worker) parkUnreadable(ctx context.Context, b *mailbox, msg events.Message, mail events.Mail, err error) disposition {
+	return w.park(ctx, b, msg, mail, "it cannot be read: "+err.Error())
+}
+
 // settleParked settles mail that is in DEAD. Mail with a reply address is held instead until its apology is
 // posted, so that a successor posts it if this node does not. seen was read on the way, and stays open.
 func (b *mailbox) settleParked(ctx context.Context, t trigger, why string, seen []uint64) disposition {

@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -18,10 +19,16 @@ type tidiness struct {
 	tidyAt  time.Time // zero if nothing was settled since the last try
 }
 
+// noteSettled has the mailbox tidied once it has rested.
 func (b *mailbox) noteSettled(messages int) {
-	if b.settled += messages; b.reader == nil || b.tidyAt.IsZero() { // lanes may never rest
-		b.tidyAt = time.Now().Add(restFor)
-	}
+	b.settled += messages
+	b.tidyAt = time.Now().Add(restFor)
+}
+
+// noteSettledInLane does not put off the tidying, because lanes may never rest.
+func (b *mailbox) noteSettledInLane() {
+	b.settled++
+	b.tidyAt = cmp.Or(b.tidyAt, time.Now().Add(restFor))
 }
 
 // tidy settles in the log what the cursor has settled ahead of it, and purges.

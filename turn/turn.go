@@ -108,9 +108,8 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 		defer func() { a.jobs.Close(a.recorded, a.err) }()
 	}
 	w.work(w.startRecord(running, a), a)
-	if flight.over(a.err); a.box.run != nil {
-		a.box.run.leftover = flight.left != nil
-	}
+	flight.over(a.err)
+	a.box.leftover = flight.left != nil
 	if w.erased(a.todo[0].mail.Handle, flight.mail, flight.chains) {
 		return w.finishErased(ctx, a)
 	}

@@ -170,15 +170,16 @@ type trigger struct {
 
 // handle decides whether a batch needs a turn, and if so starts one.
 func (w *Worker) handle(ctx context.Context, in *mailbox, b batch) disposition {
+	if in.m.Box == events.Control {
+		return w.control(ctx, in, b)
+	}
 	all := make([]trigger, len(b.msgs))
 	for i, msg := range b.msgs {
 		mail, err := w.decode(msg)
 		all[i] = trigger{msg.Seq, mail}
 		switch {
 		case err != nil: // it is alone: only readable mail is gathered
-			return w.park(ctx, in, msg, mail, fmt.Sprintf("it cannot be read: %v", err))
-		case in.m.Box == events.Control:
-			return w.control(ctx, in, b, all[i])
+			return w.parkUnreadable(ctx, in, msg, mail, err)
 		case !w.takes(mail.Type): // K4: told, settled, never recorded in the ledger
 			return w.park(ctx, in, msg, mail, fmt.Sprintf("mail of type %q runs no turn", clip(mail.Type, maxTool)))
 		}

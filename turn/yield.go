@@ -10,8 +10,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/work/lane"
 )
 
-// This file lets other conversations go first after a provider has interrupted a turn. A lane waits as a whole. A seat that
-// runs one turn at a time has no lanes, so its mailbox notes which mail yields, and keeps each conversation in order.
+// This file lets other conversations go first after a provider has interrupted a turn. The mailbox notes which mail
+// yields. A lane then waits as a whole. Without lanes, the mailbox keeps each conversation in order itself.
 
 // interrupt makes the seat or the attempt's conversation wait, as its WaitError asks.
 func (a *attempt) interrupt() {
@@ -21,12 +21,8 @@ func (a *attempt) interrupt() {
 	} else if wait.Until.IsZero() {
 		wait.Until = time.Now().Add(aggregates.Backoff(a.cuts + 1))
 	}
-	switch {
-	case !wait.alone && !wait.yields:
-	case b.run == nil:
+	if wait.alone || wait.yields {
 		b.yield(a.todo, wait.Until)
-	default:
-		b.run.after = wait.Until
 	}
 }
 
@@ -38,6 +34,14 @@ func (b *mailbox) yield(todo []trigger, until time.Time) {
 	for _, t := range todo {
 		b.yielding[t.seq], b.due[t.seq] = t.mail.Conversation, until
 	}
+}
+
+// yieldsUntil returns until when the mail of a run's mailbox yields, or the zero time.
+func (b *mailbox) yieldsUntil() (until time.Time) {
+	for seq := range b.yielding {
+		until = later(until, b.due[seq])
+	}
+	return until
 }
 
 // behindYielding makes the triggers wait if earlier mail of their conversation yields, and reports whether some does. They
