@@ -62,11 +62,16 @@ func (b *mailbox) nextBatch(ctx context.Context, waiting []*lane.Mail) (batch, e
 func (b *mailbox) openMail() (waiting []*lane.Mail) {
 	for _, o := range b.cursor().Open {
 		if b.waits(o) {
-			_, yields := b.yielding[o.Seq]
-			waiting = append(waiting, &lane.Mail{OpenMail: o, Due: b.due[o.Seq], Passed: true, Yields: yields})
+			waiting = append(waiting, b.passed(o))
 		}
 	}
 	return waiting
+}
+
+// passed describes open mail to lane.Order.
+func (b *mailbox) passed(o events.OpenMail) *lane.Mail {
+	_, yields := b.yielding[o.Seq]
+	return &lane.Mail{OpenMail: o, Due: b.due[o.Seq], Passed: true, Yields: yields}
 }
 
 // waits reports whether open mail waits for a turn, and not for a job or a reply.

@@ -74,6 +74,9 @@ type (
 
 var Next = next
 
+// WaitAlone is the error of a turn whose conversation has to wait that long for a provider.
+func WaitAlone(d time.Duration) error { return &WaitError{Until: time.Now().Add(d), alone: true} }
+
 // Traced runs next in the span of an attempt.
 func (w *Worker) Traced(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) {
 	return w.trace(ctx, t, next)
@@ -228,5 +231,6 @@ func AfterYielding(open []events.OpenMail, posts bool) (noted, holdsUp, yields b
 	}
 	b.forgetYielding(open)
 	noted = len(b.yielding) > 0
-	return noted, b.behindYielding([]trigger{{seq: 2, mail: events.Mail{Conversation: "c"}}}, open), slices.ContainsFunc(open, b.yields)
+	yields = slices.ContainsFunc(open, func(o events.OpenMail) bool { return b.passed(o).GivesWay(b.due[o.Seq]) })
+	return noted, b.behindYielding([]trigger{{seq: 2, mail: events.Mail{Conversation: "c"}}}, open), yields
 }

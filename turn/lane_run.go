@@ -203,6 +203,9 @@ func (l *lanes) finish(r *laneRun) {
 			l.boxOf(m).reader.unsort(m.Seq)
 			return false
 		}
+		if m.Job != "" && r.Kind != lane.Post { // inbox mail keeps its place in its lane
+			_, m.Yields = r.box.yielding[m.Seq]
+		}
 		open := l.refresh(m)
 		if open && (r.v == nakked || r.v == aborted) && slices.Contains(tried, m.Seq) {
 			m.Due = now.Add(aggregates.Backoff(m.Attempts))

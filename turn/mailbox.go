@@ -61,9 +61,9 @@ type mailbox struct {
 	missing  map[uint64]time.Time // those of them that the log lacks, and since when
 	yielding map[uint64]string    // those that let other conversations go first, with their own
 	full     bool                 // the cursor is full, and that was logged
+	leftover bool                 // processes of its last turn were alive when that ended
 	heldBy   string               // the job behind which it holds mail; "" for none
 	backoff  time.Time
-	leftover bool // processes of its last turn were alive when that ended
 
 	level    level
 	worked   string   // the event whose work may be this tenure's newest record in the ledger

@@ -11,18 +11,21 @@ import (
 func TestDecidedJobGoesBeforeWaitingMail(t *testing.T) {
 	now, gate := time.Unix(1e9, 0), lane.Gate{Concurrency: 1, Mail: true, Turns: true}
 	for name, c := range map[string]struct {
-		job   events.OpenMail
+		job   lane.Mail
 		first string
 	}{
-		"new":         {events.OpenMail{Seq: 9}, "kim"},
-		"cut off":     {events.OpenMail{Seq: 9, Attempts: 1, Running: true}, "kim"},
-		"failed":      {events.OpenMail{Seq: 9, Attempts: 1}, "backlog"},
-		"interrupted": {events.OpenMail{Seq: 9, Interrupted: true}, "backlog"},
+		"new":            {lane.Mail{Due: now}, "kim"},
+		"cut off":        {lane.Mail{OpenMail: events.OpenMail{Attempts: 1, Running: true}, Due: now}, "kim"},
+		"failed":         {lane.Mail{OpenMail: events.OpenMail{Attempts: 1}, Due: now}, "kim"},
+		"in its backoff": {lane.Mail{OpenMail: events.OpenMail{Attempts: 1}, Due: now.Add(time.Second)}, "backlog"},
+		"interrupted":    {lane.Mail{OpenMail: events.OpenMail{Interrupted: true}, Due: now}, "kim"},
+		"yielding":       {lane.Mail{OpenMail: events.OpenMail{Interrupted: true}, Yields: true, Due: now}, "backlog"},
 	} {
 		var table lane.Table
 		table.Add(lane.KeyOf("backlog", 1), &lane.Mail{OpenMail: events.OpenMail{Seq: 1}, Due: now.Add(-time.Hour)})
 		table.Add(lane.KeyOf("kim", 2), &lane.Mail{OpenMail: events.OpenMail{Seq: 2}, Due: now.Add(-time.Minute)})
-		table.Add(lane.KeyOf("kim", 9), &lane.Mail{OpenMail: c.job, Job: "job", Due: now})
+		c.job.Seq, c.job.Job = 9, "job"
+		table.Add(lane.KeyOf("kim", 9), &c.job)
 		if waiting := table.Count(now, 1).Waiting; waiting != 2 {
 			t.Errorf("%s: %d wait", name, waiting)
 		}
@@ -35,4 +38,27 @@ func TestDecidedJobGoesBeforeWaitingMail(t *testing.T) {
 			t.Errorf("%s: %+v starts without a place", name, r.Key)
 		}
 	}
+}
+
+// TestJobKeepsItsOwnTime: a job does not wait for the inbox mail of its lane, and goes first again after its own backoff.
+func TestJobKeepsItsOwnTime(t *testing.T) {
+	var table lane.Table
+	now, gate := time.Unix(1e9, 0), lane.Gate{Concurrency: 1, Mail: true, Turns: true}
+	run := func(want uint64, wait time.Duration, attempts int) {
+		t.Helper()
+		r := table.Next(now, gate)
+		if r == nil || r.Mail[0].Seq != want {
+			t.Fatalf("got %+v, want the mail at %d", r, want)
+		}
+		table.Start(r)
+		table.Finish(r, now.Add(wait), func(m *lane.Mail) bool { m.Attempts = attempts; return true })
+	}
+	table.Add(lane.KeyOf("kim", 1), &lane.Mail{OpenMail: events.OpenMail{Seq: 1}, Due: now})
+	run(1, time.Hour, 0)
+	table.Add(lane.KeyOf("kim", 2), &lane.Mail{OpenMail: events.OpenMail{Seq: 2}, Job: "job", Due: now})
+	table.Add(lane.KeyOf("backlog", 3), &lane.Mail{OpenMail: events.OpenMail{Seq: 3}, Due: now})
+	run(2, time.Second, 1)
+	run(3, 0, 0)
+	now = now.Add(time.Second)
+	run(2, 0, 1)
 }

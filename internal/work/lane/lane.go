@@ -49,6 +49,8 @@ type Mail struct {
 	Message *events.Message // nil if it has to be read again
 	Passed  bool            // a seat without lanes has read past it, so it goes before unread mail
 	Yields  bool            // a provider has interrupted it, and other mail is to go first
+
+	resting bool // see Table.rest
 }
 
 // Kind is what a run does.
@@ -80,7 +82,7 @@ type lane struct {
 	mail    []*Mail // ascending
 	holder  string
 	post    time.Time // when a reply is to be delivered; zero for none
-	after   time.Time // nothing runs before: the end of its last turn, or of a backoff
+	after   time.Time // no post or inbox mail runs before: the end of its last turn, or of a backoff
 	run     *Run      // under way
 	waiters []*lane   // that wait for it
 
@@ -97,8 +99,8 @@ func (l *lane) serves(kind Kind, m *Mail) bool {
 	switch kind {
 	case Resume:
 		return m.Job == l.holder
-	case Decided: // once it has failed or was interrupted, it waits like other mail
-		return m.Job != "" && !Failed(m.OpenMail) && !m.Interrupted
+	case Decided:
+		return m.Job != "" && !m.resting && !m.Yields
 	case Examine:
 		return m.Job == "" && m.Run != l.holder
 	default:
@@ -117,15 +119,23 @@ func (l *lane) wants() (kind Kind, at time.Time, ok bool) {
 	}
 	for _, kind = range choices {
 		for _, m := range l.mail {
-			if l.serves(kind, m) && (!ok || m.Due.Before(at)) {
-				at, ok = m.Due, true
+			if l.serves(kind, m) && (!ok || l.ready(m).Before(at)) {
+				at, ok = l.ready(m), true
 			}
 		}
 		if ok {
 			break
 		}
 	}
-	return kind, later(at, l.after), ok
+	return kind, at, ok
+}
+
+// ready returns from when the message waits for a place. A job does not wait for the inbox mail of its conversation.
+func (l *lane) ready(m *Mail) time.Time {
+	if m.Job != "" {
+		return m.Due
+	}
+	return later(m.Due, l.after)
 }
 
 func later(a, b time.Time) time.Time {

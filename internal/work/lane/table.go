@@ -16,6 +16,7 @@ type Table struct {
 	holds   map[string]string // the jobs that hold conversations, by conversation
 	working map[string]*lane  // by the ids of the mail of runs
 	askers  map[*lane]bool    // see mayAsk
+	resting []rested          // see rest
 	turns   int               // runs that take a place
 	chores  int               // the others
 	tickets uint64
@@ -46,8 +47,23 @@ func (t *Table) Add(key Key, m *Mail) {
 	defer t.mu.Unlock()
 	l := t.lane(key)
 	l.add(m)
+	t.rest(l, m)
 	if !l.queued || l.kind != Turn || m.Job != "" || m.Due.Before(l.at) { // else a long backlog would be searched for each message
 		t.update(l)
+	}
+}
+
+// rested is a job whose backoff has not been found over yet.
+type rested struct {
+	lane *lane
+	mail *Mail
+}
+
+// rest lets a lane run its other mail during the backoff of a job that has failed. Once that is over, Next puts the lane
+// among those with a decided job again.
+func (t *Table) rest(l *lane, m *Mail) {
+	if m.Job != "" && Failed(m.OpenMail) {
+		m.resting, t.resting = true, append(t.resting, rested{l, m})
 	}
 }
 
@@ -143,6 +159,13 @@ func (t *Table) Due(g Gate) (due time.Time) {
 func (t *Table) Next(now time.Time, g Gate) *Run {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.resting = slices.DeleteFunc(t.resting, func(r rested) bool {
+		r.mail.resting = r.mail.Due.After(now)
+		if !r.mail.resting {
+			t.update(r.lane)
+		}
+		return !r.mail.resting
+	})
 	for kind := range kinds {
 		for q := &t.queues[kind]; t.admits(kind, g) && !(*q)[0].at.After(now); {
 			l := (*q)[0]
@@ -202,8 +225,8 @@ func (t *Table) count(r *Run, n int) {
 	}
 }
 
-// Finish notes that a run is over. The lane runs nothing before after, and its wait counts from then; with the zero
-// time it keeps its place. refresh brings a message up to date, and reports whether it stays in the lane.
+// Finish notes that a run is over. The lane runs nothing but other jobs before after, and its wait counts from then; with
+// the zero time it keeps its place. refresh brings a message up to date, and reports whether it stays in the lane.
 func (t *Table) Finish(r *Run, after time.Time, refresh func(*Mail) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -216,6 +239,12 @@ func (t *Table) Finish(r *Run, after time.Time, refresh func(*Mail) bool) {
 	l.mail = slices.DeleteFunc(l.mail, func(m *Mail) bool {
 		return (r.Kind == Post || slices.Contains(r.Mail, m)) && !refresh(m)
 	})
+	for _, m := range r.Mail {
+		if m.Job != "" && slices.Contains(l.mail, m) {
+			m.Due = later(m.Due, after)
+			t.rest(l, m)
+		}
+	}
 	t.update(l)
 }
 

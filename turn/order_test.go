@@ -1,0 +1,130 @@
+package turn_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// decidedJobs takes each control mail for a job that is due for a resume.
+type decidedJobs struct{ oneJob }
+
+func (decidedJobs) Take(context.Context, uint64, events.Mail) (bool, error) { return false, nil }
+func (j decidedJobs) Begin(*turn.Turn, turn.DueJob) turn.JobAttempt         { return j }
+func (decidedJobs) Suspended() string                                       { return "" }
+func (decidedJobs) Commit(context.Context, turn.TurnEnd) error              { return nil }
+
+func (decidedJobs) Receive(_ context.Context, _ uint64, m events.Mail) (turn.DueJob, error) {
+	return decidedJob{mail: m}, nil
+}
+
+type decidedJob struct {
+	turn.DueJob
+	mail events.Mail
+}
+
+func (j decidedJob) ID() string                   { return j.mail.ID }
+func (j decidedJob) Trigger() (events.Mail, bool) { return j.mail, true }
+func (decidedJob) Claim(context.Context) error    { return nil }
+
+// play follows a script. A word is a time to let pass, pause, resume, mail such as a1, or a decided job such as a!.
+func (w *wide) play(script string) {
+	for word := range strings.FieldsSeq(script) {
+		conversation, decided := strings.CutSuffix(word, "!")
+		switch d, err := time.ParseDuration(word); {
+		case err == nil:
+			w.pass(d)
+		case word == "pause":
+			w.tells(events.SeatPaused{Handle: "dev"})
+		case word == "resume":
+			w.tells(events.SeatResumed{Handle: "dev"})
+		case decided:
+			m := events.Mail{Handle: "dev", Mailbox: events.Control, ID: word, Type: events.TaskAssigned, Conversation: conversation, Time: time.Now(), Data: json.RawMessage(`{}`)}
+			if err := w.worker.Send(w.t.Context(), m); err != nil {
+				w.t.Fatal(err)
+			}
+			w.inboxes.JobsChanged("dev")
+		default:
+			w.say(word)
+		}
+		synctest.Wait()
+	}
+}
+
+// TestOrderOfMail runs the same mail without lanes, and with lanes that a limit narrows to one turn at a time. A turn
+// takes a second, unless it ends with an error. The orders differ only where ADR 0108 says so.
+func TestOrderOfMail(t *testing.T) {
+	fails := func() error { return errors.New("no") }
+	for name, c := range map[string]struct {
+		script string
+		ends   func() error // the first turn on a1 or on a!
+		order  string
+		lanes  string // if it is another
+	}{
+		"waiting mail of a conversation is one turn": {script: "pause a1 b1 a2 -1 b2 resume", order: "a1+a2 b1+b2 -1"},
+		"a decided job goes before waiting mail":     {script: "b1 c1 d1 a!", order: "b1 a! c1 d1"},
+		"and before that of its conversation":        {script: "pause a1 b1 a! resume", order: "a! a1 b1", lanes: "a! b1 a1"},
+		"jobs go in the order of their decisions":    {script: "c1 d1 c! 1ms b!", order: "c1 c! b! d1"},
+		"a job that failed goes first once it is due": {
+			script: "pause b1 c1 d1 a! resume", ends: fails, order: "a! b1 a! c1 d1",
+		},
+		"its conversation goes on during the backoff": {
+			script: "pause a2 a! resume", ends: fails, order: "a! a2 a!",
+		},
+		"a job goes first after the whole seat has waited": {
+			script: "pause b1 c1 a! resume", order: "a! a! b1 c1",
+			ends: func() error { return &turn.WaitError{Until: time.Now().Add(time.Minute)} },
+		},
+		"a job does not wait for mail that a provider has interrupted": {
+			script: "a1 a2 1s a! 2s b1", order: "a1 a! b1 a1 a2",
+			ends: func() error { return turn.WaitAlone(time.Minute) },
+		},
+		"interrupted mail keeps its place in its conversation": {
+			script: "a1 a2 b1", order: "a1 b1 a1 a2",
+			ends: func() error { return turn.WaitAlone(time.Minute) },
+		},
+		"mail that failed joins newer mail": {script: "a1 b1 700ms a2", ends: fails, order: "a1 b1 a1+a2"},
+
+		"conversations go by position, or by their wait": {script: "a1 a2 b1", order: "a1 a2 b1", lanes: "a1 b1 a2"},
+		"mail that failed goes behind all newer mail, or only that of its conversation": {
+			script: "a1 b1 700ms c1", ends: fails, order: "a1 b1 c1 a1", lanes: "a1 b1 a1 c1",
+		},
+		"a job that a provider has interrupted goes first, or by its wait": {
+			script: "pause b1 c1 a! resume", order: "a! b1 a! c1", lanes: "a! b1 c1 a!",
+			ends: func() error { return turn.WaitAlone(time.Second / 2) },
+		},
+	} {
+		for _, n := range []int{1, 2} {
+			want := c.order
+			if n > 1 && c.lanes != "" {
+				want = c.lanes
+			}
+			t.Run(fmt.Sprintf("%s/concurrency %d", name, n), func(t *testing.T) {
+				withWide(t, n, func(w *wide) {
+					ends := c.ends
+					w.onTurn(func(_ context.Context, req turn.Request, _ turn.Calls) (err error) {
+						if id := req.Events[0].ID; ends != nil && (id == "a1" || id == "a!") {
+							err, ends = ends(), nil
+						}
+						return err
+					})
+					w.play(c.script + " 2m")
+					if got := strings.Join(w.began(), " "); got != want {
+						w.t.Errorf("ran %s, want %s", got, want)
+					}
+				}, func(w *turn.Worker) {
+					w.Jobs = decidedJobs{}
+					w.Limits = []turn.Limit{{Reserve: func(_ string, running int) (func(), bool) { return nil, running == 0 }}}
+				})
+			})
+		}
+	}
+}
