@@ -62,3 +62,17 @@ func TestJobKeepsItsOwnTime(t *testing.T) {
 	now = now.Add(time.Second)
 	run(2, 0, 1)
 }
+
+// TestMailBehindASandboxIsExaminedOnceAndAlone: each message may answer another job's question.
+func TestMailBehindASandboxIsExaminedOnceAndAlone(t *testing.T) {
+	var table lane.Table
+	now := time.Unix(1e9, 0)
+	table.SetHolds(map[string]string{"kim": "job"})
+	for _, o := range []events.OpenMail{{Seq: 1, Run: "job"}, {Seq: 2}, {Seq: 3}} {
+		table.Add(lane.KeyOf("kim", o.Seq), &lane.Mail{OpenMail: o, Due: now})
+	}
+	r := table.Next(now, lane.Gate{Concurrency: 2, Mail: true, Turns: true})
+	if r.Kind != lane.Examine || len(r.Mail) != 1 || r.Mail[0].Seq != 2 {
+		t.Errorf("%+v begins with %+v", r, r.Mail[0])
+	}
+}
