@@ -23,6 +23,7 @@ func (decidedJobs) Suspended() string                                       { re
 func (decidedJobs) Commit(context.Context, turn.TurnEnd) error              { return nil }
 
 func (decidedJobs) Receive(_ context.Context, _ uint64, m events.Mail) (turn.DueJob, error) {
+	m.Type = events.TaskAssigned
 	return decidedJob{mail: m}, nil
 }
 
@@ -47,7 +48,7 @@ func (w *wide) play(script string) {
 		case word == "resume":
 			w.tells(events.SeatResumed{Handle: "dev"})
 		case decided:
-			m := events.Mail{Handle: "dev", Mailbox: events.Control, ID: word, Type: events.TaskAssigned, Conversation: conversation, Time: time.Now(), Data: json.RawMessage(`{}`)}
+			m := events.Mail{Handle: "dev", Mailbox: events.Control, ID: word, Type: "decided", Conversation: conversation, Time: time.Now(), Data: json.RawMessage(`{}`)}
 			if err := w.worker.Send(w.t.Context(), m); err != nil {
 				w.t.Fatal(err)
 			}
