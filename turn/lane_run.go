@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/internal/work/lane"
 )
 
@@ -92,15 +93,8 @@ func (l *lanes) prepare(r *laneRun) {
 	// This node's copy of the ledger may lack what was done a moment ago, and a turn on other mail may have answered this one.
 	doubtful := func(m *lane.Mail) bool { return l.recent.has(m.ID) || len(from.worker.keys(events.Mail{ID: m.ID})) > 1 }
 	if !from.level.at.IsZero() && !slices.ContainsFunc(r.Mail, doubtful) {
-		b.level = level{later(from.level.at, l.recent.since), from.level.read}
+		b.level = level{timing.Later(from.level.at, l.recent.since), from.level.read}
 	}
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }
 
 // run is the goroutine of a run. drain waits for it.

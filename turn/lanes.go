@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/internal/work/lane"
 )
 
@@ -242,7 +243,7 @@ func (l *lanes) load() Load {
 	now := time.Now()
 	due := now
 	if wait := l.inbox.gate.wait.Load(); wait != nil { // a lane that has met a rate limit is due when the seat's wait ends
-		due = later(now, wait.Until)
+		due = timing.Later(now, wait.Until)
 	}
 	c := l.table.Count(due, n)
 	load := Load{Concurrency: n, Counted: true, Held: c.Held, Waiting: c.Waiting, Since: c.Since}

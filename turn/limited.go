@@ -83,7 +83,7 @@ func (s *seatHits) persists(id string, now time.Time) bool {
 
 // finished takes in a turn that has ended well.
 func (s *seatHits) finished(size int, began time.Time) {
-	s.passed = later(s.passed, began)
+	s.passed = timing.Later(s.passed, began)
 	if size > provider.Large {
 		s.answered = max(s.answered, size)
 	}

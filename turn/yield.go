@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/internal/work/lane"
 )
 
@@ -39,7 +40,7 @@ func (b *mailbox) yield(todo []trigger, until time.Time) {
 // yieldsUntil returns until when the mail of a run's mailbox yields, or the zero time.
 func (b *mailbox) yieldsUntil() (until time.Time) {
 	for seq := range b.yielding {
-		until = later(until, b.due[seq])
+		until = timing.Later(until, b.due[seq])
 	}
 	return until
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 // Bounds of a batch: waiting mail of one conversation becomes one turn (ADR 0016).
@@ -111,7 +112,7 @@ func (l *lane) serves(kind Kind, m *Mail) bool {
 // wants returns what the lane is to do next, and from when. ok is false if it has nothing to do.
 func (l *lane) wants() (kind Kind, at time.Time, ok bool) {
 	if !l.post.IsZero() {
-		return Post, later(l.post, l.after), true
+		return Post, timing.Later(l.post, l.after), true
 	}
 	choices := []Kind{Decided, Turn}
 	if l.holder != "" {
@@ -135,14 +136,7 @@ func (l *lane) ready(m *Mail) time.Time {
 	if m.Job != "" {
 		return m.Due
 	}
-	return later(m.Due, l.after)
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
+	return timing.Later(m.Due, l.after)
 }
 
 // next returns the run that the lane is queued for.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 // Table has the lanes of one seat. One loop changes it; any goroutine may call Count. The zero value is empty.
@@ -231,7 +233,7 @@ func (t *Table) Finish(r *Run, after time.Time, refresh func(*Mail) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	l := t.lanes[r.Key]
-	l.run, l.after = nil, later(l.after, after)
+	l.run, l.after = nil, timing.Later(l.after, after)
 	t.count(r, -1)
 	for _, m := range r.Mail {
 		delete(t.working, m.ID)
@@ -241,7 +243,7 @@ func (t *Table) Finish(r *Run, after time.Time, refresh func(*Mail) bool) {
 	})
 	for _, m := range r.Mail {
 		if m.Job != "" && slices.Contains(l.mail, m) {
-			m.Due = later(m.Due, after)
+			m.Due = timing.Later(m.Due, after)
 			t.rest(l, m)
 		}
 	}
