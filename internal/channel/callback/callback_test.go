@@ -133,6 +133,9 @@ func TestPayload(t *testing.T) {
 		`{"seat":"desk","id":"last","conversation":null,"outcome":"failed","reply":null}`: {
 			Completion: events.TurnCompleted{Outcome: events.OutcomeFailed, Reply: []byte(`"half"`), Why: "it broke"},
 		},
+		`{"seat":"desk","id":"last","conversation":null,"outcome":"failed","reply":null,"stopped":true}`: {
+			Completion: events.TurnCompleted{Outcome: events.OutcomeStopped},
+		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &shop{t: t, secret: key}

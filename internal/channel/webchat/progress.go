@@ -11,13 +11,14 @@ import (
 // maxWatchAge is less than the time for which the ledger has a completion. Older work would seem to go on for ever.
 const maxWatchAge = 6 * 24 * time.Hour
 
-// The states of which a visitor is told, beside outcome.Stopped and outcome.Failed.
+// The states of which a visitor is told.
 const (
 	stateIdle    = "idle"
 	stateWorking = "working"
 	stateQueued  = "queued"
 	statePerson  = "person"
 	stateDelayed = "delayed"
+	stateFailed  = "failed"
 )
 
 // progress is what a transcript says about the work on its newest message.
@@ -53,21 +54,23 @@ func (p progress) toWatch(now time.Time) string {
 	return p.newest
 }
 
-// end returns the progress after the work on a message has ended, and the state to show; "" for no change.
-func (p progress) end(message string, c projections.Completion) (_ progress, state string) {
+// end returns the progress after the work on a message has ended, and the status to show, if it changes.
+func (p progress) end(message string, c projections.Completion) (_ progress, show event) {
 	if message != p.newest {
-		return p, "" // the next message has its own
+		return p, event{} // the next message has its own
 	}
 	expected := p.expected
 	p.newest, p.expected = "", false
 	text, _ := outcome.Text(c.Reply)
 	switch ended := outcome.Of(c); {
+	case expected && ended == outcome.Stopped: // a page of an earlier release would show nothing for a new state
+		return p, event{"status", map[string]any{"state": stateFailed, "stopped": true}}
 	case expected && ended != outcome.Done: // parked mail gets no apology
-		return p, string(ended)
+		return p, status(stateFailed)
 	case expected && text != "": // its entry follows
-		return p, ""
+		return p, event{}
 	}
-	return p, stateIdle
+	return p, status(stateIdle)
 }
 
 // An event is one server-sent event.

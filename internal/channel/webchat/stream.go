@@ -196,9 +196,9 @@ func (c *chat) end(ctx context.Context, end watched) error {
 	if err := errors.Join(end.err, c.catchUp(ctx)); err != nil {
 		return err
 	}
-	var state string
-	if c.progress, state = c.progress.end(message, end.completion); state == "" {
+	var show event
+	if c.progress, show = c.progress.end(message, end.completion); show.name == "" {
 		return nil
 	}
-	return c.send(status(state))
+	return c.send(show)
 }

@@ -36,13 +36,13 @@ func TestAVisitorSeesTextButNoStepsOrErrors(t *testing.T) {
 			end  projections.Completion
 			want string
 		}{
-			{projections.Completion{Outcome: events.OutcomeFailed, Why: "the password is wrong"}, "failed"},
-			{projections.Completion{Outcome: events.OutcomeStopped}, "stopped"},
-			{projections.Completion{Outcome: events.OutcomeDone, Reply: []byte(`{"state":1}`)}, "idle"},
+			{projections.Completion{Outcome: events.OutcomeFailed, Why: "the password is wrong"}, status("failed")},
+			{projections.Completion{Outcome: events.OutcomeStopped}, `status {"state":"failed","stopped":true}`},
+			{projections.Completion{Outcome: events.OutcomeDone, Reply: []byte(`{"state":1}`)}, status("idle")},
 		} {
 			b.say(fmt.Sprint("more", i), "more")
 			r.work(r.stored()[i+1].ID) <- c.end
-			r.same(tab.news(), "visitor: more", status("working"), status(c.want))
+			r.same(tab.news(), "visitor: more", status("working"), c.want)
 		}
 	})
 }

@@ -18,7 +18,7 @@ export interface Entry {
   at: string
 }
 
-export type State = 'idle' | 'working' | 'queued' | 'person' | 'delayed' | 'stopped' | 'failed'
+export type State = 'idle' | 'working' | 'queued' | 'person' | 'delayed' | 'failed'
 
 export type ChatEvent =
   | { name: 'message'; data: Entry }

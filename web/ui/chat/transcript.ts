@@ -10,7 +10,6 @@ const states: Record<State, string> = {
   queued: 'Waiting for my turn…',
   person: 'You can leave, and come back for the answer.', // a notice has said why
   delayed: 'This will take a while. You can leave and come back.',
-  stopped: 'Sorry, I could not finish this.', // a visitor is not told why
   failed: 'Sorry, I could not finish this.',
 }
 const speakers = { visitor: 'You: ', agent: 'Reply: ', notice: 'Notice: ' }
