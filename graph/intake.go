@@ -26,13 +26,9 @@ type previewSource interface {
 func Intake(d Deps) *intake.Intake {
 	return &intake.Intake{
 		Self: d.Self, Subjects: d.Subjects, Company: d.Company, Mail: d.Mail, Completions: d.Completions, Events: d.Events,
-		Jobs: d.Jobs, Previews: d.Previews, Resent: d.maybeResent, View: d.view,
+		Jobs: d.Jobs, Previews: d.Previews, Resent: d.maybeResent,
+		View: func(ctx context.Context, fn func(projections.Reader) error) error { return d.Views.View(ctx, fn) },
 	}
-}
-
-// view runs fn on a new snapshot of the views.
-func (d *Deps) view(ctx context.Context, fn func(projections.Reader) error) error {
-	return d.Views.View(ctx, fn)
 }
 
 // intakeError returns what callers are shown of an error of package intake. It returns other errors as they are.

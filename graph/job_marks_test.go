@@ -2,11 +2,13 @@ package graph_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -36,5 +38,22 @@ func TestAnErasedJobIsNotSaidToWait(t *testing.T) {
 		if failed != nil || len(texts[0]) != want {
 			t.Errorf("reading the other job gives %v, and the marks are %q, with %v", err, texts, failed)
 		}
+	}
+}
+
+// brokenViews has no snapshot.
+type brokenViews struct{ graph.Views }
+
+func (brokenViews) View(context.Context, func(projections.Reader) error) error {
+	return events.ErrUnavailable
+}
+
+func TestMarksAndBackgroundFailWithTheirView(t *testing.T) {
+	deps, j := graph.Deps{Views: brokenViews{}, Jobs: staleJobs{}}, waitingApproval("new")
+	if _, err := graph.MarkTexts(t.Context(), deps, "ada", []job.Record{j}); !errors.Is(err, events.ErrUnavailable) {
+		t.Errorf("the marks: %v", err)
+	}
+	if _, err := graph.JobBackground(t.Context(), deps, "ada", j); !errors.Is(err, events.ErrUnavailable) {
+		t.Errorf("the background: %v", err)
 	}
 }
