@@ -82,7 +82,7 @@ func Ended(c projections.Completion) Progress {
 	case c.Erased:
 		return Progress{State: outcome.Stopped, Text: "This work was erased. Send the message under a new id to have it answered again."}
 	case state == outcome.Stopped:
-		return Progress{State: outcome.Stopped, Text: "A person stopped this work."}
+		return Progress{State: outcome.Stopped, Text: "A person stopped this work, or the agent withdrew its request."}
 	case state == outcome.Failed:
 		return Progress{State: outcome.Failed, Text: "The work failed, and may have had effects before: " + c.Why}
 	}

@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"container/list"
 	"fmt"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
 // maxReads bounds the turns that one call of Find reads, and so its time. Reading one alone costs as much as

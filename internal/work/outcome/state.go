@@ -1,5 +1,5 @@
-// Package outcome says what became of a mail: how far its work is, what its reply says, and what a person should know
-// who decides a job of that work. Every interface asks this package and only chooses the words, so that they all agree.
+// Package outcome says what became of a mail: how far its work is, and what its reply says. Every interface asks this
+// package and only chooses the words, so that they all agree.
 //
 // Start reading at state.go. Package jobinfo gathers a job's marks and background.
 package outcome
@@ -28,12 +28,13 @@ const (
 // The states of work that has ended.
 const (
 	Done    State = "done"
-	Stopped State = "stopped" // by a person, who may also have cancelled its job, or by an erasure
+	Stopped State = "stopped" // by a person or an erasure, or its job was cancelled or withdrawn
 	Failed  State = "failed"  // it may have had effects before
 	Parked  State = "parked"  // it has failed without a completion, so a person can have it tried again
 )
 
-// Of returns the state in which a turn left its work. An erasure does not change it.
+// Of returns the state in which a turn left its work. An erasure removes c.Why, so a turn whose reply could not be
+// stored counts as done afterwards.
 func Of(c projections.Completion) State {
 	if c.Next != "" {
 		return Suspended

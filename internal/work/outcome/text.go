@@ -13,9 +13,10 @@ import (
 func Text(reply json.RawMessage) (text string, readable bool) { return textAt(reply, "text") }
 
 func textAt(data json.RawMessage, key string) (text string, readable bool) {
-	var fields map[string]json.RawMessage                                            // a struct would also match keys in another case
-	_ = json.Unmarshal(data, &fields)                                                // data may have any form
-	if value := fields[key]; value != nil && (value[0] == '"' || len(fields) == 1) { // beside other keys, null is not silence
+	var fields map[string]json.RawMessage // a struct would also match keys in another case
+	_ = json.Unmarshal(data, &fields)     // data may have any form
+	// Beside other keys, null is not silence.
+	if value := fields[key]; value != nil && (value[0] == '"' || len(fields) == 1) {
 		data = value
 	}
 	readable = len(data) == 0 || json.Unmarshal(data, &text) == nil
