@@ -117,6 +117,9 @@ func (d *frontDesk) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 	switch verb, to, _ := strings.Cut(data.Text, " "); {
 	case verb == "ask":
 		calls.Call(ctx, "1", "ask", []byte(`{"to":"`+to+`","question":"Well?"}`))
+	case verb == "withdraw":
+		calls.Call(ctx, "1", "withdraw", []byte(`{"job":"`+to+`"}`))
+		time.Sleep(time.Second) // of the bubble's clock: the job ends before this turn
 	case data.Text == "send later" && req.Attempt == 1:
 		return turn.Reply{}, errors.New("the model is down")
 	case verb == "send":
