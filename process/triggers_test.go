@@ -119,7 +119,7 @@ func (d *frontDesk) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 		calls.Call(ctx, "1", "ask", []byte(`{"to":"`+to+`","question":"Well?"}`))
 	case verb == "withdraw":
 		calls.Call(ctx, "1", "withdraw", []byte(`{"job":"`+to+`"}`))
-		time.Sleep(time.Second) // of the bubble's clock: the job ends before this turn
+		turn.Echo{Delay: time.Second}.Run(ctx, req, calls) // the job ends before this turn
 	case data.Text == "send later" && req.Attempt == 1:
 		return turn.Reply{}, errors.New("the model is down")
 	case verb == "send":

@@ -22,7 +22,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/support/units"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
 const (
@@ -108,8 +107,7 @@ func payload(p channel.Post) ([]byte, error) {
 		Outcome      events.TurnOutcome `json:"outcome"`
 		Reply        json.RawMessage    `json:"reply"`
 		Stopped      bool               `json:"stopped,omitempty"` // receivers know only the outcomes done and failed
-	}{Seat: p.Seat, ID: cmp.Or(p.For, p.ID), Outcome: events.OutcomeFailed}
-	body.Stopped = outcome.OfLastTurn(p.Completion.Outcome, p.Completion.Why) == outcome.Stopped
+	}{Seat: p.Seat, ID: cmp.Or(p.For, p.ID), Outcome: events.OutcomeFailed, Stopped: p.Completion.Outcome == events.OutcomeStopped}
 	if p.Conversation != "" {
 		body.Conversation = &p.Conversation
 	}
