@@ -63,11 +63,12 @@ func (p progress) end(message string, c projections.Completion) (_ progress, sho
 	p.newest, p.expected = "", false
 	text, _ := outcome.Text(c.Reply)
 	switch ended := outcome.Of(c); {
-	case expected && ended == outcome.Stopped: // a page of an earlier release would show nothing for a new state
+	case !expected: // a post has told already
+	case ended == outcome.Stopped: // a page of an earlier release would show nothing for a new state
 		return p, event{"status", map[string]any{"state": stateFailed, "stopped": true}}
-	case expected && ended != outcome.Done: // parked mail gets no apology
+	case ended != outcome.Done: // parked mail gets no apology
 		return p, status(stateFailed)
-	case expected && text != "": // its entry follows
+	case text != "": // its entry follows
 		return p, event{}
 	}
 	return p, status(stateIdle)
