@@ -44,6 +44,13 @@ func TestAVisitorSeesTextButNoStepsOrErrors(t *testing.T) {
 			r.work(r.stored()[i+1].ID) <- c.end
 			r.same(tab.news(), "visitor: more", status("working"), c.want)
 		}
+
+		b.say("last", "more")
+		last := r.stored()[4]
+		r.same(tab.news(), "visitor: more", status("working"))
+		b.node.post(last, channel.KindApology, "Sorry")
+		r.work(last.ID) <- projections.Completion{Outcome: events.OutcomeStopped}
+		r.same(tab.news(), "notice: Sorry", status("idle")) // the apology is not repeated
 	})
 }
 
