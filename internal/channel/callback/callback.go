@@ -106,7 +106,8 @@ func payload(p channel.Post) ([]byte, error) {
 		Conversation *string            `json:"conversation"`
 		Outcome      events.TurnOutcome `json:"outcome"`
 		Reply        json.RawMessage    `json:"reply"`
-	}{Seat: p.Seat, ID: cmp.Or(p.For, p.ID), Outcome: events.OutcomeFailed}
+		Stopped      bool               `json:"stopped,omitempty"` // receivers know only the outcomes done and failed
+	}{Seat: p.Seat, ID: cmp.Or(p.For, p.ID), Outcome: events.OutcomeFailed, Stopped: p.Completion.Outcome == events.OutcomeStopped}
 	if p.Conversation != "" {
 		body.Conversation = &p.Conversation
 	}
