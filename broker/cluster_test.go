@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // Field case 5, the other way round: once two writers of one family check it
@@ -98,13 +99,10 @@ func TestCase8MinorityIsUnavailable(t *testing.T) {
 		t.Fatalf("a claim on the minority: %v", err)
 	}
 	s := minority.Stream(events.StreamFleet)
-	for deadline := time.Now().Add(60 * time.Second); ; <-time.After(20 * time.Millisecond) {
-		if _, err := s.Info(t.Context()); errors.Is(err, events.ErrUnavailable) {
-			break // it has seen that it is alone
-		} else if time.Now().After(deadline) {
-			t.Fatalf("the state of the stream, from a server that is alone: %v", err)
-		}
-	}
+	poll.Until(t, enough, 20*time.Millisecond, "the server sees that it is alone", func() bool {
+		_, err := s.Info(t.Context())
+		return errors.Is(err, events.ErrUnavailable)
+	})
 	for what, read := range map[string]func() error{
 		"Last": func() error { _, err := s.Last(t.Context(), subjects.Family(ada)); return err },
 		"Next": func() error { _, err := s.Next(t.Context(), subjects.Family(ada), 1); return err },
@@ -153,13 +151,14 @@ func TestLoneLeaderKnowsNoAbsence(t *testing.T) {
 			b.Stop(i)
 		}
 	}
-	for { // it knows after three seconds, and steps down after ten
-		if _, err := work.Info(t.Context()); errors.Is(err, events.ErrUnavailable) {
-			break
-		} else if err != nil {
+	// It knows after three seconds, and steps down after ten.
+	poll.Until(t, enough, 20*time.Millisecond, "the leader sees that it is alone", func() bool {
+		_, err := work.Info(t.Context())
+		if err != nil && !errors.Is(err, events.ErrUnavailable) {
 			t.Fatal(err)
 		}
-	}
+		return err != nil
+	})
 	if _, err := work.Last(t.Context(), nobodys); !errors.Is(err, events.ErrUnavailable) {
 		t.Errorf("of a leader that is alone: %v", err)
 	}
@@ -212,11 +211,9 @@ func TestCase33FollowAcrossRestarts(t *testing.T) {
 			}
 		}
 	}
-	for deadline := time.Now().Add(30 * time.Second); b.Consumers(t, b.Config(), events.StreamFleet) != 1; <-time.After(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the reader has not come down to one consumer")
-		}
-	}
+	poll.Until(t, 30*time.Second, 20*time.Millisecond, "the reader has one consumer", func() bool {
+		return b.Consumers(t, b.Config(), events.StreamFleet) == 1
+	})
 	cancel(errEnough)
 	wg.Wait()
 	wantErr(t, "Follow", err, errEnough)

@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 // full runs the counts that the field cases ask for.
@@ -69,16 +70,19 @@ func (w *world) keptOf() map[string]int {
 	w.t.Helper()
 	kept := map[string]int{}
 	for _, box := range events.Mailboxes {
-		counts, err := broker.NewMailboxes(w.store).Waiting(w.t.Context(), box)
-		for end := time.Now().Add(answerLimit); errors.Is(err, events.ErrUnavailable) && time.Now().Before(end); {
-			counts, err = broker.NewMailboxes(w.store).Waiting(w.t.Context(), box)
-		}
-		if err != nil {
-			w.t.Fatal(err)
-		}
-		for handle, n := range counts {
-			kept[handle] += int(n)
-		}
+		poll.UntilNil(w.t, answerLimit, 20*time.Millisecond, "the broker counts the mail", func() error {
+			counts, err := broker.NewMailboxes(w.store).Waiting(w.t.Context(), box)
+			if errors.Is(err, events.ErrUnavailable) {
+				return err
+			}
+			if err != nil {
+				w.t.Fatal(err)
+			}
+			for handle, n := range counts {
+				kept[handle] += int(n)
+			}
+			return nil
+		})
 	}
 	return kept
 }

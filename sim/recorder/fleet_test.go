@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/part"
@@ -93,27 +94,30 @@ func (f *fleet) must(err error) {
 // until lets time pass until ok holds.
 func (f *fleet) until(what string, ok func() bool) {
 	f.t.Helper()
-	for began := time.Now(); ; f.Advance(100 * time.Millisecond) {
-		if synctest.Wait(); ok() {
-			return
+	began := time.Now()
+	err := poll.For(f.t.Context(), 5*time.Minute, 100*time.Millisecond, func() error {
+		synctest.Wait()
+		if !ok() {
+			return errors.New("it has not happened that " + what)
 		}
-		if time.Since(began) < 5*time.Minute {
-			continue
-		}
-		for _, n := range f.booted {
-			for _, r := range n.Log.All("") {
-				if r.Level > 0 && began.Sub(r.At) < 10*time.Second && r.At.Sub(began) < time.Minute && f.nodes[n.ID] == n {
-					f.t.Log(r.At.UTC().Format(time.TimeOnly), n.Self, r.Name, r.Attrs)
-				}
-			}
-		}
-		for _, r := range f.History(events.StreamFleet) {
-			if began.Sub(r.At) < 10*time.Second && r.At.Sub(began) < time.Minute && !strings.Contains(r.Subject, ".lease.worker.") {
-				f.t.Log(r.At.UTC().Format(time.TimeOnly), r.Meta.Source, events.Name(r.Event), r.Subject)
-			}
-		}
-		f.t.Fatalf("since %s it has not happened that %s", began.UTC().Format(time.TimeOnly), what)
+		return nil
+	})
+	if err == nil {
+		return
 	}
+	for _, n := range f.booted {
+		for _, r := range n.Log.All("") {
+			if r.Level > 0 && began.Sub(r.At) < 10*time.Second && r.At.Sub(began) < time.Minute && f.nodes[n.ID] == n {
+				f.t.Log(r.At.UTC().Format(time.TimeOnly), n.Self, r.Name, r.Attrs)
+			}
+		}
+	}
+	for _, r := range f.History(events.StreamFleet) {
+		if began.Sub(r.At) < 10*time.Second && r.At.Sub(began) < time.Minute && !strings.Contains(r.Subject, ".lease.worker.") {
+			f.t.Log(r.At.UTC().Format(time.TimeOnly), r.Meta.Source, events.Name(r.Event), r.Subject)
+		}
+	}
+	f.t.Fatalf("from %s on, %v", began.UTC().Format(time.TimeOnly), err)
 }
 
 // expect returns a function that waits for the next event of that name whose subject has the words.

@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
@@ -116,13 +117,15 @@ func (r *rig) Advance(d time.Duration) {
 
 func (r *rig) until(what string, ok func() bool) {
 	r.t.Helper()
-	for began := time.Now(); ; r.Advance(max(time.Second, r.TTL/15)) {
-		if synctest.Wait(); ok() {
-			return
+	err := poll.For(r.t.Context(), 200*r.TTL, max(time.Second, r.TTL/15), func() error {
+		synctest.Wait()
+		if !ok() {
+			return errors.New("it has not happened that " + what)
 		}
-		if time.Since(began) > 200*r.TTL {
-			r.t.Fatalf("it never happened that %s; ran %q; jobs: %+v", what, r.ran(), r.jobs())
-		}
+		return nil
+	})
+	if err != nil {
+		r.t.Fatalf("%v; ran %q; jobs: %+v", err, r.ran(), r.jobs())
 	}
 }
 

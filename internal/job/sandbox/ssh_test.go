@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -44,12 +45,10 @@ UserKnownHostsFile %[2]s/known_hosts
 StrictHostKeyChecking accept-new
 `, port, dir), 0o600)
 	os.MkdirAll("/run/sshd", 0o755) // only root needs it, and its service would create it
-	sshd := exec.CommandContext(t.Context(), "/usr/sbin/sshd", "-D", "-e", "-f", dir+"/sshd_config")
-	sshd.Stderr = os.Stderr
-	if err := sshd.Start(); err != nil {
-		t.Fatalf("%v; install openssh-server", err)
-	}
-	t.Cleanup(func() { sshd.Wait() })
+
+	sshd := exec.Command("/usr/sbin/sshd", "-D", "-e", "-f", dir+"/sshd_config")
+	sshd.WaitDelay = time.Second // a session may outlive it, and keep the output open
+	launcher.Run(t, sshd, 60)
 	eventually(t, "sshd", func() bool { return exec.Command("ssh", "-F", dir+"/config", "box", "true").Run() == nil })
 	return dir + "/config"
 }
