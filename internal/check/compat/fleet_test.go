@@ -172,6 +172,7 @@ func oldNodesKeepNoSeat(t *testing.T, release build) {
 	sleeper := s.node("sleeper", flags...).start(release).ready()
 	sleeper.do("send s1 --wait")
 	a := s.node("a", append(flags, "--company", "newer.yaml")...).start(current).ready()
+	eventually(t, "the log of its start has been read", func() bool { return len(a.logged("msg=node_started ")) > 0 })
 	refused := len(a.logged("company_file_needs_upgrade.*tenure fleet upgrade")) == 1
 	if applied := strings.Contains(a.do("company show"), "timezone"); applied == refused || applied != (levels[release] >= level.Two) {
 		t.Errorf("a start with a file of level 2 at level %d: applied: %v, said what to run: %v", levels[release], applied, refused)

@@ -7,7 +7,8 @@ import (
 	"sync"
 )
 
-// Log keeps a process's log, and lets a test wait for a line.
+// Log keeps all of a process's log in memory, and lets a test wait for a line. A line arrives a moment after the process
+// wrote it, so wait for it even if the process has answered since. A long run should send its output to a file.
 type Log struct {
 	mu   sync.Mutex
 	all  []string
