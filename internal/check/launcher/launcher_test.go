@@ -93,7 +93,7 @@ func TestReadyAndStop(t *testing.T) {
 }
 
 func TestKillGroupEndsChildren(t *testing.T) {
-	cmd := exec.Command("sh", "-c", "(sleep 10; echo survived) & echo up; wait")
+	cmd := exec.Command("sh", "-c", "(sleep 60; echo survived) & echo up; wait")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	p := launcher.Run(t, cmd, launcher.WholeLog)
 	awaitLine(t, p, "up")
