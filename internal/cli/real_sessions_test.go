@@ -97,15 +97,11 @@ func (r *sessionRig) had(who string, want ...string) {
 // lose kills a node, and deletes its data and the agent's home.
 func (r *sessionRig) lose(node *running) {
 	node.Kill()
-	for _, dir := range []string{dataDirOf(node), r.home} {
+	for _, dir := range []string{node.dataDir(), r.home} {
 		if child.Remove(dir); os.Mkdir(dir, 0o700) != nil {
 			r.t.Fatalf("%s is still there", dir)
 		}
 	}
-}
-
-func dataDirOf(node *running) string {
-	return node.dataDir()
 }
 
 // TestRealAgentsKeepTheirSessions: a session and its files outlive their node, belong to one customer, last through an
@@ -129,13 +125,13 @@ func TestRealAgentsKeepTheirSessions(t *testing.T) {
 			b.must(nil, "send", "clerk", "--from", "chat:ann", "--conversation", "c")
 			fleettest.Eventually(t, 3*time.Minute, "the turn suspends", func() bool { return b.Log.Count("msg=turn_completed") == 3 })
 			job := regexp.MustCompile(`job-[\w-]+`).FindString(b.must(nil, "job", "ls"))
-			child.Remove(filepath.Join(dataDirOf(b), "seats/clerk/sessions"))
+			child.Remove(filepath.Join(b.dataDir(), "seats/clerk/sessions"))
 			b.must(nil, "job", "approve", job)
 			b.must(nil, "job", "wait", job, "--timeout", "3m")
 			r.had("the approval", learnt, noted)
 
 			b.must(nil, "memory", "forget", "clerk", first, "--reason", "she asked")
-			if left, _ := filepath.Glob(filepath.Join(dataDirOf(b), "seats/clerk/sessions/*/work/note.txt")); len(left) > 0 {
+			if left, _ := filepath.Glob(filepath.Join(b.dataDir(), "seats/clerk/sessions/*/work/note.txt")); len(left) > 0 {
 				t.Errorf("%v is left", left)
 			}
 			r.turn(b, "chat:ann")

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -192,7 +191,7 @@ func TestServersLeaveNoTemporaryFiles(t *testing.T) {
 	t.Parallel()
 	node := shopFleet(t, t.TempDir(), clerk, "a")["a"]
 	args := node.Cmd.Args[1:]
-	left := filepath.Join(args[slices.Index(args, "--data-dir")+1], "seats", "clerk", "tmp-servers", "left")
+	left := filepath.Join(node.dataDir(), "seats", "clerk", "tmp-servers", "left")
 	for _, end := range []func(){
 		func() { node.Kill(); node = startProgram(t, os.Args[0], args...) },
 		func() { node.stop() },
