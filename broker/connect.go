@@ -14,6 +14,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // Limits of a connection.
@@ -88,7 +89,7 @@ func Connect(ctx context.Context, cfg ConnectConfig) (*Conn, error) {
 		if !refused && !told {
 			cfg.logger().Warn("broker_unreachable", "at", where(cfg), "err", err, "do", "nothing, if the broker is starting; else correct its address or start it")
 		}
-		if refused || !wait(ctx, dialRetry) {
+		if refused || !retry.Sleep(ctx, dialRetry) {
 			return nil, fmt.Errorf("connect to the broker at %s: %w: %w", where(cfg), events.ErrUnavailable, err)
 		}
 	}

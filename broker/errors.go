@@ -1,12 +1,10 @@
 package broker
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/nats-io/nats.go"
 
@@ -202,15 +200,3 @@ func askError(err error) error {
 }
 
 func isUnknown(err error) bool { return errors.Is(err, events.ErrUnknown) }
-
-// wait sleeps for d unless ctx ends first, and says whether it did sleep.
-func wait(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
-}

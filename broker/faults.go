@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // Faults makes one connection to the in-memory broker misbehave as networks
@@ -134,7 +135,7 @@ func (f *Faults) DropWrite(st events.Stream, filter string, n int) {
 func (f *Faults) LandLate(st events.Stream, filter string, n int, d time.Duration) {
 	f.add(&fault{stream: st, filter: filter, times: n, strike: func(ctx context.Context, store func() (uint64, error)) (uint64, error) {
 		f.late.Go(func() {
-			wait(context.WithoutCancel(ctx), d)
+			retry.Sleep(context.WithoutCancel(ctx), d)
 			_, _ = store()
 		})
 		return 0, errAnswerLost
@@ -204,7 +205,7 @@ func (f *Faults) write(ctx context.Context, st events.Stream, ws []events.Write,
 
 // arrive stores after that time on the way.
 func (f *Faults) arrive(ctx context.Context, delay time.Duration, store func() (uint64, error)) (uint64, error) {
-	if delay > 0 && !wait(ctx, delay) {
+	if delay > 0 && !retry.Sleep(ctx, delay) {
 		// It is on the wire already: it arrives, and the caller cannot know.
 		f.late.Go(func() { _, _ = store() })
 		return 0, errAnswerLost
@@ -222,7 +223,7 @@ func (f *Faults) send(ctx context.Context, arrive func()) {
 		return
 	}
 	f.late.Go(func() {
-		wait(context.WithoutCancel(ctx), delay)
+		retry.Sleep(context.WithoutCancel(ctx), delay)
 		arrive()
 	})
 }

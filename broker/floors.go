@@ -82,7 +82,7 @@ func (f Facts) newest(ctx context.Context, filter string) (events.Message, error
 			return m, err
 		}
 		switch arrived := doubt == nil && info.Last >= floor; {
-		case !arrived && wait(asking, pauses.NextBackOff()):
+		case !arrived && retry.Sleep(asking, pauses.NextBackOff()):
 			continue
 		case !arrived && (doubt != nil || ctx.Err() != nil):
 			return events.Message{}, fmt.Errorf("%w: the leader of %s has not reached position %d of %s, which this node has read", events.ErrUnavailable, f.name, floor, filter)

@@ -82,7 +82,7 @@ func (s *jsStream) Follow(ctx context.Context, from uint64, filters []string, fn
 		if f.next > before {
 			pauses.Reset()
 		}
-		wait(ctx, pauses.NextBackOff())
+		retry.Sleep(ctx, pauses.NextBackOff())
 	}
 }
 

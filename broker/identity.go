@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // Limits of markers.
@@ -77,7 +78,7 @@ func (k Marker) Run(ctx context.Context, failed func(error)) error {
 // another marker: two are as good as one.
 func (k Marker) mark(ctx context.Context, s settings) (id events.StreamIdentity, marked events.StreamMarked, err error) {
 	for range markTries {
-		if id, marked, err = k.markOnce(ctx, s); err == nil || !wait(ctx, settlePauseMax) {
+		if id, marked, err = k.markOnce(ctx, s); err == nil || !retry.Sleep(ctx, settlePauseMax) {
 			break
 		}
 	}
@@ -112,7 +113,7 @@ func (k Marker) append(ctx context.Context, st events.Stream, subject string, ma
 // record tells FLEET of another stream's marker.
 func (k Marker) record(ctx context.Context, marked events.StreamMarked) (err error) {
 	for range markTries {
-		if _, err = k.append(ctx, events.StreamFleet, k.Store.Subjects().FleetLog(), marked); err == nil || !wait(ctx, settlePauseMax) {
+		if _, err = k.append(ctx, events.StreamFleet, k.Store.Subjects().FleetLog(), marked); err == nil || !retry.Sleep(ctx, settlePauseMax) {
 			break
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -134,12 +135,12 @@ func (c ServerConfig) awaitJoin(ctx context.Context) error {
 		case err == nil:
 			return nil
 		case !errors.Is(err, ErrServersMissing):
-			wait(ctx, joinLinger)
+			retry.Sleep(ctx, joinLinger)
 			return err
 		case time.Now().After(end):
 			return fmt.Errorf("the log did not start in time: %w. An empty server needs a majority of the servers in stream.cluster.routes, and all of them for the fleet's first start; "+
 				"start them together, and check that they reach each other and that each has a node.id of its own", err)
-		case !wait(ctx, joinPoll):
+		case !retry.Sleep(ctx, joinPoll):
 			return context.Cause(ctx)
 		}
 		earlier = now

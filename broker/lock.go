@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // lockRetry is how often a held lock is tried again.
@@ -71,7 +73,7 @@ func flock(ctx context.Context, file *os.File, limit time.Duration) error {
 		case errors.Is(err, unix.EINTR):
 		case !errors.Is(err, unix.EWOULDBLOCK):
 			return err
-		case !wait(ctx, lockRetry):
+		case !retry.Sleep(ctx, lockRetry):
 			if cause := context.Cause(ctx); !errors.Is(cause, context.DeadlineExceeded) {
 				return cause
 			}

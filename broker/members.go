@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -152,7 +153,7 @@ func (s *Server) RemoveMember(ctx context.Context, m Member) error {
 		if members, err := s.knownMembers(); err == nil && findMember(members, m.ID) < 0 {
 			return nil
 		}
-		if !wait(ctx, dialRetry) {
+		if !retry.Sleep(ctx, dialRetry) {
 			return errors.Join(events.ErrUnknown, failed)
 		}
 	}

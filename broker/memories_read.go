@@ -180,7 +180,7 @@ func until(ctx context.Context, ask func() (bool, error)) error {
 		if ok && err == nil || err != nil && !errors.Is(err, events.ErrUnavailable) {
 			return err
 		}
-		if !wait(ctx, pauses.NextBackOff()) {
+		if !retry.Sleep(ctx, pauses.NextBackOff()) {
 			return errors.Join(err, events.ErrUnavailable)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // Limits of opening a store.
@@ -139,7 +140,7 @@ func (j *JetStream) retry(ctx context.Context, name string, try func(context.Con
 		if !passing(err) || j.conn.forbidden() {
 			return fmt.Errorf("open stream %s: %w", name, err)
 		}
-		if !wait(ctx, openRetry) {
+		if !retry.Sleep(ctx, openRetry) {
 			return fmt.Errorf("open stream %s: %w: %w", name, context.Cause(ctx), err)
 		}
 	}

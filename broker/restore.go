@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -133,7 +134,7 @@ func (r *Restorer) Begin(ctx context.Context) error {
 	if len(names) > 0 {
 		// A server removes the directory of its last stream in the background, and fails to create a stream meanwhile.
 		// That shows only after the upload, which cannot be repeated.
-		wait(ctx, openRetry)
+		retry.Sleep(ctx, openRetry)
 	}
 	return r.j.preflight(ctx, r.js, allSettings(r.j.subjects.Prefix()), r.j.replicas)
 }
@@ -180,7 +181,7 @@ func (r *Restorer) checkReplicas(ctx context.Context, name string) error {
 	}
 	last, checked := info.State.LastSeq, map[string]bool{info.Cluster.Leader: true}
 	for pause := catchUpBegins; len(checked) < r.j.replicas; {
-		if !wait(ctx, pause) {
+		if !retry.Sleep(ctx, pause) {
 			return fmt.Errorf("only %d of %d servers have all of %s: %w", len(checked), r.j.replicas, name, context.Cause(ctx))
 		}
 		if info, err = r.passLead(ctx, name, checked); err != nil {
@@ -211,7 +212,7 @@ func (r *Restorer) passLead(ctx context.Context, name string, checked map[string
 	}
 	request := map[string]any{"placement": map[string]string{"preferred": peers[next].Name}}
 	_ = r.j.ask(ctx, "STREAM.LEADER.STEPDOWN."+name, request, &struct{}{}) // the next answer shows what it did
-	wait(ctx, openRetry)
+	retry.Sleep(ctx, openRetry)
 	return r.ledInfo(ctx, name)
 }
 
@@ -243,7 +244,7 @@ func (r *Restorer) Join(ctx context.Context) (Restoration, error) {
 		case format:
 			return Restoration{}, r.notEmpty(fleet.Name)
 		}
-		if !wait(ctx, openRetry) {
+		if !retry.Sleep(ctx, openRetry) {
 			return Restoration{}, context.Cause(ctx)
 		}
 	}
@@ -255,7 +256,7 @@ func (s *Server) WhileWritable(ctx context.Context) (_ context.Context, stop fun
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		for s != nil && wait(ctx, readyPoll) {
+		for s != nil && retry.Sleep(ctx, readyPoll) {
 			if s.StoreStopped() {
 				cancel(errors.New("the broker cannot write to the data directory: the disk is full or failing"))
 			}

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 const (
@@ -80,7 +81,7 @@ func (r *Restorer) sendChunk(ctx context.Context, subject string, chunk []byte) 
 	defer cancel()
 	msg, err := r.j.conn.nc.RequestWithContext(ctx, subject, chunk)
 	// In a cluster, the answer that names the subject can overtake the subscription to it.
-	for began := time.Now(); errors.Is(err, nats.ErrNoResponders) && time.Since(began) < r.j.timeout && wait(ctx, followPauseMin); {
+	for began := time.Now(); errors.Is(err, nats.ErrNoResponders) && time.Since(began) < r.j.timeout && retry.Sleep(ctx, followPauseMin); {
 		msg, err = r.j.conn.nc.RequestWithContext(ctx, subject, chunk)
 	}
 	if err != nil {
@@ -129,7 +130,7 @@ func writeArchive(ctx context.Context, send chunkSender, fill func(add func(even
 	padding, stop := context.WithCancel(ctx)
 	var padder sync.WaitGroup
 	padder.Go(func() {
-		for wait(padding, restorePadding) {
+		for retry.Sleep(padding, restorePadding) {
 			mu.Lock()
 			_ = packed.AddSkippableBlock(0xfe, []byte{0}) // a failure is returned again by the next write
 			mu.Unlock()

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // What the servers of an embedded cluster tell each other during a restore.
@@ -74,7 +76,7 @@ func (p *restorePeers) await(ctx context.Context, state string) error {
 		if all {
 			return nil
 		}
-		if !wait(ctx, announceEvery) {
+		if !retry.Sleep(ctx, announceEvery) {
 			return context.Cause(ctx)
 		}
 	}
@@ -85,6 +87,6 @@ func (p *restorePeers) leave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, leaveFor)
 	defer cancel()
 	if p.servers > 0 && p.await(ctx, peerDone) == nil {
-		wait(ctx, 3*announceEvery) // for them to hear this server
+		retry.Sleep(ctx, 3*announceEvery) // for them to hear this server
 	}
 }

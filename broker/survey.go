@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
+
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // streamCopy is what one server stores of a stream.
@@ -123,7 +125,7 @@ func (s *Server) Behind(ctx context.Context) (ids []string, err error) {
 	}
 	names := first.behind(nil)
 	// A follower stores a message when it hears of the commit, which may be with the next heartbeat.
-	for end := time.Now().Add(memberTimeout); len(names) > 0 && time.Now().Before(end) && wait(ctx, openRetry); {
+	for end := time.Now().Add(memberTimeout); len(names) > 0 && time.Now().Before(end) && retry.Sleep(ctx, openRetry); {
 		now, err := s.survey(ctx)
 		if err != nil {
 			return nil, err

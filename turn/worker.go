@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -439,16 +440,7 @@ func unanswered(err error) bool {
 }
 
 // pause lets d pass, and says false when ctx ended first.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
-}
+func pause(ctx context.Context, d time.Duration) bool { return retry.Sleep(ctx, d) }
 
 // report records why no turn is run on the trigger any more.
 func (w *Worker) report(ctx context.Context, m *commands.Mailbox, eventID string, why events.SkipReason, detail string) {
