@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/support/units"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -88,11 +89,7 @@ func (r memoryRow) brief() string {
 
 // brief is the beginning of a text, on one line.
 func brief(s string) string {
-	text := []rune(strings.Join(strings.Fields(s), " "))
-	if len(text) > maxShownText {
-		return plain.Text(string(text[:maxShownText-1])) + "…"
-	}
-	return plain.Text(string(text))
+	return plain.Text(shorten.FitRunes(strings.Join(strings.Fields(s), " "), maxShownText))
 }
 
 // memoryPage is a page of a list that a seat's holder answers.
