@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/work/live"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -193,7 +194,7 @@ func (in *Intake) Addressed(ctx context.Context, who identity.Principal, handle 
 	case who.Narrow():
 		return &NoSeatError{Message: fmt.Sprintf("the company has no seat %.128q", handle)}
 	case !known:
-		handle = handle[:min(len(handle), MaxText)] // keeps the search short
+		handle = shorten.Bytes(handle, MaxText, "") // keeps the search short
 		nearest := c.Nearest(handle, nearestHandles)
 		instead := "`tenure seat ls` lists its seats"
 		if len(nearest) > 0 {

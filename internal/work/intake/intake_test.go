@@ -106,6 +106,13 @@ func TestBadMailIsNotSent(t *testing.T) {
 	}
 }
 
+func TestALongHandleIsQuotedInWholeCharacters(t *testing.T) {
+	in, _ := newIntake(t)
+	if err := in.Addressed(t.Context(), operator, "x"+strings.Repeat("é", intake.MaxText)); err == nil || !strings.Contains(err.Error(), `é";`) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestASeatOfANewerRevisionTakesMail(t *testing.T) {
 	in, _ := newIntake(t)
 	if err := in.Addressed(t.Context(), operator, "newer"); err != nil {
