@@ -113,7 +113,7 @@ func (b *mailbox) gather(ctx context.Context, first *lane.Mail, joining []*lane.
 	g := b.gathering(*first.Message)
 	looked := 0
 	for _, m := range joining {
-		if !m.Passed || looked == maxLook || g.full() {
+		if !m.Passed || looked == maxLook || g.full() { // unread mail is last, and ahead takes it
 			break
 		}
 		looked++

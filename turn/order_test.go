@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -35,6 +37,19 @@ type decidedJob struct {
 func (j decidedJob) ID() string                   { return j.mail.ID }
 func (j decidedJob) Trigger() (events.Mail, bool) { return j.mail, true }
 func (decidedJob) Claim(context.Context) error    { return nil }
+
+// disjoint fails the test if mail of a batch also counts as only seen on the way.
+type disjoint struct {
+	turn.Cursors
+	t *testing.T
+}
+
+func (c disjoint) Attempt(ctx context.Context, m *commands.Mailbox, seqs []uint64, seen ...uint64) error {
+	if slices.ContainsFunc(seen, func(seq uint64) bool { return slices.Contains(seqs, seq) }) {
+		c.t.Errorf("the batch %v has passed %v", seqs, seen)
+	}
+	return c.Cursors.Attempt(ctx, m, seqs, seen...)
+}
 
 // play follows a script. A word is a time to let pass, pause, resume, mail such as a1, or a decided job such as a!.
 func (w *wide) play(script string) {
@@ -93,6 +108,9 @@ func TestOrderOfMail(t *testing.T) {
 			ends: func() error { return turn.WaitAlone(time.Minute) },
 		},
 		"mail that failed joins newer mail": {script: "a1 b1 700ms a2", ends: fails, order: "a1 b1 a1+a2"},
+		"mail that was passed goes before mail that failed, and unread mail joins it": {
+			script: "a1 c1 200ms d1 b1 d2 1s b2", ends: fails, order: "a1 c1 d1+d2 b1+b2 a1",
+		},
 
 		"conversations go by position, or by their wait": {script: "a1 a2 b1", order: "a1 a2 b1", lanes: "a1 b1 a2"},
 		"mail that failed goes behind all newer mail, or only that of its conversation": {
@@ -122,7 +140,7 @@ func TestOrderOfMail(t *testing.T) {
 						w.t.Errorf("ran %s, want %s", got, want)
 					}
 				}, func(w *turn.Worker) {
-					w.Jobs = decidedJobs{}
+					w.Jobs, w.Cursors = decidedJobs{}, disjoint{w.Cursors, t}
 					w.Limits = []turn.Limit{{Reserve: func(_ string, running int) (func(), bool) { return nil, running == 0 }}}
 				})
 			})
