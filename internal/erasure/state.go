@@ -1,5 +1,7 @@
 // Package erasure decides what belongs to a customer who is to be erased (ADR 0099). Package eraser carries it out.
 //
+// A search works on traces and their links, which trace.go defines.
+//
 // This area owns the erasure of a customer from everything that the fleet stores. Start reading at search.go, then
 // erasure/eraser.
 package erasure

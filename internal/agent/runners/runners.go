@@ -1,4 +1,7 @@
 // Package runners describes each kind of runner once. Other code asks for a trait, never for a kind.
+//
+// It has only the table. The interface Runner and the built-in runners are in package turn, and process/runners.go
+// constructs them.
 package runners
 
 import (
