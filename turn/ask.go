@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
@@ -145,7 +146,7 @@ func (w *Worker) send(ctx context.Context, m events.Mail, log *slog.Logger) erro
 		if err != nil && (!again || !unanswered(err)) {
 			log.Warn(logUnanswered, keyErr, err)
 		}
-		if !unanswered(err) || !pause(ctx, readAgain) {
+		if !unanswered(err) || !retry.Sleep(ctx, readAgain) {
 			return err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 )
 
@@ -127,7 +128,7 @@ func (e Env) fingerprint() string {
 
 // watchSecrets retires an idle program once its secrets have changed or cannot be read: its next turn may be a day away.
 func (k KeptExec) watchSecrets(p *keptProgram) {
-	for pause(p.retired, cmp.Or(k.Recheck, time.Minute)) {
+	for retry.Sleep(p.retired, cmp.Or(k.Recheck, time.Minute)) {
 		if _, idle := p.idleFor(); !idle {
 			continue
 		}

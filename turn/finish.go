@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // finish performs the steps of an outcome. It stops at a step that leaves the mail to another try or another node.
@@ -186,7 +187,7 @@ func insist(ctx context.Context, write func(context.Context) error) error {
 		trying, cancel := outlast(ctx)
 		err := write(trying)
 		cancel()
-		if !unanswered(err) || !pause(ctx, readAgain) {
+		if !unanswered(err) || !retry.Sleep(ctx, readAgain) {
 			return err
 		}
 	}
@@ -204,7 +205,7 @@ func (w *Worker) complete(ctx context.Context, m *commands.Mailbox, c events.Tur
 	ctx, cancel := outlast(ctx)
 	defer cancel()
 	err := w.Ledger.Complete(ctx, m.Tenure, c)
-	for over := time.Now().Add(electionFor); silent(err) && time.Now().Before(over) && pause(ctx, readAgain); {
+	for over := time.Now().Add(electionFor); silent(err) && time.Now().Before(over) && retry.Sleep(ctx, readAgain); {
 		err = w.Ledger.Complete(ctx, m.Tenure, c) // write-once under its own id: to find it there is not an error
 	}
 	if err != nil && !errors.Is(err, errUnledgered) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/sagas"
 	"github.com/seat-tenure/tenure/watchdog"
@@ -296,7 +297,7 @@ func (x *Inboxes) Run(ctx context.Context) error {
 				break
 			}
 		}
-		if unanswered(err) && pause(ctx, lookAgain) {
+		if unanswered(err) && retry.Sleep(ctx, lookAgain) {
 			poke(x.looked)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/lane"
 )
 
@@ -288,7 +289,7 @@ func (b *mailbox) free(ctx context.Context) disposition {
 // says true: nothing is settled or purged on the strength of it.
 func (b *mailbox) sameMail(ctx context.Context) bool {
 	err := b.worker.Cursors.Check(ctx, b.m)
-	if errors.Is(err, events.ErrSwapped) && pause(ctx, swappedFor) {
+	if errors.Is(err, events.ErrSwapped) && retry.Sleep(ctx, swappedFor) {
 		err = b.worker.Cursors.Check(ctx, b.m)
 	}
 	if err == nil || errors.Is(err, events.ErrUnavailable) || ctx.Err() != nil {

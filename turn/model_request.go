@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
@@ -86,7 +87,7 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 	for broken, shrinks, backoff := 0, 0, modelSoon; ; {
 		answer, err := r.askFitting(ctx, said, functions)
 		var later *openai.LaterError
-		retry, wait := false, backoff
+		again, wait := false, backoff
 		switch {
 		case errors.Is(err, openai.ErrContextLength):
 			if shrinks++; shrinks <= maxShrinks && r.shrink(said) {
@@ -102,9 +103,9 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 			err = fmt.Errorf("%w; and its fallback: %s", overflow, err.Error()) // as text, so that one mail cannot make the seat wait
 		case errors.Is(err, openai.ErrNoMessage), errors.Is(err, openai.ErrAborted):
 			broken++
-			retry = broken < maxBrokenAnswers
+			again = broken < maxBrokenAnswers
 		case errors.As(err, &later):
-			retry, wait = r.begun || r.req.Attempt > promptAttempts && !later.Refused, max(backoff, later.After)
+			again, wait = r.begun || r.req.Attempt > promptAttempts && !later.Refused, max(backoff, later.After)
 			ofAccount := errors.Is(err, openai.ErrNoCredit) || errors.Is(err, provider.ErrBusy)
 			large := later.Limited && !ofAccount && r.route.Size > provider.Large
 			if large && r.req.sizing != nil && r.req.sizing.shorten && shrinks < maxShrinks && r.shrink(said) {
@@ -113,7 +114,7 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 			}
 			deadline, _ := ctx.Deadline()
 			tooLong := wait > time.Until(deadline)/2 || large && wait > largeWait
-			if later.Limited && (!retry || tooLong) {
+			if later.Limited && (!again || tooLong) {
 				limit := &rateLimitError{err: err, backoff: backoff, ofAccount: ofAccount}
 				if later.After > 0 {
 					limit.until = time.Now().Add(wait)
@@ -124,7 +125,7 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 				return answer, &WaitError{Why: err.Error()}
 			}
 		}
-		if !retry || !pause(ctx, wait) {
+		if !again || !retry.Sleep(ctx, wait) {
 			return answer, err
 		}
 		backoff = timing.Double(backoff, modelSoon, modelLate)

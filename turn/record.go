@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
@@ -41,7 +42,7 @@ func (r *Records) read(ctx context.Context, rerun bool, read func(context.Contex
 	reading, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	err := read(reading)
-	for !failing && silent(err) && pause(reading, readAgain) {
+	for !failing && silent(err) && retry.Sleep(reading, readAgain) {
 		err = read(reading)
 	}
 	if ctx.Err() == nil {

@@ -423,7 +423,7 @@ func (w *Worker) record(ctx context.Context, m *commands.Mailbox, e commands.Set
 		if err == nil {
 			return v
 		}
-		if after := refused(log, err); !unanswered(err) || !pause(ctx, readAgain) {
+		if after := refused(log, err); !unanswered(err) || !retry.Sleep(ctx, readAgain) {
 			return after
 		}
 	}
@@ -438,9 +438,6 @@ func unanswered(err error) bool {
 	}
 	return false
 }
-
-// pause lets d pass, and says false when ctx ended first.
-func pause(ctx context.Context, d time.Duration) bool { return retry.Sleep(ctx, d) }
 
 // report records why no turn is run on the trigger any more.
 func (w *Worker) report(ctx context.Context, m *commands.Mailbox, eventID string, why events.SkipReason, detail string) {
