@@ -37,11 +37,16 @@ func (p *Pauses) NextBackOff() time.Duration {
 // Reset makes the pauses begin again with the first.
 func (p *Pauses) Reset() { p.last = 0 }
 
-// Sleep reports whether d passed before ctx ended.
+// Sleep reports whether d passed before ctx ended. It does not look at ctx again after d: in virtual time, where a
+// deadline can fall on the same instant, the answer would then depend on which goroutine runs first.
 func Sleep(ctx context.Context, d time.Duration) bool {
+	if ctx.Err() != nil {
+		return false
+	}
 	select {
 	case <-ctx.Done():
+		return false
 	case <-time.After(d):
+		return true
 	}
-	return ctx.Err() == nil
 }

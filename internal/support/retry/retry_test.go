@@ -56,3 +56,18 @@ func TestOnlyConflictsAreTriedAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestSleepDoesNotDependOnChance(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for range 100 {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			if !retry.Sleep(ctx, time.Second) {
+				t.Error("a deadline at the end of the pause has cut it short")
+			}
+			cancel()
+			if retry.Sleep(ctx, 0) {
+				t.Error("a pause has passed although its context had ended")
+			}
+		}
+	})
+}
