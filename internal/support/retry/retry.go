@@ -37,15 +37,16 @@ func (p *Pauses) NextBackOff() time.Duration {
 // Reset makes the pauses begin again with the first.
 func (p *Pauses) Reset() { p.last = 0 }
 
-// Sleep reports whether d passed before ctx ended. It does not look at ctx again after d: in virtual time, where a
-// deadline can fall on the same instant, the answer would then depend on which goroutine runs first.
+// Sleep reports whether d passed before ctx ended. If both fall on one instant, as they do in virtual time, d has
+// passed: the answer must not depend on which goroutine runs first.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	if ctx.Err() != nil {
 		return false
 	}
+	end := time.Now().Add(d)
 	select {
 	case <-ctx.Done():
-		return false
+		return !time.Now().Before(end)
 	case <-time.After(d):
 		return true
 	}
