@@ -149,6 +149,9 @@ func (e ending) throughTheAPI(shop *shopDesk) {
 	e.expect(d, "the list", query(`{findConversations(search: "web:c") {edges {node {state summary unanswered {parked}}}}}`), `"state":`, e.want.conversation, `"edges":\[\]`)
 	shop.guard.Lock()
 	e.expect(d, "the callback", strings.Join(shop.posts, "\n"), `^{"seat":"support","id":"m",.*`+outcome, e.want.callback, "^$")
+	if len(shop.posts) > 1 {
+		d.t.Errorf("the shop got several callbacks: %q", shop.posts)
+	}
 	shop.guard.Unlock()
 	e.expect(d, "MCP", d.api("POST /mcp", toolCall("get_result", `{"seat":"support","id":"m","wait_seconds":5}`), all,
 		"Content-Type", "application/json", "Accept", "application/json, text/event-stream")[0], `"structuredContent":.*"status":`, e.want.mcp, "^$")
