@@ -66,7 +66,7 @@ func (p progress) end(message string, c projections.Completion) (_ progress, sho
 	case !expected: // a post has told already
 	case ended == outcome.Stopped: // a page of an earlier release would show nothing for a new state
 		return p, event{"status", map[string]any{"state": stateFailed, "stopped": true}}
-	case ended != outcome.Done: // parked mail gets no apology
+	case ended != outcome.Done:
 		return p, status(stateFailed)
 	case text != "": // its entry follows
 		return p, event{}
