@@ -94,6 +94,9 @@ func (w *world) interrupt(seat string) {
 	d := turns[i]
 	w.conversations.interrupted.Store(seat+" "+d.Conversation, true)
 	w.ask(sim.Interrupt, graph.StopConversation{Handle: seat, Conversation: d.Conversation}, func() {
+		if w.judge.Superseded(d) {
+			return // the stop goes to the holder, and a former one does not learn of it
+		}
 		if slices.ContainsFunc(w.judge.Running(seat), func(now sim.Deed) bool { return now.At.Equal(d.At) && now.Conversation == d.Conversation }) {
 			w.judge.ToldToStop(d.Owner, seat, time.Now(), d.Mails...)
 		}

@@ -103,6 +103,13 @@ func (j *Judge) Running(seat string) (all []Deed) {
 	return all
 }
 
+// Superseded reports whether the seat was claimed again after the tenure of that deed.
+func (j *Judge) Superseded(d Deed) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.ContainsFunc(j.seats[d.Seat], func(t *tenure) bool { return t.epoch > d.Epoch })
+}
+
 // Asks takes in the text of a question that the turn of that deed is about to ask another seat.
 func (j *Judge) Asks(d Deed, question string) {
 	j.mu.Lock()

@@ -97,3 +97,15 @@ func TestJudgeOfConversations(t *testing.T) {
 		})
 	}
 }
+
+func TestTurnIsSupersededByTheNextClaim(t *testing.T) {
+	c := newCourt()
+	d := c.begin(2, 2, "a")
+	if c.Superseded(d) {
+		t.Error("the holder's turn is superseded")
+	}
+	c.claim(30, 2, beta)
+	if !c.Superseded(d) {
+		t.Error("the former holder's turn is not superseded")
+	}
+}
