@@ -48,7 +48,8 @@ func MultiplexedHandler(name, program, profiles string, handler []string) System
 		}}
 		fleet, err := startFleet(ctx, program, dir, servers, handler)
 		for _, n := range fleet {
-			if s.Processes = append(s.Processes, n.Cmd.Process.Pid); err == nil {
+			s.Processes = append(s.Processes, n.Cmd.Process.Pid)
+			if err == nil {
 				_, err = n.established(ctx, time.Now(), 1)
 			}
 		}

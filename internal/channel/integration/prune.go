@@ -15,7 +15,7 @@ func Prune(ctx context.Context, fleet prune.Stream, subjects events.Subjects) er
 	return prune.Old(ctx, fleet, prune.Rule{
 		Filter: subjects.Tenure(events.Lease{Kind: events.KindWorker, ID: "*"}), Only: events.OfPass, Keep: keptLeaseEvents,
 		Begins: func(m events.Message) bool {
-			r, _ := events.Decode(subjects, m) // what cannot be read is no place to cut
+			r, _ := events.Decode(subjects, m) // a message that cannot be decoded is not a claim
 			_, isClaim := r.Event.(events.LeaseClaimed)
 			return isClaim
 		},
