@@ -65,6 +65,7 @@ type rig struct {
 	mu      sync.Mutex
 	mail    []events.Mail
 	watches map[string]chan any // by mail id; takes previews, and then a completion
+	ledger  sync.Map            // completions by mail id
 }
 
 func must[T any](v T, err error) T {
@@ -166,13 +167,18 @@ func (n *node) Submit(ctx context.Context, who identity.Principal, m events.Mail
 	return n.store(ctx, m)
 }
 
+// Watch keeps a completion, as the ledger does: a chat may drop the watch that got it, and begin another.
 func (n *node) Watch(ctx context.Context, _ identity.Principal, ref intake.Ref, show func(preview.Event) error) (projections.Completion, error) {
+	if c, ok := n.rig.ledger.Load(ref.ID); ok {
+		return c.(projections.Completion), nil
+	}
 	for work := n.rig.work(ref.ID); ; {
 		select {
 		case <-ctx.Done():
 			return projections.Completion{}, ctx.Err()
 		case next := <-work:
 			if c, ok := next.(projections.Completion); ok {
+				n.rig.ledger.Store(ref.ID, c)
 				return c, nil
 			}
 			show(next.(preview.Event))
