@@ -3,11 +3,13 @@ package turn_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -57,6 +59,27 @@ func TestDropWaitingMail(t *testing.T) {
 		f.Advance(time.Second)
 		if got := a.ids(); !slices.Equal(got, []string{"e1", "e3"}) {
 			t.Errorf("it ran %q", got)
+		}
+	})
+}
+
+// TestDropBehindTooMuchMail: the mail before it would stay open, and the cursor has no room for that.
+func TestDropBehindTooMuchMail(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := fleetOf(t)
+		p := personAt(sit(t, f, &agent{}))
+		p.tells(events.SeatPaused{Handle: "dev"})
+		for i := range aggregates.MaxOpenMail + 1 {
+			send(t, f, fmt.Sprint("e", i))
+		}
+		at := positions(t, p.desk)
+		var full *aggregates.FullError
+		if _, err := p.inboxes.Drop(t.Context(), "dev", p.tenure.Epoch, at[len(at)-1:], "r"); !errors.As(err, &full) {
+			t.Errorf("a drop behind %d messages: %v", len(at)-1, err)
+		}
+		if dropped, err := p.inboxes.Drop(t.Context(), "dev", p.tenure.Epoch, at[len(at)-2:len(at)-1], "r"); err != nil || len(dropped) != 1 {
+			t.Errorf("a drop behind %d messages: %v, %v", len(at)-2, dropped, err)
 		}
 	})
 }
