@@ -58,8 +58,9 @@ type Conn struct {
 	server *Server       // nil unless it is in this process
 	closed chan struct{} // closed by the client when it has given up everything
 
-	wakes   *wakes
-	running sync.WaitGroup // the loop of wakes
+	wakes     *wakes
+	suspected chan struct{}  // see suspect
+	running   sync.WaitGroup // the loops of wakes, seekLeader and leaveFrozen
 
 	lifeline
 	refused atomic.Bool // by a server, since the connection broke
@@ -70,7 +71,7 @@ type Conn struct {
 
 // Connect opens a connection, trying until ctx ends.
 func Connect(ctx context.Context, cfg ConnectConfig) (*Conn, error) {
-	c := &Conn{server: cfg.Server, closed: make(chan struct{}), wakes: newWakes(), watchers: map[chan struct{}]struct{}{}}
+	c := &Conn{server: cfg.Server, closed: make(chan struct{}), wakes: newWakes(), suspected: make(chan struct{}, 1), watchers: map[chan struct{}]struct{}{}}
 	urls, opts, err := c.options(cfg)
 	if err != nil {
 		return nil, err
@@ -82,6 +83,7 @@ func Connect(ctx context.Context, cfg ConnectConfig) (*Conn, error) {
 			c.running.Go(func() { c.wakes.run(c.closed) })
 			if cfg.Server == nil && cfg.Prefix != "" {
 				c.running.Go(func() { c.seekLeader(context.WithoutCancel(ctx), cfg.Prefix, cfg.logger()) })
+				c.running.Go(func() { c.leaveFrozen(cfg.logger()) })
 			}
 			return c, nil
 		}

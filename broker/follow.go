@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -55,8 +56,8 @@ var (
 
 // Follow implements Stream. It reads through a consumer of its own, made anew
 // from the last position whenever anything may have been lost: the connection
-// broke, the broker fell silent, or the consumer's own numbering has a gap. The
-// stream's creation time is looked at before and after each making, so one that
+// broke, the broker fell silent or failed a probe, or the consumer's own numbering has
+// a gap. The stream's creation time is looked at before and after each making, so one that
 // was swapped underneath is never read on.
 func (s *jsStream) Follow(ctx context.Context, from uint64, filters []string, fn func([]events.Message, bool) error) error {
 	f := &follower{s: s, next: max(from, 1), filters: filters, fn: fn}
@@ -107,6 +108,10 @@ type follower struct {
 	batch []events.Message // received, not handed over
 	bytes int              // of batch
 
+	// See watch.
+	received atomic.Uint64 // position of the last message received
+	patience patience      // watch has it while read runs
+
 	// See alive.
 	level    bool      // what the reader was told last
 	sent     uint64    // consumer's number of the last message sent, by the last sign of life
@@ -116,7 +121,7 @@ type follower struct {
 }
 
 // round reads through one consumer until it is of no use.
-func (f *follower) round(ctx context.Context) error {
+func (f *follower) round(ctx context.Context) (err error) {
 	reconnects := f.s.js.conn.watch()
 	defer f.s.js.conn.unwatch(reconnects)
 	if err := f.same(ctx); err != nil {
@@ -128,15 +133,22 @@ func (f *follower) round(ctx context.Context) error {
 	}
 	f.inbox, f.seen, f.asked, f.room, f.batch, f.bytes = f.s.js.conn.nc.NewInbox(), 0, 0, pullBytes, nil, 0
 	f.sent, f.stuck, f.expected = 0, time.Time{}, 0
-	var err error
+	f.received.Store(f.next - 1)
 	if f.heard, err = f.s.js.conn.listen(f.inbox); err != nil {
 		return err
 	}
 	defer f.heard.stop()
 	if err := f.create(ctx); err != nil {
+		f.abandon() // it may have been made
 		return err
 	}
-	defer f.remove(ctx)
+	defer func() {
+		if errors.Is(err, errAgain) || errors.Is(err, events.ErrUnavailable) {
+			f.abandon()
+		} else {
+			f.remove(ctx)
+		}
+	}()
 	if err := f.same(ctx); err != nil {
 		return err
 	}
@@ -188,14 +200,24 @@ func (f *follower) create(ctx context.Context) error {
 		Name: f.name, DeliverPolicy: "by_start_sequence", StartSeq: f.next, AckPolicy: "none", ReplayPolicy: "instant",
 		Filters: filters, Replicas: 1, Memory: true, Inactive: consumerUnused.Nanoseconds(),
 	}}
-	return f.s.js.ask(ctx, "CONSUMER.CREATE."+f.s.name+"."+f.name, req, &struct{}{})
+	return f.askConsumer(ctx, "CREATE", req)
+}
+
+// subject is that of a request about the present consumer.
+func (f *follower) subject(verb string) string {
+	return "CONSUMER." + verb + "." + f.s.name + "." + f.name
 }
 
 // remove deletes the consumer; if that fails, the broker does it by itself.
 func (f *follower) remove(ctx context.Context) {
 	if f.s.js.conn.Connected() {
-		_ = f.s.js.ask(context.WithoutCancel(ctx), "CONSUMER.DELETE."+f.s.name+"."+f.name, struct{}{}, &struct{}{})
+		_ = f.s.js.ask(context.WithoutCancel(ctx), f.subject("DELETE"), struct{}{}, &struct{}{})
 	}
+}
+
+// abandon is remove without the wait for an answer, which a lost server would never give.
+func (f *follower) abandon() {
+	_ = f.s.js.conn.nc.PublishRequest(api+f.subject("DELETE"), f.inbox, nil)
 }
 
 // pull asks for the next messages, once the last request is used up.
@@ -209,7 +231,7 @@ func (f *follower) pull() error {
 		expires, heartbeat = signsSoonFor, signSoon
 	}
 	body := fmt.Sprintf(`{"batch":%d,"max_bytes":%d,"expires":%d,"idle_heartbeat":%d}`, MaxFollow, f.room, expires.Nanoseconds(), heartbeat.Nanoseconds())
-	if err := f.s.js.conn.nc.PublishRequest(api+"CONSUMER.MSG.NEXT."+f.s.name+"."+f.name, f.inbox, []byte(body)); err != nil {
+	if err := f.s.js.conn.nc.PublishRequest(api+f.subject("MSG.NEXT"), f.inbox, []byte(body)); err != nil {
 		return askError(err)
 	}
 	f.asked = MaxFollow
@@ -217,16 +239,11 @@ func (f *follower) pull() error {
 }
 
 func (f *follower) read(ctx context.Context, reconnects <-chan struct{}) error {
-	// A reconnect ends the wait for a message: what was on its way is lost.
 	ctx, cancel := context.WithCancelCause(ctx)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		select {
-		case <-reconnects:
-			cancel(errAgain)
-		case <-ctx.Done():
-		}
+		cancel(f.watch(ctx, reconnects)) // this ends the wait for a message
 	}()
 	defer func() { cancel(nil); <-done }()
 	for {
@@ -294,7 +311,7 @@ func (f *follower) within(ctx context.Context, d time.Duration) (*nats.Msg, erro
 	case err == nil:
 		return m, nil
 	case errors.Is(context.Cause(ctx), errAgain):
-		return nil, errAgain
+		return nil, context.Cause(ctx)
 	case ctx.Err() == nil && quiet.Err() != nil:
 		return nil, errQuiet
 	}
@@ -347,6 +364,7 @@ func (f *follower) take(m *nats.Msg) (pending uint64, err error) {
 	}
 	f.seen++
 	f.asked--
+	f.received.Store(meta.Sequence.Stream)
 	if f.until == 0 || f.wanted(m.Subject) {
 		f.bytes += m.Size()
 		f.batch = append(f.batch, events.Message{

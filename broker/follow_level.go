@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -28,6 +29,8 @@ const (
 
 // heads remembers the stream's last positions as its leader reported them, to any caller.
 type heads struct {
+	newest atomic.Uint64 // the highest position that a read or a write has shown
+
 	mu   sync.Mutex
 	kept []head // the oldest first, headSettled apart
 }
@@ -37,12 +40,21 @@ type head struct {
 	at   time.Time
 }
 
+// reach notes that the stream has that position.
+func (h *heads) reach(seq uint64) {
+	for known := h.newest.Load(); seq > known && !h.newest.CompareAndSwap(known, seq); {
+		known = h.newest.Load()
+	}
+}
+
 func (h *heads) note(last uint64) {
+	h.reach(last)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := time.Now()
 	if n := len(h.kept); n > 0 && last < h.kept[n-1].last { // set back, or made anew
 		h.kept = nil
+		h.newest.Store(last)
 	} else if n > 0 && now.Sub(h.kept[n-1].at) < headSettled {
 		return
 	}

@@ -109,5 +109,6 @@ func (s *jsStream) request(ctx context.Context, m *nats.Msg, check *events.Check
 	case ack.Stream != s.name || ack.Seq == 0:
 		return 0, fmt.Errorf("%w: acknowledged by %q, not by stream %s", events.ErrUnknown, ack.Stream, s.name)
 	}
+	s.heads.reach(ack.Seq)
 	return ack.Seq, nil
 }

@@ -232,13 +232,20 @@ const api = "$JS.API."
 
 // ask sends one request of JetStream's API and decodes the answer.
 func (j *JetStream) ask(ctx context.Context, subject string, request, answer any) error {
+	return j.askWith(ctx, j.conn.nc.RequestWithContext, subject, request, answer)
+}
+
+// A requester sends a request and returns its answer.
+type requester func(ctx context.Context, subject string, body []byte) (*nats.Msg, error)
+
+func (j *JetStream) askWith(ctx context.Context, send requester, subject string, request, answer any) error {
 	body, err := json.Marshal(request)
 	if err != nil {
 		return fmt.Errorf("ask the broker: %w", err)
 	}
 	ctx, cancel := j.conn.bound(ctx, j.timeout)
 	defer cancel()
-	msg, err := j.conn.nc.RequestWithContext(ctx, api+subject, body)
+	msg, err := send(ctx, api+subject, body)
 	if err != nil {
 		return askError(err)
 	}

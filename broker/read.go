@@ -30,7 +30,7 @@ func (s *jsStream) leaderRead(ctx context.Context, req getRequest) (events.Messa
 			Time    time.Time `json:"time"`
 		} `json:"message"`
 	}
-	if err := s.js.ask(ctx, "STREAM.MSG.GET."+s.name, req, &answer); err != nil {
+	if err := s.js.askWith(ctx, s.js.reread, "STREAM.MSG.GET."+s.name, req, &answer); err != nil {
 		return events.Message{}, err
 	}
 	m := answer.Message
@@ -149,7 +149,11 @@ func (i streamInfo) missing() (servers []string) {
 // info asks for the stream's state.
 func (s *jsStream) info(ctx context.Context, req any) (streamInfo, error) {
 	var i streamInfo
-	if err := s.js.ask(ctx, "STREAM.INFO."+s.name, req, &i); err != nil {
+	send := s.js.conn.nc.RequestWithContext
+	if _, plain := req.(struct{}); plain { // a list of subjects may take long by itself
+		send = s.js.reread
+	}
+	if err := s.js.askWith(ctx, send, "STREAM.INFO."+s.name, req, &i); err != nil {
 		return i, err
 	}
 	if why := i.doubt(); why != "" {

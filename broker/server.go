@@ -249,6 +249,13 @@ func (c ServerConfig) encrypt(opts *server.Options) error {
 	return nil
 }
 
+// A server closes its route to one that has not answered for 3 to 4 s, just before the earliest
+// election. From then on, writes to a lost leader fail at once and are sent again, instead of waiting.
+const (
+	routePingEvery = time.Second
+	routePingsLost = 3
+)
+
 func (c *ClusterConfig) apply(opts *server.Options) error {
 	host, port, err := hostPort(c.Listen)
 	if err != nil {
@@ -257,7 +264,7 @@ func (c *ClusterConfig) apply(opts *server.Options) error {
 	if len(c.Routes) == 0 {
 		return errors.New("stream.cluster.routes: name the other servers, at least one")
 	}
-	opts.Cluster = server.ClusterOpts{Name: c.Name, Host: host, Port: port}
+	opts.Cluster = server.ClusterOpts{Name: c.Name, Host: host, Port: port, PingInterval: routePingEvery, MaxPingsOut: routePingsLost}
 	for _, route := range c.Routes {
 		u, err := url.Parse(route)
 		if err != nil || u.Host == "" {

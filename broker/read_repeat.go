@@ -1,0 +1,55 @@
+package broker
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/nats-io/nats.go"
+)
+
+// rereadAfter is how long a read of a cluster waits for its answer before it is sent again. A
+// request that arrives during an election is never answered, not even by the new leader.
+const rereadAfter = time.Second
+
+// reread is a requester for requests that change nothing and cost the broker little.
+func (j *JetStream) reread(ctx context.Context, subject string, body []byte) (*nats.Msg, error) {
+	if !j.clustered {
+		return j.conn.nc.RequestWithContext(ctx, subject, body)
+	}
+	return firstAnswer(ctx, j.conn.suspect, func(ctx context.Context) (*nats.Msg, error) {
+		return j.conn.nc.RequestWithContext(ctx, subject, body)
+	})
+}
+
+// firstAnswer calls ask, and after each rereadAfter without a result calls silent and ask again. It
+// returns the first result of any call, so a broker that is always slow is heard too. ask must
+// return when its context ends.
+func firstAnswer[T any](ctx context.Context, silent func(), ask func(context.Context) (T, error)) (T, error) {
+	type result struct {
+		value T
+		err   error
+	}
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	first := make(chan result, 1)
+	tick := time.NewTicker(rereadAfter)
+	defer tick.Stop()
+	for {
+		asking.Go(func() {
+			value, err := ask(ctx)
+			select {
+			case first <- result{value, err}:
+			default:
+			}
+		})
+		select {
+		case r := <-first:
+			return r.value, r.err
+		case <-tick.C:
+			silent()
+		}
+	}
+}
