@@ -1,0 +1,110 @@
+package broker
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestWhenAReaderProbes(t *testing.T) {
+	type look struct{ known, received uint64 }
+	for name, c := range map[string]struct {
+		looks []look
+		want  []int // the looks at which it probes
+	}{
+		"idle":                       {[]look{{5, 5}, {5, 5}, {5, 5}}, nil},
+		"ahead of what it knows":     {[]look{{5, 9}, {5, 9}, {5, 9}}, nil},
+		"a message is on its way":    {[]look{{5, 5}, {6, 5}, {6, 6}, {6, 6}}, nil},
+		"behind, and reading":        {[]look{{9, 1}, {9, 2}, {9, 3}}, nil},
+		"a message does not come":    {[]look{{5, 5}, {6, 5}, {6, 5}}, []int{2}},
+		"its filter leaves one out":  {[]look{{6, 5}, {6, 5}, {6, 5}, {6, 5}}, []int{1}},
+		"and another one later":      {[]look{{6, 5}, {6, 5}, {7, 5}, {7, 5}, {7, 5}}, []int{1, 3}},
+		"it stops while catching up": {[]look{{9, 1}, {9, 2}, {9, 2}}, []int{2}},
+	} {
+		var s suspicion
+		var got []int
+		for i, l := range c.looks {
+			if s.look(l.known, l.received) {
+				got = append(got, i)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: probes at looks %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestPatienceGrowsUntilASlowBrokerIsHeard(t *testing.T) {
+	const slow = 2500 * time.Millisecond
+	var p patience
+	var limits []time.Duration
+	for range 7 {
+		limit := p.limit()
+		limits = append(limits, limit/time.Second)
+		p = p.after(min(limit, slow), slow < limit)
+	}
+	if want := []time.Duration{1, 1, 2, 2, 3, 3, 3}; !slices.Equal(limits, want) {
+		t.Errorf("it waits %d seconds, want %d", limits, want)
+	}
+	if got := p.after(time.Millisecond, true).limit(); got != leastPatience {
+		t.Errorf("after a prompt answer it waits %v", got)
+	}
+	if got := patience(100).limit(); got != DefaultTimeout {
+		t.Errorf("after a long outage it waits %v", got)
+	}
+}
+
+func TestNewestPositionFallsOnlyWithTheStream(t *testing.T) {
+	var h heads
+	h.note(5)
+	h.reach(9)
+	h.reach(7)
+	h.note(8) // an answer that the write overtook
+	if got := h.newest.Load(); got != 9 {
+		t.Errorf("got %d, want 9", got)
+	}
+	h.note(2)
+	if got := h.newest.Load(); got != 2 {
+		t.Errorf("after the stream was set back: got %d, want 2", got)
+	}
+}
+
+func TestFirstAnswer(t *testing.T) {
+	for name, c := range map[string]struct {
+		election, latency time.Duration // requests sent during the election are lost
+		took              time.Duration
+		silences          int
+		err               error
+	}{
+		"prompt":            {latency: time.Millisecond, took: time.Millisecond},
+		"always slow":       {latency: 2200 * time.Millisecond, took: 2200 * time.Millisecond, silences: 2},
+		"after an election": {election: 300 * time.Millisecond, took: rereadAfter, silences: 1},
+		"never":             {election: time.Hour, took: 2500 * time.Millisecond, silences: 2, err: context.DeadlineExceeded},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
+				defer cancel()
+				began, silences := time.Now(), 0
+				_, err := firstAnswer(ctx, func() { silences++ }, func(ctx context.Context) (time.Time, error) {
+					var answer <-chan time.Time
+					if time.Since(began) >= c.election {
+						answer = time.After(c.latency)
+					}
+					select {
+					case at := <-answer:
+						return at, nil
+					case <-ctx.Done():
+						return time.Time{}, ctx.Err()
+					}
+				})
+				if took := time.Since(began); !errors.Is(err, c.err) || took != c.took || silences != c.silences {
+					t.Errorf("got %v after %v and %d silences, want %v after %v and %d", err, took, silences, c.err, c.took, c.silences)
+				}
+			})
+		})
+	}
+}
