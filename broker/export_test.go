@@ -152,3 +152,6 @@ func (v survey) Behind(earlier Survey) []string            { return v.behind(ear
 func (v survey) MarkRestoring(name string) { v[name].streams["S"] = streamCopy{1, 3, formatRestoring} }
 
 func (s *Server) DiskHolds(size, replicas int) error { return s.diskHolds(size, replicas) }
+
+// Frozen reports whether the store's connection would leave its server.
+func Frozen(s Store) bool { return s.(*JetStream).conn.frozen() }

@@ -108,9 +108,7 @@ type follower struct {
 	batch []events.Message // received, not handed over
 	bytes int              // of batch
 
-	// See watch.
-	received atomic.Uint64 // position of the last message received
-	patience patience      // watch has it while read runs
+	received atomic.Uint64 // position of the last message received, for watch
 
 	// See alive.
 	level    bool      // what the reader was told last
@@ -143,7 +141,7 @@ func (f *follower) round(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() {
-		if errors.Is(err, errAgain) || errors.Is(err, events.ErrUnavailable) {
+		if ctx.Err() == nil && (errors.Is(err, errAgain) || errors.Is(err, events.ErrUnavailable)) {
 			f.abandon()
 		} else {
 			f.remove(ctx)
@@ -200,7 +198,7 @@ func (f *follower) create(ctx context.Context) error {
 		Name: f.name, DeliverPolicy: "by_start_sequence", StartSeq: f.next, AckPolicy: "none", ReplayPolicy: "instant",
 		Filters: filters, Replicas: 1, Memory: true, Inactive: consumerUnused.Nanoseconds(),
 	}}
-	return f.askConsumer(ctx, "CREATE", req)
+	return f.askConsumer(ctx, &f.s.creating, "CREATE", req)
 }
 
 // subject is that of a request about the present consumer.

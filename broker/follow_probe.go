@@ -2,7 +2,7 @@ package broker
 
 import (
 	"context"
-	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -10,13 +10,13 @@ import (
 
 // A consumer lives on one server of a cluster, and nothing tells its reader when that server
 // is lost. Heartbeats are rare, so that an idle fleet stays quiet. So a reader probes its
-// consumer when this process knows of a message that has not come.
+// consumer when its connection has learned of a message that has not come.
 
 const (
 	// probeAfter is how long a reader may lack a message and receive none before it probes.
 	probeAfter = 500 * time.Millisecond
-	// leastPatience is how long a probe or a new consumer may take, until that has proved too short.
-	leastPatience = time.Second
+	// leastTimeout is how long a probe or a new consumer may take, until that has proved too short.
+	leastTimeout = time.Second
 )
 
 // A suspicion decides when a reader probes. Positions are those of the stream.
@@ -37,40 +37,41 @@ func (s *suspicion) look(known, received uint64) (probe bool) {
 	return probe
 }
 
-// patience counts the requests about consumers that were given up since the last prompt
-// answer. A lost server and a slow one look alike, so the wait grows until a slow one is heard.
-type patience int
+// A timeout is how long one kind of request about consumers may take. A lost server and a slow
+// one look alike, so it grows until a slow one is heard.
+type timeout struct {
+	missed atomic.Int64 // requests that were given up since the last prompt answer
+}
 
-// limit is how long the next request may take. The first two waits are short, because the
+// limit is how long the next request may take. It grows at every other miss, because the
 // broker may put a new consumer on the lost server again.
-func (p patience) limit() time.Duration {
-	return min(leastPatience*time.Duration(1+p/2), DefaultTimeout)
+func (t *timeout) limit() time.Duration {
+	return min(leastTimeout*time.Duration(1+t.missed.Load()/2), DefaultTimeout)
 }
 
-// after returns the patience that follows a request.
-func (p patience) after(took time.Duration, answered bool) patience {
-	switch {
-	case !answered:
-		return p + 1
-	case took < leastPatience:
-		return 0
-	}
-	return p
-}
-
-// askConsumer sends a request about the present consumer. In a cluster it gives up early,
-// since another server can read instead.
-func (f *follower) askConsumer(ctx context.Context, verb string, request any) error {
-	subject := f.subject(verb)
-	if !f.s.js.clustered {
-		return f.s.js.ask(ctx, subject, request, &struct{}{})
-	}
-	ctx, cancel := context.WithTimeout(ctx, f.patience.limit())
+// run calls ask within the limit, and learns from the result.
+func (t *timeout) run(ctx context.Context, ask func(context.Context) error) error {
+	limited, cancel := context.WithTimeout(ctx, t.limit())
 	defer cancel()
 	began := time.Now()
-	err := f.s.js.ask(ctx, subject, request, &struct{}{})
-	f.patience = f.patience.after(time.Since(began), !errors.Is(ctx.Err(), context.DeadlineExceeded))
+	err := ask(limited)
+	switch {
+	case err == nil && time.Since(began) < leastTimeout:
+		t.missed.Store(0)
+	case err != nil && limited.Err() != nil && ctx.Err() == nil:
+		t.missed.Add(1)
+	}
 	return err
+}
+
+// askConsumer sends a request about the present consumer. In a cluster it gives up after t,
+// since another server can read instead.
+func (f *follower) askConsumer(ctx context.Context, t *timeout, verb string, request any) error {
+	ask := func(ctx context.Context) error { return f.s.js.ask(ctx, f.subject(verb), request, &struct{}{}) }
+	if !f.s.js.clustered {
+		return ask(ctx)
+	}
+	return t.run(ctx, ask)
 }
 
 // watch returns why the present consumer is of no use any more, or nil when ctx ends.
@@ -92,10 +93,11 @@ func (f *follower) watch(ctx context.Context, reconnects <-chan struct{}) error 
 		case <-looks:
 		}
 		received := f.received.Load()
-		if !s.look(f.s.heads.newest.Load(), received) {
+		// What has arrived waits for a slow reader, not for the broker.
+		if len(f.heard.messages) > 0 || !s.look(f.s.heads.newest.Load(), received) {
 			continue
 		}
-		if err := f.askConsumer(ctx, "INFO", struct{}{}); err != nil && f.received.Load() == received {
+		if err := f.askConsumer(ctx, &f.s.probing, "INFO", struct{}{}); err != nil && f.received.Load() == received {
 			return errQuiet
 		}
 	}

@@ -7,6 +7,10 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/seat-tenure/tenure/events"
 )
 
 func TestWhenAReaderProbes(t *testing.T) {
@@ -37,24 +41,76 @@ func TestWhenAReaderProbes(t *testing.T) {
 	}
 }
 
-func TestPatienceGrowsUntilASlowBrokerIsHeard(t *testing.T) {
-	const slow = 2500 * time.Millisecond
-	var p patience
-	var limits []time.Duration
-	for range 7 {
-		limit := p.limit()
-		limits = append(limits, limit/time.Second)
-		p = p.after(min(limit, slow), slow < limit)
+// TestReadersThatNeverProbe gives each reader no connection, so that a probe would panic.
+func TestReadersThatNeverProbe(t *testing.T) {
+	for name, c := range map[string]struct {
+		stream    events.Stream
+		clustered bool
+		arrived   int
+	}{
+		"of FLEET":           {events.StreamFleet, true, 0},
+		"of a single server": {events.StreamUsage, false, 0},
+		"slow by itself":     {events.StreamUsage, true, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := &follower{
+					s:     &jsStream{settings: settings{stream: c.stream}, js: &JetStream{clustered: c.clustered}},
+					heard: &listener{messages: make(chan *nats.Msg, 1)},
+				}
+				for range c.arrived {
+					f.heard.messages <- &nats.Msg{}
+				}
+				f.s.heads.reach(9)
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				if err := f.watch(ctx, nil); err != nil {
+					t.Errorf("it gave up its consumer: %v", err)
+				}
+			})
+		})
 	}
-	if want := []time.Duration{1, 1, 2, 2, 3, 3, 3}; !slices.Equal(limits, want) {
-		t.Errorf("it waits %d seconds, want %d", limits, want)
-	}
-	if got := p.after(time.Millisecond, true).limit(); got != leastPatience {
-		t.Errorf("after a prompt answer it waits %v", got)
-	}
-	if got := patience(100).limit(); got != DefaultTimeout {
-		t.Errorf("after a long outage it waits %v", got)
-	}
+}
+
+func TestTimeoutGrowsUntilASlowBrokerIsHeard(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var to timeout
+		ask := func(ctx context.Context, latency time.Duration) error {
+			return to.run(ctx, func(ctx context.Context) error {
+				select {
+				case <-time.After(latency):
+					return nil
+				case <-ctx.Done():
+					return ctx.Err()
+				}
+			})
+		}
+		want := func(after string, limit time.Duration) {
+			t.Helper()
+			if got := to.limit(); got != limit {
+				t.Errorf("after %s it waits %v, want %v", after, got, limit)
+			}
+		}
+		var heard []bool
+		for range 6 {
+			heard = append(heard, ask(t.Context(), 2500*time.Millisecond) == nil)
+		}
+		if !slices.Equal(heard, []bool{false, false, false, false, true, true}) {
+			t.Errorf("a slow broker was heard: %v, want from the fifth request on", heard)
+		}
+		for range 10 {
+			_ = ask(t.Context(), time.Hour)
+		}
+		want("a long outage", DefaultTimeout)
+		_ = ask(t.Context(), time.Millisecond)
+		want("a prompt answer", leastTimeout)
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		for range 4 {
+			_ = ask(ended, time.Hour)
+		}
+		want("requests that their caller gave up", leastTimeout)
+	})
 }
 
 func TestNewestPositionFallsOnlyWithTheStream(t *testing.T) {

@@ -39,13 +39,15 @@ func (c *Conn) leaveFrozen(log *slog.Logger) {
 	}
 }
 
-// frozen reports whether one connection stayed open through quickPings without an answer.
+// frozen reports whether one connection stayed open through quickPings and brought nothing. On a
+// busy connection the answer to a ping may wait behind other messages.
 func (c *Conn) frozen() bool {
-	reconnects := c.nc.Stats().Reconnects
+	before := c.nc.Stats()
 	for range quickPings {
 		if !c.Connected() || !errors.Is(c.nc.FlushTimeout(quickPingFor), nats.ErrTimeout) {
 			return false
 		}
 	}
-	return c.Connected() && c.nc.Stats().Reconnects == reconnects
+	after := c.nc.Stats()
+	return c.Connected() && after.Reconnects == before.Reconnects && after.InMsgs == before.InMsgs
 }

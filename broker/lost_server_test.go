@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/check/poll"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // lose has a server drop the requests under a subject that ends in ">", until the test ends.
@@ -35,6 +37,7 @@ func TestFollowLeavesConsumerThatFailsAProbe(t *testing.T) {
 	b := natstest.R3(t)
 	s := b.Store(0).Stream(events.StreamCursor)
 	lose(t, b.Server(0), "$JS.API.CONSUMER.INFO.>")
+	deletions := hear(t, dial(t, b.Server(0).NodeURL()), "$JS.API.CONSUMER.DELETE.>")
 	ctx, cancel := context.WithTimeout(t.Context(), enough)
 	defer cancel()
 	var told []bool
@@ -54,9 +57,11 @@ func TestFollowLeavesConsumerThatFailsAProbe(t *testing.T) {
 	if wantErr(t, "Follow", err, errEnough); told[1] {
 		t.Errorf("the reader was told %v, want that it may be behind before its next consumer", told)
 	}
-	poll.Until(t, enough, 50*time.Millisecond, "no consumer is left", func() bool {
-		return b.Consumers(t, b.Config(), events.StreamCursor) == 0
-	})
+	for i := range 2 {
+		if _, err := deletions.NextMsg(enough); err != nil {
+			t.Fatalf("consumer %d was not deleted: %v", i+1, err)
+		}
+	}
 }
 
 // TestClientLeavesFrozenServer proves that a read without an answer makes a client ping its server, and
@@ -97,5 +102,35 @@ func TestClientLeavesFrozenServer(t *testing.T) {
 	defer logged.mu.Unlock()
 	if logged.counts["broker_silent"] == 0 {
 		t.Errorf("the client left its server for another reason: %v", logged.counts)
+	}
+}
+
+// TestBusyConnectionIsNotFrozen proves that a client stays with a server from which messages come,
+// however late it answers pings.
+func TestBusyConnectionIsNotFrozen(t *testing.T) {
+	t.Parallel()
+	s := natstest.R1(t).Server(0)
+	var deaf atomic.Bool
+	at := strings.TrimPrefix(s.ClientURL(), "nats://")
+	addr := relay(t, at, func(client, up net.Conn) (io.Reader, io.Reader) {
+		return client, &altered{from: bufio.NewReader(up), alter: func(line []byte) {
+			if deaf.Load() && string(line) == "PONG\r\n" {
+				copy(line, "PING")
+			}
+		}}
+	})
+	store := open(t, broker.ConnectConfig{Name: "a", URLs: []string{strings.Replace(s.NodeURL(), at, addr, 1)}})
+	deaf.Store(true)
+	ctx, cancel := context.WithCancel(t.Context())
+	var reading sync.WaitGroup
+	defer reading.Wait()
+	defer cancel()
+	reading.Go(func() {
+		for retry.Sleep(ctx, 10*time.Millisecond) {
+			_, _ = store.Stream(events.StreamFleet).Info(ctx)
+		}
+	})
+	if broker.Frozen(store) {
+		t.Error("a server that answers reads counts as frozen")
 	}
 }

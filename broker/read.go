@@ -65,7 +65,7 @@ func (s *jsStream) Last(ctx context.Context, filter string) (events.Message, err
 	m, err := s.leaderRead(ctx, getRequest{Last: filter})
 	absent := s.once && errors.Is(err, events.ErrNotFound) || err == nil && filter == s.markers("*")
 	if absent && s.js.clustered {
-		if _, doubt := s.info(ctx, struct{}{}); doubt != nil {
+		if _, doubt := s.infoWith(ctx, s.js.reread, struct{}{}); doubt != nil {
 			return m, doubt
 		}
 	}
@@ -148,11 +148,11 @@ func (i streamInfo) missing() (servers []string) {
 
 // info asks for the stream's state.
 func (s *jsStream) info(ctx context.Context, req any) (streamInfo, error) {
+	return s.infoWith(ctx, s.js.conn.nc.RequestWithContext, req)
+}
+
+func (s *jsStream) infoWith(ctx context.Context, send requester, req any) (streamInfo, error) {
 	var i streamInfo
-	send := s.js.conn.nc.RequestWithContext
-	if _, plain := req.(struct{}); plain { // a list of subjects may take long by itself
-		send = s.js.reread
-	}
 	if err := s.js.askWith(ctx, send, "STREAM.INFO."+s.name, req, &i); err != nil {
 		return i, err
 	}
@@ -164,7 +164,7 @@ func (s *jsStream) info(ctx context.Context, req any) (streamInfo, error) {
 
 // Info implements Stream.
 func (s *jsStream) Info(ctx context.Context) (StreamInfo, error) {
-	i, err := s.info(ctx, struct{}{})
+	i, err := s.infoWith(ctx, s.js.reread, struct{}{})
 	if err == nil && s.stream == events.StreamFleet {
 		err = s.js.guard.observe(i.Config.Metadata)
 	}

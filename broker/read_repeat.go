@@ -12,7 +12,8 @@ import (
 // request that arrives during an election is never answered, not even by the new leader.
 const rereadAfter = time.Second
 
-// reread is a requester for requests that change nothing and cost the broker little.
+// reread is a requester for requests that change nothing and cost the broker little. It must not be
+// used while the streams are opened, which sets j.clustered.
 func (j *JetStream) reread(ctx context.Context, subject string, body []byte) (*nats.Msg, error) {
 	if !j.clustered {
 		return j.conn.nc.RequestWithContext(ctx, subject, body)
