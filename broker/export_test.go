@@ -10,6 +10,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill"
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/nats-io/nats.go"
 	"golang.org/x/time/rate"
 
 	"github.com/seat-tenure/tenure/events"
@@ -155,3 +156,36 @@ func (s *Server) DiskHolds(size, replicas int) error { return s.diskHolds(size, 
 
 // Frozen reports whether the store's connection would leave its server.
 func Frozen(s Store) bool { return s.(*JetStream).conn.frozen() }
+
+// What a reader decides with when its server may be lost.
+type (
+	Suspicion = suspicion
+	Timeout   = timeout
+	Heads     = heads
+)
+
+func (s *suspicion) Look(known, received uint64) bool { return s.look(known, received) }
+
+func (t *timeout) Limit() time.Duration { return t.limit() }
+func (t *timeout) Run(ctx context.Context, ask func(context.Context) error) error {
+	return t.run(ctx, ask)
+}
+
+func (h *heads) Note(last uint64) { h.note(last) }
+func (h *heads) Reach(seq uint64) { h.reach(seq) }
+func (h *heads) Newest() uint64   { return h.newest.Load() }
+
+var FirstAnswer = firstAnswer[time.Time]
+
+// WatchBehind watches a reader without a connection that lacks a message, and for which so many have arrived.
+func WatchBehind(ctx context.Context, st events.Stream, clustered bool, arrived int) error {
+	f := &follower{
+		s:     &jsStream{settings: settings{stream: st}, js: &JetStream{clustered: clustered}},
+		heard: &listener{messages: make(chan *nats.Msg, arrived)},
+	}
+	for range arrived {
+		f.heard.messages <- &nats.Msg{}
+	}
+	f.s.heads.reach(1)
+	return f.watch(ctx, nil)
+}

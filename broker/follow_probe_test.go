@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"context"
@@ -8,8 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/nats-io/nats.go"
-
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 )
 
@@ -28,10 +27,10 @@ func TestWhenAReaderProbes(t *testing.T) {
 		"and another one later":      {[]look{{6, 5}, {6, 5}, {7, 5}, {7, 5}, {7, 5}}, []int{1, 3}},
 		"it stops while catching up": {[]look{{9, 1}, {9, 2}, {9, 2}}, []int{2}},
 	} {
-		var s suspicion
+		var s broker.Suspicion
 		var got []int
 		for i, l := range c.looks {
-			if s.look(l.known, l.received) {
+			if s.Look(l.known, l.received) {
 				got = append(got, i)
 			}
 		}
@@ -54,17 +53,9 @@ func TestReadersThatNeverProbe(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := &follower{
-					s:     &jsStream{settings: settings{stream: c.stream}, js: &JetStream{clustered: c.clustered}},
-					heard: &listener{messages: make(chan *nats.Msg, 1)},
-				}
-				for range c.arrived {
-					f.heard.messages <- &nats.Msg{}
-				}
-				f.s.heads.reach(9)
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
-				if err := f.watch(ctx, nil); err != nil {
+				if err := broker.WatchBehind(ctx, c.stream, c.clustered, c.arrived); err != nil {
 					t.Errorf("it gave up its consumer: %v", err)
 				}
 			})
@@ -74,9 +65,9 @@ func TestReadersThatNeverProbe(t *testing.T) {
 
 func TestTimeoutGrowsUntilASlowBrokerIsHeard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var to timeout
+		var to broker.Timeout
 		ask := func(ctx context.Context, latency time.Duration) error {
-			return to.run(ctx, func(ctx context.Context) error {
+			return to.Run(ctx, func(ctx context.Context) error {
 				select {
 				case <-time.After(latency):
 					return nil
@@ -87,7 +78,7 @@ func TestTimeoutGrowsUntilASlowBrokerIsHeard(t *testing.T) {
 		}
 		want := func(after string, limit time.Duration) {
 			t.Helper()
-			if got := to.limit(); got != limit {
+			if got := to.Limit(); got != limit {
 				t.Errorf("after %s it waits %v, want %v", after, got, limit)
 			}
 		}
@@ -101,29 +92,29 @@ func TestTimeoutGrowsUntilASlowBrokerIsHeard(t *testing.T) {
 		for range 10 {
 			_ = ask(t.Context(), time.Hour)
 		}
-		want("a long outage", DefaultTimeout)
+		want("a long outage", broker.DefaultTimeout)
 		_ = ask(t.Context(), time.Millisecond)
-		want("a prompt answer", leastTimeout)
+		want("a prompt answer", time.Second)
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
 		for range 4 {
 			_ = ask(ended, time.Hour)
 		}
-		want("requests that their caller gave up", leastTimeout)
+		want("requests that their caller gave up", time.Second)
 	})
 }
 
 func TestNewestPositionFallsOnlyWithTheStream(t *testing.T) {
-	var h heads
-	h.note(5)
-	h.reach(9)
-	h.reach(7)
-	h.note(8) // an answer that the write overtook
-	if got := h.newest.Load(); got != 9 {
+	var h broker.Heads
+	h.Note(5)
+	h.Reach(9)
+	h.Reach(7)
+	h.Note(8) // an answer that the write overtook
+	if got := h.Newest(); got != 9 {
 		t.Errorf("got %d, want 9", got)
 	}
-	h.note(2)
-	if got := h.newest.Load(); got != 2 {
+	h.Note(2)
+	if got := h.Newest(); got != 2 {
 		t.Errorf("after the stream was set back: got %d, want 2", got)
 	}
 }
@@ -137,7 +128,7 @@ func TestFirstAnswer(t *testing.T) {
 	}{
 		"prompt":            {latency: time.Millisecond, took: time.Millisecond},
 		"always slow":       {latency: 2200 * time.Millisecond, took: 2200 * time.Millisecond, silences: 2},
-		"after an election": {election: 300 * time.Millisecond, took: rereadAfter, silences: 1},
+		"after an election": {election: 300 * time.Millisecond, took: time.Second, silences: 1},
 		"never":             {election: time.Hour, took: 2500 * time.Millisecond, silences: 2, err: context.DeadlineExceeded},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -145,7 +136,7 @@ func TestFirstAnswer(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
 				defer cancel()
 				began, silences := time.Now(), 0
-				_, err := firstAnswer(ctx, func() { silences++ }, func(ctx context.Context) (time.Time, error) {
+				_, err := broker.FirstAnswer(ctx, func() { silences++ }, func(ctx context.Context) (time.Time, error) {
 					var answer <-chan time.Time
 					if time.Since(began) >= c.election {
 						answer = time.After(c.latency)
