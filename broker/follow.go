@@ -60,7 +60,7 @@ var (
 // a gap. The stream's creation time is looked at before and after each making, so one that
 // was swapped underneath is never read on.
 func (s *jsStream) Follow(ctx context.Context, from uint64, filters []string, fn func([]events.Message, bool) error) error {
-	f := &follower{s: s, next: max(from, 1), filters: filters, fn: fn}
+	f := &follower{s: s, next: max(from, 1), filters: filters, fn: fn, creating: fullTimeout}
 	for _, filter := range filters {
 		if err := checkFilter(s.settings, filter); err != nil {
 			return err
@@ -109,6 +109,8 @@ type follower struct {
 	bytes int              // of batch
 
 	received atomic.Uint64 // position of the last message received, for watch
+	creating timeout       // full at first: a short read ends too soon to learn that the broker is slow
+	probing  timeout       // apart, because the broker serves probes after other requests
 
 	// See alive.
 	level    bool      // what the reader was told last
@@ -198,7 +200,7 @@ func (f *follower) create(ctx context.Context) error {
 		Name: f.name, DeliverPolicy: "by_start_sequence", StartSeq: f.next, AckPolicy: "none", ReplayPolicy: "instant",
 		Filters: filters, Replicas: 1, Memory: true, Inactive: consumerUnused.Nanoseconds(),
 	}}
-	return f.askConsumer(ctx, &f.s.creating, "CREATE", req)
+	return f.askConsumer(ctx, &f.creating, "CREATE", req)
 }
 
 // subject is that of a request about the present consumer.

@@ -2,7 +2,6 @@ package broker
 
 import (
 	"context"
-	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -40,13 +39,16 @@ func (s *suspicion) look(known, received uint64) (probe bool) {
 // A timeout is how long one kind of request about consumers may take. A lost server and a slow
 // one look alike, so it grows until a slow one is heard.
 type timeout struct {
-	missed atomic.Int64 // requests that were given up since the last prompt answer
+	missed int // requests that were given up since the last prompt answer
 }
+
+// fullTimeout is DefaultTimeout until a request is answered promptly.
+var fullTimeout = timeout{missed: 2 * int(DefaultTimeout/leastTimeout)}
 
 // limit is how long the next request may take. It grows at every other miss, because the
 // broker may put a new consumer on the lost server again.
 func (t *timeout) limit() time.Duration {
-	return min(leastTimeout*time.Duration(1+t.missed.Load()/2), DefaultTimeout)
+	return min(leastTimeout*time.Duration(1+t.missed/2), DefaultTimeout)
 }
 
 // run calls ask within the limit, and learns from the result.
@@ -57,9 +59,9 @@ func (t *timeout) run(ctx context.Context, ask func(context.Context) error) erro
 	err := ask(limited)
 	switch {
 	case err == nil && time.Since(began) < leastTimeout:
-		t.missed.Store(0)
+		t.missed = 0
 	case err != nil && limited.Err() != nil && ctx.Err() == nil:
-		t.missed.Add(1)
+		t.missed++
 	}
 	return err
 }
@@ -97,7 +99,8 @@ func (f *follower) watch(ctx context.Context, reconnects <-chan struct{}) error 
 		if len(f.heard.messages) > 0 || !s.look(f.s.heads.newest.Load(), received) {
 			continue
 		}
-		if err := f.askConsumer(ctx, &f.s.probing, "INFO", struct{}{}); err != nil && f.received.Load() == received {
+		err := f.askConsumer(ctx, &f.probing, "INFO", struct{}{})
+		if err != nil && f.received.Load() == received && len(f.heard.messages) == 0 {
 			return errQuiet
 		}
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// A client leaves a server that answers none of quickPings in a row, each within quickPingFor.
+// A client leaves a server that answers none of quickPings in a row, each within quickPingFor, and
+// sends nothing else meanwhile.
 // Pings are counted, not time: after a pause of this process the connection is as good as before.
 const (
 	quickPings   = 2

@@ -19,9 +19,6 @@ type jsStream struct {
 	js    *JetStream
 	heads heads
 	queue queue // of single writes
-
-	// Of all its readers, since many are too short to learn. The broker serves probes after other requests.
-	creating, probing timeout
 }
 
 // pubAck is the broker's answer to a write.

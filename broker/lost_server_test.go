@@ -37,7 +37,8 @@ func TestFollowLeavesConsumerThatFailsAProbe(t *testing.T) {
 	b := natstest.R3(t)
 	s := b.Store(0).Stream(events.StreamCursor)
 	lose(t, b.Server(0), "$JS.API.CONSUMER.INFO.>")
-	deletions := hear(t, dial(t, b.Server(0).NodeURL()), "$JS.API.CONSUMER.DELETE.>")
+	nc := dial(t, b.Server(0).NodeURL())
+	deletions := hear(t, nc, "$JS.API.CONSUMER.DELETE.>")
 	ctx, cancel := context.WithTimeout(t.Context(), enough)
 	defer cancel()
 	var told []bool
@@ -46,17 +47,20 @@ func TestFollowLeavesConsumerThatFailsAProbe(t *testing.T) {
 			return nil
 		}
 		told = append(told, level)
-		if len(told) == 1 {
+		switch len(told) {
+		case 1:
+			heard(t, nc, deletions) // of consumers that took too long to make
 			mustAppend(t, s, write(grammar.Cursor("bob", events.Inbox), "", nil))
-		}
-		if len(told) == 3 {
+		case 2:
+			if deleted := heard(t, nc, deletions); level || len(deleted) > 0 {
+				t.Errorf("told %v after the deletions %q, want false before any", level, deleted)
+			}
+		case 3:
 			return errEnough
 		}
 		return nil
 	})
-	if wantErr(t, "Follow", err, errEnough); told[1] {
-		t.Errorf("the reader was told %v, want that it may be behind before its next consumer", told)
-	}
+	wantErr(t, "Follow", err, errEnough)
 	for i := range 2 {
 		if _, err := deletions.NextMsg(enough); err != nil {
 			t.Fatalf("consumer %d was not deleted: %v", i+1, err)
