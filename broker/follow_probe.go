@@ -14,7 +14,7 @@ import (
 const (
 	// probeAfter is how long a reader may lack a message and receive none before it probes.
 	probeAfter = 500 * time.Millisecond
-	// leastTimeout is how long a probe or a new consumer may take, until that has proved too short.
+	// leastTimeout is how long a probe or a new consumer may take after a prompt answer.
 	leastTimeout = time.Second
 )
 
@@ -39,7 +39,7 @@ func (s *suspicion) look(known, received uint64) (probe bool) {
 // A timeout is how long one kind of request about consumers may take. A lost server and a slow
 // one look alike, so it grows until a slow one is heard.
 type timeout struct {
-	missed int // requests that were given up since the last prompt answer
+	missed int // requests that were given up since the last prompt answer, or what fullTimeout presumes
 }
 
 // fullTimeout is DefaultTimeout until a request is answered promptly.
