@@ -100,6 +100,8 @@ type Role struct {
 	Again bool
 	// Concurrency is 0 unless the file sets it; see MaxTurns.
 	Concurrency int
+	// LeaseTTL is the TTL of the seat's tenures; 0 for the fleet's. A tenure never gets more than the fleet's.
+	LeaseTTL time.Duration
 
 	Budget []budget.Cap
 	Price  *budget.Price // nil: tokens without a reported cost are unpriced

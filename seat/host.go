@@ -1,6 +1,7 @@
 package seat
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -32,6 +33,9 @@ type Config struct {
 
 // Heartbeat is how often a holder renews at the latest (L7).
 func (c Config) Heartbeat() time.Duration { return c.TTL / 3 }
+
+// ttlOf returns the TTL of a tenure.
+func (c Config) ttlOf(t commands.Tenure) time.Duration { return cmp.Or(t.ShortTTL, c.TTL) }
 
 // Leases writes and reads leases; *commands.Shell does.
 type Leases interface {
