@@ -112,15 +112,25 @@ test: ## every package, with long tests in their short forms; in CI, NO_CONFINE=
 	@echo 'test: compiling and testing; with a cold cache the first result takes minutes'
 	@CGO_ENABLED=0 go test -toolexec=nice -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
-# Of the race detector's default, each of the programs would sleep for a second before it
-# ends.
+# By default, each program would sleep for a second before it ends, and every pointer conversion would be
+# checked. That takes a seventh of the time, and the product does not use package unsafe.
+RACE := -toolexec=nice -shuffle=on -race -gcflags=all=-d=checkptr=0 -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)
+test-race sim-race interop-race: export GORACE := atexit_sleep_ms=50
+test-race sim-race interop-race: export GOGC := 200
+
+# What `make ci` leaves out of test-race, to stay within its time on a slow machine. archtest only reads files. The
+# simulator's tests need ten minutes with the detector: CI runs sim-race instead, and `make interop` all of them.
+CI_RACE_EXCEPT := sim|archtest
+
 .PHONY: test-race
-test-race: export GORACE := atexit_sleep_ms=50
-test-race: export GOGC := 200
 test-race: ## every package at its default depth, with the race detector (gcc); NO_CONFINE as for test
 	$(if $(NO_CONFINE),@echo 'test-race: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test-race: compiling and testing with the race detector; with a cold cache the first result takes minutes'
-	@CGO_ENABLED=1 tools/race '-toolexec=nice -shuffle=on -race -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)' $(LONGEST) ./...
+	@CGO_ENABLED=1 tools/race '$(RACE)' $$(go list $(LONGEST) ./... | grep -vE '/($(RACE_EXCEPT))$$')
+
+.PHONY: sim-race
+sim-race: ## a few seeds of the simulator, with the race detector
+	@CGO_ENABLED=1 tools/race '$(RACE) -run ^TestSeeds$$' ./sim
 
 # Without the race detector, under which 20 nodes in one process come to nothing on
 # two cores. It selects no tests by name, so that none with a full form is left out.
@@ -129,7 +139,7 @@ cases: ## every package, with field cases, schedules and fleets at their full co
 	TENURE_CASES=full go test -count=1 -v -timeout $(CASES_TIMEOUT) ./... | $(QUIET)
 
 # Without the race detector, under which a fleet takes five times as long: `make
-# test-race` plays a few seeds with it. Of -v only the sum and what failed is shown.
+# sim-race` plays a few seeds with it. Of -v only the sum and what failed is shown.
 # A panic in a fleet ends them all: then it is one of the last seeds that began.
 SIM_SHOWS = awk '/^=== RUN/ {began[n++ % 2] = $$3; next} /^(=== |    --- PASS)/ {next} {print} /^panic:/ {print "in one of", began[0], began[1]}'
 SIM = CGO_ENABLED=0 GOGC=400 go test -count=1 -v -timeout 120m -run '^TestSeeds$$' ./sim
@@ -189,7 +199,7 @@ erasure: ## erasures with a node killed after each of their writes, and under se
 	@CGO_ENABLED=0 TENURE_CASES=full go test -count=1 -v -run '^TestErasure(SurvivesAKillAtEachStep|sUnderFaults)$$' ./process | $(QUIET) | tools/expect '^--- PASS: TestErasureSurvives'
 
 # Each part is a target interop-NAME. They take too long for CI.
-INTEROP := adapters agents frameworks acp webhooks proxies howto portable web install
+INTEROP := adapters agents frameworks acp webhooks proxies howto portable web install race
 
 .PHONY: interop
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
@@ -199,6 +209,10 @@ interop: ## slow trials against outside programs, outside CI; ONLY=part,part cho
 interop-howto: agents
 interop-portable: portable
 interop-web: web-test
+
+.PHONY: interop-race
+interop-race:
+	@CGO_ENABLED=1 tools/race '$(RACE)' ./sim
 
 # It compiles every dependency again, in a module cache of its own.
 .PHONY: interop-install
@@ -359,7 +373,7 @@ ci: export CI_BEGAN := $(shell date +%s)
 ci: ## all that must pass before a change lands, in less than 70 minutes
 	@$(STAGE) build+lint $(CI_BUILD_LINT) $(MAKE) --no-print-directory build lint generate-check web-check web-lint
 	@$(STAGE) test $(CI_TEST) $(MAKE) --no-print-directory test
-	@$(STAGE) race $(CI_RACE) $(MAKE) --no-print-directory test-race
+	@$(STAGE) race $(CI_RACE) $(MAKE) --no-print-directory -j1 test-race sim-race RACE_EXCEPT='$(CI_RACE_EXCEPT)'
 	@$(STAGE) sim $(CI_SIM) $(MAKE) --no-print-directory sim-budget
 	@$(STAGE) programs $(CI_PROGRAMS) $(MAKE) --no-print-directory -j2 ci-programs releases
 	@$(STAGE) compat $(CI_COMPAT) $(MAKE) --no-print-directory compat
