@@ -228,11 +228,12 @@ func (c Company) Roster() []events.RosterSeat {
 			continue
 		}
 		roster = append(roster, events.RosterSeat{
-			Handle:  r.Handle,
-			AgentID: AgentID(c.Name, r.Handle),
-			Title:   r.Title,
-			Node:    r.Placement.Node,
-			Labels:  maps.Clone(r.Placement.Labels),
+			Handle:   r.Handle,
+			AgentID:  AgentID(c.Name, r.Handle),
+			Title:    r.Title,
+			Node:     r.Placement.Node,
+			Labels:   maps.Clone(r.Placement.Labels),
+			LeaseTTL: events.MillisOf(r.LeaseTTL),
 		})
 	}
 	return roster

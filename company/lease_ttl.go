@@ -30,3 +30,19 @@ func (r *Role) readLeaseTTL(fields strictyaml.Map) {
 		r.LeaseTTL = ttl.Truncate(time.Millisecond) // as events store it
 	}
 }
+
+// LongLeases returns a problem for each role whose lease_ttl is above the fleet's lease TTL, which
+// Parse cannot know.
+func (c Company) LongLeases(fleet time.Duration) Problems {
+	var problems Problems
+	for i, r := range c.Roles {
+		if r.LeaseTTL > fleet {
+			problems = append(problems, Problem{
+				Path:    fmt.Sprintf("roles[%d].lease_ttl", i),
+				Message: fmt.Sprintf("%s is longer than the fleet's lease TTL of %s", strictyaml.ShortDuration(r.LeaseTTL), strictyaml.ShortDuration(fleet)),
+				Fix:     "write a shorter time, or remove it to use the fleet's",
+			})
+		}
+	}
+	return problems
+}

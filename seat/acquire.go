@@ -146,6 +146,7 @@ func (h *Host) claimEach(ctx context.Context, all []*acquisition, began time.Tim
 	for i, a := range all {
 		asked[i] = commands.Claiming{Lease: events.SeatLease(a.handle), Claim: h.cfg.claim()}
 		asked[i].Claim.Saga, asked[i].Claim.Seen = a.saga, a.seen
+		asked[i].Claim.ShortTTL = h.shortTTL(a.handle)
 	}
 	for i, c := range h.deps.Leases.ClaimEach(claiming, asked, h.deps.LogClock.UnseenFor) {
 		a := all[i]
@@ -161,6 +162,9 @@ func (h *Host) claimEach(ctx context.Context, all []*acquisition, began time.Tim
 		s.enter(acquiring)
 		h.held[a.handle] = s
 		h.mu.Unlock()
+		if a.tenure.ShortTTL > 0 {
+			poke(h.hurry)
+		}
 	}
 }
 
