@@ -116,6 +116,9 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 				v.Busy[handle] = h.deps.Gates.Busy(handle)
 			}
 		case leaving, flushed, letGo, absent: // going already: given back once, and no room is kept for it
+			if h.regains(handle) { // or else the node would fill this room with a peer's seat
+				v.Held = append(v.Held, handle)
+			}
 		}
 	}
 	return v

@@ -151,7 +151,7 @@ func (h *Host) gone(handle string) {
 	h.mu.Lock()
 	s := h.held[handle]
 	s.enter(absent)
-	lost := s.over && s.tenure.ShortTTL > 0
+	lost := s.lostShort()
 	delete(h.held, handle)
 	h.mu.Unlock()
 	poke(h.freed)

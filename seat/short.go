@@ -34,6 +34,17 @@ func (h *Host) shortTTL(handle string) time.Duration {
 	return h.cfg.short(offer.Seat.LeaseTTL)
 }
 
+// lostShort reports whether this is a short lease that the node has lost, and so claims again.
+func (s *holding) lostShort() bool { return s.over && s.tenure.ShortTTL > 0 }
+
+// regains reports whether the node will claim the seat again once it is released.
+func (x *holdings) regains(handle string) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	s, ok := x.held[handle]
+	return ok && s.lostShort()
+}
+
 // learnTTLs takes in which short TTLs the company has.
 func (w *sweeper) learnTTLs(seats []placement.Seat) {
 	w.shortTTLs = nil

@@ -3,6 +3,7 @@ package seat_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -105,7 +106,7 @@ func TestAFrozenHolderStopsByTheTenuresTTL(t *testing.T) {
 		if err := a.Host.Fence("long-a", 1); err != nil {
 			t.Errorf("the fence of the long lease: %v", err)
 		}
-		f.Advance(time.Second)
+		f.Advance(shortTTL / 3) // to the next round
 		if held := a.Host.Held(); len(held) != 1 {
 			t.Errorf("the node still runs %v", held)
 		}
@@ -117,19 +118,21 @@ func TestAfterAnElectionEachNodeClaimsItsShortLeasesAgain(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f, nodes := mixedFleet(t, "a", "b", "c")
 			f.Advance(time.Duration(offset) * time.Second)
+			before := map[string][]string{}
 			for _, n := range nodes {
+				before[n.ID] = n.Host.Held()
 				n.Conn.Faults.CutOff(true)
 			}
 			f.Advance(9 * time.Second)
 			for _, n := range nodes { // they find the new leader one after the other
 				n.Conn.Faults.CutOff(false)
-				f.Advance(300 * time.Millisecond)
+				f.Advance(150 * time.Millisecond)
 			}
-			f.Advance(500 * time.Millisecond)
+			f.Advance(time.Second)
 			for _, n := range nodes {
 				held := n.Host.Held()
-				if len(held) != 3 {
-					t.Errorf("%s holds %v, want three seats", n.ID, held)
+				if !slices.Equal(held, before[n.ID]) {
+					t.Errorf("%s holds %v, want %v; its log:\n%s", n.ID, held, before[n.ID], n.Log)
 				}
 				if tenures := f.Tenures("long-" + n.ID); len(tenures) != 1 {
 					t.Errorf("the long lease of %s was claimed %d times", n.ID, len(tenures))
