@@ -214,6 +214,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	readProgramOf(&role, fields)
 	role.readConcurrency(fields)
 	role.readLeaseTTL(fields)
+	role.warnOfShortLease(fields)
 	role.readSpending(fields)
 	role.readWeb(fields)
 	role.readAllowance(fields)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/lane"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 )
