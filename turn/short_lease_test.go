@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/process"
@@ -52,12 +53,12 @@ func atTill(t *testing.T, keys string, test func(*testing.T, *till)) {
 			synctest.Test(t, func(t *testing.T) {
 				s := &till{Fleet: seattest.New(t, deskTTL), t: t, paid: make(chan struct{})}
 				s.model = modeltest.New(openai.ChatCompletions, s.answer)
-				s.first = s.boot("a")
-				s.Until(func() bool { return s.first.Up() != nil && s.first.Up().Host().Ready() == nil })
+				leveltest.Raise(t, s.Conn)
 				role := fmt.Sprintf("runner: {model: {prompt: Sell.}}, concurrency: %d%s", concurrency, keys)
 				if err := nodetest.ApplyRoles(t.Context(), s.Fleet, func(string) string { return role }, events.RosterSeat{Handle: "dev"}); err != nil {
 					t.Fatal(err)
 				}
+				s.first = s.boot("a")
 				s.Until(func() bool { return len(s.first.Held()) == 1 })
 				sayIn(t, s.Fleet, "ines", "order")
 				s.Until(func() bool { return s.made() == "under way" })
