@@ -27,7 +27,7 @@ func leaseTTL(t commands.Tenure, agent Agent) time.Duration {
 
 // continues reports whether the turn goes on at its step after a move or the loss of the lease, even if it has acted.
 func (a *attempt) continues() bool {
-	return leaseTTL(a.box.m.Tenure, a.agent) > 0 && resumes(a.agent.Runner)
+	return resumes(a.agent.Runner) && leaseTTL(a.box.m.Tenure, a.agent) > 0
 }
 
 // takeUp returns proceed if the attempt may begin. Before that it deals with what the last attempt on its mail has left.
