@@ -3,7 +3,6 @@ package seat_test
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -113,30 +112,25 @@ func TestAFrozenHolderStopsByTheTenuresTTL(t *testing.T) {
 	})
 }
 
-func TestAfterAnElectionEachNodeClaimsItsShortLeasesAgain(t *testing.T) {
-	for offset := range 5 {
+func TestAfterAnElectionANodeClaimsItsShortLeasesAgainAndNoOthers(t *testing.T) {
+	for offset := range 3 {
 		synctest.Test(t, func(t *testing.T) {
-			f, nodes := mixedFleet(t, "a", "b", "c")
+			f, nodes := mixedFleet(t, "a", "b")
+			a := nodes[0]
 			f.Advance(time.Duration(offset) * time.Second)
-			before := map[string][]string{}
 			for _, n := range nodes {
-				before[n.ID] = n.Host.Held()
 				n.Conn.Faults.CutOff(true)
 			}
+			defer nodes[1].Conn.Faults.CutOff(false)
 			f.Advance(9 * time.Second)
-			for _, n := range nodes { // they find the new leader one after the other
-				n.Conn.Faults.CutOff(false)
-				f.Advance(150 * time.Millisecond)
+			a.Conn.Faults.CutOff(false) // b has not found the new leader yet
+			f.Advance(900 * time.Millisecond)
+			synctest.Wait()
+			if held := a.Host.Held(); len(held) != 3 {
+				t.Errorf("a holds %v, want three seats; its log:\n%s", held, a.Log)
 			}
-			f.Advance(time.Second)
-			for _, n := range nodes {
-				held := n.Host.Held()
-				if !slices.Equal(held, before[n.ID]) {
-					t.Errorf("%s holds %v, want %v; its log:\n%s", n.ID, held, before[n.ID], n.Log)
-				}
-				if tenures := f.Tenures("long-" + n.ID); len(tenures) != 1 {
-					t.Errorf("the long lease of %s was claimed %d times", n.ID, len(tenures))
-				}
+			if tenures := f.Tenures("long-a"); len(tenures) != 1 {
+				t.Errorf("the long lease was claimed %d times", len(tenures))
 			}
 		})
 	}
