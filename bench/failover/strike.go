@@ -74,10 +74,10 @@ func strike(ctx context.Context, s system, machines []*machine, victim *machine,
 		return outage{}, err
 	}
 	var (
-		probes sync.WaitGroup
-		mu     sync.Mutex
-		o      outage
-		failed error
+		lost, healthy sync.WaitGroup
+		mu            sync.Mutex
+		o             outage
+		failed        error
 	)
 	probe := func(via, holder *machine) {
 		ctx, cancel := context.WithTimeout(ctx, giveUp)
@@ -103,10 +103,12 @@ func strike(ctx context.Context, s system, machines []*machine, victim *machine,
 	}
 	for i := 0; !over(); i++ { // each survivor is asked for the seat of each
 		via := survivors[i%len(survivors)]
-		probes.Go(func() { probe(via, victim) })
-		probes.Go(func() { probe(via, survivors[i/len(survivors)%len(survivors)]) })
+		lost.Go(func() { probe(via, victim) })
+		healthy.Go(func() { probe(via, survivors[i/len(survivors)%len(survivors)]) })
 		pause(ctx, probeEvery)
 	}
-	probes.Wait()
-	return o, errors.Join(failed, heal())
+	healthy.Wait()
+	err = heal()
+	lost.Wait() // Restate may keep a message that went to a frozen server until that is back
+	return o, errors.Join(failed, err)
 }
