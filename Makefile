@@ -114,7 +114,7 @@ test: ## every package, with long tests in their short forms; in CI, NO_CONFINE=
 
 # By default, each program would sleep for a second before it ends, and every pointer conversion would be
 # checked. That takes a seventh of the time, and the product does not use package unsafe.
-RACE := -toolexec=nice -shuffle=on -race -gcflags=all=-d=checkptr=0 -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)
+RACE := -shuffle=on -gcflags=all=-d=checkptr=0 -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)
 test-race sim-race interop-race: export GORACE := atexit_sleep_ms=50
 test-race sim-race interop-race: export GOGC := 200
 
@@ -126,11 +126,11 @@ CI_RACE_EXCEPT := sim|archtest
 test-race: ## every package at its default depth, with the race detector (gcc); NO_CONFINE as for test
 	$(if $(NO_CONFINE),@echo 'test-race: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test-race: compiling and testing with the race detector; with a cold cache the first result takes minutes'
-	@CGO_ENABLED=1 tools/race '$(RACE)' $$(go list $(LONGEST) ./... | grep -vE '/($(RACE_EXCEPT))$$')
+	@CGO_ENABLED=1 tools/race '-toolexec=nice -race $(RACE)' $$(go list $(LONGEST) ./... | grep -vE '/($(RACE_EXCEPT))$$')
 
 .PHONY: sim-race
 sim-race: ## a few seeds of the simulator, with the race detector
-	@CGO_ENABLED=1 tools/race '$(RACE) -run ^TestSeeds$$' ./sim
+	@CGO_ENABLED=1 tools/race '-toolexec=nice -race $(RACE) -run ^TestSeeds$$' ./sim
 
 # Without the race detector, under which 20 nodes in one process come to nothing on
 # two cores. It selects no tests by name, so that none with a full form is left out.
@@ -212,7 +212,7 @@ interop-web: web-test
 
 .PHONY: interop-race
 interop-race:
-	@CGO_ENABLED=1 tools/race '$(RACE)' ./sim
+	@CGO_ENABLED=1 tools/race '-toolexec=nice -race $(RACE)' ./sim
 
 # It compiles every dependency again, in a module cache of its own.
 .PHONY: interop-install
