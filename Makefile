@@ -113,7 +113,7 @@ test: ## every package, with long tests in their short forms; in CI, NO_CONFINE=
 	@CGO_ENABLED=0 go test -toolexec=nice -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
 # By default, each program would sleep for a second before it ends, and every pointer conversion would be
-# checked. That takes a seventh of the time, and the product does not use package unsafe.
+# checked. Those checks are slow, and the product does not use package unsafe.
 RACE := -shuffle=on -gcflags=all=-d=checkptr=0 -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)
 test-race sim-race interop-race: export GORACE := atexit_sleep_ms=50
 test-race sim-race interop-race: export GOGC := 200
