@@ -297,6 +297,24 @@ bench-conversations: .cache/restate/node_modules ## one role with many conversat
 	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-conversations -restate $(CURDIR)/.cache/restate/node_modules \
 		$(if $(SHORT),-short,-out $(BENCH_OUT)/conversations.json) $(if $(ONLY),-only $(ONLY))
 
+FAILOVER = -tenure $(CURDIR)/bin/tenure $(ARGS)
+
+.PHONY: bench-failover
+bench-failover: build .cache/restate/node_modules ## the wait for a reply after a machine is lost, beside Restate, into docs/bench/failover.json (Node.js 22, iproute2); ONLY=0ms, 20ms, tenure or restate chooses
+	CGO_ENABLED=0 go build -o $(BIN)/bench-failover ./bench/failover
+	unshare -rn $(BIN)/bench-failover -restate $(CURDIR)/.cache/restate/node_modules \
+		$(if $(SHORT),-rounds 1,-out $(BENCH_OUT)/failover.json) $(if $(ONLY),-only $(ONLY)) $(FAILOVER)
+
+TRIAL = CGO_ENABLED=0 go test -c -o $(BIN)/$@ ./bench/failover && unshare -rn $(BIN)/$@ -test.v -test.timeout 0
+
+.PHONY: trial-failover
+trial-failover: build ## 200 web chats with short leases through 20 kills, freezes and cuts (iproute2); ARGS=-faults=3 for fewer
+	$(TRIAL) -test.run '^TestChatsSurviveFaults$$' $(FAILOVER) | tools/expect '^--- PASS'
+
+.PHONY: trial-load
+trial-load: build ## ten minutes of full load move no seat with the shortest lease (iproute2); ARGS=-load=1m for less
+	$(TRIAL) -test.run '^TestLoadMovesNoSeat$$' -ttl 5s $(FAILOVER) | tools/expect '^--- PASS'
+
 .cache/restate/node_modules: bench/temporal/restate/package-lock.json
 	mkdir -p $(@D) && cp $(<D)/package*.json $(@D)
 	cd $(@D) && npm ci --prefer-offline --ignore-scripts --no-fund --no-audit

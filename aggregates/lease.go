@@ -1,6 +1,7 @@
 package aggregates
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -29,6 +30,8 @@ type Lease struct {
 	Status LeaseStatus
 	Former events.Incarnation // who held the tenure that a release ended
 	Local  string             // the lock of the holder's data directory
+	// TTL is the tenure's, as the newest event has it; 0 if that names none, which means the fleet's.
+	TTL time.Duration
 
 	// The released lease is reserved for Successor until the log has gone on for
 	// ReservedFor after the release; Saga names the handoff that did it.
@@ -42,15 +45,15 @@ type Lease struct {
 func EvolveLease(s Lease, seq uint64, e events.Event) Lease {
 	switch e := e.(type) {
 	case events.LeaseClaimed:
-		return Lease{Last: seq, Epoch: e.Epoch, Owner: e.Owner, Status: LeaseHeld, Local: e.Local}
+		return Lease{Last: seq, Epoch: e.Epoch, Owner: e.Owner, Status: LeaseHeld, Local: e.Local, TTL: e.TTL.Duration()}
 	case events.LeaseRenewed:
-		return Lease{Last: seq, Epoch: e.Epoch, Owner: e.Owner, Status: LeaseHeld, Local: e.Local}
+		return Lease{Last: seq, Epoch: e.Epoch, Owner: e.Owner, Status: LeaseHeld, Local: e.Local, TTL: e.TTL.Duration()}
 	case events.NodeReported:
 		// What the node says is for views: a lease keeps of it what it keeps of
 		// a renewal, so that the family's newest event goes on telling all.
 		return Lease{Last: seq, Epoch: e.Epoch, Owner: e.Owner, Status: LeaseHeld, Local: e.Local}
 	case events.LeaseFenced:
-		return Lease{Last: seq, Epoch: e.Epoch, Owner: e.Owner, Status: LeaseFenced, Local: e.Local}
+		return Lease{Last: seq, Epoch: e.Epoch, Owner: e.Owner, Status: LeaseFenced, Local: e.Local, TTL: e.TTL.Duration()}
 	case events.LeaseReleased:
 		return Lease{
 			Last: seq, Epoch: e.Epoch, Status: LeaseFree, Former: e.Owner,
@@ -71,7 +74,8 @@ type ClaimLease struct {
 	Lease     events.Lease
 	Owner     events.Incarnation
 	Preferred string
-	TTL       time.Duration // the fleet's, in force for every lease (L7)
+	TTL       time.Duration // the fleet's (L7)
+	ShortTTL  time.Duration // of the new tenure, if that is shorter; otherwise 0
 	Protocol  int
 	Level     int    // the highest feature level that the claimant supports
 	Local     string // see events.LeaseClaimed
@@ -98,6 +102,8 @@ type RenewLease struct {
 	Lease events.Lease
 	Owner events.Incarnation
 	Epoch uint64
+	// ShortTTL is as in the tenure's claim.
+	ShortTTL time.Duration
 }
 
 // ReportNode replaces everything that a node's presence says about the node (P8, P11, P13). It
@@ -138,6 +144,7 @@ type FenceLease struct {
 	Epoch  uint64
 	Reason string
 	By     string
+	TTL    time.Duration // the fleet's. If it is 0, a successor waits that long also for a shorter lease
 }
 
 func (ClaimLease) leaseCommand()   {}
@@ -154,6 +161,7 @@ type HeldError struct {
 	Epoch  uint64
 	Last   uint64 // the event whose age decides
 	Fenced bool
+	TTL    time.Duration // by which that event was judged
 }
 
 func (e *HeldError) Error() string {
@@ -194,7 +202,9 @@ func DecideLease(s Lease, cmd LeaseCommand) ([]events.Event, error) {
 		if !s.renewable(cmd.Owner, cmd.Epoch) {
 			return nil, &EndedError{cmd.Lease, cmd.Epoch, s}
 		}
-		return []events.Event{events.LeaseRenewed{Lease: cmd.Lease, Epoch: s.Epoch, Owner: s.Owner, Local: s.Local}}, nil
+		return []events.Event{events.LeaseRenewed{
+			Lease: cmd.Lease, Epoch: s.Epoch, Owner: s.Owner, Local: s.Local, TTL: events.MillisOf(cmd.ShortTTL),
+		}}, nil
 	case ReportNode:
 		if !s.renewable(cmd.Owner, cmd.Epoch) {
 			return nil, &EndedError{cmd.Lease, cmd.Epoch, s}
@@ -220,7 +230,11 @@ func DecideLease(s Lease, cmd LeaseCommand) ([]events.Event, error) {
 		if s.Status == LeaseFenced {
 			return nil, refusal.New(refusal.AlreadyFenced, "the tenure of %s at epoch %d is fenced already; a successor may claim once it has lapsed", cmd.Lease, cmd.Epoch)
 		}
-		return []events.Event{events.LeaseFenced{Lease: cmd.Lease, Epoch: s.Epoch, Owner: s.Owner, Reason: cmd.Reason, By: cmd.By, Local: s.Local}}, nil
+		fenced := events.LeaseFenced{Lease: cmd.Lease, Epoch: s.Epoch, Owner: s.Owner, Reason: cmd.Reason, By: cmd.By, Local: s.Local}
+		if s.TTL < cmd.TTL {
+			fenced.TTL = events.MillisOf(s.TTL)
+		}
+		return []events.Event{fenced}, nil
 	default:
 		panic(fmt.Sprintf("aggregates: no lease command %T", cmd))
 	}
@@ -243,7 +257,7 @@ func (c ClaimLease) provesDead(s Lease) bool {
 func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 	claim := events.LeaseClaimed{
 		Lease: cmd.Lease, Epoch: max(s.Epoch+1, cmd.Floor), Owner: cmd.Owner, Preferred: cmd.Preferred,
-		TTL: events.MillisOf(cmd.TTL), Protocol: cmd.Protocol, Local: cmd.Local, Node: cmd.Node, Level: cmd.Level,
+		TTL: events.MillisOf(cmp.Or(cmd.ShortTTL, cmd.TTL)), Protocol: cmd.Protocol, Local: cmd.Local, Node: cmd.Node, Level: cmd.Level,
 	}
 	if cmd.Saga != "" && !s.reservedTo(cmd.Owner, cmd.Saga) {
 		return nil, s.notReserved(cmd.Lease, cmd.Owner)
@@ -252,13 +266,14 @@ func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 		return claimFree(s, cmd, claim)
 	}
 	over := &events.Over{Epoch: s.Epoch, Owner: s.Owner, LastSeq: s.Last}
+	ttl := cmp.Or(s.TTL, cmd.TTL) // the holder's. What the claimant asks for says nothing about it
 	switch {
 	case cmd.provesDead(s):
 		over.Local = true
-	case events.Judge(cmd.TTL, cmd.Unseen, cmd.Known) == events.Lapsed:
+	case events.Judge(ttl, cmd.Unseen, cmd.Known) == events.Lapsed:
 		over.Unseen = events.MillisOf(cmd.Unseen)
 	default:
-		return nil, &HeldError{cmd.Lease, s.Owner, s.Epoch, s.Last, s.Status == LeaseFenced}
+		return nil, &HeldError{cmd.Lease, s.Owner, s.Epoch, s.Last, s.Status == LeaseFenced, ttl}
 	}
 	claim.Over = over
 	return []events.Event{claim}, nil

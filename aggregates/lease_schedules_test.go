@@ -131,11 +131,11 @@ func TestCase4RenewAfterTakeover(t *testing.T) {
 }
 
 // TestCase10TheFleetsTTLDecides proves L7: the TTL in a claim command is the
-// fleet's, and the claim is judged by it and says so.
+// fleet's. It decides where the newest event names none, and the claim says so.
 func TestCase10TheFleetsTTLDecides(t *testing.T) {
 	cmd := claimUnseen(beta, lapsed)
 	cmd.TTL = 2 * ttl
-	if _, err := aggregates.DecideLease(fold(claimed(1, alpha)), cmd); refusalOf(err) != held {
+	if _, err := aggregates.DecideLease(fold(claimed(1, alpha), renewed(1, alpha)), cmd); refusalOf(err) != held {
 		t.Errorf("with a longer TTL: %v, want held", err)
 	}
 	_, e := happen(t, fold(claimed(1, alpha)), claimUnseen(beta, lapsed))

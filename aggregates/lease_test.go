@@ -268,7 +268,7 @@ func TestClaimCarriesWhatReadersKeep(t *testing.T) {
 func TestRefusalsSayWhatStands(t *testing.T) {
 	_, err := aggregates.DecideLease(fold(claimed(7, alpha), fenced(7, alpha)), claim(beta))
 	var h *aggregates.HeldError
-	if !errors.As(err, &h) || !reflect.DeepEqual(*h, aggregates.HeldError{Lease: dev, Owner: alpha, Epoch: 7, Last: 20, Fenced: true}) {
+	if !errors.As(err, &h) || !reflect.DeepEqual(*h, aggregates.HeldError{Lease: dev, Owner: alpha, Epoch: 7, Last: 20, Fenced: true, TTL: ttl}) {
 		t.Errorf("got %+v, want the fenced tenure of epoch 7 at 20", err)
 	}
 	_, err = aggregates.DecideLease(fold(claimed(8, beta)), renew(7, alpha))

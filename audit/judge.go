@@ -11,6 +11,7 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 		a.claimed(rec, e)
 	case events.LeaseRenewed:
 		a.extended(rec, e.Lease, e.Epoch, e.Owner, "was renewed")
+		a.namedTTL(e.Lease, e.Epoch, e.Owner, e.TTL, "was renewed")
 	case events.NodeReported:
 		a.company.reported(e.Owner, &e.Node)
 		a.extended(rec, e.Lease, e.Epoch, e.Owner, "reported on its node")
@@ -18,6 +19,7 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 		a.released(rec, e)
 	case events.LeaseFenced:
 		a.fenced(rec, e)
+		a.namedTTL(e.Lease, e.Epoch, e.Owner, e.TTL, "was fenced")
 	case events.LeaseDeclined:
 		a.declined(rec, e)
 	case events.SeatEstablished:

@@ -170,6 +170,14 @@ func (a *Auditor) extended(rec events.Recorded, name events.Lease, epoch uint64,
 	l.state.Last = rec.Seq
 }
 
+// namedTTL judges the TTL in a renewal or a fence. Takers wait only that long, while the holder counts on its
+// claim's. An event that names none makes them wait for the fleet's, which is the longest.
+func (a *Auditor) namedTTL(name events.Lease, epoch uint64, owner events.Incarnation, ttl events.Millis, what string) {
+	if l := a.lease(name); !l.doubted && l.inForce(epoch, owner) && ttl != 0 && ttl < l.ttl {
+		a.violation(name, RuleClaim, "epoch %d of %s %s with a TTL of %v, but was claimed with %v", epoch, owner, what, ttl.Duration(), l.ttl.Duration())
+	}
+}
+
 func (a *Auditor) released(rec events.Recorded, e events.LeaseReleased) {
 	l := a.lease(e.Lease)
 	a.written(rec, e.Lease, RuleEnded, e.Epoch, e.Owner)

@@ -74,6 +74,27 @@ func TestViolations(t *testing.T) {
 			c.TTL = 5000
 			return inFleet(h.put(c))
 		}},
+		"a renewal that shortens the TTL": {audit.RuleClaim, func(h *history) (events.Stream, uint64) {
+			h.put(claimed(dev, 1, alpha))
+			e := renewed(dev, 1, alpha)
+			e.TTL = ttl - 1
+			return inFleet(h.put(e))
+		}},
+		"a fence that shortens the TTL": {audit.RuleClaim, func(h *history) (events.Stream, uint64) {
+			h.put(claimed(dev, 1, alpha))
+			e := fenced(dev, 1, alpha)
+			e.TTL = ttl - 1
+			return inFleet(h.put(e))
+		}},
+		"evidence by the TTL of an earlier tenure": {audit.RuleClaim, func(h *history) (events.Stream, uint64) {
+			short := claimed(dev, 1, alpha)
+			short.TTL = 5000
+			h.put(short)
+			renewal := renewed(dev, 1, alpha)
+			renewal.TTL = short.TTL
+			last := h.put(takenOver(dev, 2, beta, events.Over{Epoch: 1, Owner: alpha, LastSeq: h.put(renewal), Unseen: 5250}))
+			return inFleet(h.put(takenOver(dev, 3, alpha, events.Over{Epoch: 2, Owner: beta, LastSeq: last, Unseen: 5250})))
+		}},
 		"evidence over another tenure": {audit.RuleClaim, func(h *history) (events.Stream, uint64) {
 			h.put(claimed(dev, 2, alpha))
 			return inFleet(h.put(takenOver(dev, 3, beta, over)))

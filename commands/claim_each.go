@@ -50,7 +50,7 @@ func (s *Shell) ClaimEach(ctx context.Context, cs []Claiming, unseen Unseen) []C
 		i := of[k]
 		switch {
 		case r.Err == nil:
-			out[i].Tenure = Tenure{cs[i].Lease, s.self, asked[i].epoch, r.Seq, r.Seq, cs[i].Claim.Local}
+			out[i].Tenure = Tenure{cs[i].Lease, s.self, asked[i].epoch, r.Seq, r.Seq, cs[i].Claim.Local, cs[i].Claim.ShortTTL}
 		case errors.Is(r.Err, events.ErrConflict):
 			again = append(again, i)
 		default:

@@ -20,12 +20,15 @@ type Tenure struct {
 	Claimed uint64 // position of the claim: the tenure's own name in the log
 	Last    uint64 // position of the family's newest event
 	Local   string // as the claim has it, carried on every renewal
+	// ShortTTL is the tenure's TTL if that is shorter than the fleet's; otherwise 0. It never changes.
+	ShortTTL time.Duration
 }
 
 // Claim is what the claimant brings to a lease, whichever it is.
 type Claim struct {
 	Preferred string
 	TTL       time.Duration // the fleet's (L7)
+	ShortTTL  time.Duration // of the new tenure, if that is shorter; otherwise 0
 	Protocol  int
 	Local     string // see events.LeaseClaimed
 	Node      *events.NodeFacts
@@ -67,7 +70,7 @@ func (s *Shell) Claim(ctx context.Context, l events.Lease, c Claim, unseen Unsee
 		if err != nil {
 			return err
 		}
-		t = Tenure{l, s.self, a.epoch, r.Seq, r.Seq, c.Local}
+		t = Tenure{l, s.self, a.epoch, r.Seq, r.Seq, c.Local, c.ShortTTL}
 		return nil
 	})
 	return t, err
@@ -75,7 +78,7 @@ func (s *Shell) Claim(ctx context.Context, l events.Lease, c Claim, unseen Unsee
 
 func (s *Shell) decideClaim(l events.Lease, c Claim, now aggregates.Lease, unseen Unseen) (events.Event, error) {
 	cmd := aggregates.ClaimLease{
-		Lease: l, Owner: s.self, Preferred: c.Preferred, TTL: c.TTL, Protocol: c.Protocol, Level: level.Max,
+		Lease: l, Owner: s.self, Preferred: c.Preferred, TTL: c.TTL, ShortTTL: c.ShortTTL, Protocol: c.Protocol, Level: level.Max,
 		Local: c.Local, Node: c.Node, DeadLocal: c.DeadLocal, DeadOwners: c.DeadOwners, Saga: c.Saga, Floor: s.floor,
 	}
 	cmd.Unseen, cmd.Known = unseen(now.Last)
@@ -234,7 +237,7 @@ func (s *Shell) Report(ctx context.Context, t Tenure, facts events.NodeFacts) (T
 }
 
 func (s *Shell) renewal(t Tenure) (events.Write, error) {
-	e := events.LeaseRenewed{Lease: t.Lease, Epoch: t.Epoch, Owner: t.Owner, Local: t.Local}
+	e := events.LeaseRenewed{Lease: t.Lease, Epoch: t.Epoch, Owner: t.Owner, Local: t.Local, TTL: events.MillisOf(t.ShortTTL)}
 	return s.write(s.of(t), e, s.subjects.FamilyCheck(t.Lease, t.Last))
 }
 

@@ -36,8 +36,9 @@ type Shell struct {
 	subjects events.Subjects
 	self     events.Incarnation
 	known    *knownLevel
-	floor    uint64 // of epochs
-	hinter   hinter // nil if the log gives no hints
+	floor    uint64        // of epochs
+	ttl      time.Duration // the fleet's; 0 if the log does not tell
+	hinter   hinter        // nil if the log gives no hints
 
 	screen *func(context.Context, *events.Mail) error // see ScreenMail; a pointer, so that a Shell stays comparable
 }
@@ -47,6 +48,9 @@ func New(log Log, subjects events.Subjects, self events.Incarnation) *Shell {
 	s := &Shell{subjects: subjects, self: self, known: &knownLevel{level: level.Base, raised: make(chan struct{})}}
 	if restored, ok := log.(interface{ EpochFloor() uint64 }); ok {
 		s.floor = restored.EpochFloor()
+	}
+	if store, ok := log.(interface{ LeaseTTL() time.Duration }); ok {
+		s.ttl = store.LeaseTTL()
 	}
 	s.hinter, _ = log.(hinter)
 	s.log = leveledLog{dryLog{log}, s}

@@ -100,6 +100,8 @@ type Role struct {
 	Again bool
 	// Concurrency is 0 unless the file sets it; see MaxTurns.
 	Concurrency int
+	// LeaseTTL is the TTL of the seat's tenures; 0 for the fleet's. A tenure never gets more than the fleet's.
+	LeaseTTL time.Duration
 
 	Budget []budget.Cap
 	Price  *budget.Price // nil: tokens without a reported cost are unpriced
@@ -226,11 +228,12 @@ func (c Company) Roster() []events.RosterSeat {
 			continue
 		}
 		roster = append(roster, events.RosterSeat{
-			Handle:  r.Handle,
-			AgentID: AgentID(c.Name, r.Handle),
-			Title:   r.Title,
-			Node:    r.Placement.Node,
-			Labels:  maps.Clone(r.Placement.Labels),
+			Handle:   r.Handle,
+			AgentID:  AgentID(c.Name, r.Handle),
+			Title:    r.Title,
+			Node:     r.Placement.Node,
+			Labels:   maps.Clone(r.Placement.Labels),
+			LeaseTTL: events.MillisOf(r.LeaseTTL),
 		})
 	}
 	return roster

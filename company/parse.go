@@ -149,6 +149,7 @@ func readRoles(n strictyaml.Place, named declarations) []Role {
 // notForHumans are the fields of a role that only an agent has.
 var notForHumans = [...]struct{ field, why, fix string }{
 	{"placement", "a human holds no seat, so there is nothing to place", "remove placement"},
+	{"lease_ttl", "a human holds no seat, so there is no lease", "remove lease_ttl"},
 	{"runner", "a human has no runner", "remove runner, or write kind: agent"},
 	{"schedules", "a human has no mailbox", "remove schedules"},
 	{"slack", "only an agent has a Slack app", "remove slack"},
@@ -168,7 +169,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 // readRole reads one role. lines has the line of each handle so far.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance")
+	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl")
 	if !ok {
 		return role
 	}
@@ -212,6 +213,8 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	}
 	readProgramOf(&role, fields)
 	role.readConcurrency(fields)
+	role.readLeaseTTL(fields)
+	role.warnOfShortLease(fields)
 	role.readSpending(fields)
 	role.readWeb(fields)
 	role.readAllowance(fields)

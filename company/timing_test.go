@@ -51,6 +51,18 @@ func TestTimingWarnings(t *testing.T) {
 	}
 }
 
+func TestShortLeaseIsWarnedOf(t *testing.T) {
+	for keys, want := range map[string]string{
+		`runner: {exec: [agent]}, lease_ttl: 6s`:          "only the runner model resumes",
+		`runner: {exec: [agent]}, lease_ttl: 45s`:         "",
+		`runner: {exec: [agent]}`:                         "",
+		`runner: {model: {prompt: Sell.}}, lease_ttl: 6s`: "",
+		`runner: {echo: {}}, lease_ttl: 6s`:               "",
+	} {
+		expectWarning(t, []byte("company: {name: Acme}\nroles: [{handle: a, "+keys+"}]"), want)
+	}
+}
+
 // TestNewSpellingsWaitForTheFleet: nodes of level 2 cannot read them.
 func TestNewSpellingsWaitForTheFleet(t *testing.T) {
 	for timing, isNew := range map[string]bool{

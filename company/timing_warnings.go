@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/agent/runners"
 )
 
 // standardTimes maps the zones that never have daylight saving time to the place that people mean by them.
@@ -61,4 +62,18 @@ func warnOfEvery(n strictyaml.Place, d time.Duration) {
 	default:
 		n.Warn(since+", so its time of day drifts", `write cron, such as "0 9 * * *"`)
 	}
+}
+
+// usualLeaseTTL is the lease TTL of a fleet that has not chosen another.
+const usualLeaseTTL = 45 * time.Second
+
+// warnOfShortLease warns if a lost lease would cost the role's runner its work. An echo has none to lose.
+func (r *Role) warnOfShortLease(fields strictyaml.Map) {
+	kind := r.Runner.Traits().Name
+	if r.LeaseTTL == 0 || r.LeaseTTL >= usualLeaseTTL || kind == runners.Model || kind == runners.Echo {
+		return
+	}
+	n, _ := fields.Get("lease_ttl")
+	n.Warn("a healthy node can lose so short a lease, and only the runner model resumes its turn: this one starts again, or fails if it has acted",
+		"remove lease_ttl, unless the turns are short and safe to repeat")
 }

@@ -20,6 +20,8 @@ type OutsideCall struct {
 	Began    time.Time `json:"began"`
 	// Repeats is set if the call was made under the ids of an earlier one. EventIDs are then those of that call.
 	Repeats *CallRepeat `json:"repeats,omitempty"`
+	// Wait is how long the call may still be under way after its tenure has ended. Only seats with lease_ttl set it.
+	Wait Millis `json:"wait_ms,omitempty"`
 }
 
 // CallRepeat names the call of another batch that a run took for its own.

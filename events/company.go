@@ -30,6 +30,8 @@ type RosterSeat struct {
 	Title   string            `json:"title,omitempty"`
 	Node    string            `json:"node,omitempty"`   // placement pinned to a node id
 	Labels  map[string]string `json:"labels,omitempty"` // placement by label selector
+	// LeaseTTL is the role's lease_ttl; 0 for the fleet's.
+	LeaseTTL Millis `json:"lease_ttl_ms,omitempty"`
 }
 
 func (e CompanyApplied) validate() error {

@@ -96,6 +96,8 @@ type LeaseRenewed struct {
 	Epoch uint64      `json:"epoch"`
 	Owner Incarnation `json:"owner"`
 	Local string      `json:"local,omitempty"` // as the claim has it
+	// TTL is the claim's, if that is shorter than the fleet's; otherwise 0. A taker reads only the newest event.
+	TTL Millis `json:"ttl_ms,omitempty"`
 	Kept
 }
 
@@ -136,7 +138,8 @@ type LeaseFenced struct {
 	Owner  Incarnation `json:"owner"`
 	Reason string      `json:"reason"`
 	By     string      `json:"by"`
-	Local  string      `json:"local,omitempty"` // as the claim has it
+	Local  string      `json:"local,omitempty"`  // as the claim has it
+	TTL    Millis      `json:"ttl_ms,omitempty"` // as in LeaseRenewed
 	Kept
 }
 

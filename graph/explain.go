@@ -138,7 +138,7 @@ func (r *reading) placementView(known roster, seats []projections.Seat, of proje
 	v.Self = of.Holder.NodeID()
 	v.Owner[of.Handle] = v.Self
 	for _, s := range seats {
-		if s.Unproven != nil && v.Owner[s.Handle] == v.Self && r.liveness(s.Holder.Owner) != events.Lapsed {
+		if s.Unproven != nil && v.Owner[s.Handle] == v.Self && r.tenureLiveness(s.Holder) != events.Lapsed {
 			v.Stuck = append(v.Stuck, s.Handle)
 			delete(v.Owner, s.Handle)
 		}

@@ -16,6 +16,9 @@ import (
 // reading is one snapshot of the read model and what was worked out from it.
 // All fields of one query share it.
 type reading struct {
+	// unseen is how long other nodes have not renewed their presence, if the company has short leases.
+	unseen map[events.Incarnation]time.Duration
+
 	deps *Deps
 	asOf *model.AsOf
 
@@ -63,6 +66,11 @@ func (d *Deps) withReading(ctx context.Context, fn func(context.Context, *readin
 func (d *Deps) newReading(reader projections.Reader, failed error) *reading {
 	r := &reading{deps: d, reader: reader, failed: failed, pinged: make(chan struct{})}
 	r.roster, r.unproven = sync.OnceValues(r.readRoster), sync.OnceValue(d.Host.Unproven)
+	if host, ok := d.Host.(interface {
+		Unseen() map[events.Incarnation]time.Duration
+	}); ok {
+		r.unseen = host.Unseen()
+	}
 	c := d.Views.Copy(events.StreamFleet)
 	r.asOf = &model.AsOf{AnsweredBy: d.Node, Position: model.Position(c.Position), Cursor: eventCursor(c.Position), Copy: model.CopyState(c.State)}
 	if c.LagKnown {

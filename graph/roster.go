@@ -58,11 +58,21 @@ func (r *reading) liveness(owner events.Incarnation) events.Liveness {
 	return l.(events.Liveness)
 }
 
+// tenureLiveness is liveness for a seat's holder. A short lease is renewed together with the presence, and
+// lapses before it.
+func (r *reading) tenureLiveness(h *projections.Holder) events.Liveness {
+	ttl := h.TTL.Duration()
+	if unseen, known := r.unseen[h.Owner]; ttl < r.deps.LeaseTTL && events.Judge(ttl, unseen, known) == events.Lapsed {
+		return events.Lapsed
+	}
+	return r.liveness(h.Owner)
+}
+
 // placing returns the fleet as nodes see it when they place seats. unknownLives says whether nodes of
 // unknown liveness count as alive.
 func (r *reading) placing(known roster, seats []projections.Seat, unknownLives bool) placement.View {
 	h := placement.Hints{
-		Nodes: map[events.Incarnation]events.NodeFacts{}, Failing: known.failing, Revision: known.revision,
+		Nodes: map[events.Incarnation]events.NodeFacts{}, Unseen: r.unseen, Failing: known.failing, Revision: known.revision,
 		Owners: func(yield func(string, events.Incarnation) bool) {
 			for _, s := range seats {
 				if s.Holder != nil && !yield(s.Handle, s.Holder.Owner) {
@@ -141,7 +151,7 @@ func (r *reading) states(ctx context.Context, seats []projections.Seat) (map[str
 		case s.Holder == nil:
 			free = append(free, s)
 		default:
-			switch r.liveness(s.Holder.Owner) {
+			switch r.tenureLiveness(s.Holder) {
 			case events.Live:
 				states[s.Handle] = heldState(s)
 			case events.Lapsed:

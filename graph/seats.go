@@ -41,7 +41,7 @@ func seatOf(s projections.Seat, state model.SeatState, listed int) *model.Seat {
 	if h := s.Holder; h != nil {
 		epoch := model.Epoch(h.Epoch)
 		out.Owner, out.Epoch, out.Since, out.Preferred = text(string(h.Owner)), &epoch, stamped(h.Since), text(h.Preferred)
-		out.Holder = h.Owner
+		out.Holder, out.LeaseTTL = h.Owner, h.TTL.Duration()
 	}
 	if why, failed := s.StartError(); failed {
 		out.StartError = &why
@@ -208,7 +208,11 @@ func (s seatResolver) Silence(ctx context.Context, seat *model.Seat) (*model.Sil
 	if err != nil {
 		return nil, err
 	}
-	return r.silence(known, seat.Holder), nil
+	silence := r.silence(known, seat.Holder)
+	if silence != nil && seat.LeaseTTL > 0 && seat.LeaseTTL < s.deps.LeaseTTL {
+		silence.SeatsMoveAt = silence.Since.Add(events.LapsesAfter(seat.LeaseTTL))
+	}
+	return silence, nil
 }
 
 // ExpiresAt reads the lease from the log, unless the list is long.

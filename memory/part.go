@@ -7,7 +7,7 @@
 //   - turns.go, runs.go, render.go and introduce.go: what a turn begins with, and what is remembered of it.
 //   - scope.go: which part of the memory a turn uses.
 //   - tools.go: what agents can ask.
-//   - calls.go: calls that reach outside are on record before they are made.
+//   - calls.go and late_calls.go: calls that reach outside are on record before they are made.
 //   - ask.go, ask_wire.go and acts.go: what people can ask and change, on any node.
 //   - erase.go: the memory follows the erasure of a customer.
 //   - reflect.go: a seat looks back at its turns.

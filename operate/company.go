@@ -50,6 +50,9 @@ func (o *Operator) Apply(ctx context.Context, by graph.Act, document string, exp
 	case dry:
 		ctx = commands.DryRun(ctx)
 	}
+	if problems := after.LongLeases(o.Store.LeaseTTL()); problems != nil {
+		return graph.Applied{Problems: problems}, nil
+	}
 	if !found {
 		if next.Level, err = upgrade.First(ctx, o.Store, o.Lapsed); err != nil {
 			return graph.Applied{}, err

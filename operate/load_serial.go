@@ -13,7 +13,7 @@ import (
 // serialLoad completes the load of a seat that does not read ahead, from the oldest of its unsettled mail. more
 // says that there is mail beyond that.
 func serialLoad(handle string, l turn.Load, mail []graph.Waiting, cursor events.CursorSnapshot, more bool, now time.Time) *model.Load {
-	l.Counted = true
+	l.Counted, l.Waiting = true, 0
 	seen, behind := map[string]bool{}, l.Running >= max(l.Concurrency, 1)
 	for _, w := range mail {
 		// A conversation's first mail decides. Mail without one is a conversation of its own.

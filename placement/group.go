@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // group is a Group while it is being worked out.
@@ -13,9 +14,10 @@ type group struct {
 	Group
 	pin    string
 	labels map[string]string
-	unable []string // live nodes that cannot run these seats for now, sorted
-	seats  []string // handles, in the company's order
-	mine   bool     // the planning node is counted and matches
+	ttl    time.Duration // see Seat.LeaseTTL
+	unable []string      // live nodes that cannot run these seats for now, sorted
+	seats  []string      // handles, in the company's order
+	mine   bool          // the planning node is counted and matches
 }
 
 // fleet is the company's groups over one reading of the live nodes.
@@ -43,7 +45,7 @@ func survey(seats []Seat, nodes []Node, refusals map[string][]Refuser) *fleet {
 		name := groupName(s, unable)
 		g := byName[name]
 		if g == nil {
-			g = &group{Group: Group{Name: name}, pin: s.Node, labels: s.Labels, unable: unable}
+			g = &group{Group: Group{Name: name}, pin: s.Node, labels: s.Labels, ttl: s.LeaseTTL, unable: unable}
 			byName[name] = g
 			f.groups = append(f.groups, g)
 		}
@@ -77,7 +79,12 @@ func survey(seats []Seat, nodes []Node, refusals map[string][]Refuser) *fleet {
 func (n Node) counted() bool { return n.Seats && !n.Draining && !n.Withdrawn }
 
 // matches says whether n, counted or not, may take the seats of g.
-func (g *group) matches(n Node) bool { return g.fits(n) && !slices.Contains(g.unable, n.ID) }
+func (g *group) matches(n Node) bool {
+	return g.fits(n) && !g.gaveUp(n) && !slices.Contains(g.unable, n.ID)
+}
+
+// gaveUp says whether n has been silent for longer than the leases of g last.
+func (g *group) gaveUp(n Node) bool { return Seat{LeaseTTL: g.ttl}.lapsesIn(n.Unseen) }
 
 // fits says whether the seats of g belong on n: where one runs, it can run.
 func (g *group) fits(n Node) bool { return Seat{Node: g.pin, Labels: g.labels}.Fits(n) }
@@ -141,6 +148,9 @@ func groupName(s Seat, unable []string) string {
 	}
 	for _, k := range slices.Sorted(maps.Keys(s.Labels)) {
 		terms = append(terms, quoted(k)+"="+quoted(s.Labels[k]))
+	}
+	if s.LeaseTTL > 0 {
+		terms = append(terms, "lease "+s.LeaseTTL.String())
 	}
 	for _, id := range unable {
 		terms = append(terms, "not "+quoted(id))

@@ -28,7 +28,7 @@ func (a agents) Agent(handle string) (turn.Agent, error) {
 	if !ok || role.Kind != company.Agent {
 		return turn.Agent{}, fmt.Errorf("the company has no agent on seat %q", handle)
 	}
-	return turn.Agent{ID: company.AgentID(c.Name, handle), Runner: a.n.Runner(role), Acts: role.Runner.Acts, Again: role.Again}, nil
+	return turn.Agent{ID: company.AgentID(c.Name, handle), Runner: a.n.Runner(role), Acts: role.Runner.Acts, Again: role.Again, LeaseTTL: role.LeaseTTL}, nil
 }
 
 // maxColleagues is how many colleagues a seat is told of.

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -15,6 +16,7 @@ func expiry(newest events.Recorded, epoch uint64, ttl time.Duration, now time.Ti
 	if lease.Status == aggregates.LeaseFree || lease.Epoch != epoch {
 		return time.Time{}
 	}
+	ttl = cmp.Or(lease.TTL, ttl)
 	_, renewal := newest.Event.(events.LeaseRenewed)
 	if !renewal && lease.Status != aggregates.LeaseFenced && now.Sub(newest.At) > events.LapsesAfter(ttl) {
 		return time.Time{}

@@ -37,4 +37,8 @@ func TestExpiry(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", tt.name, got, want)
 		}
 	}
+	short := events.Recorded{Seq: 7, At: now, Event: events.LeaseRenewed{Lease: events.SeatLease("dev"), Epoch: 2, TTL: 6000}}
+	if got := process.Expiry(short, 2, ttl, now); !got.Equal(now.Add(6 * time.Second)) {
+		t.Errorf("a short lease that was renewed at %v expires at %v", now, got)
+	}
 }

@@ -2,12 +2,14 @@ package process
 
 import (
 	"context"
+	"time"
 
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/work/live"
 	"github.com/seat-tenure/tenure/memory"
+	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -41,6 +43,7 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 	worker := &turn.Worker{
 		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.maskedLedger(), Parked: n.shell.Parked, Unrecorded: (&unrecorded{n: n}).proves,
 		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Observe: n.Metrics.Turns(), Log: n.Log,
+		FleetTTL: n.Store.LeaseTTL(), SinceTenure: n.sinceTenure,
 		// Given back for its mail, the seat is claimed anew and refused at the takeover,
 		// in every pass: the alarm stays as long as the stream is wrong. Given back for a
 		// program that does not end, it is undead until that is gone (H6).
@@ -54,6 +57,20 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 		m.worker.addTo(worker)
 	}
 	return worker
+}
+
+// sinceTenure implements turn.Worker.SinceTenure. A tenure has ended at the latest when the next one is claimed.
+func (n *Node) sinceTenure(handle string, epoch uint64) (age time.Duration) {
+	_ = n.view(func(r projections.Reader) error { // without a view nothing is known
+		page, err := r.Tenures(projections.TenureFilter{Handle: handle}, 0, maxLooked)
+		for _, t := range page.Items {
+			if unseen, known := n.logClock.UnseenFor(t.Claimed); known && t.Epoch > epoch {
+				age = max(age, unseen)
+			}
+		}
+		return err
+	})
+	return age
 }
 
 func (h workerHooks) addTo(w *turn.Worker) {

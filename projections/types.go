@@ -75,6 +75,8 @@ type Seat struct {
 	Node    string            `json:"node,omitempty"`   // placement pinned to a node id
 	Labels  map[string]string `json:"labels,omitempty"` // placement by label selector
 	Removed bool              `json:"removed,omitempty"`
+	// LeaseTTL is for the next tenure; 0 for the fleet's. Holder has the present one's.
+	LeaseTTL events.Millis `json:"lease_ttl_ms,omitempty"`
 	Tenancy
 	Paused   *Paused   `json:"paused,omitempty"`   // nil: it is not; rests on no tenure (H3)
 	Unproven *Unproven `json:"unproven,omitempty"` // of the tenure in force (O3)
@@ -106,7 +108,7 @@ func (s Seat) Listed() bool { return s.AgentID != "" && !s.Removed }
 
 // Placement is where the seat may run.
 func (s Seat) Placement() placement.Seat {
-	return placement.Seat{Handle: s.Handle, Node: s.Node, Labels: s.Labels}
+	return placement.Seat{Handle: s.Handle, Node: s.Node, Labels: s.Labels, LeaseTTL: s.LeaseTTL.Duration()}
 }
 
 // State tells what the seat is. A removed seat may still have a Holder: the one

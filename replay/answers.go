@@ -39,8 +39,12 @@ func (a answers) Liveness(owner events.Incarnation) events.Liveness {
 }
 
 // Expires implements graph.Leases.
-func (a answers) Expires(_ context.Context, lease events.Lease, _ uint64) (time.Time, error) {
-	return a.history.renewed[lease].Add(a.ttl), nil
+func (a answers) Expires(ctx context.Context, lease events.Lease, _ uint64) (time.Time, error) {
+	ttl, err := a.history.claimedTTL(ctx, a.history.claims[lease])
+	if err != nil {
+		return time.Time{}, err
+	}
+	return a.history.renewed[lease].Add(cmp.Or(ttl, a.ttl)), nil
 }
 
 // Company implements graph.Company.

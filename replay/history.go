@@ -25,7 +25,8 @@ type history struct {
 	ended   time.Time                        // stamp of the newest event of FLEET
 	seen    map[events.Incarnation]time.Time // when each process wrote last
 	renewed map[events.Lease]time.Time       // when each lease was written last
-	claim   uint64                           // position of the newest claim, and
+	claims  map[events.Lease]uint64          // position of each lease's newest claim
+	claim   uint64                           // position of the newest claim that has the fleet's TTL, and
 	company uint64                           // of the newest revision of the company; 0 for none
 	cursors map[string]uint64                // newest position in CURSOR, by subject
 	rows    map[string][]uint64              // positions in MEMORIES, by seat
@@ -51,7 +52,7 @@ func read(in io.ReaderAt, lines io.Reader) (*history, error) {
 	}
 	h := &history{
 		streams: map[events.Stream]*stream{}, seen: map[events.Incarnation]time.Time{}, renewed: map[events.Lease]time.Time{},
-		cursors: map[string]uint64{}, rows: map[string][]uint64{},
+		cursors: map[string]uint64{}, rows: map[string][]uint64{}, claims: map[events.Lease]uint64{},
 	}
 	if h.subjects, err = events.NewSubjects(reader.Header().Prefix); err != nil {
 		return nil, err
@@ -101,12 +102,17 @@ func (h *history) note(m events.Message) {
 	case events.StreamFleet:
 		h.ended = m.At
 		h.seen[events.Incarnation(m.Header.Get(events.HeaderSource))] = m.At
+		var lease events.Lease
 		if len(tokens) == 6 && tokens[2] == "lease" {
-			h.renewed[events.Lease{Kind: events.LeaseKind(tokens[3]), ID: tokens[4]}] = m.At
+			lease = events.Lease{Kind: events.LeaseKind(tokens[3]), ID: tokens[4]}
+			h.renewed[lease] = m.At
 		}
 		switch name := m.Header.Get(events.HeaderType); {
 		case strings.HasSuffix(name, "-claimed"):
-			h.claim = m.Seq
+			h.claims[lease] = m.Seq
+			if lease.Kind != events.KindSeat || h.claim == 0 { // a seat's may be shorter
+				h.claim = m.Seq
+			}
 		case name == "company-applied":
 			h.company = m.Seq
 		}
@@ -143,6 +149,19 @@ func (h *history) event(ctx context.Context, st events.Stream, position uint64) 
 		return events.Recorded{}, err
 	}
 	return events.Decode(h.subjects, m)
+}
+
+// claimedTTL returns the TTL of the claim at that position, or 0 if the position is 0.
+func (h *history) claimedTTL(ctx context.Context, position uint64) (time.Duration, error) {
+	if position == 0 {
+		return 0, nil
+	}
+	e, err := h.event(ctx, events.StreamFleet, position)
+	if err != nil {
+		return 0, fmt.Errorf("event %d: %w", position, err)
+	}
+	claimed, _ := e.Event.(events.LeaseClaimed)
+	return claimed.TTL.Duration(), nil
 }
 
 func absent(st events.Stream) error {

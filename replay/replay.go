@@ -91,16 +91,10 @@ func Open(ctx context.Context, in io.ReaderAt, lines io.Reader, dir string) (*Re
 	return nil, errors.Join(err, r.Close())
 }
 
-// readEnd reads the company and the time of a lease as they were at the end.
-func (r *Replay) readEnd(ctx context.Context) error {
-	if at := r.history.claim; at > 0 {
-		e, err := r.history.event(ctx, events.StreamFleet, at)
-		if err != nil {
-			return fmt.Errorf("event %d: %w", at, err)
-		}
-		if claimed, ok := e.Event.(events.LeaseClaimed); ok {
-			r.ttl = claimed.TTL.Duration()
-		}
+// readEnd reads the company and the fleet's lease TTL as they were at the end.
+func (r *Replay) readEnd(ctx context.Context) (err error) {
+	if r.ttl, err = r.history.claimedTTL(ctx, r.history.claim); err != nil {
+		return err
 	}
 	if at := r.history.company; at > 0 {
 		e, err := r.history.event(ctx, events.StreamFleet, at)

@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -186,5 +187,30 @@ func TestDamagedExportsAreRefused(t *testing.T) {
 				_ = r.Close()
 			}
 		}
+	}
+}
+
+// TestShortLeaseInAReplay proves that a seat's lease_ttl counts for that seat, and is not taken for the fleet's TTL.
+func TestShortLeaseInAReplay(t *testing.T) {
+	const query = `{ fleet { leaseTtl } reviewer: seat(handle: "reviewer") { expiresAt } writer: seat(handle: "writer") { expiresAt } }`
+	type answer struct {
+		Fleet            struct{ LeaseTTL string }
+		Reviewer, Writer struct{ ExpiresAt time.Time }
+	}
+	answerOf := func(lines []string) answer {
+		var got struct{ Data answer }
+		text := ask(t, serve(t, chained(lines)), query)
+		if err := json.Unmarshal([]byte(text), &got); err != nil || got.Data.Reviewer.ExpiresAt.IsZero() {
+			t.Fatalf("got %s (%v)", text, err)
+		}
+		return got.Data
+	}
+	lines := unchained(histories(t)["killed-node"])
+	want := answerOf(lines)
+	want.Reviewer.ExpiresAt = want.Reviewer.ExpiresAt.Add(-9 * time.Second)
+	const newestClaim = 81 // of reviewer
+	lines[newestClaim] = strings.Replace(lines[newestClaim], `"ttl_ms":15000`, `"ttl_ms":6000`, 1)
+	if got := answerOf(lines); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -146,6 +146,7 @@ func (h *Host) claimEach(ctx context.Context, all []*acquisition, began time.Tim
 	for i, a := range all {
 		asked[i] = commands.Claiming{Lease: events.SeatLease(a.handle), Claim: h.cfg.claim()}
 		asked[i].Claim.Saga, asked[i].Claim.Seen = a.saga, a.seen
+		asked[i].Claim.ShortTTL = h.shortTTL(a.handle)
 	}
 	for i, c := range h.deps.Leases.ClaimEach(claiming, asked, h.deps.LogClock.UnseenFor) {
 		a := all[i]
@@ -161,6 +162,9 @@ func (h *Host) claimEach(ctx context.Context, all []*acquisition, began time.Tim
 		s.enter(acquiring)
 		h.held[a.handle] = s
 		h.mu.Unlock()
+		if a.tenure.ShortTTL > 0 {
+			poke(h.hurry)
+		}
 	}
 }
 
@@ -239,7 +243,9 @@ func (h *Host) attach(ctx context.Context, a *acquisition) error {
 	if over { // a renewal was refused while the seat waited for its turn
 		return &NotHeldError{a.handle, a.tenure.Epoch}
 	}
-	up, err := h.bringUp(ctx, part.Held{Tenure: a.tenure, Mailboxes: a.boxes, Established: established})
+	up, err := h.bringUp(ctx, part.Held{
+		Tenure: a.tenure, TTL: h.cfg.ttlOf(a.tenure), FleetTTL: h.cfg.TTL, Mailboxes: a.boxes, Established: established,
+	})
 	h.mu.Lock()
 	s := h.held[a.handle]
 	// Of an answer that is missing the node is not the cause: it may come in a moment, here too.

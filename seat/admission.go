@@ -61,7 +61,7 @@ func (x *holdings) mayStart(handle string) (uint64, error) {
 		return 0, &NotHeldError{Handle: handle}
 	}
 	age := clock.HolderElapsed(s.good, x.deps.Now())
-	if age <= x.cfg.Heartbeat() && !s.unrenewed {
+	if age <= x.cfg.heartbeatOf(s.tenure) && !s.unrenewed {
 		return s.tenure.Epoch, nil
 	}
 	if !s.stale {
@@ -101,7 +101,7 @@ func (x *holdings) fence(handle string, epoch uint64) error {
 func (x *holdings) expired(s *holding) bool { return x.expiredAt(s, x.deps.Now()) }
 
 func (x *holdings) expiredAt(s *holding, now clock.Instant) bool {
-	return clock.HolderElapsed(s.good, now) >= x.cfg.TTL
+	return clock.HolderElapsed(s.good, now) >= x.cfg.ttlOf(s.tenure)
 }
 
 // StopTurn closes the fence of the seat's turn in flight on behalf of a person,

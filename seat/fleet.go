@@ -46,7 +46,8 @@ type Sight struct {
 	// presences first (V1).
 	Older []Older
 
-	level int // the fleet's feature level
+	level  int                                  // the fleet's feature level
+	unseen map[events.Incarnation]time.Duration // see Host.Unseen
 }
 
 // Owner is who has a seat's newest tenure.
@@ -83,7 +84,7 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 	here := h.phases()
 	preferred := make(map[string]string, len(s.Owners))
 	v := placement.Hints{
-		Seats: s.Seats, Nodes: others, Failing: h.handoffs.Failing(), Revision: earlier.revision,
+		Seats: s.Seats, Nodes: others, Unseen: s.unseen, Failing: h.handoffs.Failing(), Revision: earlier.revision,
 		Owners: func(yield func(string, events.Incarnation) bool) {
 			for handle, o := range s.Owners {
 				preferred[handle] = o.Preferred // on the way: a company may be large
@@ -115,6 +116,9 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 				v.Busy[handle] = h.deps.Gates.Busy(handle)
 			}
 		case leaving, flushed, letGo, absent: // going already: given back once, and no room is kept for it
+			if h.regains(handle) { // or else the node would fill this room with a peer's seat
+				v.Held = append(v.Held, handle)
+			}
 		}
 	}
 	return v

@@ -1,6 +1,7 @@
 package seat
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"time"
@@ -25,43 +26,80 @@ const (
 	roundBeats = 2
 )
 
-// heartbeats renews until ctx ends. A round is due so long after the one before
+// heart renews leases in rounds. A host has one for the leases with the fleet's TTL and one for short
+// leases, so that neither kind waits for the other's answers or is bound by its deadlines.
+type heart struct {
+	*Host
+	short bool
+}
+
+// keeps reports whether the seat is this heart's to renew.
+func (h heart) keeps(s *holding) bool { return h.short == (s.tenure.ShortTTL > 0) }
+
+// run renews until ctx ends. A round is due so long after the one before
 // was begun, not ended: slow answers must not make a holder stale (A4).
-func (h *Host) heartbeats(ctx context.Context) {
-	duty := h.deps.Watchdog.Watch("heartbeat")
+func (h heart) run(ctx context.Context) {
+	name, hurry := "heartbeat", chan struct{}(nil)
+	if h.short {
+		name, hurry = "heartbeat of short leases", h.hurry
+	}
+	duty := h.deps.Watchdog.Watch(name)
 	defer duty.Done()
-	for due := time.Now().Add(h.part(earliestBeat)); ; {
-		timer := time.NewTimer(min(time.Until(due), h.untilExpiry()))
+	last, pause := time.Now(), earliestBeat
+	for {
+		timer := time.NewTimer(min(h.part(pause)-time.Since(last), h.untilExpiry()))
 		select {
 		case <-ctx.Done():
 			timer.Stop()
 			return
+		case <-hurry:
+			timer.Stop()
+			continue
 		case <-timer.C:
 		}
 		duty.Waits(0)
 		h.expire(ctx)
-		due = time.Now().Add(h.part(earliestBeat + beatSpread*rand.Float64()))
+		last, pause = time.Now(), earliestBeat+beatSpread*rand.Float64()
 		if !h.beat(ctx) {
-			due = time.Now().Add(h.part(retryBeat))
+			last, pause = time.Now(), retryBeat
 		}
 		h.retry(ctx)
 	}
 }
 
-// part is a part of a heartbeat.
-func (h *Host) part(of float64) time.Duration {
-	return time.Duration(of * float64(h.cfg.Heartbeat()))
+// part is a part of the shortest heartbeat that this heart has to keep.
+func (h heart) part(of float64) time.Duration {
+	ttl := h.cfg.TTL
+	if h.short {
+		ttl = cmp.Or(h.presence.currentPace(), ttl)
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		for _, s := range h.held { // a tenure keeps its TTL when the company changes
+			ttl = min(ttl, h.cfg.ttlOf(s.tenure))
+		}
+	}
+	return time.Duration(of * float64(ttl/3))
 }
 
-// beat renews everything this node holds in one round and says whether all of
+// renewsPresence reports whether the presence, which is good for left, belongs into this heart's round. While
+// the company has short leases it goes with those, unless their rounds are too short for a slow log.
+func (h heart) renewsPresence(left time.Duration) bool {
+	pace := h.presence.currentPace()
+	if h.short {
+		return pace > 0
+	}
+	return pace == 0 || h.cfg.TTL-left > pace
+}
+
+// beat renews everything this heart keeps in one round and says whether all of
 // it was answered.
-func (h *Host) beat(ctx context.Context) bool {
+func (h heart) beat(ctx context.Context) bool {
 	ts := h.renewable()
 	if len(ts) == 0 {
 		return true
 	}
 	began, sent := time.Now(), h.deps.Now() // before the first send: nothing later is proven by it
-	round, cancel := context.WithTimeout(ctx, min(roundBeats*h.cfg.Heartbeat(), h.untilExpiry()))
+	round, cancel := context.WithTimeout(ctx, min(h.part(roundBeats), h.untilExpiry()))
 	results := h.deps.Leases.Renew(round, ts)
 	cancel()
 	h.observeStep(StepRenew, outcomeOfAll(results), began)
@@ -94,15 +132,15 @@ func (h *Host) beat(ctx context.Context) bool {
 // renewable lists the tenures of this node's presence and of every seat it has
 // the lease of and has not let go. Among them are seats whose bought time is over: until
 // their teardown is proven, their programs may run, and no other node may take them (H6).
-func (h *Host) renewable() []commands.Tenure {
+func (h heart) renewable() []commands.Tenure {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	ts := make([]commands.Tenure, 0, len(h.held)+1)
-	if t, _, has := h.presence.current(); has {
+	if t, left, has := h.presence.current(); has && h.renewsPresence(left) {
 		ts = append(ts, t)
 	}
 	for _, handle := range h.handles() {
-		if s := h.held[handle]; s.phase != letGo && !s.refused {
+		if s := h.held[handle]; h.keeps(s) && s.phase != letGo && !s.refused {
 			ts = append(ts, s.tenure)
 		}
 	}
@@ -113,21 +151,21 @@ func (h *Host) renewable() []commands.Tenure {
 // the time it is still good for. Not among them are seats that were torn down,
 // and undead ones: those are renewed for as long as the log lets them (H6). The
 // caller holds h.mu.
-func (h *Host) expiring(fn func(t commands.Tenure, left time.Duration)) {
+func (h heart) expiring(fn func(t commands.Tenure, left time.Duration)) {
 	now := h.deps.Now()
-	if t, left, has := h.presence.current(); has {
+	if t, left, has := h.presence.current(); has && !h.short {
 		fn(t, left)
 	}
 	for _, handle := range h.handles() {
-		if s := h.held[handle]; !s.over && s.phase != undead && s.phase != letGo {
-			fn(s.tenure, h.cfg.TTL-clock.HolderElapsed(s.good, now))
+		if s := h.held[handle]; h.keeps(s) && !s.over && s.phase != undead && s.phase != letGo {
+			fn(s.tenure, h.cfg.ttlOf(s.tenure)-clock.HolderElapsed(s.good, now))
 		}
 	}
 }
 
 // untilExpiry is how long the first of this node's tenures is still good for: a
 // heartbeat neither sleeps nor waits for an answer past it.
-func (h *Host) untilExpiry() time.Duration {
+func (h heart) untilExpiry() time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	first := h.cfg.TTL
@@ -136,7 +174,7 @@ func (h *Host) untilExpiry() time.Duration {
 }
 
 // expire gives up what had no good renewal for a whole TTL (A3).
-func (h *Host) expire(ctx context.Context) {
+func (h heart) expire(ctx context.Context) {
 	var over []commands.Tenure
 	h.mu.Lock()
 	h.expiring(func(t commands.Tenure, left time.Duration) {

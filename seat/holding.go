@@ -76,7 +76,17 @@ func (x *holdings) Lasts(handle string) (left time.Duration, held bool) {
 	if !ok || s.over || s.phase == letGo {
 		return 0, false
 	}
-	return x.cfg.TTL - clock.HolderElapsed(s.good, x.deps.Now()), true
+	return x.cfg.ttlOf(s.tenure) - clock.HolderElapsed(s.good, x.deps.Now()), true
+}
+
+// TTL returns the lease TTL of the seat's tenure on this node, or the fleet's if there is none.
+func (x *holdings) TTL(handle string) time.Duration {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if s, ok := x.held[handle]; ok {
+		return x.cfg.ttlOf(s.tenure)
+	}
+	return x.cfg.TTL
 }
 
 // Unproven says how long each seat's teardown has been failing, by handle; it
@@ -112,7 +122,7 @@ func (x *holdings) renewed(t commands.Tenure, sent clock.Instant) bool {
 	}
 	s.tenure.Last, s.good, s.unrenewed = t.Last, sent, false
 	// A renewal whose answer was held up by an outage proves the past, not the present.
-	if s.stale && clock.HolderElapsed(sent, x.deps.Now()) <= x.cfg.Heartbeat() {
+	if s.stale && clock.HolderElapsed(sent, x.deps.Now()) <= x.cfg.heartbeatOf(s.tenure) {
 		s.stale = false
 		x.log.Info(logAdmissionBack, keySeat, t.Lease.ID, keyEpoch, t.Epoch)
 	}

@@ -1,6 +1,7 @@
 package seat
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -32,6 +33,12 @@ type Config struct {
 
 // Heartbeat is how often a holder renews at the latest (L7).
 func (c Config) Heartbeat() time.Duration { return c.TTL / 3 }
+
+// ttlOf returns the TTL of a tenure.
+func (c Config) ttlOf(t commands.Tenure) time.Duration { return cmp.Or(t.ShortTTL, c.TTL) }
+
+// heartbeatOf is Heartbeat for a tenure.
+func (c Config) heartbeatOf(t commands.Tenure) time.Duration { return c.ttlOf(t) / 3 }
 
 // Leases writes and reads leases; *commands.Shell does.
 type Leases interface {
@@ -113,10 +120,12 @@ type Host struct {
 	gate     ProtocolGate
 	refusals refusals
 
-	wake  chan struct{} // one slot: an early pass is wanted
-	freed chan struct{} // one slot: a lease was given back, or a handoff is over, since
-	work  sync.WaitGroup
-	life  context.Context // of Run; ends when the node has given everything back
+	wake   chan struct{} // one slot: an early pass is wanted
+	freed  chan struct{} // one slot: a lease was given back, or a handoff is over, since
+	hurry  chan struct{} // one slot: short leases may need their renewal sooner than planned
+	regain chan struct{} // one slot: a short lease was lost, and can be claimed again
+	work   sync.WaitGroup
+	life   context.Context // of Run; ends when the node has given everything back
 
 	// What the last pass found, to be read between two passes.
 	lastPass  atomic.Pointer[Pass]
@@ -131,6 +140,7 @@ func New(cfg Config, deps Deps) *Host {
 		holdings: &holdings{cfg: cfg, deps: deps, log: log, held: map[string]*holding{}, failed: map[string]time.Time{}},
 		presence: &presence{cfg: cfg, deps: deps, log: log, telling: make(chan struct{}, 1)},
 		wake:     make(chan struct{}, 1), freed: make(chan struct{}, 1),
+		hurry: make(chan struct{}, 1), regain: make(chan struct{}, 1),
 	}
 	h.lastPass.Store(&Pass{})
 	h.presences.Store(&rollCall{})
@@ -216,7 +226,8 @@ func (h *Host) Run(ctx context.Context) error {
 	beating, stop := context.WithCancel(context.WithoutCancel(ctx))
 	h.life = beating // before this node holds a seat
 	var beats sync.WaitGroup
-	beats.Go(func() { h.heartbeats(beating) })
+	beats.Go(func() { heart{Host: h}.run(beating) })
+	beats.Go(func() { heart{Host: h, short: true}.run(beating) })
 	beats.Go(func() { h.handoffs.Run(beating) })
 	(&sweeper{Host: h, batch: h.cfg.Limits.batch()}).run(ctx)
 	leaving, cancel := context.WithTimeout(beating, leaveTimeout)

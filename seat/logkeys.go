@@ -6,6 +6,7 @@ const (
 	logClaimed        = "seat_claimed"
 	logAttached       = "seat_attached"
 	logDetached       = "seat_detached"
+	logTTLCapped      = "seat_lease_ttl_capped"
 	logUnplaceable    = "seats_unplaceable"
 	logClaimsWithheld = "seat_claims_withheld"
 	logAdmissionStale = "seat_admission_stale"

@@ -149,20 +149,25 @@ func (h *Host) sendRelease(ctx context.Context, handle string) {
 // gone forgets a seat whose lease is given back.
 func (h *Host) gone(handle string) {
 	h.mu.Lock()
-	h.held[handle].enter(absent)
+	s := h.held[handle]
+	s.enter(absent)
+	lost := s.lostShort()
 	delete(h.held, handle)
 	h.mu.Unlock()
 	poke(h.freed)
+	if lost {
+		poke(h.regain)
+	}
 }
 
 // retry takes up teardowns, releases and reports of established seats that did not succeed (H6). Each
 // runs on its own, so that a part that hangs holds up no heartbeat.
-func (h *Host) retry(ctx context.Context) {
+func (h heart) retry(ctx context.Context) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for handle, s := range h.held {
 		untold := s.phase == held && s.untold && !s.over
-		if !untold && s.phase != undead && s.phase != letGo {
+		if !h.keeps(s) || !untold && s.phase != undead && s.phase != letGo {
 			continue
 		}
 		if s.phase == undead {

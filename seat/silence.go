@@ -2,6 +2,7 @@ package seat
 
 import (
 	"context"
+	"time"
 
 	"github.com/seat-tenure/tenure/clock"
 	"github.com/seat-tenure/tenure/events"
@@ -9,8 +10,9 @@ import (
 
 // rollCall has the presences that a pass read.
 type rollCall struct {
-	at  clock.Instant // before they were read
-	all []Presence
+	at     clock.Instant // before they were read
+	all    []Presence
+	unseen map[events.Incarnation]time.Duration // see Host.Unseen
 }
 
 // look looks at the fleet and keeps the presences for Seen, Silent and Mute.
@@ -18,7 +20,8 @@ func (h *Host) look(ctx context.Context) (Sight, error) {
 	at := h.deps.Now()
 	sight, err := h.deps.Fleet.Look(ctx)
 	if err == nil {
-		h.presences.Store(&rollCall{at, sight.Presences})
+		sight.unseen = h.unseen(sight)
+		h.presences.Store(&rollCall{at, sight.Presences, sight.unseen})
 	}
 	return sight, err
 }

@@ -66,6 +66,9 @@ type sweeper struct {
 	late  []*acquisition // that outlasted their pass
 	slow  bool           // the newest batch had seats that outlasted it, and none that came up
 
+	shortTTLs []time.Duration // of the company's seats, each once
+	capped    []string        // seats whose lease_ttl is above the fleet's
+
 	lagging  int       // see checkCopies
 	lagAlarm time.Time // when watchLag warns next; zero while the view is level
 
@@ -73,7 +76,7 @@ type sweeper struct {
 	started  bool // some pass could
 }
 
-// catchUpPoll is how often a node that has just started checks whether it has caught up.
+// catchUpPoll is how often a node whose pass was withheld checks whether it has caught up.
 const catchUpPoll = 100 * time.Millisecond
 
 // caughtUp reports whether a pass could claim now. It reads only the node's own view.
@@ -84,7 +87,8 @@ func (w *sweeper) caughtUp() bool {
 
 // run runs a pass every interval, and early ones as P5 allows: one for a
 // wake within an interval, and one at the moment the next lease can lapse.
-// Within a TTL of the start, the first interval begins anew once the node has caught up.
+// A pass that was withheld is repeated once the node has caught up; within a TTL of the start, the first
+// interval begins anew then. The loss of a short lease brings a pass at once.
 func (w *sweeper) run(ctx context.Context) {
 	w.beat = w.deps.Watchdog.Watch("sweep")
 	defer w.beat.Done()
@@ -99,17 +103,21 @@ func (w *sweeper) run(ctx context.Context) {
 	wake := w.wake // nil once this interval's early pass was run
 	for start := time.Now(); ; {
 		var poll <-chan time.Time
-		if w.withheld && !w.started && time.Since(start) < w.cfg.TTL {
+		if w.withheld {
 			poll = time.After(catchUpPoll)
 		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-poll:
-			if w.caughtUp() {
-				due.Reset(0)
+			if !w.caughtUp() {
+				continue
 			}
-			continue
+			if !w.started && time.Since(start) < w.cfg.TTL {
+				due.Reset(0)
+				continue
+			}
+		case <-w.regain:
 		case <-idle.C:
 			w.beat.Waits(0)
 			continue
@@ -166,8 +174,9 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	}
 	if err != nil {
 		w.log.Warn(logSweepFailed, "what", "look at the fleet", keyErr, err)
-		return Pass{swept: Swept{End: SweepFailed}}
+		return Pass{swept: Swept{End: SweepFailed}, NextLapse: w.soon(0)}
 	}
+	w.learnTTLs(sight.Seats)
 	w.started = w.started || !sight.lag().blocksClaims()
 	w.giveBackUnheld(ctx, sight, func() { w.beat.Waits(claimTimeout) })
 	before := *w.lastPass.Load()
@@ -197,7 +206,8 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	}
 	for _, p := range sight.Presences { // a peer that dies frees its seats then
 		if p.Owner != w.deps.Self && w.live(p) {
-			pass.NextLapse = w.nextLapse(pass.NextLapse, p.Last)
+			pass.NextLapse = w.nextLapse(pass.NextLapse, p.Last, w.cfg.TTL)
+			pass.NextLapse = w.nextSilence(pass.NextLapse, p, sight.unseen)
 		}
 	}
 	pass.swept = w.sweptAfter(sight, pass, view, plan)
@@ -227,7 +237,7 @@ func (w *sweeper) presenceLapse(ctx context.Context) time.Duration {
 	if err != nil || now.Status == aggregates.LeaseFree || now.Owner == w.deps.Self {
 		return 0
 	}
-	return w.nextLapse(0, now.Last)
+	return w.nextLapse(0, now.Last, w.cfg.TTL)
 }
 
 // minLapseWait keeps a lease that lapsed and still cannot be claimed from
@@ -236,8 +246,8 @@ const minLapseWait = 50 * time.Millisecond
 
 // nextLapse is the earlier of next, 0 for none, and when a lease whose newest
 // event is at last can lapse, as far as that is known.
-func (w *sweeper) nextLapse(next time.Duration, last uint64) time.Duration {
-	wait, known := w.deps.LogClock.Earliest(last, w.cfg.TTL)
+func (w *sweeper) nextLapse(next time.Duration, last uint64, ttl time.Duration) time.Duration {
+	wait, known := w.deps.LogClock.Earliest(last, ttl)
 	return sooner(next, wait, known)
 }
 
@@ -314,6 +324,9 @@ func (w *sweeper) observeSweep(pass Pass, took time.Duration) {
 // watched is what a node that runs no seats sees of the others.
 func (w *sweeper) watched(ctx context.Context) Swept {
 	sight, err := w.look(ctx)
+	if err == nil {
+		w.learnTTLs(sight.Seats)
+	}
 	if err != nil || w.deps.Observe == nil {
 		return Swept{End: SweepIdle}
 	}

@@ -108,18 +108,24 @@ func (w *sweeper) notAcquired(handle string, err error, next time.Duration) (tim
 	var reserved *aggregates.ReservedError
 	switch {
 	case errors.As(err, &other):
-		return w.nextLapse(next, other.Last), true
+		if _, known := w.deps.LogClock.UnseenFor(other.Last); !known && other.TTL < w.cfg.TTL {
+			return sooner(next, other.TTL, true), true // it has just been renewed
+		}
+		return w.nextLapse(next, other.Last, other.TTL), true
 	case errors.As(err, &reserved): // its handoff is under way
 		return w.nextReserved(next, reserved), true
 	case errors.Is(err, errNotWon): // and logged
-		return next, outcomeOf(err) != OutcomeUnknown
+		if outcomeOf(err) == OutcomeUnknown {
+			return w.soon(next), false
+		}
+		return next, true
 	case errors.As(err, new(*OlderError)): // it came up since the pass looked
 		return next, false
 	}
 	// A log that does not answer for this seat answers for no other: each would
 	// wait as long, and the pass with them.
 	w.log.Warn(logAcquireFailed, keySeat, handle, keyErr, err)
-	return next, false
+	return w.soon(next), false
 }
 
 // nextBatch chooses the size of the next batch: one after a timeout, of the log or of a

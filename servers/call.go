@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"time"
 
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
@@ -44,7 +45,12 @@ func (s *server) send(ctx context.Context, l *link, method string, params map[st
 	if parent := tracing.TraceParent(ctx); parent != "" {
 		params["_meta"] = map[string]string{tracing.Header: parent}
 	}
-	ctx, cancel := s.within(ctx, cmp.Or(s.Timeout, callFor), "it did not answer")
+	within := s.within
+	if s.URL != "" && method == methodCall { // the server works on when the seat has left, so the caller decides whether to wait
+		within = timeLimit
+		defer l.hold(ctx)()
+	}
+	ctx, cancel := within(ctx, s.callTimeout(), "it did not answer")
 	defer cancel()
 	result, err := l.call(ctx, method, params)
 	if errors.Is(err, mcpclient.ErrExited) && !errors.As(err, new(*mcpclient.RefusedError)) {
@@ -53,6 +59,8 @@ func (s *server) send(ctx context.Context, l *link, method string, params map[st
 	}
 	return result, err
 }
+
+func (s *server) callTimeout() time.Duration { return cmp.Or(s.Timeout, callFor) }
 
 // call calls the tool that the server knows by this name.
 func (s *server) call(ctx context.Context, name string, args json.RawMessage) (json.RawMessage, error) {

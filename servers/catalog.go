@@ -110,7 +110,7 @@ func (s *server) offer(listed []json.RawMessage, info mcpclient.Info) []tool.Too
 		if !choice.includes(names[i], name, name[len(s.Name+"__"):]) || len(tools) > maxTools {
 			continue
 		}
-		t := tool.Tool{Name: name, Instructions: instructions, Here: s.Here}
+		t := tool.Tool{Name: name, Instructions: instructions, Here: s.Here, Timeout: s.callTimeout()}
 		if i == len(listed) {
 			tools = append(tools, s.resources(t))
 		} else if err := errors.Join(errs[i], usable(described[i], seen[names[i]])); err != nil {

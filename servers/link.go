@@ -29,6 +29,32 @@ type link struct {
 	timeouts  int         // calls in a row, each sent after the one before had timed out
 	counted   int         // timeouts so far
 	deadlines []time.Time // of the requests that have no answer yet, abandoned ones included
+	held      int         // see hold
+	dropped   bool        // the last of those calls closes the session
+}
+
+// hold keeps the session open for a call until release is called. A server may abort the calls of a session that ends.
+func (l *link) hold(ctx context.Context) (release func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.held++
+	return func() {
+		l.mu.Lock()
+		l.held--
+		last := l.dropped && l.held == 0
+		l.mu.Unlock()
+		if last {
+			l.session.Close(ctx)
+		}
+	}
+}
+
+// closeAfterCalls reports whether calls hold the session. If so, the last of them closes it.
+func (l *link) closeAfterCalls() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.dropped = l.held > 0
+	return l.dropped
 }
 
 // call sends a request that may take until ctx's deadline.

@@ -60,9 +60,14 @@ func newServer(ctx context.Context, spec Spec, log *slog.Logger) *server {
 // within returns a context that ends with ctx, with the server, and after limit for that reason.
 func (s *server) within(ctx context.Context, limit time.Duration, late string) (context.Context, context.CancelFunc) {
 	ctx, end := context.WithCancelCause(ctx)
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s within %v", late, limit))
+	ctx, cancel := timeLimit(ctx, limit, late)
 	stop := context.AfterFunc(s.life, func() { end(context.Cause(s.life)) })
 	return ctx, func() { stop(); cancel(); end(nil) }
+}
+
+// timeLimit returns a context that ends with ctx, and after limit for that reason.
+func timeLimit(ctx context.Context, limit time.Duration, late string) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s within %v", late, limit))
 }
 
 func (s *server) withinStart(ctx context.Context) (context.Context, context.CancelFunc) {
@@ -130,7 +135,7 @@ func (s *server) drop(ctx context.Context) (left error) {
 	if l.proc != nil {
 		s.why, left = l.endProgram(ctx)
 	}
-	if l.session != nil {
+	if l.session != nil && !l.closeAfterCalls() {
 		s.closing.Go(func() { l.session.Close(ctx) })
 	}
 	s.link = nil

@@ -144,14 +144,20 @@ func (p *process) orderTool() tool.Tool {
 	})
 }
 
-// order makes the outside calls of a wide seat's turn: the same in each attempt, for every second mail.
+// order makes the outside calls of a turn on a wide seat or one with a lease_ttl: the same in each attempt, for every second mail.
 func (a agent) order(ctx context.Context, req turn.Request, calls turn.Calls) error {
+	name := "order"
+	if a.p.w.has(sim.Lease, req.Seat) {
+		name = serverToolName
+	} else if !a.p.w.wide(req.Seat) {
+		return nil
+	}
 	for _, e := range req.Events {
-		if !a.p.w.wide(req.Seat) || drawFor(a.p.w.script.Seed, "order", e.ID).IntN(2) == 0 {
+		if drawFor(a.p.w.script.Seed, "order", e.ID).IntN(2) == 0 {
 			continue
 		}
 		a.p.gate.wait()
-		if err := a.call(ctx, calls, "o", "order", fmt.Sprintf(`{"mail":%q}`, e.ID)); errors.Is(err, turn.ErrFenced) {
+		if err := a.call(ctx, calls, "o", name, fmt.Sprintf(`{"mail":%q}`, e.ID)); errors.Is(err, turn.ErrFenced) {
 			return err
 		}
 	}

@@ -65,6 +65,9 @@ func Draw(seed uint64) Script {
 	if n := seed % 7; n == 2 || n == 4 || n == 6 {
 		s.Steps = append(s.Steps, d.conversations(s, seed%5 != 3 && r.IntN(2) == 0)...)
 	}
+	if seed%4 == 0 {
+		s.Steps = append(s.Steps, d.leases(s)...)
+	}
 	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	return s
 }

@@ -35,6 +35,9 @@ func (w *world) happen(s sim.Step) {
 		w.operate(s)
 	case sim.Concurrency, sim.Cap, sim.Burst, sim.Interrupt, sim.Runs:
 		w.converse(s)
+	case sim.Lease:
+		w.leaseTTLs[s.Seat] = s.For
+		w.apply()
 	case sim.Lull: // see recipient
 	case sim.Drop:
 		w.drop(s)
@@ -54,6 +57,9 @@ func (w *world) happen(s sim.Step) {
 		lease, err := w.f.Op.Lease(w.ctx, events.SeatLease(s.Seat))
 		if err != nil || p == nil || lease.Status != aggregates.LeaseHeld || lease.Owner != p.Self {
 			w.fault("%s does not hold %s: %+v (%v)", s.Node, s.Seat, lease, err)
+		}
+		if ttl := w.judge.TTL(s.Seat); s.For != 0 && ttl != s.For {
+			w.fault("the tenure of %s has a TTL of %v, want %v", s.Seat, ttl, s.For)
 		}
 	case sim.Turns:
 		w.plans.add(s.Seat, trouble{s.How, s.For}, s.Times)

@@ -48,9 +48,11 @@ func (d Deed) String() string {
 //     more turns and sandboxes than its concurrency, nor more turns than its cap;
 //   - no answer or resume overtakes the turn that caused it, no outside call is made
 //     twice, and a person's stop reaches every turn that it is meant for;
+//   - a conversation waits for an outside call that has outlived a short tenure;
 //   - no seat is given back while a turn runs there (H6);
 //   - no turn begins or does anything after a later tenure was claimed, after its
-//     own was given back, or once the time that its last renewal bought is over;
+//     own was given back, or once the time that its last renewal bought is over, by
+//     the TTL of its tenure, which is at most the fleet's;
 //   - epochs rise, on leases and on cursors;
 //   - a turn that was begun before, and of which nobody knows how it ended, is
 //     reported when it is run again;
@@ -65,7 +67,7 @@ func (d Deed) String() string {
 // broker enforces is asked (design §4): what its turns do beyond is counted as
 // duplicated.
 type Judge struct {
-	ttl time.Duration
+	ttl time.Duration // the fleet's
 
 	mu      sync.Mutex // guards all below
 	seats   map[string][]*tenure
@@ -99,6 +101,7 @@ type Judge struct {
 	failed        map[letter]bool      // an attempt on it ended, and left it open
 	conversations map[letter][]Deed    // their turns, by seat and conversation
 	calls         map[letter]time.Time
+	serving       []*serverCall
 	caps          map[string]*turnCap
 	concurrency   map[uint64]map[string]int // by revision and seat
 	adoptions     map[events.Incarnation][]adoption
@@ -125,6 +128,7 @@ type Tally struct {
 type tenure struct {
 	epoch    uint64
 	owner    events.Incarnation
+	ttl      time.Duration
 	claimed  time.Time
 	extended []time.Time
 	released time.Time // zero: it was not
@@ -188,6 +192,7 @@ func (j *Judge) Did(d Deed) {
 		j.tally.Reflections++
 	}
 	j.enter(d)
+	j.checkServerCalls(d)
 	for _, id := range d.Mails {
 		if l := (letter{d.Seat, id}); j.given[l].IsZero() {
 			j.given[l] = d.At
@@ -326,7 +331,7 @@ func (j *Judge) acted(d Deed) {
 		j.fault("%v, and gave the seat back at %s", d, clockOf(own.released))
 		return
 	}
-	if over := own.proven(d.At).Add(j.ttl); wrong == "" && !d.At.Before(over) {
+	if over := own.proven(d.At).Add(own.ttl); wrong == "" && !d.At.Before(over) {
 		wrong = fmt.Sprintf("its bought time was over at %s", clockOf(over))
 	}
 	switch {

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -77,8 +78,23 @@ func (j *Judge) claimed(e events.LeaseClaimed, at time.Time) {
 			j.fault("at %s %s claimed %s under epoch %d, after epoch %d", clockOf(at), e.Owner, e.Lease.ID, e.Epoch, before.epoch)
 		}
 	}
+	ttl := cmp.Or(e.TTL.Duration(), j.ttl)
+	if ttl > j.ttl {
+		j.fault("at %s %s claimed %s for %v, and older nodes wait only %v", clockOf(at), e.Owner, e.Lease.ID, ttl, j.ttl)
+	}
 	j.tally.Tenures++
-	j.seats[e.Lease.ID] = append(all, &tenure{epoch: e.Epoch, owner: e.Owner, claimed: at})
+	j.seats[e.Lease.ID] = append(all, &tenure{epoch: e.Epoch, owner: e.Owner, ttl: ttl, claimed: at})
+}
+
+// TTL returns the TTL of the seat's newest tenure, or 0 if it has had none.
+func (j *Judge) TTL(seat string) time.Duration {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	all := j.seats[seat]
+	if len(all) == 0 {
+		return 0
+	}
+	return all[len(all)-1].ttl
 }
 
 func (j *Judge) tenureOf(l events.Lease, epoch uint64) *tenure {

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/restart"
 	"github.com/seat-tenure/tenure/part"
@@ -16,7 +15,6 @@ import (
 	"github.com/seat-tenure/tenure/process/nodetest"
 	"github.com/seat-tenure/tenure/sim"
 	"github.com/seat-tenure/tenure/tool"
-	"github.com/seat-tenure/tenure/turn"
 )
 
 // process is one run of a node.
@@ -65,7 +63,7 @@ func (w *world) boot(id string) {
 		g.Log, g.Store, g.Prune = slog.New(p.log), p.wire, pruneEvery
 		p.inherit(w.nodes[id], g)
 		p.connectSlack(g)
-		g.Sandboxes, g.Tools = &w.boxes, []tool.Tool{p.orderTool()}
+		g.Sandboxes, g.Tools = &w.boxes, []tool.Tool{p.orderTool(), p.serverTool()}
 		if w.script.Seed%3 == 1 { // so short that timeouts race with turns, moves and crashes
 			g.Config.Mailbox.AskTimeout, g.Config.Mailbox.Tick = time.Second, 2*time.Second
 		}
@@ -73,7 +71,7 @@ func (w *world) boot(id string) {
 			g.Store = leveltest.Older(g.Store)
 		}
 		g.AcceptRevision, g.Integrate = p.acceptRevision, p.integrate
-		g.Parts, g.Runner = []part.Part{tools{p}}, func(company.Role) turn.Runner { return agent{p} }
+		g.Parts, g.Runner = []part.Part{tools{p}}, p.runner
 	})
 	w.note(string(p.Self) + " starts")
 	w.all = append(w.all, p)

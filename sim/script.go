@@ -70,7 +70,7 @@ const (
 	Build   Verb = "build"   // node runs the previous release (how=old) or this build (how=new) from its next start
 	Upgrade Verb = "upgrade" // an operator asks to raise the feature level
 	Lull    Verb = "lull"    // only the first five seats get mail for that long
-	Holds   Verb = "holds"   // nothing happens: node has to hold seat now; for stories
+	Holds   Verb = "holds"   // nothing happens: node has to hold seat now, with a TTL of for if that is given; for stories
 	Turns   Verb = "turns"   // the next times turns of seat: how=fail, panic, break, hang, stubborn or steady, for
 
 	Unreadable Verb = "unreadable" // a new revision fails to apply on node, or on all, for that long
@@ -80,10 +80,12 @@ const (
 	Burst       Verb = "burst"       // seat gets times mails at once, in several conversations and in none
 	Interrupt   Verb = "interrupt"   // an operator stops one conversation of seat
 	Runs        Verb = "runs"        // nothing happens: seat has to run times turns now; for stories
+
+	Lease Verb = "lease" // a revision gives seat a lease_ttl of for, or without for the fleet's
 )
 
 var verbs = []Verb{
-	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs,
+	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease,
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
 	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }

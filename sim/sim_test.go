@@ -140,6 +140,7 @@ func (s *sum) missing() (all []string) {
 	seen["question"] = s.tally.Questions
 	if s.seeds >= enough {
 		seen["backup"] = s.granted["backup"]
+		seen["quick failover of a short lease"] = s.granted[sim.Lease]
 		seen["turn beside another"] = s.tally.Overlaps
 		seen["outside call"] = s.tally.Calls
 		seen["cap that was used up"] = s.tally.Capped

@@ -54,6 +54,7 @@ type world struct {
 	notes   []line
 
 	postures      postures
+	leaseTTLs     map[string]time.Duration // by seat; 0 for the fleet's
 	timeline      timeline
 	conversations conversations
 
@@ -83,7 +84,7 @@ func play(t *testing.T, s sim.Script) outcome {
 	ctx, end := context.WithCancel(context.WithoutCancel(t.Context()))
 	w := &world{
 		script: s, began: time.Now(), f: seattest.New(t, s.TTL), judge: sim.NewJudge(s.TTL), plans: &plans{next: map[string][]trouble{}, over: make(chan struct{})}, ctx: ctx,
-		nodes: map[string]*process{}, removed: map[string]int{}, placed: map[string]string{},
+		nodes: map[string]*process{}, removed: map[string]int{}, placed: map[string]string{}, leaseTTLs: map[string]time.Duration{},
 		history: map[events.Stream][]events.Message{}, granted: map[sim.Verb]int{},
 		conversations: conversations{concurrency: map[string]int{}, caps: map[string]int{}},
 	}
@@ -116,6 +117,9 @@ func play(t *testing.T, s sim.Script) outcome {
 		w.rest()
 	}
 	rested := time.Since(start) - s.For
+	if len(w.found()) == 0 {
+		w.checkFailover()
+	}
 	out := outcome{faults: w.verdict(), tally: w.judge.Tally(), rested: rested}
 	_, out.tally.Posts = w.checkTriggers()
 	w.mu.Lock()
@@ -283,7 +287,7 @@ func (w *world) roleKeys(seat string) string {
 	if seat == person {
 		return "kind: human"
 	}
-	keys := "runner: {exec: [simulated]}" + w.jobKeys(seat) + w.conversationKeys(seat)
+	keys := "runner: {exec: [simulated]}" + w.jobKeys(seat) + w.conversationKeys(seat) + w.leaseKeys(seat)
 	if i := slices.Index(w.script.Seats, seat); i%2 == 0 || i >= busySeats {
 		keys += ", learning: {by: runner}"
 	}

@@ -44,6 +44,8 @@ type Tool struct {
 	Instructions string
 	// Resources marks the tool that lists and reads the resources of an MCP server.
 	Resources bool
+	// Timeout is how long the tool's MCP server may take for a call; 0 for one of ours.
+	Timeout time.Duration
 
 	suspends func(args json.RawMessage) bool // see Suspending
 	call     func(ctx context.Context, c Call, raw json.RawMessage) (any, error)

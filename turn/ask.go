@@ -28,6 +28,7 @@ type asking struct {
 	tools    *tool.Kit
 	jobs     JobAttempt // nil: no call asks for a job
 	recorder *steps.Recorder
+	flight   *flight
 
 	over atomic.Bool // it has asked, so no other call begins
 

@@ -26,12 +26,13 @@ const (
 // fencedCalls does a turn's calls, each behind the fence (F2). A call that reaches outside is recorded before
 // it is made, so that a re-run knows of it, also if this node dies or loses the seat.
 type fencedCalls struct {
-	fence   func() error
-	tools   *tool.Kit
-	turn    *Turn
-	earlier *tool.Earlier
-	memory  Memory // nil: nothing is recorded
-	called  func(t tool.Tool, how events.CallOutcome, took time.Duration)
+	fence     func() error
+	tools     *tool.Kit
+	turn      *Turn
+	earlier   *tool.Earlier
+	memory    Memory // nil: nothing is recorded
+	called    func(t tool.Tool, how events.CallOutcome, took time.Duration)
+	outliving *outliving // nil: calls end with the tenure
 
 	outside atomic.Int64 // calls that were recorded
 	kept    atomic.Int64 // bytes of their values
@@ -70,7 +71,7 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		value, _, err := c.do(ctx, t, name, args, nil)
 		return value, err
 	}
-	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: tool.SameCall(name, args), EventIDs: c.turn.mail()}
+	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: tool.SameCall(name, args), EventIDs: c.turn.mail(), Wait: c.outliving.wait(t)}
 	if p, repeats := c.earlier.Repeats(t, call.Same); repeats {
 		// On record for all the mail of that batch, so that none of the others takes the same call for its own.
 		call.Repeats, call.EventIDs = &events.CallRepeat{WorkKey: p.Work, Nth: p.Nth, For: call.EventIDs}, p.Mail
@@ -78,16 +79,27 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		return value, err
 	}
 	call, err := c.begin(ctx, t, call, args)
+	refused := events.CallReturned{OutsideCall: call, Outcome: events.CallRefused}
 	if err != nil {
+		if call.Wait > 0 && c.lost(ctx) != nil { // its beginning may be on record, and the next holder would wait for it
+			c.end(ctx, refused, err)
+		}
 		return nil, err
 	}
-	ended := events.CallReturned{OutsideCall: call, Outcome: events.CallRefused}
 	if err := c.fence(); err != nil { // the record may have taken long
-		c.end(ctx, ended, err)
+		c.end(ctx, refused, err)
 		return nil, err
 	}
-	value, outcome, err := c.do(ctx, t, name, args, call.Repeats) // after a panic it is unknown what became of the call
-	ended.Outcome = outcome
+	if call.Wait == 0 {
+		return c.doRecorded(ctx, t, call, args)
+	}
+	return c.outlive(ctx, t, call, args)
+}
+
+// doRecorded makes a call whose beginning is on record, and records what became of it.
+func (c *fencedCalls) doRecorded(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage) (json.RawMessage, error) {
+	value, outcome, err := c.do(ctx, t, t.Name, args, call.Repeats) // after a panic it is unknown what became of the call
+	ended := events.CallReturned{OutsideCall: call, Outcome: outcome}
 	if err == nil && len(value) <= maxRecorded && events.ValidData(value) == nil && c.kept.Add(int64(len(value))) <= maxRecordsFor {
 		ended.Value = value
 	}
@@ -155,6 +167,10 @@ func (c *fencedCalls) end(ctx context.Context, ended events.CallReturned, why er
 		c.mu.Lock()
 		c.past = append(c.past, tool.Past{Tool: ended.Tool, Args: ended.Args, At: ended.Began, Outcome: ended.Outcome, Value: ended.Value, Why: ended.Why, Same: ended.Same})
 		c.mu.Unlock()
+	}
+	if ended.Wait > 0 {
+		c.recordLate(ctx, ended)
+		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordedFor)
 	defer cancel()

@@ -99,7 +99,7 @@ func (t *Turn) chains() (chains []string) {
 }
 
 // StopErased ends the turns on erased mail, and waits until they have written all that they will. Other mail of their
-// batches runs again; see finishErased.
+// batches runs again; see finishErased. It also ends their calls that have outlived a tenure, and drops the results.
 func (x *Inboxes) StopErased(ctx context.Context) error {
 	x.mu.Lock()
 	all := slices.Collect(maps.Values(x.inbox))
@@ -114,12 +114,13 @@ func (x *Inboxes) StopErased(ctx context.Context) error {
 		}
 		b.gate.mu.Unlock()
 	}
-	if len(found) == 0 {
-		return nil
-	}
 	for _, f := range found {
 		f.halted.Store(true)
 		f.end(ErrStoppedByPerson)
+	}
+	found = append(found, x.late.stop(func(seat string, f *flight) bool { return x.worker.erased(seat, f.mail, f.chains) })...)
+	if len(found) == 0 {
+		return nil
 	}
 	if told := awaitFlights(ctx, found); told.State == FoundEnding {
 		return fmt.Errorf("%w: a turn still runs: %s", events.ErrBusy, told.Why)

@@ -23,7 +23,8 @@ type flight struct {
 	program      string // "" for none
 	began        time.Time
 	end          context.CancelCauseFunc
-	halted       atomic.Bool   // a person has stopped this turn alone
+	halted       atomic.Bool // a person has stopped this turn alone
+	move         moving
 	done         chan struct{} // closed when the turn is over, and its mail is settled or left
 
 	// Set by over, and read after done.
@@ -41,12 +42,14 @@ type paused struct {
 }
 
 // begin lets a person end the turn. It returns the context to run the turn with. The caller must call land.
-func (g *gate) begin(ctx context.Context, t *Turn, r Runner) (context.Context, *flight) {
+func (g *gate) begin(ctx context.Context, a *attempt) (context.Context, *flight) {
+	t := a.turn
 	ctx, end := context.WithCancelCause(ctx)
 	f := &flight{mail: t.mail(), chains: t.chains(), conversation: t.Conversation(), began: t.Began, end: end, done: make(chan struct{})}
-	if program, is := r.(fmt.Stringer); is {
+	if program, is := a.agent.Runner.(fmt.Stringer); is {
 		f.program = clip(program.String(), maxWhy)
 	}
+	f.move.possible = a.continues()
 	t.flight, f.reflects = f, t.Events[0].Type == events.ReflectionDue
 	g.mu.Lock()
 	defer g.mu.Unlock()

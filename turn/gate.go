@@ -13,17 +13,21 @@ import (
 // and lets callers wait for the end of the turns in flight. Each caller lifts only its own
 // holds (design §5).
 type gate struct {
-	mu      sync.Mutex
-	holds   sagas.Holds
-	busy    int           // how many have entered
-	change  chan struct{} // closed and replaced at every change
-	flights []*flight     // the turns under way, from their first step, the oldest first
-	paused  paused        // the newest pause that was told here
+	mu       sync.Mutex
+	holds    sagas.Holds
+	busy     int                  // how many have entered
+	change   chan struct{}        // closed and replaced at every change
+	flights  []*flight            // the turns under way, from their first step, the oldest first
+	paused   paused               // the newest pause that was told here
+	awaiting map[uint64]time.Time // the mail that waits for a former holder's call, and until when that is known
+
+	opened time.Time  // when the tenure came up
+	late   *lateCalls // the node's
 
 	wait atomic.Pointer[WaitError] // the newest; it may be over
 }
 
-func newGate() *gate { return &gate{change: make(chan struct{})} }
+func newGate() *gate { return &gate{change: make(chan struct{}), opened: time.Now()} }
 
 func (g *gate) update(fn func()) {
 	g.mu.Lock()

@@ -52,6 +52,7 @@ type Inboxes struct {
 	log    *slog.Logger
 
 	started *child.Started // what this node's programs may have left
+	late    lateCalls
 
 	mu     sync.Mutex // guards inbox
 	inbox  map[string]*inbox
@@ -109,6 +110,7 @@ func (x *Inboxes) newInbox(s part.Held) *inbox {
 		started: x.started, kept: x.Programs, watch: x.Watch, gate: newGate(),
 		wake: make(chan struct{}, 1), quiesce: make(chan struct{}, 1), done: make(chan struct{}), drops: make(chan drop),
 	}
+	b.gate.late = &x.late
 	for _, name := range x.mailboxes() {
 		box := &mailbox{worker: x.worker, mail: x.mail, m: s.Mailboxes[name], gate: b.gate, node: x.log}
 		switch name {
@@ -218,14 +220,15 @@ func (x *Inboxes) Renewed(handles []string) {
 
 // Quiesce puts a named hold on the seat's inbox and waits for the turn in flight
 // to end. It returns the cause of ctx if that ends first. The hold stays in either
-// case. Without an attached inbox it returns nil.
+// case. Without an attached inbox it returns nil. On a seat with lease_ttl it waits that long for a model's
+// turn, and then ends it as soon as none of its outside calls is under way.
 func (x *Inboxes) Quiesce(ctx context.Context, handle, hold string) error {
 	b := x.of(handle)
 	if b == nil {
 		return nil
 	}
 	b.gate.take(hold)
-	return b.gate.still(ctx)
+	return b.stillForMove(ctx)
 }
 
 // Busy reports whether the seat has a turn in flight.
@@ -276,6 +279,7 @@ func (x *Inboxes) of(handle string) *inbox {
 // Run looks for lost wake-ups, one request for the whole node at each heartbeat and after a broken connection,
 // until ctx ends (design §6).
 func (x *Inboxes) Run(ctx context.Context) error {
+	defer x.late.close()
 	defer x.Programs.Close(context.WithoutCancel(ctx))
 	beat := x.Watch("inboxes")
 	defer beat.Done()

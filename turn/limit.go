@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/seat-tenure/tenure/sagas"
@@ -44,6 +45,9 @@ func (x *Inboxes) Load(handle string) (load Load, found bool) {
 		if holds, _ := b.gate.watch(); !holds.Lift(sagas.HoldPause).Free() {
 			load = Load{Held: load.Held}
 		}
+	}
+	if n := b.gate.awaited(); n > 0 {
+		load.Waiting, load.Limit = max(load.Waiting, n), cmp.Or(load.Limit, LimitFormerCall)
 	}
 	load.Running, load.Concurrency = b.gate.turns(), b.main.worker.concurrency(handle)
 	return load, true

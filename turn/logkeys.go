@@ -12,6 +12,7 @@ const (
 	logTurnFenced          = "turn_fenced"
 	logMadeWay             = "turn_made_way"
 	logTurnWaits           = "turn_waits"
+	logAwaitsCall          = "turn_waits_for_call"
 	logJobUnrecorded       = "job_not_recorded"
 	logResumePanicked      = "sandbox_resume_panicked"
 	logTurnBroke           = "turn_broke_after_acting"

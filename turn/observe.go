@@ -36,7 +36,7 @@ const (
 	EndStopped   Ending = "stopped"  // by a person (F4)
 	EndBroke     Ending = "broke"    // after it acted (B1)
 	EndPanicked  Ending = "panicked" // B1
-	EndMadeWay   Ending = "made_way" // a look back, for mail that came
+	EndMadeWay   Ending = "made_way" // a look back for mail that came, or a model turn for a move
 	EndWaiting   Ending = "waiting"  // see WaitError
 )
 

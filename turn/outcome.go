@@ -20,6 +20,8 @@ type result struct {
 	Reached   bool // outside, in this attempt or an earlier one
 	Preempted bool
 	Fenced    bool
+	Moved     bool // it was ended for a planned move
+	Continues bool // after a fence it goes on at its step, which repeats no outside effect
 	Waits     bool // it returned a WaitError
 	Exhausted bool // and has done so as often as that allows
 }
@@ -33,6 +35,7 @@ const (
 	stepFail      step = "fail"
 	stepRefund    step = "refund"    // end the attempt without counting it
 	stepInterrupt step = "interrupt" // the same, and run the same batch again when the wait is over
+	stepSuspend   step = "suspend"   // the same, without a wait
 	stepAbandon   step = "abandon"   // park the mail, or make the job stuck
 	stepLeave     step = "leave"     // leave the mail to a successor (F5)
 	stepCommit    step = "commit"    // store the job or the continuation, and the end of the job that was resumed
@@ -73,7 +76,9 @@ func outcomeOf(r result) outcome {
 		return outcome{Ending: EndStopped, Recorded: events.OutcomeStopped, Steps: final}
 	case r.Panicked:
 		return outcome{Ending: EndPanicked, Recorded: events.OutcomeFailed, Skip: events.SkipPanicked, Steps: giveUp}
-	case r.Unsafe:
+	case r.Moved:
+		return outcome{Ending: EndMadeWay, Steps: []step{stepSuspend}}
+	case r.Unsafe && (!r.Fenced || !r.Continues):
 		return outcome{Ending: EndBroke, Recorded: events.OutcomeFailed, Skip: events.SkipBrokeOutside, Steps: giveUp}
 	case r.Preempted:
 		return outcome{Ending: EndMadeWay, Steps: []step{stepRefund}}

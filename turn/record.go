@@ -135,10 +135,16 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 
 // Call implements Calls, and adds the call to the record.
 func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
+	t, _ := a.tools.Find(name)
+	if t.Recorded() {
+		if err := a.flight.beginCall(); err != nil {
+			return nil, err
+		}
+		defer func() { a.flight.endCall(a.over.Load()) }() // after the step, which the next holder goes on from
+	}
 	began := time.Now()
 	value, err := a.call(ctx, id, name, args)
 	s := callStep(began, id, name, args, value, err)
-	t, _ := a.tools.Find(name)
 	s.Local, s.Final = t.Here, a.over.Load() || errors.Is(err, ErrFenced) || ctx.Err() != nil
 	a.recorder.Add(s)
 	return value, err

@@ -26,12 +26,13 @@ func (w *Worker) resume(ctx context.Context, a *attempt) []events.TurnStep {
 	if r == nil || !resumes(a.agent.Runner) {
 		return nil
 	}
+	rerun := t.Attempt > 1 || a.continued
 	var earlier []steps.Attempt // also of a first attempt: one that waited was refunded
-	if err := r.records.read(ctx, t.Attempt > 1, func(ctx context.Context) (err error) {
+	if err := r.records.read(ctx, rerun, func(ctx context.Context) (err error) {
 		earlier, err = r.records.Reader.Work(ctx, t.Seat, t.Events[0].Conversation, t.WorkKey)
 		return err
 	}); err != nil {
-		if t.Attempt > 1 && ctx.Err() == nil {
+		if rerun && ctx.Err() == nil {
 			a.log.Warn("turn_not_resumed", keyErr, err, "do", "nothing: the model starts the turn again, and is told of its earlier calls")
 		}
 		return nil

@@ -66,15 +66,16 @@ var ErrStoppedByPerson = errors.New("stopped by a person")
 
 // attempt is one attempt at a turn, from its admission to its settlement.
 type attempt struct {
-	box   *mailbox
-	batch batch
-	todo  []trigger // those of the batch that need the turn
-	due   DueJob    // that it resumes; nil for none
-	cuts  int       // how often the mail was cut short before
-	agent Agent
-	turn  *Turn
-	jobs  JobAttempt // nil without Worker.Jobs
-	log   *slog.Logger
+	box       *mailbox
+	batch     batch
+	todo      []trigger // those of the batch that need the turn
+	due       DueJob    // that it resumes; nil for none
+	cuts      int       // how often the mail was cut short before
+	agent     Agent
+	continued bool // it takes up a turn that was cut off, on a seat with lease_ttl
+	turn      *Turn
+	jobs      JobAttempt // nil without Worker.Jobs
+	log       *slog.Logger
 
 	// Set by work.
 	reply     Reply // the agent's own
@@ -86,6 +87,7 @@ type attempt struct {
 	final     json.RawMessage // the reply of the completion; nil unless the turn is done
 	next      string          // see events.TurnCompleted
 	suspended bool
+	moved     bool // it was ended for a move
 
 	// Set by finish.
 	c        events.TurnCompleted
@@ -96,7 +98,7 @@ type attempt struct {
 func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 	w.started(a.turn)
 	a.log.Info(logTurnStarted, "attempt", a.turn.Attempt, "type", a.todo[0].mail.Type)
-	running, flight := a.box.gate.begin(ctx, a.turn, a.agent.Runner)
+	running, flight := a.box.gate.begin(ctx, a)
 	defer a.box.gate.land(flight)
 	if w.erased(a.todo[0].mail.Handle, flight.mail, flight.chains) { // since the mail was read; from now on an erasure finds the flight
 		flight.over(ErrStoppedByPerson)
@@ -130,6 +132,7 @@ func (a *attempt) result(cause error) result {
 		Stopped: errors.Is(a.err, ErrStoppedByPerson), Panicked: panics, Unsafe: acted && !a.agent.Again,
 		Declined: a.declined(), Reached: a.reached || len(a.turn.Before) > 0,
 		Preempted: errors.Is(cause, errMadeWay), Fenced: errors.Is(a.err, ErrFenced) || cause != nil,
+		Continues: a.continues(), Moved: a.moved && cause == nil,
 		Waits: a.wait != nil, Exhausted: a.wait != nil && a.wait.Limit > 0 && a.cuts+1 >= a.wait.Limit,
 	}
 }
@@ -167,6 +170,8 @@ func (w *Worker) work(ctx context.Context, a *attempt) {
 		a.err = stopped(lost, a.err)
 	case lost != nil && !errors.Is(lost, ErrStoppedByPerson) && a.ran: // its program ends with the lease, before the node notices
 		a.err = fmt.Errorf("%w: %w", lost, a.err)
+	case lost == nil:
+		a.moved = errors.Is(a.err, errMoved) || errors.Is(context.Cause(ctx), errMoved)
 	}
 }
 
@@ -195,12 +200,18 @@ func (w *Worker) prepare(ctx context.Context, a *attempt) error {
 	if err := w.fence(t); err != nil || a.jobs == nil {
 		return err
 	}
+	if a.due != nil { // a move between spending an approval and making its call would lose the call
+		if err := t.flight.beginCall(); err != nil {
+			return err
+		}
+		defer t.flight.endCall(false)
+	}
 	opening, cancel := context.WithTimeout(ctx, limit+recordFor) // leaves time to store that a call timed out
 	defer cancel()
 	return a.jobs.Open(opening, func(name string, args json.RawMessage) (tool.Past, error) {
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
-		return w.callApproved(ctx, *t, name, args)
+		return w.callApproved(ctx, a, name, args)
 	})
 }
 
@@ -209,9 +220,10 @@ const ApprovedRun = "-approved"
 
 // callApproved makes a call that a person approved. It is a run of its own, so that it does not count as an
 // effect of the agent's (B4).
-func (w *Worker) callApproved(ctx context.Context, t Turn, name string, args json.RawMessage) (tool.Past, error) {
+func (w *Worker) callApproved(ctx context.Context, a *attempt, name string, args json.RawMessage) (tool.Past, error) {
+	t := *a.turn
 	t.Run += ApprovedRun
-	calls, err := w.callsOf(&t, nil, nil)
+	calls, err := w.callsOf(a, &t, nil, nil)
 	if err != nil {
 		return tool.Past{}, err
 	}
@@ -230,12 +242,12 @@ func (w *Worker) callApproved(ctx context.Context, t Turn, name string, args jso
 	return past, nil
 }
 
-func (w *Worker) callsOf(t *Turn, r Runner, before []tool.Past) (*fencedCalls, error) {
+func (w *Worker) callsOf(a *attempt, t *Turn, r Runner, before []tool.Past) (*fencedCalls, error) {
 	caller := t.Caller()
 	tools, err := tool.NewKit(caller, t.Tools)
 	return &fencedCalls{
 		fence: func() error { return w.fence(t) }, tools: tools, turn: t,
-		earlier: tool.NewEarlier(caller, before, rewords(r)), memory: w.Memory, called: w.called,
+		earlier: tool.NewEarlier(caller, before, rewords(r)), memory: w.Memory, called: w.called, outliving: w.outliving(a, t),
 	}, err
 }
 
@@ -244,13 +256,13 @@ func (w *Worker) invoke(ctx context.Context, a *attempt) (reply Reply, err error
 	t, req := a.turn, a.turn.Request
 	taken := w.resume(ctx, a)
 	req.Before = unstepped(t.Before, taken)
-	fenced, err := w.callsOf(t, a.agent.Runner, req.Before)
+	fenced, err := w.callsOf(a, t, a.agent.Runner, req.Before)
 	if err != nil {
 		return Reply{}, err
 	}
 	countCalls(fenced.tools, taken)
-	defer func() { a.reached, a.calls, t.Called = fenced.tools.Reached(), fenced.made(), fenced.tools.Called() }()
-	calls := &asking{Calls: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx)}
+	defer func() { a.reached, a.calls, t.Called = fenced.reached(), fenced.made(), fenced.tools.Called() }()
+	calls := &asking{Calls: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx), flight: t.flight}
 	if !calls.askedBefore(t.Before) {
 		a.ran = true // also if it panics
 		a.reply, err = a.agent.Runner.Run(ctx, req, calls)

@@ -51,6 +51,8 @@ type Agent struct {
 	Acts bool
 	// Again: a turn that breaks after it acted is run again, and is told what was done. Else it is given up.
 	Again bool
+	// LeaseTTL is the role's lease_ttl; 0 if it has none.
+	LeaseTTL time.Duration
 }
 
 // Agents finds the agent of a seat in the company, which every node has whole.
@@ -123,6 +125,11 @@ type Worker struct {
 	// Deliver, if not nil, posts to the reply address of work that is over. Until it returns the zero time or fails
 	// for good, the mail stays open, its conversation waits, and Deliver is called again at retry.
 	Deliver func(ctx context.Context, d Delivery) (retry time.Time, failed error)
+	// FleetTTL is the fleet's lease TTL.
+	FleetTTL time.Duration
+	// SinceTenure, if not nil, returns how long ago a seat's tenure at epoch has ended at least, by the log clock; 0 if that
+	// is not known.
+	SinceTenure func(handle string, epoch uint64) time.Duration
 
 	trace func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) // see Trace
 }
@@ -226,6 +233,9 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 		return agentless
 	}
 	if v := w.admit(ctx, a.box); v != proceed {
+		return v
+	}
+	if v := w.takeUp(ctx, a); v != proceed {
 		return v
 	}
 	most, again := 0, false

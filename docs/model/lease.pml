@@ -23,6 +23,11 @@
  * - A process that crashed is nobody (DEAD): a restart is another incarnation,
  *   and which dead one a lease names makes no difference.
  * - A turn is in flight as long as the fence is open, which is the worst case.
+ * - Each claim has either TTL. That covers a role whose lease_ttl changes at any
+ *   time, and nodes that know different revisions of the company.
+ * - A taker may claim once the TTL in the newest event has passed, and has to
+ *   only once the fleet's has. An older node, which knows only the fleet's, is
+ *   a taker that waits that long.
  *
  * Bounds: two nodes, MAXEPOCH claims. Everything else repeats without end.
  */
@@ -31,16 +36,17 @@
 #endif
 #define NODES 2
 
-#define HEARTBEAT 1 /* a turn starts on a proof no older than this (A1) */
-#define TTL       2 /* the fence is shut from here on (F2) */
-#define BOUND     1 /* what two clocks may differ by over a TTL */
+#define TTL   2 /* the fleet's; the fence is shut from a tenure's TTL on (F2) */
+#define SHORT 1 /* a role's lease_ttl */
+#define BOUND 1 /* what two clocks may differ by over a TTL */
 
 /* variant: NO_BOUND: assertion: a lease lapses after its TTL alone, with no bound for clocks that drift */
 #ifdef NO_BOUND
-#define LAPSE TTL
+#define lapse(ttl) (ttl)
 #else
-#define LAPSE (TTL + BOUND)
+#define lapse(ttl) (ttl + BOUND)
 #endif
+#define LAPSE lapse(TTL)
 
 #define FREE NODES       /* nobody: never claimed, or released */
 #define DEAD (NODES + 1) /* an incarnation that crashed */
@@ -56,6 +62,7 @@
 byte owner = FREE;
 byte epoch = 0;
 bool fenced = 0; /* by an operator: not renewable, not free */
+byte told = TTL; /* the TTL that it names: the fleet's if it names none */
 
 byte cursor = 0; /* the epoch that has the mailbox */
 bool calm = 0;   /* faults have ended */
@@ -67,6 +74,7 @@ byte lateBy = FREE;
 typedef Node {
 	bool up, held, open; /* the process, its lease, its takeover of the cursor */
 	byte ep;     /* of what it holds, or claims */
+	byte ttl;    /* of what it holds */
 	byte good;   /* age of the newest proof, since before its send */
 	byte missed; /* ticks that its clocks missed since */
 	byte op;     /* its lease write */
@@ -80,8 +88,8 @@ typedef Node {
 Node n[NODES];
 
 #define blind(i)     (n[i].missed > BOUND)
-#define fenceOpen(i) (n[i].held && n[i].good < TTL)
-#define mayStart(i)  (n[i].held && n[i].open && n[i].good <= HEARTBEAT)
+#define fenceOpen(i) (n[i].held && n[i].good < n[i].ttl)
+#define mayStart(i)  (fenceOpen(i) && n[i].open) /* a heartbeat is a tick less than the TTL (A1) */
 #define renewable(i) (owner == i && epoch == n[i].ep && !fenced)
 
 /* variant: FENCED_IS_FREE: assertion: a fenced lease is claimed without waiting out its time */
@@ -93,11 +101,17 @@ Node n[NODES];
 /* variant: WALL_CLOCK: assertion: lapse judged by the broker's stamp and a wall clock, which can be set */
 #ifdef WALL_CLOCK
 byte stamp = 0; /* how old the newest event looks by it */
-#define lapsed(i) (stamp >= LAPSE)
+#define lapsed(i, ttl) (stamp >= lapse(ttl))
 #else
-#define lapsed(i) (n[i].covers && n[i].unseen >= LAPSE)
+#define lapsed(i, ttl) (n[i].covers && n[i].unseen >= lapse(ttl))
 #endif
-#define claimable(i) (epoch < MAXEPOCH && owner != i && (vacant || lapsed(i)))
+#define claimableBy(i, ttl) (epoch < MAXEPOCH && owner != i && (vacant || lapsed(i, ttl)))
+/* variant: TAKER_BY_ROLE: assertion: a taker waits for the role's TTL, which has become shorter than the tenure's */
+#ifdef TAKER_BY_ROLE
+#define claimable(i) claimableBy(i, SHORT)
+#else
+#define claimable(i) claimableBy(i, told)
+#endif
 
 /* One admitted holder: whose fence is open has the newest epoch, unless its
  * clocks missed more than the bound. */
@@ -105,8 +119,10 @@ byte stamp = 0; /* how old the newest event looks by it */
 
 inline idle(i) { n[i].op = NONE; n[i].since = 0; n[i].sinceMissed = 0 }
 
+inline chooseTTL() { if :: told = TTL :: told = SHORT fi }
+
 inline forget(i) {
-	n[i].held = 0; n[i].open = 0; n[i].ep = 0; n[i].good = 0; n[i].missed = 0
+	n[i].held = 0; n[i].open = 0; n[i].ep = 0; n[i].ttl = 0; n[i].good = 0; n[i].missed = 0
 }
 
 /* An event of the family is stored: the check of no other write fits any more,
@@ -185,10 +201,16 @@ proctype node(byte i) {
 	}
 	:: atomic { n[i].op == CLAIM -> /* stored */
 		assert(n[i].ep > epoch); /* epochs rise */
-		n[i].op = CLAIMED; epoch = n[i].ep; owner = i; fenced = 0; newEvent()
+		n[i].op = CLAIMED; epoch = n[i].ep; owner = i; fenced = 0;
+		chooseTTL(); n[i].ttl = told;
+		/* variant: HOLDER_BY_FLEET: assertion: the holder of a short tenure keeps its fence open for the fleet's TTL */
+#ifdef HOLDER_BY_FLEET
+		n[i].ttl = TTL;
+#endif
+		newEvent()
 	}
 	:: atomic { n[i].op == CLAIMED -> n[i].held = 1; proven(i) }
-	:: atomic { n[i].op == CLAIMED && !calm -> idle(i); n[i].ep = 0 } /* never heard of */
+	:: atomic { n[i].op == CLAIMED && !calm -> idle(i); forget(i) } /* never heard of */
 
 	/* -- renew (L8, A2) ------------------------------------------------------- */
 	:: atomic { n[i].held && n[i].op == NONE && n[i].good > 0 ->
@@ -199,6 +221,10 @@ proctype node(byte i) {
 	}
 	:: atomic { n[i].op == RENEW -> /* stored */
 		assert(owner == i && epoch == n[i].ep); /* nobody renews another's tenure */
+		/* variant: RENEWAL_BY_ROLE: assertion: a renewal names the role's TTL, which has become shorter than the tenure's */
+#ifdef RENEWAL_BY_ROLE
+		chooseTTL();
+#endif
 		n[i].op = RENEWED; newEvent()
 	}
 	:: atomic { n[i].op == RENEWED ->
@@ -216,11 +242,11 @@ proctype node(byte i) {
 	}
 
 	/* -- give up and give back (A3, H5, L4) ------------------------------------ */
-	:: atomic { n[i].held && (n[i].good >= TTL || !calm) && n[i].op != RENEWED ->
+	:: atomic { n[i].held && (!fenceOpen(i) || !calm) && n[i].op != RENEWED ->
 		forget(i); idle(i)
 	}
 	:: atomic { n[i].up && !n[i].held && n[i].op == NONE && owner == i -> n[i].op = RELEASE }
-	:: atomic { n[i].op == RELEASE -> owner = FREE; fenced = 0; newEvent() } /* stored */
+	:: atomic { n[i].op == RELEASE -> owner = FREE; fenced = 0; told = TTL; newEvent() } /* stored */
 
 	/* -- no answer: the write is given up ---------------------------------------- */
 	:: atomic { !calm && late == NONE && n[i].op != NONE && n[i].op <= RELEASE ->
@@ -228,7 +254,7 @@ proctype node(byte i) {
 		if :: n[i].op == CLAIM -> n[i].ep = 0 :: else fi;
 		/* variant: RELEASE_UNDONE_BY_READ: assertion: a release of unknown outcome that a read does not show is taken back */
 #ifdef RELEASE_UNDONE_BY_READ
-		if :: n[i].op == RELEASE && !fenced -> n[i].held = 1; n[i].ep = epoch :: else fi;
+		if :: n[i].op == RELEASE && !fenced -> n[i].held = 1; n[i].ep = epoch; n[i].ttl = told :: else fi;
 #endif
 		idle(i)
 	}
@@ -260,28 +286,28 @@ proctype node(byte i) {
 #define due(i) (!n[i].up || n[i].op != NONE || \
 	(n[i].held && (n[i].good > 0 || !n[i].open)) || \
 	(!n[i].held && owner != FREE && owner != i && !n[i].covers) || \
-	(!n[i].held && (owner == i || claimable(i))))
+	(!n[i].held && (owner == i || claimableBy(i, TTL))))
 
 proctype world() {
 	byte k;
 	do
 	/* What was given up lands, or never does. */
 	:: atomic { late == CLAIM ->
-		epoch++; assert(epoch <= MAXEPOCH); owner = lateBy; fenced = 0; newEvent()
+		epoch++; assert(epoch <= MAXEPOCH); owner = lateBy; fenced = 0; chooseTTL(); newEvent()
 	}
 	:: atomic { late == RENEW -> newEvent() }
-	:: atomic { late == RELEASE -> owner = FREE; fenced = 0; newEvent() }
+	:: atomic { late == RELEASE -> owner = FREE; fenced = 0; told = TTL; newEvent() }
 	:: atomic { late != NONE -> late = NONE; lateBy = FREE }
 
-	/* An operator fences the tenure, once. */
-	:: atomic { owner != FREE && !fenced && !calm -> fenced = 1; newEvent() }
+	/* An operator fences the tenure, once. An older node's fence names no TTL. */
+	:: atomic { owner != FREE && !fenced && !calm -> fenced = 1; if :: true :: told = TTL fi; newEvent() }
 
 	/* Time. Once faults have ended, a tick is as long as what is due takes. */
 	:: atomic { !calm || (late == NONE && !due(0) && !due(1)) ->
 		for (k : 0 .. NODES - 1) {
 			if
 			:: true -> /* its clocks see the tick */
-				if :: n[k].held -> older(n[k].good, TTL) :: else fi;
+				if :: n[k].held -> older(n[k].good, n[k].ttl) :: else fi;
 				if :: n[k].op != NONE && n[k].op != RELEASE -> older(n[k].since, TTL) :: else fi;
 #ifdef CLOCK_BEFORE_HEAD
 				if :: n[k].asking -> older(n[k].unseen, LAPSE) :: else fi;

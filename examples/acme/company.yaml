@@ -69,6 +69,9 @@ roles:
     price: {input: 2, output: 10}
     # Up to eight customers are served at once, and the mail of each in order.
     concurrency: 8
+    # If its node is lost, another takes over after 6 s instead of the fleet's lease TTL. That suits
+    # a model best: a program that loses its lease starts its turn again, so `validate` warns.
+    lease_ttl: 6s
     # What one customer says is never shown in the turn of another.
     memory: {scope: sender}
     budget: {usd: {day: 20}}

@@ -46,6 +46,7 @@ roles:
           Ask ada when you are unsure. Write to no other colleague, and keep customers'
           details out of tasks, pages and files, which every conversation can read.
     concurrency: 50 # conversations at once
+    lease_ttl: 6s # customers wait, so another node takes over quickly
     price: &price {input: 2, cached: 0.2, output: 10} # your model's dollars per million tokens
     budget: {turns: {day: 300}}
     memory: {scope: conversation} # no customer's words reach another

@@ -57,6 +57,7 @@ type Seat struct {
 	Unproven    *time.Time         // since when, by the log; nil: its teardown does not fail
 	UnprovenWhy *string            // what its holder said of that
 	Holder      events.Incarnation // "" when no node holds it
+	LeaseTTL    time.Duration      // of the tenure in force
 	Listed      int                // how many seats the list has that it was read for
 
 	// Cursors reads those of the inboxes of all seats in that list, once. With an error it returns

@@ -1,6 +1,7 @@
 package fleettest
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -13,6 +14,7 @@ type Tenure struct {
 	Owner      events.Incarnation
 	Claimed    time.Time
 	last       time.Time // when its lease was claimed or renewed
+	ttl        time.Duration
 	released   bool
 	Superseded time.Time // when the next one was claimed; zero for the newest
 	lock       string    // the data directory's lock that its claim names
@@ -28,9 +30,9 @@ func (t *Tenure) restartedBy(e events.LeaseClaimed) bool {
 }
 
 // Tenures reads the tenures of seats from a history and names every place where two of
-// a seat overlap: a claim over one that was neither released nor unseen for the TTL (except after a crash), an
-// event of one after the next was claimed, an epoch that is not the next. It shares no
-// code with the product's own audit.
+// a seat overlap: a claim over one that was neither released nor unseen for its TTL (except after a crash), an
+// event of one after the next was claimed, an epoch that is not the next. ttl is the fleet's; a claim may name
+// a shorter one. It shares no code with the product's own audit.
 func Tenures(all []events.Recorded, ttl time.Duration) (tenures map[string][]*Tenure, overlaps []string) {
 	tenures = map[string][]*Tenure{}
 	wrong := func(format string, args ...any) { overlaps = append(overlaps, fmt.Sprintf(format, args...)) }
@@ -62,12 +64,13 @@ func Tenures(all []events.Recorded, ttl time.Duration) (tenures map[string][]*Te
 			if len(known) > 0 {
 				before := known[len(known)-1]
 				before.Crashed = before.restartedBy(e)
-				if unseen := r.At.Sub(before.last); !before.released && !before.Crashed && unseen < ttl {
+				if unseen := r.At.Sub(before.last); !before.released && !before.Crashed && unseen < before.ttl {
 					wrong("FLEET %d: %s is claimed by %s over %s, unseen for %v", r.Seq, e.Lease, e.Owner, before.Owner, unseen)
 				}
 				before.Superseded = r.At
 			}
-			tenures[e.Lease.ID] = append(known, &Tenure{epoch: e.Epoch, Owner: e.Owner, Claimed: r.At, last: r.At, lock: e.Local})
+			own := min(ttl, cmp.Or(e.TTL.Duration(), ttl))
+			tenures[e.Lease.ID] = append(known, &Tenure{epoch: e.Epoch, Owner: e.Owner, Claimed: r.At, last: r.At, ttl: own, lock: e.Local})
 		case events.LeaseRenewed:
 			if e.Lease.Kind == events.KindSeat {
 				touch(r, e.Lease.ID, e.Epoch, false)

@@ -23,6 +23,9 @@ func TestTenuresOverlap(t *testing.T) {
 	renew := func(after time.Duration, epoch uint64) events.Recorded {
 		return at(after, events.LeaseRenewed{Lease: lease, Epoch: epoch})
 	}
+	short := func(after time.Duration, epoch uint64) events.Recorded {
+		return at(after, events.LeaseClaimed{Lease: lease, Epoch: epoch, TTL: 1000})
+	}
 	release := at(time.Second, events.LeaseReleased{Lease: lease, Epoch: 1})
 	for name, c := range map[string]struct {
 		history []events.Recorded
@@ -32,6 +35,8 @@ func TestTenuresOverlap(t *testing.T) {
 		"established late":    {[]events.Recorded{claim(0, 1), at(ttl, events.SeatEstablished{Handle: "dev", Epoch: 1}), claim(ttl, 2)}, 0},
 		"released":            {[]events.Recorded{claim(0, 1), release, claim(time.Second, 2)}, 0},
 		"too early":           {[]events.Recorded{claim(0, 1), renew(time.Second, 1), claim(ttl, 2)}, 1},
+		"short, lapsed":       {[]events.Recorded{short(0, 1), claim(time.Second, 2)}, 0},
+		"short over long":     {[]events.Recorded{claim(0, 1), short(time.Second, 2)}, 1},
 		"epoch left out":      {[]events.Recorded{claim(0, 1), release, claim(time.Second, 3)}, 1},
 		"renewed after claim": {[]events.Recorded{claim(0, 1), claim(ttl, 2), renew(ttl, 1)}, 1},
 		"renewed and free":    {[]events.Recorded{claim(0, 1), release, renew(ttl, 1)}, 1},

@@ -49,6 +49,7 @@ func seatKeys() keys {
 		"tools":       mapOf(oneOrMore(scalar)).doc("For a server of the role, the tools that the agent is offered; * is any text."),
 		"seat_tools":  oneOrMore(enum(seatTools()...)).doc("The built-in tools that the agent is offered; by default all, and [] for none."),
 		"concurrency": integer(1, company.MaxConcurrency).byDefault(1).doc("How many turns the seat runs at once, each of another conversation."),
+		"lease_ttl":   duration.doc("How long the seat waits for a lost node: from 5s up to the fleet's lease TTL, which is the default."),
 		"when_broken": enum("settle", "again").byDefault("settle").doc("For a turn that fails after an outside call: settle records the failure, and again retries."),
 		"budget":      budget().doc("Caps on this seat."),
 		"price":       price().doc("Dollars per million tokens whose cost is not reported."),

@@ -30,7 +30,7 @@ var samples = []string{
 	`roles: [{handle: a, runner: {acp: [a], prompt: p, permit: [read]}}]`,
 	`roles: [{handle: a, runner: {model: {prompt: p, review: r, history: 500, provider: openai, name: n, options: {}, price: {input: 1, cached: 1, cache_write: 1, output: 1}}}}]`,
 	`roles: [{handle: a, runner: {model: {prompt: p, fallback: [{provider: openai, name: n, options: {}, price: {input: 1, cached: 1, cache_write: 1, output: 1}}]}}}]`,
-	`roles: [{handle: a, runner: {exec: [a]}, learning: {by: runner}, memory: {scope: seat}, seat_tools: [recall], when_broken: again}]`,
+	`roles: [{handle: a, runner: {exec: [a]}, learning: {by: runner}, memory: {scope: seat}, seat_tools: [recall], when_broken: again, lease_ttl: 1m}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, secrets: {a: b}, env: {A: b}, user: u, dir: /a, limits: {memory: 1GB, cpu: 1, processes: 9}, confine: bwrap}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, budget: {tokens: &w {day: 1, week: 1, month: 1}, usd: *w, turns: *w}, price: {input: 1, cached: 1, cache_write: 1, output: 1}}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, approve: [send], sandbox: {command: [a], provider: [a], env: {A: b}, timeout: 1h, keep: 1h, lost_after: 1h}}]`,

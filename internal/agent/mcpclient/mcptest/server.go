@@ -18,6 +18,7 @@ type Request struct {
 	Params struct {
 		Name, Cursor, URI string
 		RequestID         json.RawMessage
+		Arguments         json.RawMessage
 		Meta              map[string]string `json:"_meta"`
 	}
 	HTTP *http.Request

@@ -1,0 +1,165 @@
+package turn_test
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// stuckCall is a seat with lease_ttl whose one call hangs at a stage: "begin", "call" or "record". It is the seat's agent,
+// memory and erasures.
+type stuckCall struct {
+	turn.Memory
+	at     string
+	erased atomic.Bool
+
+	mu   sync.Mutex
+	told []string // guarded by mu
+}
+
+func (s *stuckCall) pass(ctx context.Context, stage string) error {
+	if stage == s.at {
+		<-ctx.Done()
+		s.tell(stage + " ended")
+	}
+	return context.Cause(ctx)
+}
+
+func (s *stuckCall) tell(what string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.told = append(s.told, what)
+}
+
+func (s *stuckCall) want(t *testing.T, told ...string) {
+	t.Helper()
+	synctest.Wait()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !slices.Equal(s.told, told) {
+		t.Errorf("got %q, want %q", s.told, told)
+	}
+}
+
+func (s *stuckCall) Agent(string) (turn.Agent, error) {
+	return turn.Agent{Runner: s, LeaseTTL: shortTTL}, nil
+}
+
+func (*stuckCall) Run(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+	_, err := calls.Call(ctx, "1", "shop__pay", json.RawMessage(`{}`))
+	if err == nil {
+		<-ctx.Done()
+		err = context.Cause(ctx)
+	}
+	return turn.Reply{}, err
+}
+
+func (s *stuckCall) tools(context.Context, string) []tool.Tool {
+	pay := tool.Tool{Name: "shop__pay", Outside: true, Hints: json.RawMessage(`{}`), Timeout: time.Second}
+	return []tool.Tool{tool.OfServer(pay, func(ctx context.Context, _ json.RawMessage) (json.RawMessage, error) {
+		if err := s.pass(ctx, "call"); err != nil {
+			return nil, &tool.UnheardError{Err: err}
+		}
+		return json.RawMessage(`1`), nil
+	})}
+}
+
+func (*stuckCall) Open(*turn.Turn) {}
+
+func (*stuckCall) Record(context.Context, commands.Tenure, turn.Turn, events.TurnCompleted) error {
+	return nil
+}
+
+func (s *stuckCall) Calling(ctx context.Context, _ *turn.Turn, c events.OutsideCall, _ bool) (events.OutsideCall, error) {
+	return c, s.pass(ctx, "begin")
+}
+
+func (s *stuckCall) Returned(ctx context.Context, _ commands.Tenure, _ *turn.Turn, c events.CallReturned) {
+	if s.pass(ctx, "record") == nil && c.Outcome != events.CallUnknown {
+		s.tell(string(c.Outcome))
+	}
+}
+
+func (*stuckCall) Unreturned(context.Context, commands.Tenure, []string) (c events.OutsideCall, epoch uint64, ok bool) {
+	return c, 0, false
+}
+
+func (s *stuckCall) HasMail(string, string) bool { return s.erased.Load() }
+func (*stuckCall) HasChain(string) bool          { return false }
+func (*stuckCall) HasPosition(uint64) bool       { return false }
+
+func stuckAt(t *testing.T, stage string, test func(*testing.T, *stuckCall, *desk)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		f, s := fleetOf(t), &stuckCall{at: stage}
+		d := sit(t, f, &agent{}, func(w *turn.Worker) {
+			w.Agents, w.Memory, w.Erasures, w.Tools, w.FleetTTL = s, s, s, s.tools, deskTTL
+		})
+		sayIn(t, f, "ines", "order")
+		synctest.Wait()
+		test(t, s, d)
+	})
+}
+
+func TestErasureReachesWhatOutlivesATenure(t *testing.T) {
+	for _, stage := range []string{"call", "record"} {
+		stuckAt(t, stage, func(t *testing.T, s *stuckCall, d *desk) {
+			d.detach(false)
+			s.want(t)
+			s.erased.Store(true)
+			if err := d.inboxes.StopErased(t.Context()); err != nil {
+				t.Error(err)
+			}
+			s.want(t, stage+" ended")
+		})
+	}
+}
+
+func TestWhatOutlivesATenureEndsWithTheWait(t *testing.T) {
+	for _, stage := range []string{"call", "record"} {
+		stuckAt(t, stage, func(t *testing.T, s *stuckCall, d *desk) {
+			d.detach(false)
+			d.f.Advance(deskTTL - 3*time.Second)
+			s.want(t)
+			d.f.Advance(4 * time.Second)
+			s.want(t, stage+" ended")
+		})
+	}
+}
+
+// Its beginning may be stored although the log did not answer. Then the next holder would wait for nothing.
+func TestCallThatWasNotMadeIsRecordedAsRefused(t *testing.T) {
+	stuckAt(t, "begin", func(t *testing.T, s *stuckCall, d *desk) {
+		d.detach(false)
+		s.want(t, "begin ended", "refused")
+	})
+}
+
+func TestPersonStillStopsACall(t *testing.T) {
+	stuckAt(t, "call", func(t *testing.T, s *stuckCall, d *desk) {
+		if found, err := d.inboxes.StopConversation(t.Context(), "dev", d.tenure.Epoch, "ines"); err != nil || found.State != turn.FoundStopped {
+			t.Errorf("got %+v, %v", found, err)
+		}
+		s.want(t, "call ended")
+	})
+}
+
+func TestMoveWaitsForATurnThatCannotResume(t *testing.T) {
+	stuckAt(t, "", func(t *testing.T, _ *stuckCall, d *desk) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if err := d.inboxes.Quiesce(ctx, "dev", "move"); err == nil {
+			t.Error("the turn was ended")
+		}
+	})
+}

@@ -1,0 +1,137 @@
+package turn
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/aggregates"
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/internal/work/lane"
+	"github.com/seat-tenure/tenure/internal/work/steps"
+)
+
+// This file takes up the turns that an earlier tenure left unfinished, on a seat with lease_ttl (ADR 0111).
+
+// LimitFormerCall is the name under which a Load tells that conversations wait for a former holder's outside call.
+const LimitFormerCall = "a former holder's outside call"
+
+// maxLookAgain is the longest pause before the record of such a call is read again.
+const maxLookAgain = 5 * time.Second
+
+// leaseTTL returns the seat's own lease_ttl, or 0 if its role has none.
+func leaseTTL(t commands.Tenure, agent Agent) time.Duration {
+	return cmp.Or(t.ShortTTL, agent.LeaseTTL)
+}
+
+// continues reports whether the turn goes on at its step after a move or the loss of the lease, even if it has acted.
+func (a *attempt) continues() bool {
+	return resumes(a.agent.Runner) && leaseTTL(a.box.m.Tenure, a.agent) > 0
+}
+
+// takeUp returns proceed if the attempt may begin. Before that it deals with what the last attempt on its mail has left.
+func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
+	last, _ := aggregates.OpenMail(a.box.cursor().Open, a.todo[0].seq) // an unfinished batch runs again as it was
+	if !lane.Unfinished(last) {
+		return proceed
+	}
+	pause := w.awaitCall(ctx, a)
+	a.box.gate.awaits(last.Seq, pause)
+	if pause > 0 {
+		a.box.yield(a.todo, time.Now().Add(pause))
+		return w.record(ctx, a.box.m, commands.Settlement{Seen: slices.Concat(seqsOf(a.todo), a.batch.seen)}, held)
+	}
+	a.continued = a.continues()
+	if a.continued && last.Running && w.wasFenced(ctx, a, last.RanAt) {
+		return w.record(ctx, a.box.m, commands.Settlement{Nak: seqsOf(a.todo), Free: true, Interrupted: true}, proceed)
+	}
+	return proceed
+}
+
+// awaitCall returns 0 unless a former holder's call for this mail may still be under way. Then it returns when to look
+// again: that holder records the result if it lives.
+func (w *Worker) awaitCall(ctx context.Context, a *attempt) (pause time.Duration) {
+	memory, ok := w.Memory.(lateMemory)
+	if !ok {
+		return 0
+	}
+	g, tenure := a.box.gate, a.box.m.Tenure
+	reading, cancel := context.WithTimeout(ctx, readFor)
+	call, epoch, unknown := memory.Unreturned(reading, tenure, idsOf(a.todo))
+	cancel()
+	if !unknown {
+		return 0
+	}
+	// The call began before its tenure ended, and so before this one began. The log clock may know an earlier time, but
+	// it tells no ages above a few TTLs.
+	age := time.Since(g.opened)
+	if w.SinceTenure != nil {
+		age = max(age, w.SinceTenure(a.box.seat(), epoch))
+	}
+	left := call.Wait.Duration() - age
+	if left <= 0 {
+		return 0
+	}
+	if !g.hasAwaited(a.todo[0].seq) {
+		a.log.Warn(logAwaitsCall, "tool", call.Tool, "called_at_epoch", epoch, "at_most", left.Round(time.Second),
+			"do", "nothing: the conversation goes on when the result is recorded or the time is over, and the others go on now")
+	}
+	return min(max(age/8, readAgain), maxLookAgain, left)
+}
+
+// awaits notes that the mail at seq waits for a call, and is looked at again after pause. With 0 it waits no longer.
+func (g *gate) awaits(seq uint64, pause time.Duration) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if pause == 0 {
+		delete(g.awaiting, seq)
+		return
+	}
+	if g.awaiting == nil {
+		g.awaiting = map[uint64]time.Time{}
+	}
+	g.awaiting[seq] = time.Now().Add(pause + readFor) // the look itself may take that long
+}
+
+func (g *gate) hasAwaited(seq uint64) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	_, has := g.awaiting[seq]
+	return has
+}
+
+// awaited counts the conversations that wait for a call.
+func (g *gate) awaited() (n int) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, until := range g.awaiting {
+		if time.Now().Before(until) {
+			n++
+		}
+	}
+	return n
+}
+
+// wasFenced reports whether the attempt that the tenure at epoch left unfinished has recorded that the fence ended it.
+// Only a process that outlived its lease can have written that. Without the record, the attempt counts as a crash.
+func (w *Worker) wasFenced(ctx context.Context, a *attempt, epoch uint64) bool {
+	if w.Records == nil {
+		return false
+	}
+	if _, enabled := w.Records.Revision(); !enabled {
+		return false
+	}
+	var earlier []steps.Attempt
+	err := w.Records.read(ctx, true, func(ctx context.Context) (err error) {
+		if err := w.Records.Writer.Flush(ctx); err != nil { // this node may be that process
+			return err
+		}
+		earlier, err = w.Records.Reader.Work(ctx, a.box.seat(), a.todo[0].mail.Conversation, WorkKey(idsOf(a.todo)))
+		return err
+	})
+	return err == nil && slices.ContainsFunc(earlier, func(e steps.Attempt) bool {
+		end, _ := e.End()
+		return e.Epoch == epoch && end.Outcome == string(EndFenced)
+	})
+}

@@ -1,0 +1,319 @@
+package turn_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
+	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/process"
+	"github.com/seat-tenure/tenure/process/nodetest"
+	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+const (
+	shortTTL = 6 * time.Second
+	// payTimeout is longer than the ages that the log clock tells apart.
+	payTimeout = 100 * time.Second
+)
+
+// till is a fleet whose seat dev has a model. For the mail "order" it calls shop__pay, and then answers with what it knows
+// of the call. It answers other mail at once.
+type till struct {
+	*seattest.Fleet
+	t     *testing.T
+	model *modeltest.Server
+	first *nodetest.Node
+	paid  chan struct{} // a call returns when this is closed
+
+	mu    sync.Mutex // guards what follows
+	stall bool       // the model does not finish its answer after the call
+	calls []string   // what became of each
+}
+
+// atTill runs a test with each scheduler. It begins when the call is under way.
+func atTill(t *testing.T, keys string, test func(*testing.T, *till)) {
+	t.Helper()
+	t.Parallel()
+	for name, concurrency := range map[string]int{"serial": 1, "lanes": 4} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := &till{Fleet: seattest.New(t, deskTTL), t: t, paid: make(chan struct{})}
+				s.model = modeltest.New(openai.ChatCompletions, s.answer)
+				leveltest.Raise(t, s.Conn)
+				role := fmt.Sprintf("runner: {model: {prompt: Sell.}}, concurrency: %d%s", concurrency, keys)
+				if err := nodetest.ApplyRoles(t.Context(), s.Fleet, func(string) string { return role }, events.RosterSeat{Handle: "dev"}); err != nil {
+					t.Fatal(err)
+				}
+				s.first = s.boot("a")
+				s.Until(func() bool { return len(s.first.Held()) == 1 })
+				sayIn(t, s.Fleet, "ines", "order")
+				s.Until(func() bool { return s.made() == "under way" })
+				test(t, s)
+			})
+		})
+	}
+}
+
+const withKey = ", lease_ttl: 6s"
+
+func (s *till) boot(id string) *nodetest.Node {
+	pay := tool.Tool{Name: "shop__pay", Args: map[string]any{"type": "object"}, Outside: true, Hints: json.RawMessage(`{}`), Timeout: payTimeout}
+	n := nodetest.Start(s.t.Context(), s.Fleet, id, func(_ *nodetest.Node, g *process.Given) {
+		g.Tools = []tool.Tool{tool.OfServer(pay, s.pay)}
+		g.Runner = func(company.Role) turn.Runner {
+			return turn.Model{Chat: s.model.Chat("m"), Task: "Sell.", Timeout: time.Hour}
+		}
+	})
+	s.t.Cleanup(func() { n.Kill(); <-n.Ended() })
+	return n
+}
+
+func (s *till) answer(r modeltest.Request) modeltest.Answer {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var turn struct {
+		Events []struct{ ID string }
+		Before []tool.Past `json:"before"`
+	}
+	switch last := r.Last(); {
+	case last.Role == openai.Tool && s.stall:
+		return modeltest.Answer{Text: "One moment, please.", Fault: modeltest.Stalled}
+	case last.Role == openai.Tool:
+		return modeltest.Answer{Text: "step " + last.Content}
+	case json.NewDecoder(strings.NewReader(last.Content)).Decode(&turn) != nil || turn.Events[0].ID != "order":
+		return modeltest.Answer{Text: "Hello."}
+	case len(turn.Before) > 0:
+		return modeltest.Answer{Text: fmt.Sprintf("row %s %s", turn.Before[0].Outcome, turn.Before[0].Value)}
+	}
+	return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__pay"}}}
+}
+
+func (s *till) pay(ctx context.Context, _ json.RawMessage) (json.RawMessage, error) {
+	s.mu.Lock()
+	i := len(s.calls)
+	s.calls = append(s.calls, "under way")
+	s.mu.Unlock()
+	var err error
+	how := "returned"
+	select {
+	case <-s.paid:
+	case <-ctx.Done():
+		how, err = "cut", &tool.UnheardError{Err: context.Cause(ctx)}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.calls[i] = how
+	return json.RawMessage(`4711`), err
+}
+
+func (s *till) made() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return strings.Join(s.calls, ", ")
+}
+
+func (s *till) stalls(stall bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stall = stall
+}
+
+// think lets the call return, and leaves the turn in its next request. A later request is answered.
+func (s *till) think() {
+	s.stalls(true)
+	close(s.paid)
+	s.Advance(time.Second)
+	s.stalls(false)
+}
+
+// lapse cuts the first node off until it has lost the seat.
+func (s *till) lapse() {
+	s.first.Conn.Faults.CutOff(true)
+	s.Until(func() bool { return len(s.first.Held()) == 0 })
+}
+
+func (s *till) done(id string) bool {
+	_, ok := completed(s.t, s.Fleet, id)
+	return ok
+}
+
+// want waits for the order's completion, and returns how long that took.
+func (s *till) want(reply string, attempts int, calls string) time.Duration {
+	s.t.Helper()
+	took := s.Until(func() bool { return s.done("order") })
+	c, _ := completed(s.t, s.Fleet, "order")
+	if want := `{"text":"` + reply + `"}`; string(c.Reply) != want || c.Attempts != attempts || s.made() != calls {
+		s.t.Errorf("replied %s (%s) in attempt %d, with the calls %q; want %s, %d, %q", c.Reply, c.Why, c.Attempts, s.made(), want, attempts, calls)
+	}
+	return took
+}
+
+// waits checks that only the order's conversation waits on a node.
+func (s *till) waits(n *nodetest.Node) {
+	s.t.Helper()
+	s.Until(func() bool { return n.Log.Count("turn_waits_for_call") > 0 })
+	sayIn(s.t, s.Fleet, "ines", "thanks")
+	sayIn(s.t, s.Fleet, "otto", "hello")
+	s.Advance(2 * time.Second)
+	if s.done("order") || s.done("thanks") || !s.done("hello") || n.Log.Count("turn_waits_for_call") != 1 {
+		s.t.Errorf("done: order %v, thanks %v, hello %v\n%s", s.done("order"), s.done("thanks"), s.done("hello"), n.Log)
+	}
+	asker, _ := n.Up().Operator().(interface {
+		SeatLoads(context.Context, string, []string) (map[string]*model.Load, error)
+	})
+	loads, err := asker.SeatLoads(s.t.Context(), n.ID, []string{"dev"})
+	if told, _ := json.Marshal(loads); err != nil || !strings.Contains(string(told), "outside call") {
+		s.t.Errorf("the load is %s, %v", told, err)
+	}
+}
+
+// wantInOrder checks that the conversation's later mail came after the order.
+func (s *till) wantInOrder() {
+	s.t.Helper()
+	s.Until(func() bool { return s.done("thanks") })
+	var ids []string
+	for _, r := range s.History(events.StreamWork) {
+		if c, is := r.Event.(events.TurnCompleted); is {
+			ids = append(ids, c.EventIDs...)
+		}
+	}
+	if !slices.Equal(ids, []string{"hello", "order", "thanks"}) {
+		s.t.Errorf("completed %q", ids)
+	}
+}
+
+func TestLostLeaseContinuesAtItsStep(t *testing.T) {
+	atTill(t, withKey, func(_ *testing.T, s *till) {
+		s.think()
+		s.lapse()
+		s.first.Conn.Faults.CutOff(false)
+		s.want("step 4711", 1, "returned")
+	})
+}
+
+func TestCrashSpendsAnAttempt(t *testing.T) {
+	atTill(t, withKey, func(_ *testing.T, s *till) {
+		s.think()
+		s.first.Kill()
+		s.boot("b")
+		s.want("step 4711", 2, "returned")
+	})
+}
+
+func TestCallReturnsAfterItsLease(t *testing.T) {
+	atTill(t, withKey, func(t *testing.T, s *till) {
+		s.lapse()
+		s.first.Conn.Faults.CutOff(false)
+		s.waits(s.first)
+		close(s.paid)
+		if took := s.want("row made 4711", 1, "returned"); took > 5*time.Second {
+			t.Errorf("went on %v after the call", took)
+		}
+		s.wantInOrder()
+	})
+}
+
+// The call returns while the log does not answer, and another node takes the seat.
+func TestFormerHolderRecordsItsResult(t *testing.T) {
+	atTill(t, withKey, func(t *testing.T, s *till) {
+		s.first.Conn.Faults.CutOff(true)
+		s.stalls(true)
+		close(s.paid)
+		s.waits(s.boot("b"))
+		s.stalls(false)
+		s.first.Conn.Faults.CutOff(false)
+		if took := s.Until(func() bool { return s.done("order") }); took > 10*time.Second || s.made() != "returned" {
+			t.Errorf("went on after %v, with the calls %q", took, s.made())
+		}
+		if c, _ := completed(t, s.Fleet, "order"); !strings.Contains(string(c.Reply), "4711") {
+			t.Errorf("replied %s", c.Reply)
+		}
+		s.wantInOrder()
+	})
+}
+
+func TestWaitForAnUnknownCallEnds(t *testing.T) {
+	atTill(t, withKey, func(t *testing.T, s *till) {
+		b, c := s.boot("b"), s.boot("c")
+		s.first.Kill()
+		s.Until(func() bool { return len(b.Held())+len(c.Held()) == 1 })
+		claimed := time.Now()
+		if len(c.Held()) == 1 {
+			b = c
+		}
+		s.waits(b)
+		s.Advance(20 * time.Second)
+		if err := b.Stop(); err != nil { // by the log clock, the wait does not begin anew
+			t.Fatal(err)
+		}
+		s.Advance(payTimeout - 30*time.Second)
+		s.want("row unknown ", 2, "cut")
+		if waited := time.Since(claimed); waited < payTimeout-time.Second || waited > payTimeout+10*time.Second {
+			t.Errorf("went on %v after the claim", waited)
+		}
+		s.wantInOrder()
+	})
+}
+
+func TestMoveWaitsOneLeaseForAModel(t *testing.T) {
+	atTill(t, withKey, func(t *testing.T, s *till) {
+		b := s.boot("b")
+		s.Advance(time.Second)
+		s.think()
+		began := time.Now()
+		if err := s.first.Stop(); err != nil {
+			t.Fatal(err)
+		}
+		s.want("step 4711", 1, "returned")
+		if took := time.Since(began); took < shortTTL || took > shortTTL+2*time.Second || len(b.Held()) != 1 {
+			t.Errorf("the move took %v", took)
+		}
+	})
+}
+
+func TestMoveCutsNoCallShort(t *testing.T) {
+	atTill(t, withKey, func(t *testing.T, s *till) {
+		s.boot("b")
+		s.Advance(time.Second)
+		go s.first.Stop() //nolint:errcheck // the test looks at the seat
+		s.Advance(3 * shortTTL)
+		if len(s.first.Held()) != 1 || s.made() != "under way" {
+			t.Fatalf("holds %q, with the calls %q", s.first.Held(), s.made())
+		}
+		close(s.paid)
+		if took := s.want("step 4711", 1, "returned"); took > 2*time.Second {
+			t.Errorf("went on %v after the call", took)
+		}
+		if c, _ := completed(t, s.Fleet, "order"); c.Owner.NodeID() != "b" {
+			t.Errorf("%s completed the turn", c.Owner)
+		}
+	})
+}
+
+func TestSeatWithoutTheKeyKeepsItsRules(t *testing.T) {
+	atTill(t, "", func(t *testing.T, s *till) {
+		s.lapse()
+		if s.made() != "cut" {
+			t.Errorf("the calls are %q", s.made())
+		}
+		s.first.Conn.Faults.CutOff(false)
+		s.Until(func() bool { return s.done("order") })
+		if s.first.Log.Count("turn_waits_for_call") > 0 {
+			t.Error("the conversation has waited")
+		}
+	})
+}
