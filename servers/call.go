@@ -19,13 +19,21 @@ const (
 	maxSends   = 3 // of a request that is refused for an expired session or token
 )
 
+// fencedError has the reason why a turn's fence kept a call from being sent.
+type fencedError struct{ error }
+
 // request has the server execute a request at most once. This is the only place that sends one again, and it does so
-// only after that very request was refused. The errors are those of package mcpclient.
+// only after that very request was refused. The errors are a fencedError, and those of package mcpclient.
 func (s *server) request(ctx context.Context, method string, params map[string]any) (json.RawMessage, error) {
 	for sends := 1; ; sends++ {
 		l, err := s.connected(ctx)
 		if err != nil {
 			return nil, &mcpclient.RefusedError{Err: err}
+		}
+		if method == methodCall { // it may have waited for a slot, a session or a token
+			if err := tool.Fenced(ctx); err != nil {
+				return nil, fencedError{err}
+			}
 		}
 		result, err := s.send(ctx, l, method, params)
 		refused, ok := errors.AsType[*mcpclient.RefusedError](err)
@@ -83,6 +91,9 @@ func (s *server) serve(ctx context.Context, name string, call func() (json.RawMe
 	raw, err := call()
 	if err == nil {
 		return s.result(raw)
+	}
+	if fenced, ok := errors.AsType[fencedError](err); ok {
+		return nil, fmt.Errorf("%w: %w", tool.Refuse(name, "it was not sent"), fenced.error)
 	}
 	isRefused := errors.As(err, new(*mcpclient.RefusedError))
 	if !isRefused && errors.As(err, new(*mcpclient.RPCError)) {

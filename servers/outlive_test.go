@@ -2,10 +2,14 @@ package servers_test
 
 import (
 	"encoding/json"
+	"errors"
+	"sync/atomic"
 	"testing"
 
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
 	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/servers"
+	"github.com/seat-tenure/tenure/tool"
 )
 
 // A call that is under way keeps its session when the seat leaves, and no other call begins.
@@ -24,7 +28,11 @@ func TestCallAtURLOutlivesItsSeat(t *testing.T) {
 		return err
 	}
 	go func() { returned <- pay() }()
-	<-arrived
+	select {
+	case <-arrived:
+	case err := <-returned:
+		t.Fatalf("the call did not reach the server: %v", err)
+	}
 	if err := b.Down(t.Context(), "writer", part.Fenced); err != nil {
 		t.Error(err)
 	}
@@ -40,5 +48,23 @@ func TestCallAtURLOutlivesItsSeat(t *testing.T) {
 	}
 	if open, _ := s.Sessions(); open != 0 {
 		t.Error("the session stays open")
+	}
+}
+
+// The lease may end while a call waits for a slot, and the call's context goes on.
+func TestCallThatWaitedAsksTheFence(t *testing.T) {
+	t.Parallel()
+	var calls atomic.Int32
+	bank := mcptest.New(t, mcptest.Handlers{"tools/call": func(r *mcptest.Request) {
+		calls.Add(1)
+		r.Reply(mcptest.Text("paid"))
+	}})
+	b, errLost := overlapping(t, servers.Spec{Name: "bank", URL: bank.URL, Calls: 1}), errors.New("the lease is lost")
+	_, err := b.begin(tool.WithFence(t.Context(), func() error { return errLost }))("bank__pay")
+	if !errors.Is(err, errLost) || outcome(err) != "REFUSED" || calls.Load() > 0 {
+		t.Errorf("got %v after %d calls", err, calls.Load())
+	}
+	if _, err := b.begin(t.Context())("bank__pay"); err != nil {
+		t.Errorf("the next call: %v", err)
 	}
 }

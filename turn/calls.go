@@ -123,7 +123,7 @@ func (c *fencedCalls) do(ctx context.Context, t tool.Tool, name string, args jso
 	ctx = c.announce(ctx, t)
 	ctx, span := tracing.StartTool(ctx, t.Name)
 	defer func() { span.End(callErrorType(outcome)) }()
-	value, err = c.tools.Repeat(ctx, name, args, of)
+	value, err = c.tools.Repeat(tool.WithFence(ctx, c.fence), name, args, of)
 	outcome = callOutcome(err)
 	c.called(t, outcome, time.Since(began))
 	return value, outcome, err

@@ -3,6 +3,7 @@ package turn_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -22,9 +23,11 @@ type stuckCall struct {
 	turn.Memory
 	at     string
 	erased atomic.Bool
+	looks  func() // if not nil, it is called while the record of an earlier call is read
 
-	mu   sync.Mutex
-	told []string // guarded by mu
+	mu     sync.Mutex // guards what follows
+	told   []string
+	fenced func() error // asks the fence of the newest call
 }
 
 func (s *stuckCall) pass(ctx context.Context, stage string) error {
@@ -67,6 +70,9 @@ func (*stuckCall) Run(ctx context.Context, _ turn.Request, calls turn.Calls) (tu
 func (s *stuckCall) tools(context.Context, string) []tool.Tool {
 	pay := tool.Tool{Name: "shop__pay", Outside: true, Hints: json.RawMessage(`{}`), Timeout: time.Second}
 	return []tool.Tool{tool.OfServer(pay, func(ctx context.Context, _ json.RawMessage) (json.RawMessage, error) {
+		s.mu.Lock()
+		s.fenced = func() error { return tool.Fenced(ctx) }
+		s.mu.Unlock()
 		if err := s.pass(ctx, "call"); err != nil {
 			return nil, &tool.UnheardError{Err: err}
 		}
@@ -90,7 +96,10 @@ func (s *stuckCall) Returned(ctx context.Context, _ commands.Tenure, _ *turn.Tur
 	}
 }
 
-func (*stuckCall) Unreturned(context.Context, commands.Tenure, []string) (c events.OutsideCall, epoch uint64, ok bool) {
+func (s *stuckCall) Unreturned(context.Context, commands.Tenure, []string) (c events.OutsideCall, epoch uint64, ok bool) {
+	if s.looks != nil {
+		s.looks()
+	}
 	return c, 0, false
 }
 
@@ -142,6 +151,29 @@ func TestCallThatWasNotMadeIsRecordedAsRefused(t *testing.T) {
 	stuckAt(t, "begin", func(t *testing.T, s *stuckCall, d *desk) {
 		d.detach(false)
 		s.want(t, "begin ended", "refused")
+	})
+}
+
+func TestToolCanAskTheFenceBeforeItSends(t *testing.T) {
+	stuckAt(t, "call", func(t *testing.T, s *stuckCall, d *desk) {
+		if err := s.fenced(); err != nil {
+			t.Errorf("while the lease lasts: %v", err)
+		}
+		d.trip(errStale)
+		if err := s.fenced(); !errors.Is(err, turn.ErrFenced) {
+			t.Errorf("after the lease: %v", err)
+		}
+	})
+}
+
+func TestAdmissionIsAskedAfterTheLookAtAnUnfinishedTurn(t *testing.T) {
+	stuckAt(t, "", func(t *testing.T, s *stuckCall, d *desk) {
+		d.detach(false)
+		s.looks = func() { d.admit(errStale) }
+		d.attach()
+		d.admit(nil)
+		d.f.Advance(time.Second)
+		s.want(t, "made") // once
 	})
 }
 

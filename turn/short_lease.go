@@ -44,9 +44,11 @@ func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
 	}
 	a.continued = a.continues()
 	if a.continued && last.Running && w.wasFenced(ctx, a, last.RanAt) {
-		return w.record(ctx, a.box.m, commands.Settlement{Nak: seqsOf(a.todo), Free: true, Interrupted: true}, proceed)
+		if v := w.record(ctx, a.box.m, commands.Settlement{Nak: seqsOf(a.todo), Free: true, Interrupted: true}, proceed); v != proceed {
+			return v
+		}
 	}
-	return proceed
+	return w.mayStart(a.box) // these reads can take as long as an election
 }
 
 // awaitCall returns 0 unless a former holder's call for this mail may still be under way. Then it returns when to look

@@ -315,5 +315,25 @@ func TestSeatWithoutTheKeyKeepsItsRules(t *testing.T) {
 		if s.first.Log.Count("turn_waits_for_call") > 0 {
 			t.Error("the conversation has waited")
 		}
+		if c, _ := completed(t, s.Fleet, "order"); c.Attempts != 2 { // its failure could not be written
+			t.Errorf("the turn ended in attempt %d", c.Attempts)
+		}
 	})
+}
+
+func TestFencedTurnThatHasActedContinuesOnlyWithTheKey(t *testing.T) {
+	for keys, want := range map[string]events.TurnOutcome{withKey: events.OutcomeDone, "": events.OutcomeFailed} {
+		t.Run(string(want), func(t *testing.T) {
+			atTill(t, keys, func(t *testing.T, s *till) {
+				s.think()
+				if _, err := s.first.Up().Shell().Fence(t.Context(), events.SeatLease("dev"), 1, "stuck", "ops"); err != nil {
+					t.Fatal(err)
+				}
+				s.Until(func() bool { return s.done("order") })
+				if c, _ := completed(t, s.Fleet, "order"); c.Outcome != want || c.Attempts != 1 || s.made() != "returned" {
+					t.Errorf("%s in attempt %d, with the calls %q", c.Outcome, c.Attempts, s.made())
+				}
+			})
+		})
+	}
 }

@@ -216,6 +216,11 @@ func (w *Worker) admit(ctx context.Context, in *mailbox) disposition {
 	if !w.ready(ctx, in) { // first, because it can take long
 		return held
 	}
+	return w.mayStart(in)
+}
+
+// mayStart returns proceed if the lease admits a start at this moment (A1).
+func (w *Worker) mayStart(in *mailbox) disposition {
 	epoch, err := w.Admission.MayStart(in.seat())
 	if err != nil || epoch != in.m.Tenure.Epoch {
 		return deferred
