@@ -1,6 +1,7 @@
 package handoff
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -112,10 +113,10 @@ func (r *Runner) Request(ctx context.Context, handle string, epoch uint64, to ev
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	s, err := r.Steps.Handoff(ctx, handle, func(_ sagas.Handoff, l aggregates.Lease) sagas.HandoffCommand {
-		return sagas.RequestHandoff{
-			Handle: handle, From: r.Self, To: to, Reason: reason, By: by,
-			Patience: sagas.DefaultPatience(r.TTL, turn), Epoch: epoch, Lease: l,
-		}
+		patience := sagas.DefaultPatience(r.TTL, turn)
+		// A target that dies must not keep the seat dark for longer than a holder that dies.
+		patience.Claim = sagas.DefaultPatience(cmp.Or(l.TTL, r.TTL), turn).Claim
+		return sagas.RequestHandoff{Handle: handle, From: r.Self, To: to, Reason: reason, By: by, Patience: patience, Epoch: epoch, Lease: l}
 	})
 	if err == nil {
 		r.seed(s)

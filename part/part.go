@@ -4,7 +4,6 @@ package part
 
 import (
 	"context"
-	"time"
 
 	"github.com/seat-tenure/tenure/commands"
 )
@@ -57,8 +56,6 @@ const (
 // Held is a seat that this node holds, as its parts see it.
 type Held struct {
 	Tenure commands.Tenure
-	// TTL is the tenure's lease TTL. It is at most FleetTTL.
-	TTL, FleetTTL time.Duration
 	// Mailboxes are as the tenure took them over. One part alone writes the cursor of each: every write
 	// checks the position of the one before, so it fails once a successor has taken over.
 	Mailboxes commands.Mailboxes

@@ -243,9 +243,7 @@ func (h *Host) attach(ctx context.Context, a *acquisition) error {
 	if over { // a renewal was refused while the seat waited for its turn
 		return &NotHeldError{a.handle, a.tenure.Epoch}
 	}
-	up, err := h.bringUp(ctx, part.Held{
-		Tenure: a.tenure, TTL: h.cfg.ttlOf(a.tenure), FleetTTL: h.cfg.TTL, Mailboxes: a.boxes, Established: established,
-	})
+	up, err := h.bringUp(ctx, part.Held{Tenure: a.tenure, Mailboxes: a.boxes, Established: established})
 	h.mu.Lock()
 	s := h.held[a.handle]
 	// Of an answer that is missing the node is not the cause: it may come in a moment, here too.

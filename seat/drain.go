@@ -104,7 +104,7 @@ func (h *Host) empty(ctx context.Context, by string, progress Progress) error {
 // drainTo returns what chooses the node that takes a seat, or nil if the fleet cannot be seen now: the log
 // may be between two leaders. Once it is late, seats leave without a target.
 func (h *Host) drainTo(ctx context.Context, late bool) func(handle string) events.Incarnation {
-	sight, err := h.deps.Fleet.Look(ctx)
+	sight, err := h.look(ctx)
 	switch {
 	case err == nil:
 		return h.targets(sight, h.view(sight, h.lastPass.Load().earlier))

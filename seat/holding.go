@@ -79,16 +79,6 @@ func (x *holdings) Lasts(handle string) (left time.Duration, held bool) {
 	return x.cfg.ttlOf(s.tenure) - clock.HolderElapsed(s.good, x.deps.Now()), true
 }
 
-// TTL returns the lease TTL of the seat's tenure on this node, or the fleet's if there is none.
-func (x *holdings) TTL(handle string) time.Duration {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if s, ok := x.held[handle]; ok {
-		return x.cfg.ttlOf(s.tenure)
-	}
-	return x.cfg.TTL
-}
-
 // Unproven says how long each seat's teardown has been failing, by handle; it
 // is empty in a working system (O3).
 func (x *holdings) Unproven() map[string]time.Duration {

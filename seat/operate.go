@@ -19,7 +19,7 @@ func (h *Host) Move(ctx context.Context, handle string, epoch uint64, node, by s
 		return "", 0, err
 	}
 	defer h.endMove(handle)
-	sight, err := h.deps.Fleet.Look(ctx)
+	sight, err := h.look(ctx)
 	if err != nil {
 		return "", 0, err
 	}

@@ -14,7 +14,7 @@ import (
 // of them, and a presence that is older than a seat's TTL has no part in that seat's shares.
 // All of this only decides who tries to claim. Whether a lease has lapsed is judged by its own newest event.
 
-// passAgain is the pause before a pass is repeated that left short leases waiting.
+// passAgain is the first pause before a pass is repeated that left short leases waiting.
 const passAgain = 250 * time.Millisecond
 
 // short returns ttl if it is below the fleet's, and otherwise 0.
@@ -70,9 +70,22 @@ func (w *sweeper) learnTTLs(seats []placement.Seat) {
 	}
 }
 
-// soon returns next, or less if the company has short leases: they cannot wait for the next interval.
-func (w *sweeper) soon(next time.Duration) time.Duration {
-	return sooner(next, passAgain, len(w.shortTTLs) > 0)
+// nextPass returns when an early pass is due after this one; 0 for none. Short leases that it has left waiting cannot wait
+// for the next interval. But each start that fails costs an epoch, so the pauses grow with the time that this has lasted.
+func (w *sweeper) nextPass(pass Pass) time.Duration {
+	if !pass.leftShort {
+		w.waitingSince = time.Time{}
+		return pass.NextLapse
+	}
+	if w.waitingSince.IsZero() {
+		w.waitingSince = time.Now()
+	}
+	return sooner(pass.NextLapse, max(passAgain, time.Since(w.waitingSince)/4), true)
+}
+
+// anyShort reports whether one of these seats would get a short lease.
+func (w *sweeper) anyShort(handles []string) bool {
+	return len(w.shortTTLs) > 0 && slices.ContainsFunc(handles, func(handle string) bool { return w.shortTTL(handle) > 0 })
 }
 
 // nextSilence is the earlier of next and when the peer can lose its part in the shares of short leases.
@@ -85,7 +98,7 @@ func (w *sweeper) nextSilence(next time.Duration, p Presence, unseen map[events.
 		case wait > 0:
 			next = sooner(next, wait, true)
 		case unseen[p.Owner] < events.LapsesAfter(ttl): // this pass has not counted that yet
-			next = w.soon(next)
+			next = sooner(next, passAgain, true)
 		}
 	}
 	return next

@@ -1,6 +1,7 @@
 package seat_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -8,6 +9,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/seat"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
@@ -170,8 +173,54 @@ func TestAHandoffClaimsWithTheSeatsTTL(t *testing.T) {
 		nodes[0].Stop()
 		f.Until(func() bool { return nodes[1].Host.Has(moving) })
 		tenures := f.Tenures(moving)
-		if last := tenures[len(tenures)-1]; last.Saga == "" || last.TTL.Duration() != shortTTL || nodes[1].Host.TTL(moving) != shortTTL {
+		if last := tenures[len(tenures)-1]; last.Saga == "" || last.TTL.Duration() != shortTTL {
 			t.Errorf("the successor claimed %+v", last)
+		}
+	})
+}
+
+func TestStartsThatGetNoAnswerAreRepeatedEverMoreSlowly(t *testing.T) {
+	for _, c := range []struct {
+		failing         string
+		soon, aMinuteOn int // starts within two seconds, at least; and within a minute, at most
+	}{{"short", 6, 45}, {"long", 1, 14}} {
+		synctest.Test(t, func(t *testing.T) {
+			f := seattest.New(t, fleetTTL)
+			f.Roster(events.RosterSeat{Handle: "short", LeaseTTL: events.MillisOf(shortTTL)}, events.RosterSeat{Handle: "long"})
+			memory := seattest.Part{Called: "memory", OnUp: func(_ context.Context, s part.Held) error {
+				if s.Tenure.Lease.ID == c.failing {
+					return events.ErrUnavailable
+				}
+				return nil
+			}}
+			f.Start(seattest.Config{ID: "a", Parts: func(*seattest.Node) []part.Part { return []part.Part{memory} }})
+			f.Until(func() bool { return len(f.Tenures(c.failing)) > 0 })
+			f.Advance(2 * time.Second)
+			soon := len(f.Tenures(c.failing))
+			f.Advance(58 * time.Second)
+			if all := len(f.Tenures(c.failing)); soon < c.soon || all > c.aMinuteOn {
+				t.Errorf("%s was started %d times within two seconds, and %d within a minute", c.failing, soon, all)
+			}
+		})
+	}
+}
+
+func TestShortLeasesAreNotHandedToASilentNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, nodes := mixedFleet(t, "a", "b", "c")
+		nodes[2].Kill()
+		f.Advance(2 * shortTTL)
+		before := len(f.History(events.StreamFleet))
+		if _, _, err := nodes[0].Host.Move(t.Context(), nodes[0].Host.Held()[1], 0, "c", "ops"); !refusal.Is(err, refusal.NotEligible) {
+			t.Errorf("a move to the silent node: %v", err)
+		}
+		nodes[0].Stop()
+		f.Until(func() bool { return len(nodes[1].Host.Held()) == 7 })
+		for _, r := range f.History(events.StreamFleet)[before:] {
+			e, ok := r.Event.(events.HandoffRequested)
+			if ok && (e.To == nodes[2].Self || e.Patience.Claim.Duration() > shortTTL*2/3) {
+				t.Errorf("%s was offered to %s, and is kept for it for %v", e.Handle, e.To, e.Patience.Claim.Duration())
+			}
 		}
 	})
 }

@@ -24,8 +24,9 @@ type Pass struct {
 	// presence, can lapse; 0 for none.
 	NextLapse time.Duration
 
-	lag   lag
-	swept Swept // for the observer
+	lag       lag
+	swept     Swept // for the observer
+	leftShort bool  // a seat with a short lease may be waiting, because the log did not answer
 
 	// The presences as this pass or a late one before it saw them, and as they
 	// were seen about an interval before that: a seat is given back only if it
@@ -66,8 +67,9 @@ type sweeper struct {
 	late  []*acquisition // that outlasted their pass
 	slow  bool           // the newest batch had seats that outlasted it, and none that came up
 
-	shortTTLs []time.Duration // of the company's seats, each once
-	capped    []string        // seats whose lease_ttl is above the fleet's
+	shortTTLs    []time.Duration // of the company's seats, each once
+	capped       []string        // seats whose lease_ttl is above the fleet's
+	waitingSince time.Time       // since when every pass has left short leases waiting; zero if the last has not
 
 	lagging  int       // see checkCopies
 	lagAlarm time.Time // when watchLag warns next; zero while the view is level
@@ -138,8 +140,8 @@ func (w *sweeper) run(ctx context.Context) {
 		pass := w.sweep(ctx)
 		w.observeSweep(pass, time.Since(began))
 		w.withheld = pass.swept.End == SweepWithheld || pass.lag.blocksClaims()
-		if pass.NextLapse > 0 {
-			lapse.Reset(pass.NextLapse)
+		if next := w.nextPass(pass); next > 0 {
+			lapse.Reset(next)
 		} else {
 			lapse.Stop()
 		}
@@ -174,7 +176,7 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	}
 	if err != nil {
 		w.log.Warn(logSweepFailed, "what", "look at the fleet", keyErr, err)
-		return Pass{swept: Swept{End: SweepFailed}, NextLapse: w.soon(0)}
+		return Pass{swept: Swept{End: SweepFailed}, leftShort: len(w.shortTTLs) > 0}
 	}
 	w.learnTTLs(sight.Seats)
 	w.started = w.started || !sight.lag().blocksClaims()
@@ -202,7 +204,9 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	pass.Released = w.giveBackExcess(ctx, sight, view, plan)
 	w.beat.Waits(gateTimeout)
 	if w.gatePass(ctx, sight.Older) == nil {
-		pass.Claimed, pass.NextLapse = w.claimPlanned(ctx, plan, sight.Owners)
+		var unanswered bool
+		pass.Claimed, pass.NextLapse, unanswered = w.claimPlanned(ctx, plan, sight.Owners)
+		pass.leftShort = unanswered && w.anyShort(plan.Claim)
 	}
 	for _, p := range sight.Presences { // a peer that dies frees its seats then
 		if p.Owner != w.deps.Self && w.live(p) {

@@ -12,11 +12,11 @@ import (
 )
 
 // claimPlanned tries the plan's candidates until the pass's limit (P2), a batch at a
-// time, and says when the next one that was refused can lapse.
-func (w *sweeper) claimPlanned(ctx context.Context, plan placement.Plan, owners map[string]Owner) (claimed int, next time.Duration) {
+// time. It says when the next one that was refused can lapse, and whether it stopped for want of an answer.
+func (w *sweeper) claimPlanned(ctx context.Context, plan placement.Plan, owners map[string]Owner) (claimed int, next time.Duration, unanswered bool) {
 	w.hearLate()
 	if len(w.late) >= maxLate && w.slow {
-		return 0, 0
+		return 0, 0, false
 	}
 	plan.Claim = w.failedLast(plan.Claim)
 	start, claims := time.Now(), plan.Claims()
@@ -46,13 +46,13 @@ func (w *sweeper) claimPlanned(ctx context.Context, plan placement.Plan, owners 
 			claims.Lost(want[i].handle)
 			var may bool
 			next, may = w.notAcquired(want[i].handle, err, next)
-			goOn = goOn && may
+			goOn, unanswered = goOn && may, unanswered || outcomeOf(err) == OutcomeUnknown
 		}
 		if !goOn {
 			break
 		}
 	}
-	return claimed, next
+	return claimed, next, unanswered
 }
 
 // maxLate is how many seats of earlier passes, if still coming up, keep a pass from claiming more while no seat
@@ -115,17 +115,14 @@ func (w *sweeper) notAcquired(handle string, err error, next time.Duration) (tim
 	case errors.As(err, &reserved): // its handoff is under way
 		return w.nextReserved(next, reserved), true
 	case errors.Is(err, errNotWon): // and logged
-		if outcomeOf(err) == OutcomeUnknown {
-			return w.soon(next), false
-		}
-		return next, true
+		return next, outcomeOf(err) != OutcomeUnknown
 	case errors.As(err, new(*OlderError)): // it came up since the pass looked
 		return next, false
 	}
 	// A log that does not answer for this seat answers for no other: each would
 	// wait as long, and the pass with them.
 	w.log.Warn(logAcquireFailed, keySeat, handle, keyErr, err)
-	return w.soon(next), false
+	return next, false
 }
 
 // nextBatch chooses the size of the next batch: one after a timeout, of the log or of a
