@@ -204,3 +204,24 @@ func TestRosterFollowsItsSeats(t *testing.T) {
 		t.Errorf("roster says %+v, want %+v", got, company.Seats)
 	}
 }
+
+// TestFieldsOfShortLeases pins the wire names that the fixtures lack, since those are never rewritten.
+func TestFieldsOfShortLeases(t *testing.T) {
+	dev := events.SeatLease("dev")
+	call := events.OutsideCall{Run: "r-1", Number: 1, Tool: "shop__order", Same: "77", Wait: 45_000}
+	for _, c := range []struct {
+		event events.Event
+		want  string
+	}{
+		{events.LeaseRenewed{Lease: dev, Epoch: 1, Owner: alpha, TTL: 6000}, `"ttl_ms":6000`},
+		{events.LeaseFenced{Lease: dev, Epoch: 1, Owner: alpha, Reason: "r", By: "b", TTL: 6000}, `"ttl_ms":6000`},
+		{events.CallBegun{RowBody: rowFull("r-1/1"), OutsideCall: call}, `"wait_ms":45000`},
+		{events.CompanyApplied{Revision: 1, Name: "Acme", Digest: "d", Seats: []events.RosterSeat{{Handle: "dev", AgentID: "1", LeaseTTL: 6000}}}, ""},
+	} {
+		w := must(events.Encode(fleet, fullMeta, c.event))
+		rec := must(events.Decode(fleet, fixture{w.Subject, w.Header, w.Data}.message()))
+		if got := withoutPacked(rec.Event); !bytes.Contains(w.Data, []byte(c.want)) || !reflect.DeepEqual(got, c.event) {
+			t.Errorf("%+v is stored as %s, and read as %+v", c.event, w.Data, got)
+		}
+	}
+}

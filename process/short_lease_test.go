@@ -2,6 +2,7 @@ package process_test
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -31,10 +32,14 @@ func TestLeaseTTLReachesTheClaimAndIsAtMostTheFleets(t *testing.T) {
 		if _, err := h.Shell().Fence(t.Context(), events.SeatLease(seat), 1, "stuck", "ops"); err != nil {
 			t.Fatal(err)
 		}
+		var fences []events.Millis
 		for _, r := range f.History(events.StreamFleet) {
-			if fence, ok := r.Event.(events.LeaseFenced); ok && fence.TTL != 6000 {
-				t.Errorf("the fence is %+v", fence)
+			if fence, ok := r.Event.(events.LeaseFenced); ok {
+				fences = append(fences, fence.TTL)
 			}
+		}
+		if !slices.Equal(fences, []events.Millis{6000}) {
+			t.Errorf("the fences have the TTLs %v", fences)
 		}
 	})
 }

@@ -44,10 +44,11 @@ func (j *Judge) short(d Deed) bool {
 func (j *Judge) checkServerCalls(d Deed) {
 	j.serving = slices.DeleteFunc(j.serving, func(c *serverCall) bool { return !d.At.Before(c.until) })
 	for _, c := range j.serving {
-		if c.Seat != d.Seat || c.Epoch >= d.Epoch || !j.short(c.Deed) || len(j.naps[c.Owner]) > 0 {
+		if c.Seat != d.Seat || c.Epoch >= d.Epoch || !j.short(c.Deed) || !sameConversation(c.Deed, d) {
 			continue
 		}
-		if sameConversation(c.Deed, d) {
+		// A process that slept unawares may have begun the call after its successor looked for calls.
+		if renewed := j.tenureOf(events.SeatLease(c.Seat), c.Epoch).proven(c.At); !j.slept(c.Owner, renewed, d.At) {
 			j.fault("%v, while a server works until %s on this call: %v", d, clockOf(c.until), c.Deed)
 		}
 	}

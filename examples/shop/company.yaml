@@ -16,6 +16,7 @@ servers:
     url: https://shop.example/mcp
     headers: {Authorization: "Bearer ${secret:shop}"}
     reads: [get_order]
+    timeout: 20s # after a crash during a call, its conversation waits this long, or the fleet's lease TTL if that is longer
 
 hooks:
   issues:

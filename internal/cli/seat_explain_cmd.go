@@ -47,7 +47,8 @@ run it); removed (the company has no such seat); unknown. The turns of a seat th
 placed may still fail: its last error says why. docs/conformance.md has the rules behind
 a verdict, by their ids.
 
-If mail waits behind other conversations, "limited by" names the key that lets more turns run.`,
+If mail waits behind other conversations, "limited by" names the key that lets more turns run.
+It also says when a conversation waits for an outside call of the seat's former holder.`,
 		Example: "  tenure seat explain writer\n  tenure seat explain writer --without node-1,node-2",
 		Args:    oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {
