@@ -326,7 +326,7 @@ func TestFencedTurnThatHasActedContinuesOnlyWithTheKey(t *testing.T) {
 		t.Run(string(want), func(t *testing.T) {
 			atTill(t, keys, func(t *testing.T, s *till) {
 				s.think()
-				if _, err := s.first.Up().Shell().Fence(t.Context(), events.SeatLease("dev"), 1, "stuck", "ops"); err != nil {
+				if _, err := s.Op.Fence(t.Context(), events.SeatLease("dev"), 1, "stuck", "ops"); err != nil {
 					t.Fatal(err)
 				}
 				s.Until(func() bool { return s.done("order") })
