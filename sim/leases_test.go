@@ -70,7 +70,10 @@ func (p *process) serverTool() tool.Tool {
 			}
 		}
 		p.gate.wait()
-		return json.RawMessage(`"ordered"`), err
+		if err != nil {
+			return nil, &tool.UnheardError{Err: err} // as package servers has it
+		}
+		return json.RawMessage(`"ordered"`), nil
 	})
 }
 
