@@ -7,7 +7,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"os"
 	"os/signal"
@@ -33,7 +32,7 @@ var (
 // A scenario is one system that loses a machine again and again.
 type scenario struct {
 	system string        // tenure or restate
-	loses  string        // a server, or a node without a replica
+	loses  string        // a server; a node without a replica; or a server while all leaders are gathered on the first
 	delay  time.Duration // of each packet between two machines
 }
 
@@ -60,7 +59,7 @@ func main() {
 func run(ctx context.Context) error {
 	var chosen []scenario
 	for _, delay := range []time.Duration{0, 20 * time.Millisecond} {
-		for _, s := range []scenario{{"tenure", "server", delay}, {"tenure", "node", delay}, {"restate", "server", delay}} {
+		for _, s := range []scenario{{"tenure", "server", delay}, {"tenure", "node", delay}, {"tenure", "gathered", delay}, {"restate", "server", delay}} {
 			if slices.ContainsFunc(strings.Split(*only, ","), s.matches) {
 				chosen = append(chosen, s)
 			}
@@ -121,11 +120,19 @@ func (s scenario) run(ctx context.Context, dir string) (map[fault][]outage, erro
 		return nil, err
 	}
 	outages := map[fault][]outage{}
-	for range *rounds {
-		for _, f := range faults {
-			victim := n.machines[rand.N(servers)]
-			if s.loses == "node" {
+	for round := range *rounds {
+		for i, f := range faults {
+			victim := n.machines[(round+i)%servers] // in three rounds each server meets each fault
+			switch s.loses {
+			case "node":
 				victim = n.machines[servers]
+			case "gathered":
+				if _, err := awaitSpread(ctx, struck, n.machines); err != nil { // until then, streams may be missing
+					return nil, err
+				}
+				if err := (fleet{n}).gather(ctx, n.machines[0]); err != nil {
+					return nil, err
+				}
 			}
 			o, err := strike(ctx, struck, n.machines, victim, f)
 			if err != nil {

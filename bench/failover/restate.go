@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/bench/nodes"
 	"github.com/seat-tenure/tenure/internal/check/poll"
@@ -43,6 +44,9 @@ disable-telemetry = true
 
 // restateKeys is how many objects are asked to find one on each server.
 const restateKeys = 24
+
+// askAgain is how long a caller waits for Restate before it repeats its request.
+const askAgain = 2 * time.Second
 
 // A cluster is Restate with a server on each machine of a network. Its handler runs beside this process, and is never lost.
 type cluster struct{ *network }
@@ -87,7 +91,7 @@ func (c cluster) holders(ctx context.Context) (map[*machine][]string, error) {
 	seats := map[*machine][]string{}
 	for i := range restateKeys {
 		ctx, cancel := context.WithTimeout(ctx, askWithin)
-		ip, err := c.turn(ctx, c.machines[i%len(c.machines)], seatName(i))
+		ip, err := c.turn(ctx, c.machines[i%len(c.machines)], seatName(i), rand.Text())
 		cancel()
 		if err != nil {
 			return nil, err
@@ -101,13 +105,19 @@ func (c cluster) holders(ctx context.Context) (map[*machine][]string, error) {
 	return seats, nil
 }
 
+// ask repeats the request under one key, because a server may keep one that it has sent on to a silent peer.
 func (c cluster) ask(ctx context.Context, via *machine, seat string) error {
-	_, err := c.turn(ctx, via, seat)
-	return err
+	key := rand.Text()
+	return poll.For(ctx, giveUp, probeEvery, func() error {
+		ctx, cancel := context.WithTimeout(ctx, askAgain)
+		defer cancel()
+		_, err := c.turn(ctx, via, seat, key)
+		return err
+	})
 }
 
-func (cluster) turn(ctx context.Context, via *machine, seat string) (server string, err error) {
-	header := http.Header{"Idempotency-Key": {rand.Text()}}
+func (cluster) turn(ctx context.Context, via *machine, seat, key string) (server string, err error) {
+	header := http.Header{"Idempotency-Key": {key}}
 	err = call(ctx, http.MethodPost, via.ip+":8080/seat/"+seat+"/turn", `{"text":"Where is my parcel?"}`, header, &server)
 	return server, err
 }

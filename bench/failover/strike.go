@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -14,9 +15,10 @@ import (
 )
 
 const (
-	askWithin  = 5 * time.Second // for a system to say how it is
-	giveUp     = time.Minute     // on a reply
-	recovery   = 3 * time.Minute // for a system to start, or to be whole again
+	askWithin  = 5 * time.Second  // for a system to say how it is
+	giveUp     = time.Minute      // on a reply
+	recovery   = 3 * time.Minute  // for a system to start, or to be whole again
+	calm       = 10 * time.Second // for which no seat has moved before a fault
 	probeEvery = 250 * time.Millisecond
 	afterReply = 3 * time.Second // for which a fault lasts beyond the first reply, so that late stalls count too
 )
@@ -29,11 +31,19 @@ type system interface {
 	ask(ctx context.Context, via *machine, seat string) error
 }
 
-// awaitSpread waits until the system is whole and each machine has a seat.
+// awaitSpread waits until the system is whole and calm, and each machine has a seat.
 func awaitSpread(ctx context.Context, s system, machines []*machine) (seats map[*machine][]string, err error) {
-	err = poll.For(ctx, recovery, time.Second, func() (err error) {
-		if seats, err = s.holders(ctx); err != nil {
+	var moved time.Time
+	err = poll.For(ctx, recovery, time.Second, func() error {
+		now, err := s.holders(ctx)
+		if err != nil {
 			return err
+		}
+		if !maps.EqualFunc(seats, now, slices.Equal) {
+			seats, moved = now, time.Now()
+		}
+		if time.Since(moved) < calm {
+			return errors.New("seats still move")
 		}
 		for _, m := range machines {
 			if len(seats[m]) == 0 {
@@ -52,16 +62,13 @@ type outage struct {
 }
 
 // strike loses the victim, asks through the survivors until its seat has replied, and brings the victim back.
-// A message that gets no reply is an error.
+// It waits at most giveUp, and a figure of that size means that no reply came.
 func strike(ctx context.Context, s system, machines []*machine, victim *machine, f fault) (outage, error) {
 	seats, err := awaitSpread(ctx, s, machines)
-	if err == nil {
-		pause(ctx, 2*time.Second+rand.N(2*time.Second)) // any moment between two renewals
-		seats, err = awaitSpread(ctx, s, machines)
-	}
 	if err != nil {
 		return outage{}, err
 	}
+	pause(ctx, rand.N(2*time.Second)) // any moment between two renewals
 	for m, held := range seats {
 		if err := s.ask(ctx, m, held[0]); err != nil {
 			return outage{}, fmt.Errorf("before the fault: %w", err)
@@ -79,16 +86,16 @@ func strike(ctx context.Context, s system, machines []*machine, victim *machine,
 		o             outage
 		failed        error
 	)
+	asking, cancel := context.WithTimeout(ctx, giveUp)
+	defer cancel()
 	probe := func(via, holder *machine) {
-		ctx, cancel := context.WithTimeout(ctx, giveUp)
-		defer cancel()
 		sent := time.Now()
 		held := seats[holder] // several in Restate, where the messages to one key wait for each other
-		err := s.ask(ctx, via, held[rand.N(len(held))])
+		err := s.ask(asking, via, held[rand.N(len(held))])
 		mu.Lock()
 		defer mu.Unlock()
 		switch {
-		case err != nil:
+		case err != nil && asking.Err() == nil:
 			failed = cmp.Or(failed, fmt.Errorf("a message sent %v after the fault: %w", sent.Sub(began), err))
 		case holder != victim:
 			o.healthy = max(o.healthy, time.Since(sent))
@@ -99,7 +106,7 @@ func strike(ctx context.Context, s system, machines []*machine, victim *machine,
 	over := func() bool {
 		mu.Lock()
 		defer mu.Unlock()
-		return failed != nil || o.lost > 0 && time.Since(began) > o.lost+afterReply
+		return failed != nil || asking.Err() != nil || o.lost > 0 && time.Since(began) > o.lost+afterReply
 	}
 	for i := 0; !over(); i++ { // each survivor is asked for the seat of each
 		via := survivors[i%len(survivors)]
@@ -109,6 +116,6 @@ func strike(ctx context.Context, s system, machines []*machine, victim *machine,
 	}
 	healthy.Wait()
 	err = heal()
-	lost.Wait() // Restate may keep a message that went to a frozen server until that is back
-	return o, errors.Join(failed, err)
+	lost.Wait()
+	return o, errors.Join(failed, err, ctx.Err())
 }

@@ -97,7 +97,7 @@ func (f fleet) holders(ctx context.Context) (map[*machine][]string, error) {
 // ask sends a mail that begins a conversation, and waits for the record of its completed turn.
 func (f fleet) ask(ctx context.Context, via *machine, seat string) error {
 	id := rand.Text()
-	url := fmt.Sprintf("%s%s/seats/%s/mail?wait=%ds&conversation=%s", via.ip, apiPort, seat, int(giveUp.Seconds()), id)
+	url := fmt.Sprintf("%s%s/seats/%s/mail?wait=%ds&conversation=%s", via.ip, apiPort, seat, int(2*giveUp.Seconds()), id)
 	var answer struct{ Completion struct{ Outcome string } }
 	if err := call(ctx, http.MethodPost, url, `{"text":"Where is my parcel?"}`, http.Header{"Idempotency-Key": {id}}, &answer); err != nil {
 		return err
