@@ -150,7 +150,7 @@ func groupName(s Seat, unable []string) string {
 		terms = append(terms, quoted(k)+"="+quoted(s.Labels[k]))
 	}
 	if s.LeaseTTL > 0 {
-		terms = append(terms, "lease "+s.LeaseTTL.String())
+		terms = append(terms, "lease_ttl "+s.LeaseTTL.String())
 	}
 	for _, id := range unable {
 		terms = append(terms, "not "+quoted(id))

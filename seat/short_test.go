@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,11 +20,16 @@ const fleetTTL = 45 * time.Second
 
 // mixedFleet starts nodes that each hold one seat with the fleet's TTL and two with a short one.
 func mixedFleet(t *testing.T, ids ...string) (*seattest.Fleet, []*seattest.Node) {
+	return mixedFleetWith(t, seattest.Part{}, ids...)
+}
+
+func mixedFleetWith(t *testing.T, p part.Part, ids ...string) (*seattest.Fleet, []*seattest.Node) {
 	f := seattest.New(t, fleetTTL)
+	parts := func(*seattest.Node) []part.Part { return []part.Part{p} }
 	var nodes []*seattest.Node
 	var seats []events.RosterSeat
 	for _, id := range ids {
-		nodes = append(nodes, f.Start(seattest.Config{ID: id, Limits: seat.Limits{Claim: 16, Release: 2}}))
+		nodes = append(nodes, f.Start(seattest.Config{ID: id, Parts: parts, Limits: seat.Limits{Claim: 16, Release: 2}}))
 		seats = append(seats, events.RosterSeat{Handle: "long-" + id, Node: id})
 		for i := range 2 {
 			seats = append(seats, events.RosterSeat{Handle: fmt.Sprint("short-", id, i), LeaseTTL: events.MillisOf(shortTTL)})
@@ -137,6 +143,33 @@ func TestAfterAnElectionANodeClaimsItsShortLeasesAgainAndNoOthers(t *testing.T) 
 			}
 		})
 	}
+}
+
+func TestANodeKeepsRoomForTheShortLeasesThatItIsGivingUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var slow atomic.Bool
+		f, nodes := mixedFleetWith(t, seattest.Part{OnDown: func(context.Context, string, part.Mode) error {
+			if slow.Load() {
+				<-time.After(8 * time.Second)
+			}
+			return nil
+		}}, "a", "b")
+		peers := nodes[1].Host.Held()[1]
+		before := len(f.Tenures(peers))
+		slow.Store(true)
+		defer slow.Store(false)
+		for _, n := range nodes {
+			n.Conn.Faults.CutOff(true)
+		}
+		defer nodes[1].Conn.Faults.CutOff(false)
+		f.Advance(9 * time.Second)
+		nodes[0].Conn.Faults.CutOff(false) // b has not found the new leader yet
+		nodes[0].Host.Wake()
+		f.Advance(900 * time.Millisecond)
+		if len(f.Tenures(peers)) != before {
+			t.Errorf("a has taken %s of b", peers)
+		}
+	})
 }
 
 func TestAChangedTTLAppliesFromTheNextTenure(t *testing.T) {

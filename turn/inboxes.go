@@ -221,7 +221,7 @@ func (x *Inboxes) Renewed(handles []string) {
 // Quiesce puts a named hold on the seat's inbox and waits for the turn in flight
 // to end. It returns the cause of ctx if that ends first. The hold stays in either
 // case. Without an attached inbox it returns nil. On a seat with lease_ttl it waits that long for a model's
-// turn, and then ends it as soon as none of its outside calls is under way.
+// turn, and then ends it as soon as no outside call is under way.
 func (x *Inboxes) Quiesce(ctx context.Context, handle, hold string) error {
 	b := x.of(handle)
 	if b == nil {

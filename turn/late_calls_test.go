@@ -25,6 +25,9 @@ type stuckCall struct {
 	erased atomic.Bool
 	looks  func() // if not nil, it is called while the record of an earlier call is read
 
+	resumes atomic.Bool
+	calls   atomic.Pointer[turn.Calls] // of the newest run
+
 	mu     sync.Mutex // guards what follows
 	told   []string
 	fenced func() error // asks the fence of the newest call
@@ -58,7 +61,10 @@ func (s *stuckCall) Agent(string) (turn.Agent, error) {
 	return turn.Agent{Runner: s, LeaseTTL: shortTTL}, nil
 }
 
-func (*stuckCall) Run(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (s *stuckCall) Resumes() bool { return s.resumes.Load() }
+
+func (s *stuckCall) Run(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+	s.calls.Store(&calls)
 	_, err := calls.Call(ctx, "1", "shop__pay", json.RawMessage(`{}`))
 	if err == nil {
 		<-ctx.Done()
@@ -167,13 +173,51 @@ func TestToolCanAskTheFenceBeforeItSends(t *testing.T) {
 }
 
 func TestAdmissionIsAskedAfterTheLookAtAnUnfinishedTurn(t *testing.T) {
-	stuckAt(t, "", func(t *testing.T, s *stuckCall, d *desk) {
+	stuckAt(t, "begin", func(t *testing.T, s *stuckCall, d *desk) {
 		d.detach(false)
-		s.looks = func() { d.admit(errStale) }
+		first, looked := s.calls.Load(), make(chan struct{})
+		s.looks = sync.OnceFunc(func() { d.admit(errStale); close(looked) })
 		d.attach()
 		d.admit(nil)
-		d.f.Advance(time.Second)
-		s.want(t, "made") // once
+		<-looked
+		if synctest.Wait(); s.calls.Load() != first {
+			t.Error("the turn began without admission")
+		}
+	})
+}
+
+func TestNothingOutlivesATenureAfterItsErasure(t *testing.T) {
+	stuckAt(t, "begin", func(t *testing.T, s *stuckCall, d *desk) {
+		s.erased.Store(true)
+		d.detach(false)
+		s.want(t, "begin ended")
+	})
+}
+
+func TestProgramFailsIfItLeavesACallRunning(t *testing.T) {
+	stuckAt(t, "call", func(t *testing.T, _ *stuckCall, d *desk) {
+		d.detach(false)
+		if c, _ := completed(t, d.f, "order"); c.Outcome != events.OutcomeFailed {
+			t.Errorf("the outcome is %q", c.Outcome)
+		}
+	})
+}
+
+func TestNoCallBeginsWhileAMoveWaitsForAnother(t *testing.T) {
+	stuckAt(t, "begin", func(t *testing.T, s *stuckCall, d *desk) {
+		d.detach(false)
+		s.resumes.Store(true)
+		d.attach()
+		d.admit(nil)
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), 2*shortTTL)
+		defer cancel()
+		_ = d.inboxes.Quiesce(ctx, "dev", "move") // the first call hangs
+		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := (*s.calls.Load()).Call(ctx, "2", "shop__pay", json.RawMessage(`{}`)); !errors.Is(err, turn.ErrFenced) {
+			t.Errorf("a second call: %v", err)
+		}
 	})
 }
 
@@ -187,11 +231,14 @@ func TestPersonStillStopsACall(t *testing.T) {
 }
 
 func TestMoveWaitsForATurnThatCannotResume(t *testing.T) {
-	stuckAt(t, "", func(t *testing.T, _ *stuckCall, d *desk) {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		if err := d.inboxes.Quiesce(ctx, "dev", "move"); err == nil {
-			t.Error("the turn was ended")
-		}
-	})
+	for _, revised := range []bool{false, true} { // to a runner that resumes, while the turn runs
+		stuckAt(t, "", func(t *testing.T, s *stuckCall, d *desk) {
+			s.resumes.Store(revised)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			if err := d.inboxes.Quiesce(ctx, "dev", "move"); err == nil {
+				t.Error("the turn was ended")
+			}
+		})
+	}
 }

@@ -11,8 +11,8 @@ import (
 // errMoved ends a turn that is to go on at its step on the seat's next holder.
 var errMoved = fmt.Errorf("%w: the seat moves, and the turn goes on there", ErrFenced)
 
-// moving is a flight's part in a move. Once wanted is set no outside call begins, and the turn ends as soon as none is
-// under way.
+// moving is a flight's part in a move. Once wanted is set no outside call begins, and the turn ends when its last one
+// returns.
 type moving struct {
 	possible bool // the turn can go on elsewhere; it is set before others see the flight
 
@@ -21,12 +21,26 @@ type moving struct {
 	calls  int // under way
 }
 
-// makeWay ends the turn for a move if it can go on elsewhere, and no outside call is under way.
-func (f *flight) makeWay() {
+// wantMove keeps a turn that can go on elsewhere from beginning outside calls. It reports whether the turn can be ended now.
+func (f *flight) wantMove() bool {
 	f.move.mu.Lock()
 	defer f.move.mu.Unlock()
 	f.move.wanted = f.move.possible
-	if f.move.wanted && f.move.calls == 0 {
+	return f.move.wanted && f.move.calls == 0
+}
+
+// makeWay ends the turns for a move, all or none: while one holds the move up, the others may get their model's answer.
+func (g *gate) makeWay() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	all := true
+	for _, f := range g.flights {
+		all = f.wantMove() && all
+	}
+	if !all {
+		return
+	}
+	for _, f := range g.flights {
 		f.end(errMoved)
 	}
 }
@@ -62,7 +76,7 @@ func (b *inbox) stillForMove(ctx context.Context) error {
 	if err != nil || patience == 0 || !resumes(agent.Runner) { // err: the seat has left the company, and has no next holder
 		return b.gate.still(ctx)
 	}
-	for ; ; patience = readAgain { // a turn that has passed the gate may not be among the flights yet
+	for ; ; patience = readAgain { // calls end, and a turn that has passed the gate may not be among the flights yet
 		waiting, cancel := context.WithTimeout(ctx, patience)
 		err := b.gate.still(waiting)
 		cancel()
@@ -72,10 +86,6 @@ func (b *inbox) stillForMove(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		b.gate.mu.Lock()
-		for _, f := range b.gate.flights {
-			f.makeWay()
-		}
-		b.gate.mu.Unlock()
+		b.gate.makeWay()
 	}
 }

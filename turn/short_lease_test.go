@@ -13,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
@@ -31,7 +32,7 @@ const (
 )
 
 // till is a fleet whose seat dev has a model. For the mail "order" it calls shop__pay, and then answers with what it knows
-// of the call. It answers other mail at once.
+// of the call. It never finishes its answer to "riddle", and answers other mail at once.
 type till struct {
 	*seattest.Fleet
 	t     *testing.T
@@ -61,6 +62,9 @@ func atTill(t *testing.T, keys string, test func(*testing.T, *till)) {
 				s.first = s.boot("a")
 				s.Until(func() bool { return len(s.first.Held()) == 1 })
 				sayIn(t, s.Fleet, "ines", "order")
+				if strings.Contains(keys, "approve") {
+					s.approve()
+				}
 				s.Until(func() bool { return s.made() == "under way" })
 				test(t, s)
 			})
@@ -82,6 +86,16 @@ func (s *till) boot(id string) *nodetest.Node {
 	return n
 }
 
+// approve lets the order's call be made.
+func (s *till) approve() {
+	s.Until(func() bool { return s.done("order") })
+	c, _ := completed(s.t, s.Fleet, "order")
+	decision := graph.DecideJob{ID: strings.TrimSuffix(c.Next, ".finished"), Verb: "approve", Admin: true}
+	if _, err := s.first.Up().Operator().Operate(s.t.Context(), graph.Act{Actor: "ann", Reason: "it is due"}, decision); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
 func (s *till) answer(r modeltest.Request) modeltest.Answer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -94,7 +108,11 @@ func (s *till) answer(r modeltest.Request) modeltest.Answer {
 		return modeltest.Answer{Text: "One moment, please.", Fault: modeltest.Stalled}
 	case last.Role == openai.Tool:
 		return modeltest.Answer{Text: "step " + last.Content}
-	case json.NewDecoder(strings.NewReader(last.Content)).Decode(&turn) != nil || turn.Events[0].ID != "order":
+	case json.NewDecoder(strings.NewReader(last.Content)).Decode(&turn) != nil:
+		return modeltest.Answer{Text: "Hello."}
+	case turn.Events[0].ID == "riddle":
+		return modeltest.Answer{Text: "Let me think.", Fault: modeltest.Stalled}
+	case turn.Events[0].ID != "order":
 		return modeltest.Answer{Text: "Hello."}
 	case len(turn.Before) > 0:
 		return modeltest.Answer{Text: fmt.Sprintf("row %s %s", turn.Before[0].Outcome, turn.Before[0].Value)}
@@ -282,18 +300,39 @@ func TestMoveWaitsOneLeaseForAModel(t *testing.T) {
 		if took := time.Since(began); took < shortTTL || took > shortTTL+2*time.Second || len(b.Held()) != 1 {
 			t.Errorf("the move took %v", took)
 		}
+		if s.first.Log.Count("turn_made_way") != 1 {
+			t.Errorf("the turn did not make way:\n%s", s.first.Log)
+		}
 	})
+}
+
+// leave has the first node begin to stop, and checks that it still holds the seat three leases later.
+func (s *till) leave(calls string) {
+	s.t.Helper()
+	s.boot("b")
+	s.Advance(time.Second)
+	go s.first.Stop() //nolint:errcheck // the test looks at the seat
+	s.Advance(3 * shortTTL)
+	if len(s.first.Held()) != 1 || s.made() != calls || s.first.Log.Count("turn_made_way") > 0 {
+		s.t.Fatalf("holds %q, with the calls %q:\n%s", s.first.Held(), s.made(), s.first.Log)
+	}
+}
+
+func TestMoveWithoutTheKeyWaitsForAModel(t *testing.T) {
+	atTill(t, "", func(_ *testing.T, s *till) {
+		s.think()
+		s.leave("returned")
+	})
+}
+
+func TestMoveCutsNoApprovedCallShort(t *testing.T) {
+	atTill(t, withKey+", approve: [shop__pay]", func(_ *testing.T, s *till) { s.leave("under way") })
 }
 
 func TestMoveCutsNoCallShort(t *testing.T) {
 	atTill(t, withKey, func(t *testing.T, s *till) {
-		s.boot("b")
-		s.Advance(time.Second)
-		go s.first.Stop() //nolint:errcheck // the test looks at the seat
-		s.Advance(3 * shortTTL)
-		if len(s.first.Held()) != 1 || s.made() != "under way" {
-			t.Fatalf("holds %q, with the calls %q", s.first.Held(), s.made())
-		}
+		sayIn(t, s.Fleet, "otto", "riddle") // ending its turn would not bring the move closer
+		s.leave("under way")
 		close(s.paid)
 		if took := s.want("step 4711", 1, "returned"); took > 2*time.Second {
 			t.Errorf("went on %v after the call", took)
