@@ -216,7 +216,7 @@ func TestFieldsOfShortLeases(t *testing.T) {
 		{events.LeaseRenewed{Lease: dev, Epoch: 1, Owner: alpha, TTL: 6000}, `"ttl_ms":6000`},
 		{events.LeaseFenced{Lease: dev, Epoch: 1, Owner: alpha, Reason: "r", By: "b", TTL: 6000}, `"ttl_ms":6000`},
 		{events.CallBegun{RowBody: rowFull("r-1/1"), OutsideCall: call}, `"wait_ms":45000`},
-		{events.CompanyApplied{Revision: 1, Name: "Acme", Digest: "d", Seats: []events.RosterSeat{{Handle: "dev", AgentID: "1", LeaseTTL: 6000}}}, ""},
+		{events.CompanyApplied{Revision: 1, Name: "Acme", Digest: "d", Seats: []events.RosterSeat{{Handle: "dev", AgentID: "1", LeaseTTL: 6000}}}, `"lease_ttl_ms":6000`},
 	} {
 		w := must(events.Encode(fleet, fullMeta, c.event))
 		rec := must(events.Decode(fleet, fixture{w.Subject, w.Header, w.Data}.message()))

@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -59,6 +60,9 @@ func (q queryResolver) ExplainPlacement(ctx context.Context, handle string, with
 		x = placement.Explain(v, handle)
 	}
 	x.Why += whyFenced(seat.Ended, x.Verdict == placement.SeatFree, q.deps.LeaseTTL)
+	if h := seat.Holder; h != nil && h.TTL.Duration() != cmp.Or(seat.LeaseTTL.Duration(), q.deps.LeaseTTL) {
+		x.Why += "; its present tenure has a lease TTL of " + h.TTL.Duration().String()
+	}
 	if x.Verdict == placement.SeatUnproven && seat.Unproven != nil && seat.Unproven.Why != "" {
 		x.Why += ": " + seat.Unproven.Why
 	}

@@ -37,3 +37,16 @@ func TestAShortLeaseLapsesBeforeItsHoldersPresence(t *testing.T) {
 		}
 	}
 }
+
+func TestExplanationNamesATTLThatTheRoleNoLongerHas(t *testing.T) {
+	for role, want := range map[events.Millis]bool{6000: false, 10_000: true, 0: true} {
+		w := acme(t)
+		claim := claimSeat("eve", 1, nodeA)
+		claim.TTL = 6000
+		w.add(t, events.StreamFleet, companyWith(3, events.RosterSeat{Handle: "eve", LeaseTTL: role}), claim)
+		got := post(graph.New(w.deps(t)), request(`{ explainPlacement(handle: "eve") { why } }`, nil))
+		if strings.Contains(got.Raw, "its present tenure has a lease TTL of 6s") != want {
+			t.Errorf("with a lease_ttl of %v: %s", role.Duration(), got.Raw)
+		}
+	}
+}

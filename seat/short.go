@@ -83,9 +83,9 @@ func (w *sweeper) nextPass(pass Pass) time.Duration {
 	return sooner(pass.NextLapse, max(passAgain, time.Since(w.waitingSince)/4), true)
 }
 
-// anyShort reports whether one of these seats would get a short lease.
-func (w *sweeper) anyShort(handles []string) bool {
-	return len(w.shortTTLs) > 0 && slices.ContainsFunc(handles, func(handle string) bool { return w.shortTTL(handle) > 0 })
+// anyFreeShort reports whether one of these seats has no live holder, and would get a short lease.
+func (w *sweeper) anyFreeShort(handles []string, v placement.View) bool {
+	return len(w.shortTTLs) > 0 && slices.ContainsFunc(handles, func(handle string) bool { return v.Owner[handle] == "" && w.shortTTL(handle) > 0 })
 }
 
 // nextSilence is the earlier of next and when the peer can lose its part in the shares of short leases.

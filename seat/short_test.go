@@ -249,11 +249,14 @@ func TestShortLeasesAreNotHandedToASilentNode(t *testing.T) {
 		}
 		nodes[0].Stop()
 		f.Until(func() bool { return len(nodes[1].Host.Held()) == 7 })
+		offered := map[events.Incarnation]bool{}
 		for _, r := range f.History(events.StreamFleet)[before:] {
-			e, ok := r.Event.(events.HandoffRequested)
-			if ok && (e.To == nodes[2].Self || e.Patience.Claim.Duration() > shortTTL*2/3) {
-				t.Errorf("%s was offered to %s, and is kept for it for %v", e.Handle, e.To, e.Patience.Claim.Duration())
+			if e, ok := r.Event.(events.HandoffRequested); ok {
+				offered[e.To] = true
 			}
+		}
+		if !offered[nodes[1].Self] || offered[nodes[2].Self] {
+			t.Errorf("seats were offered to %v", offered)
 		}
 	})
 }

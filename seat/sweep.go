@@ -176,7 +176,7 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	}
 	if err != nil {
 		w.log.Warn(logSweepFailed, "what", "look at the fleet", keyErr, err)
-		return Pass{swept: Swept{End: SweepFailed}, leftShort: len(w.shortTTLs) > 0}
+		return Pass{swept: Swept{End: SweepFailed}, NextLapse: sooner(0, passAgain, len(w.shortTTLs) > 0)}
 	}
 	w.learnTTLs(sight.Seats)
 	w.started = w.started || !sight.lag().blocksClaims()
@@ -206,7 +206,7 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	if w.gatePass(ctx, sight.Older) == nil {
 		var unanswered bool
 		pass.Claimed, pass.NextLapse, unanswered = w.claimPlanned(ctx, plan, sight.Owners)
-		pass.leftShort = unanswered && w.anyShort(plan.Claim)
+		pass.leftShort = unanswered && w.anyFreeShort(plan.Claim, view)
 	}
 	for _, p := range sight.Presences { // a peer that dies frees its seats then
 		if p.Owner != w.deps.Self && w.live(p) {

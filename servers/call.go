@@ -30,11 +30,6 @@ func (s *server) request(ctx context.Context, method string, params map[string]a
 		if err != nil {
 			return nil, &mcpclient.RefusedError{Err: err}
 		}
-		if method == methodCall { // it may have waited for a slot, a session or a token
-			if err := tool.Fenced(ctx); err != nil {
-				return nil, fencedError{err}
-			}
-		}
 		result, err := s.send(ctx, l, method, params)
 		refused, ok := errors.AsType[*mcpclient.RefusedError](err)
 		if !ok {
@@ -60,6 +55,14 @@ func (s *server) send(ctx context.Context, l *link, method string, params map[st
 	}
 	ctx, cancel := within(ctx, s.callTimeout(), "it did not answer")
 	defer cancel()
+	if method == methodCall { // the fence is asked after every wait: for a slot, a session and a token
+		if _, err := s.endpoint.Tokens.Get(ctx); err != nil {
+			return nil, &mcpclient.RefusedError{Err: err}
+		}
+		if err := tool.Fenced(ctx); err != nil {
+			return nil, fencedError{err}
+		}
+	}
 	result, err := l.call(ctx, method, params)
 	if errors.Is(err, mcpclient.ErrExited) && !errors.As(err, new(*mcpclient.RefusedError)) {
 		stderr, _ := l.endProgram(context.WithoutCancel(ctx)) // what is left is ended with the seat

@@ -33,16 +33,16 @@ func (a *attempt) continues() bool {
 // takeUp returns proceed if the attempt may begin. Before that it deals with what the last attempt on its mail has left.
 func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
 	last, _ := aggregates.OpenMail(a.box.cursor().Open, a.todo[0].seq) // an unfinished batch runs again as it was
-	if !lane.Unfinished(last) {
+	if !lane.Unfinished(last) && leaseTTL(a.box.m.Tenure, a.agent) == 0 { // with the key, new mail may be a copy of unfinished mail
 		return proceed
 	}
 	pause := w.awaitCall(ctx, a)
-	a.box.gate.awaits(last.Seq, pause)
+	a.box.gate.awaits(a.todo[0].seq, pause)
 	if pause > 0 {
 		a.box.yield(a.todo, time.Now().Add(pause))
 		return w.record(ctx, a.box.m, commands.Settlement{Seen: slices.Concat(seqsOf(a.todo), a.batch.seen)}, held)
 	}
-	a.continued = a.continues()
+	a.continued = lane.Unfinished(last) && a.continues()
 	if a.continued && last.Running && w.wasFenced(ctx, a, last.RanAt) {
 		if v := w.record(ctx, a.box.m, commands.Settlement{Nak: seqsOf(a.todo), Free: true, Interrupted: true}, proceed); v != proceed {
 			return v

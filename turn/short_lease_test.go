@@ -264,6 +264,19 @@ func TestFormerHolderRecordsItsResult(t *testing.T) {
 	})
 }
 
+func TestCopyOfAMailWaitsForItsCallToo(t *testing.T) {
+	atTill(t, withKey, func(t *testing.T, s *till) {
+		s.first.Kill()
+		b := s.boot("b")
+		s.Until(func() bool { return b.Log.Count("turn_waits_for_call") > 0 })
+		sayIn(t, s.Fleet, "elsewhere", "order")
+		s.Advance(2 * time.Second)
+		if s.done("order") {
+			t.Error("the copy was answered while the call may be under way")
+		}
+	})
+}
+
 func TestWaitForAnUnknownCallEnds(t *testing.T) {
 	atTill(t, withKey, func(t *testing.T, s *till) {
 		b, c := s.boot("b"), s.boot("c")

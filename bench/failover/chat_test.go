@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
 	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -58,7 +59,7 @@ func (c *chat) write(ctx, quiet context.Context) error {
 		return err
 	}
 	c.token = visitor.Token
-	for pause(quiet, rand.N(25*time.Second)) {
+	for retry.Sleep(quiet, rand.N(25*time.Second)) {
 		text := fmt.Sprintf(order, c.number, c.sent+1)
 		if err := c.post(ctx, "/messages", text, `{"text":"`+text+`"}`, nil); err != nil {
 			return err
@@ -145,7 +146,7 @@ func newBank(t *testing.T) *bank {
 		b.mu.Lock()
 		b.calls[chat] = append(b.calls[chat], message)
 		b.mu.Unlock()
-		pause(r.HTTP.Context(), rand.N(time.Second))
+		retry.Sleep(r.HTTP.Context(), rand.N(time.Second))
 		r.Reply(mcptest.Text("paid"))
 	}})
 	return b

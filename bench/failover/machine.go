@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
-	"time"
 
 	"github.com/seat-tenure/tenure/bench/nodes"
 	"github.com/seat-tenure/tenure/internal/check/launcher"
@@ -62,15 +61,5 @@ func (m *machine) suffer(ctx context.Context, f fault) (heal func() error, err e
 	default:
 		m.cut.Store(true)
 		return func() error { m.cut.Store(false); return nil }, nil
-	}
-}
-
-// pause waits that long, and reports false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }

@@ -20,10 +20,13 @@ import (
 	"github.com/seat-tenure/tenure/bench/measure"
 )
 
+// usualTTL is the lease_ttl of the published figures.
+const usualTTL = 6 * time.Second
+
 var (
 	program = flag.String("tenure", "", "absolute path of the program")
 	restate = flag.String("restate", "", "absolute path of node_modules with Restate's server and SDK")
-	ttl     = flag.Duration("ttl", 6*time.Second, "the seats' lease_ttl; 0 for the fleet's")
+	ttl     = flag.Duration("ttl", usualTTL, "the seats' lease_ttl; 0 for the fleet's. With another value no file is written")
 	rounds  = flag.Int("rounds", 3, "how often each fault is done")
 	only    = flag.String("only", "", "scenarios to run, by comma: parts of their names, such as 20ms or tenure/server; all when empty")
 	out     = flag.String("out", "", "file to write the figures to, as JSON; those that are not measured stay in it")
@@ -74,7 +77,9 @@ func run(ctx context.Context) error {
 	}
 	report := measure.Begin()
 	if before, err := measure.Load(*out); err == nil {
-		report.Figures = before.Figures
+		report.Figures = slices.DeleteFunc(before.Figures, func(f measure.Figure) bool { // a scenario that fails has none
+			return slices.ContainsFunc(chosen, func(s scenario) bool { return strings.Contains(f.Name, "/"+s.String()+"/") })
+		})
 	}
 	// They mostly wait, so they run side by side.
 	outages, errs := make([]map[fault][]outage, len(chosen)), make([]error, len(chosen))
@@ -90,7 +95,7 @@ func run(ctx context.Context) error {
 		}
 		figures := s.figures(outages[i])
 		fmt.Fprint(os.Stdout, measure.Text(figures))
-		if report.Add(figures...); *out != "" {
+		if report.Add(figures...); *out != "" && *ttl == usualTTL {
 			errs[i] = report.Save(*out)
 		}
 	}
@@ -181,5 +186,11 @@ func (s scenario) figures(outages map[fault][]outage) (figures []measure.Figure)
 	}
 	addAll("lost", func(o outage) time.Duration { return o.lost })
 	addAll("healthy", func(o outage) time.Duration { return o.healthy })
-	return figures
+	unanswered := measure.Figure{Name: fmt.Sprintf("failover/%v/unanswered", s), Unit: "messages"}
+	for _, f := range faults {
+		for _, o := range outages[f] {
+			unanswered.Value += float64(o.unanswered)
+		}
+	}
+	return append(figures, unanswered)
 }

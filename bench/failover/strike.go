@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/check/poll"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 const (
@@ -59,16 +60,17 @@ func awaitSpread(ctx context.Context, s system, machines []*machine) (seats map[
 type outage struct {
 	lost    time.Duration // from the fault to the first reply of the lost machine's seat
 	healthy time.Duration // the longest wait for a reply of a survivor's seat
+	// unanswered counts the messages without a reply within giveUp of the fault. Their wait counts as giveUp.
+	unanswered int
 }
 
 // strike loses the victim, asks through the survivors until its seat has replied, and brings the victim back.
-// It waits at most giveUp, and a figure of that size means that no reply came.
 func strike(ctx context.Context, s system, machines []*machine, victim *machine, f fault) (outage, error) {
 	seats, err := awaitSpread(ctx, s, machines)
 	if err != nil {
 		return outage{}, err
 	}
-	pause(ctx, rand.N(2*time.Second)) // any moment between two renewals
+	retry.Sleep(ctx, rand.N(2*time.Second)) // any moment between two renewals
 	for m, held := range seats {
 		if err := s.ask(ctx, m, held[0]); err != nil {
 			return outage{}, fmt.Errorf("before the fault: %w", err)
@@ -94,11 +96,15 @@ func strike(ctx context.Context, s system, machines []*machine, victim *machine,
 		err := s.ask(asking, via, held[rand.N(len(held))])
 		mu.Lock()
 		defer mu.Unlock()
+		waited := time.Since(sent)
+		if err != nil {
+			o.unanswered, waited = o.unanswered+1, giveUp
+		}
 		switch {
 		case err != nil && asking.Err() == nil:
 			failed = cmp.Or(failed, fmt.Errorf("a message sent %v after the fault: %w", sent.Sub(began), err))
 		case holder != victim:
-			o.healthy = max(o.healthy, time.Since(sent))
+			o.healthy = max(o.healthy, waited)
 		case o.lost == 0:
 			o.lost = time.Since(began)
 		}
@@ -112,7 +118,7 @@ func strike(ctx context.Context, s system, machines []*machine, victim *machine,
 		via := survivors[i%len(survivors)]
 		lost.Go(func() { probe(via, victim) })
 		healthy.Go(func() { probe(via, survivors[i/len(survivors)%len(survivors)]) })
-		pause(ctx, probeEvery)
+		retry.Sleep(ctx, probeEvery)
 	}
 	healthy.Wait()
 	err = heal()

@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -49,13 +50,13 @@ func TestChatsSurviveFaults(t *testing.T) {
 		})
 	}
 	for i := range *faultCount {
-		pause(ctx, 2*time.Second)
+		retry.Sleep(ctx, 2*time.Second)
 		victim := anyHolder(t, f)
 		// Some faults end before the lease does, and most after it.
 		fault, lasts := faults[i%len(faults)], 4*time.Second+rand.N(9*time.Second)
 		t.Logf("%s fault %d: %s of %s for %.1f s", time.Now().Format(time.TimeOnly), i+1, fault, victim.id, lasts.Seconds())
 		heal := must(victim.suffer(ctx, fault))(t)
-		pause(ctx, lasts)
+		retry.Sleep(ctx, lasts)
 		if err := heal(); err != nil {
 			t.Fatal(err)
 		}

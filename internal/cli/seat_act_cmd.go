@@ -72,8 +72,8 @@ func (c *cli) seatMoveCommand() *cobra.Command {
 	cmd = c.seatCommandOf("move", "hand a seat over to a node",
 		`Moves a seat to another node. The running turn ends first, and then no node runs the seat
 for some milliseconds. The new node must match the seat's placement, and have room for it:
-a node releases seats beyond its share. On a seat with lease_ttl, a model's turn gets that
-long and the rest of its outside call, and then continues on the new node.
+a node releases seats beyond its share. A seat with lease_ttl waits at most that long for a
+model's turn, plus any outside call under way. The turn continues on the new node.
 
 With --wait the command ends when the new node runs the seat. The exit code is 0 then, 1
 if the move failed, and 4 if the command timed out.`,

@@ -26,9 +26,9 @@ import (
 
 // More roles than the example has, for what it would never do. Nobody runs archive.
 const (
-	designer = "  - {handle: designer, title: Designer, lease_ttl: 6s, runner: {model: {prompt: You design posters.}}, price: *price, sandbox: {command: [render]}}\n"
+	designer = "  - {handle: designer, title: Designer, runner: {model: {prompt: You design posters.}}, price: *price, sandbox: {command: [render]}}\n"
 	intern   = "  - {handle: intern, title: Intern, runner: {model: {prompt: You read proofs.}}, price: *price, supervisor: ada, sandbox: {command: [render]}}\n"
-	temp     = "  - {handle: temp, title: Seasonal help, lease_ttl: 6s, runner: {echo: {}}}\n"
+	temp     = "  - {handle: temp, title: Seasonal help, runner: {echo: {}}}\n"
 	printer  = "  - {handle: printer, title: Printer, runner: {model: {prompt: You print.}}, price: *price, budget: {turns: {day: 2}}, sandbox: {command: [render]}}\n"
 	archive  = "  - {handle: archive, title: Archive, runner: {echo: {}}, placement: {node: node-4}}\n"
 )
