@@ -55,7 +55,7 @@ func (s *server) send(ctx context.Context, l *link, method string, params map[st
 	}
 	ctx, cancel := within(ctx, s.callTimeout(), "it did not answer")
 	defer cancel()
-	if method == methodCall { // the fence is asked after every wait: for a slot, a session and a token
+	if method == methodCall { // it may have waited for a slot and a session, and may have to wait for a token
 		if _, err := s.endpoint.Tokens.Get(ctx); err != nil {
 			return nil, &mcpclient.RefusedError{Err: err}
 		}

@@ -95,9 +95,10 @@ func run(ctx context.Context) error {
 		}
 		figures := s.figures(outages[i])
 		fmt.Fprint(os.Stdout, measure.Text(figures))
-		if report.Add(figures...); *out != "" && *ttl == usualTTL {
-			errs[i] = report.Save(*out)
-		}
+		report.Add(figures...)
+	}
+	if *out != "" && *ttl == usualTTL {
+		errs = append(errs, report.Save(*out))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("%w\nthe logs are in %s", err, dir)

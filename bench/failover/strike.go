@@ -60,7 +60,7 @@ func awaitSpread(ctx context.Context, s system, machines []*machine) (seats map[
 type outage struct {
 	lost    time.Duration // from the fault to the first reply of the lost machine's seat
 	healthy time.Duration // the longest wait for a reply of a survivor's seat
-	// unanswered counts the messages without a reply within giveUp of the fault. Their wait counts as giveUp.
+	// unanswered counts the messages without a reply within giveUp. Their wait counts as giveUp.
 	unanswered int
 }
 
@@ -88,9 +88,9 @@ func strike(ctx context.Context, s system, machines []*machine, victim *machine,
 		o             outage
 		failed        error
 	)
-	asking, cancel := context.WithTimeout(ctx, giveUp)
-	defer cancel()
 	probe := func(via, holder *machine) {
+		asking, cancel := context.WithTimeout(ctx, giveUp)
+		defer cancel()
 		sent := time.Now()
 		held := seats[holder] // several in Restate, where the messages to one key wait for each other
 		err := s.ask(asking, via, held[rand.N(len(held))])
@@ -112,7 +112,7 @@ func strike(ctx context.Context, s system, machines []*machine, victim *machine,
 	over := func() bool {
 		mu.Lock()
 		defer mu.Unlock()
-		return failed != nil || asking.Err() != nil || o.lost > 0 && time.Since(began) > o.lost+afterReply
+		return failed != nil || ctx.Err() != nil || o.lost > 0 && time.Since(began) > o.lost+afterReply
 	}
 	for i := 0; !over(); i++ { // each survivor is asked for the seat of each
 		via := survivors[i%len(survivors)]
