@@ -208,12 +208,7 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 		pass.Claimed, pass.NextLapse, unanswered = w.claimPlanned(ctx, plan, sight.Owners)
 		pass.leftShort = unanswered && w.anyFreeShort(plan.Claim, view)
 	}
-	for _, p := range sight.Presences { // a peer that dies frees its seats then
-		if p.Owner != w.deps.Self && w.live(p) {
-			pass.NextLapse = w.nextLapse(pass.NextLapse, p.Last, w.cfg.TTL)
-			pass.NextLapse = w.nextSilence(pass.NextLapse, p, sight.unseen)
-		}
-	}
+	pass.NextLapse = w.nextPeerLapse(pass.NextLapse, sight)
 	pass.swept = w.sweptAfter(sight, pass, view, plan)
 	if stale {
 		pass.swept.Counted = false
@@ -221,6 +216,17 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	w.report(before, pass, plan)
 	w.lastPass.Store(&pass)
 	return pass
+}
+
+// nextPeerLapse is the earlier of next and when a peer that dies frees its seats.
+func (w *sweeper) nextPeerLapse(next time.Duration, s Sight) time.Duration {
+	for _, p := range s.Presences {
+		if p.Owner != w.deps.Self && w.live(p) {
+			next = w.nextLapse(next, p.Last, w.cfg.TTL)
+			next = w.nextSilence(next, p, s.unseen)
+		}
+	}
+	return next
 }
 
 // judged leaves out seats that came here after what the view has read: it may have an older company

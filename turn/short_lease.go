@@ -32,7 +32,7 @@ func (a *attempt) continues() bool {
 
 // takeUp returns proceed if the attempt may begin. Before that it deals with what the last attempt on its mail has left.
 func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
-	last, _ := aggregates.OpenMail(a.box.cursor().Open, a.todo[0].seq) // an unfinished batch runs again as it was
+	last, _ := aggregates.OpenMail(a.box.cursor().Open, a.todo[0].seq)    // an unfinished batch runs again as it was
 	if !lane.Unfinished(last) && leaseTTL(a.box.m.Tenure, a.agent) == 0 { // with the key, new mail may be a copy of unfinished mail
 		return proceed
 	}
