@@ -216,12 +216,14 @@ func TestFieldsOfShortLeases(t *testing.T) {
 		{events.LeaseRenewed{Lease: dev, Epoch: 1, Owner: alpha, TTL: 6000}, `"ttl_ms":6000`},
 		{events.LeaseFenced{Lease: dev, Epoch: 1, Owner: alpha, Reason: "r", By: "b", TTL: 6000}, `"ttl_ms":6000`},
 		{events.CallBegun{RowBody: rowFull("r-1/1"), OutsideCall: call}, `"wait_ms":45000`},
-		{events.CompanyApplied{Revision: 1, Name: "Acme", Digest: "d", Seats: []events.RosterSeat{{Handle: "dev", AgentID: "1", LeaseTTL: 6000}}}, `"lease_ttl_ms":6000`},
 	} {
 		w := must(events.Encode(fleet, fullMeta, c.event))
 		rec := must(events.Decode(fleet, fixture{w.Subject, w.Header, w.Data}.message()))
-		if got := withoutPacked(rec.Event); !bytes.Contains(w.Data, []byte(c.want)) || !reflect.DeepEqual(got, c.event) {
-			t.Errorf("%+v is stored as %s, and read as %+v", c.event, w.Data, got)
+		if !bytes.Contains(w.Data, []byte(c.want)) || !reflect.DeepEqual(rec.Event, c.event) {
+			t.Errorf("%+v is stored as %s, and read as %+v", c.event, w.Data, rec.Event)
 		}
+	}
+	if seat := must(json.Marshal(events.RosterSeat{LeaseTTL: 6000})); !bytes.Contains(seat, []byte(`"lease_ttl_ms":6000`)) {
+		t.Errorf("a seat of the roster, which is stored packed, is %s", seat)
 	}
 }
