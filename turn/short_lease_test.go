@@ -324,7 +324,7 @@ func (s *till) leave(calls string) {
 	s.t.Helper()
 	s.boot("b")
 	s.Advance(time.Second)
-	go s.first.Stop() //nolint:errcheck // the test looks at the seat
+	go s.first.Stop()
 	s.Advance(3 * shortTTL)
 	if len(s.first.Held()) != 1 || s.made() != calls || s.first.Log.Count("turn_made_way") > 0 {
 		s.t.Fatalf("holds %q, with the calls %q:\n%s", s.first.Held(), s.made(), s.first.Log)
