@@ -62,11 +62,11 @@ func newShopFleet(s *site, w *world) *shopFleet {
 		f.nodes[i] = shopNode{name: name, api: "http://" + free[fmt.Sprint("127.0.0.1:843", i+1)], hooks: natstest.FreePorts(s.tb, 1)[0]}
 	}
 	f.start(0, 1, 2)
-	// A seat that is still to move would wait for its turns, and those for the test.
-	f.until("each node holds one seat, for which dev needs bwrap", func() bool {
-		holders := []int{f.holder("support"), f.holder("dev"), f.holder("reporter")}
-		slices.Sort(holders)
-		return slices.Equal(holders, []int{0, 1, 2})
+	// A seat that is still to move would wait for its turns, and those for the test. With its lease_ttl, support is
+	// shared out apart from the other two, so it stays wherever it is.
+	f.until("the seats are spread, for which dev needs bwrap", func() bool {
+		support, dev, reporter := f.holder("support"), f.holder("dev"), f.holder("reporter")
+		return min(support, dev, reporter) >= 0 && dev != reporter
 	})
 	return f
 }
