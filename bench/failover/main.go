@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -59,9 +60,12 @@ func main() {
 	}
 }
 
+// delays are those of the networks. Their scenarios mostly wait, so one of each runs at a time.
+var delays = []time.Duration{0, 20 * time.Millisecond}
+
 func run(ctx context.Context) error {
 	var chosen []scenario
-	for _, delay := range []time.Duration{0, 20 * time.Millisecond} {
+	for _, delay := range delays {
 		for _, s := range []scenario{{"tenure", "server", delay}, {"tenure", "node", delay}, {"tenure", "gathered", delay}, {"restate", "server", delay}} {
 			if slices.ContainsFunc(strings.Split(*only, ","), s.matches) {
 				chosen = append(chosen, s)
@@ -81,11 +85,16 @@ func run(ctx context.Context) error {
 			return slices.ContainsFunc(chosen, func(s scenario) bool { return strings.Contains(f.Name, "/"+s.String()+"/") })
 		})
 	}
-	// They mostly wait, so they run side by side.
 	outages, errs := make([]map[fault][]outage, len(chosen)), make([]error, len(chosen))
 	var running sync.WaitGroup
-	for i, s := range chosen {
-		running.Go(func() { outages[i], errs[i] = s.run(ctx, filepath.Join(dir, s.String())) })
+	for _, delay := range delays {
+		running.Go(func() {
+			for i, s := range chosen {
+				if s.delay == delay {
+					outages[i], errs[i] = s.run(ctx, filepath.Join(dir, s.String()))
+				}
+			}
+		})
 	}
 	running.Wait()
 	for i, s := range chosen {
@@ -111,45 +120,69 @@ func (s scenario) matches(part string) bool {
 	return part == "" || strings.Contains("/"+s.String()+"/", "/"+part+"/")
 }
 
+// A blow is one fault of a scenario.
+type blow struct {
+	fault  fault
+	server int
+}
+
 func (s scenario) run(ctx context.Context, dir string) (map[fault][]outage, error) {
+	var blows []blow
+	for round := range *rounds {
+		for i, f := range faults {
+			blows = append(blows, blow{f, (round + i) % servers}) // in three rounds each server meets each fault
+		}
+	}
+	perSystem := len(blows)
+	if s.system == "restate" { // it does not always become whole again
+		perSystem = 1
+	}
+	outages := map[fault][]outage{}
+	for i, some := range slices.Collect(slices.Chunk(blows, perSystem)) {
+		if err := s.deal(ctx, filepath.Join(dir, strconv.Itoa(i)), some, outages); err != nil {
+			return nil, err
+		}
+	}
+	return outages, nil
+}
+
+// deal starts a new system, deals it the blows, and adds what callers saw to outages.
+func (s scenario) deal(ctx context.Context, dir string, blows []blow, outages map[fault][]outage) error {
 	machines := servers
 	if s.loses == "node" {
 		machines++
 	}
 	n, err := newNetwork(ctx, dir, machines, s.delay)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer n.close()
 	struck, err := s.start(ctx, n)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	outages := map[fault][]outage{}
-	for round := range *rounds {
-		for i, f := range faults {
-			victim := n.machines[(round+i)%servers] // in three rounds each server meets each fault
-			switch s.loses {
-			case "node":
-				victim = n.machines[servers]
-			case "gathered":
-				if _, err := awaitSpread(ctx, struck, n.machines); err != nil { // until then, streams may be missing
-					return nil, err
-				}
-				if err := (fleet{n}).gather(ctx, n.machines[0]); err != nil {
-					return nil, err
-				}
+	for _, b := range blows {
+		victim := n.machines[b.server]
+		switch s.loses {
+		case "node":
+			victim = n.machines[servers]
+		case "gathered":
+			if _, err := awaitSpread(ctx, struck, n.machines); err != nil { // until then, streams may be missing
+				return err
 			}
-			o, err := strike(ctx, struck, n.machines, victim, f)
-			if err != nil {
-				return nil, fmt.Errorf("%s of %s: %w", f, victim.id, err)
+			if err := (fleet{n}).gather(ctx, n.machines[0]); err != nil {
+				return err
 			}
-			fmt.Fprintf(os.Stderr, "%s %v: %s of %s: lost seat %.1f s, healthy seats %.1f s\n",
-				time.Now().Format(time.TimeOnly), s, f, victim.id, o.lost.Seconds(), o.healthy.Seconds())
-			outages[f] = append(outages[f], o)
 		}
+		o, err := strike(ctx, struck, n.machines, victim, b.fault)
+		if err != nil {
+			return fmt.Errorf("%s of %s: %w", b.fault, victim.id, err)
+		}
+		fmt.Fprintf(os.Stderr, "%s %v: %s of %s: lost seat %.1f s, healthy seats %.1f s\n",
+			time.Now().Format(time.TimeOnly), s, b.fault, victim.id, o.lost.Seconds(), o.healthy.Seconds())
+		outages[b.fault] = append(outages[b.fault], o)
 	}
-	return outages, nil
+	return nil
 }
 
 func (s scenario) start(ctx context.Context, n *network) (system, error) {

@@ -53,10 +53,6 @@ type cluster struct{ *network }
 
 // startCluster takes the absolute path of the node_modules with Restate's server and SDK.
 func startCluster(ctx context.Context, n *network, modules string) (cluster, error) {
-	programs, _ := filepath.Glob(filepath.Join(modules, "@restatedev", "restate-server-*", "bin", "restate-server"))
-	if len(programs) != 1 {
-		return cluster{}, fmt.Errorf("%s must have one restate-server, and has %v", modules, programs)
-	}
 	handler := nodes.Command(ctx, "node", "-e", restateHandler, n.host.ip)
 	handler.Env = append(os.Environ(), "NODE_PATH="+modules, "RESTATE_LOGGING=ERROR")
 	if err := handler.Start(); err != nil {
@@ -71,17 +67,12 @@ func startCluster(ctx context.Context, n *network, modules string) (cluster, err
 		if err := os.WriteFile(filepath.Join(n.dir, m.id+".toml"), fmt.Appendf(nil, restateConfig, m.id, i == 0, members, m.ip), 0o600); err != nil {
 			return cluster{}, err
 		}
-		m.command = []string{programs[0], "--no-logo", "-c", m.id + ".toml"}
+		m.command = []string{nodes.RestateServer(modules), "--no-logo", "-c", m.id + ".toml"}
 		if err := m.start(ctx); err != nil {
 			return cluster{}, err
 		}
 	}
-	err := poll.For(ctx, recovery, probeEvery, func() error {
-		ctx, cancel := context.WithTimeout(ctx, askWithin)
-		defer cancel()
-		return call(ctx, http.MethodPost, n.machines[0].ip+":9070/deployments", `{"uri":"http://`+n.host.ip+`:9080"}`, nil, nil)
-	})
-	if err != nil {
+	if err := nodes.Deploy(ctx, callers, n.machines[0].ip+":9070", n.host.ip+":9080"); err != nil {
 		return cluster{}, fmt.Errorf("it did not start (its SDK needs Node.js 22): %w", err)
 	}
 	return cluster{n}, nil

@@ -50,7 +50,7 @@ func Restate(modules string) Peer {
 		if err := os.WriteFile(filepath.Join(dir, "restate.toml"), fmt.Appendf(nil, restateConfig, admin, ingress, fabric), 0o600); err != nil {
 			return nil, err
 		}
-		server := Command(ctx, restateServer(modules), "--no-logo", "-c", "restate.toml")
+		server := Command(ctx, RestateServer(modules), "--no-logo", "-c", "restate.toml")
 		handler := Command(ctx, "node", "-e", restateHandler, service)
 		server.Dir, handler.Env = dir, append(os.Environ(), "NODE_PATH="+modules, "RESTATE_LOGGING=ERROR")
 		if err := server.Start(); err != nil {
@@ -67,7 +67,7 @@ func Restate(modules string) Peer {
 			},
 			Stop: func() { client.CloseIdleConnections(); Kill(server); Kill(handler) },
 		}
-		err = deploy(ctx, client, admin, service)
+		err = Deploy(ctx, client, admin, service)
 		if err == nil {
 			starting, cancel := context.WithTimeout(ctx, peerUpWithin)
 			defer cancel()
@@ -81,8 +81,8 @@ func Restate(modules string) Peer {
 	}}
 }
 
-// deploy tells Restate's server where the handler is, as soon as both listen.
-func deploy(ctx context.Context, client *http.Client, admin, service string) error {
+// Deploy tells Restate's server where the handler is, as soon as both listen.
+func Deploy(ctx context.Context, client *http.Client, admin, service string) error {
 	ctx, cancel := context.WithTimeout(ctx, peerUpWithin)
 	defer cancel()
 	return poll.For(ctx, peerUpWithin, lookEvery, func() error {
@@ -90,7 +90,8 @@ func deploy(ctx context.Context, client *http.Client, admin, service string) err
 	})
 }
 
-func restateServer(modules string) string {
+// RestateServer is the path of Restate's server in node_modules.
+func RestateServer(modules string) string {
 	platform := "restate-server-" + runtime.GOOS + "-" + strings.Replace(runtime.GOARCH, "amd64", "x64", 1)
 	return filepath.Join(modules, "@restatedev", platform, "bin", "restate-server")
 }

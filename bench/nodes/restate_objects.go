@@ -55,7 +55,7 @@ func RestateObjects(modules string) System {
 			if err := os.WriteFile(filepath.Join(dir, name), config, 0o600); err != nil {
 				return nil, err
 			}
-			server := Command(ctx, restateServer(modules), "--no-logo", "-c", name)
+			server := Command(ctx, RestateServer(modules), "--no-logo", "-c", name)
 			server.Dir, commands = dir, append(commands, server)
 		}
 		client := manyCallers()
@@ -76,7 +76,7 @@ func RestateObjects(modules string) System {
 			}
 			s.Processes = append(s.Processes, cmd.Process.Pid)
 		}
-		err = deploy(ctx, client, admin[0], service)
+		err = Deploy(ctx, client, admin[0], service)
 		if err == nil {
 			err = s.ready(ctx, servers)
 		}
