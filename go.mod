@@ -59,6 +59,7 @@ require (
 )
 
 require (
+	cel.dev/cel-go v0.33.5 // indirect
 	github.com/antithesishq/antithesis-sdk-go v0.8.0-default-no-op // indirect
 	github.com/beorn7/perks v1.0.1 // indirect
 	github.com/cenkalti/backoff/v5 v5.0.3 // indirect

@@ -154,33 +154,3 @@ func (a *Auditor) jobsThere() {
 		a.note(name, NoteEvidence, "the jobs of %s from here on are no longer in the history: who decided them cannot be proven", plain.Count(u.calls, "approved call"))
 	}
 }
-
-// unapprovedStep judges a call that the agent made itself, in a run that started under that revision.
-func (a *Auditor) unapprovedStep(rec events.Recorded, e events.TurnRecorded, started uint64, s events.TurnStep) {
-	if started == 0 || !approval.Possible(s.Tool) {
-		return
-	}
-	// free reports whether one of some revisions may have let the call pass.
-	free := func(from, to uint64) bool {
-		for number := from; number <= to; number++ {
-			c := a.company.read(number)
-			if c == nil {
-				return true
-			}
-			if role, known := c.Role(e.Handle); known && !approval.Needed(*c, role, s.Tool, s.Input) {
-				return true
-			}
-		}
-		return false
-	}
-	name, call := events.SeatLease(e.Handle), fingerprint(e.Handle, e.WorkKey, tool.SameCall(s.Tool, s.Input))
-	_, repeats := a.approvals.free.get(call) // a later attempt gets the result again, without a call
-	switch {
-	case repeats || free(started, max(started, a.company.at(rec.At.Add(skew)))): // a turn follows each revision that comes during it
-		a.approvals.free.put(call, true)
-	case e.Attempt > 1 && free(1, started):
-		a.note(name, NoteEvidence, "the run %q has a result of %s without an approval; an attempt whose steps are lost may have got it before that was needed", e.Run, s.Tool)
-	default:
-		a.violation(name, RuleApproval, "the run %q called %s without the approval that revision %d requires", e.Run, s.Tool, started)
-	}
-}

@@ -26,10 +26,10 @@ var checks = map[events.Stream]string{
 	events.StreamCursor:   "each mailbox has a cursor, written by a holder",
 	events.StreamWork:     "a holder completed each mail, once; a post ends once",
 	events.StreamDead:     "a holder parked each mail",
-	events.StreamMemories: "the holder wrote memory and jobs; an approval has one decision, by somebody entitled",
+	events.StreamMemories: "the holder wrote memory, totals and jobs; an approval has one decision, by somebody entitled",
 	events.StreamUsage:    "a holder wrote each charge",
 	events.StreamEstate:   "versions rise; an owned task is not claimed again",
-	events.StreamTurns:    "steps come from a tenure; an approval allows one call, and no call lacks one that it needs",
+	events.StreamTurns:    "steps come from a tenure; an approval allows one call, and no call lacks one that it needs or breaks a rule",
 }
 
 // unruled lists the events that no rule is about, with the reason. A test requires a forgery for every other one.

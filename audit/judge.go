@@ -87,6 +87,9 @@ func (a *Auditor) judgeRest(rec events.Recorded) bool {
 	case events.MemoryTrimmed:
 		a.rests(RuleMemory, claimOf{e.Handle, rec.Meta.Epoch, rec.Meta.Source, rec.Meta})
 		a.changed(rec, e.Handle, "dropped rows")
+	case events.TotalCounted:
+		a.rests(RuleMemory, claimOf{e.Handle, rec.Meta.Epoch, rec.Meta.Source, rec.Meta})
+		a.changed(rec, e.Handle, "changed a total")
 	case events.JobRecorded:
 		a.job(rec, e)
 	case events.JobPartStored:

@@ -36,6 +36,8 @@ type run struct {
 	head     uint64 // a fingerprint of what names it
 	revision uint64 // under which it started; 0: unknown
 	last     int    // the number of the step that ended it; 0: none has
+
+	requester events.Requester
 }
 
 func expired(stamp int64, now time.Time) bool { return now.Sub(time.Unix(stamp, 0)) >= completionsStay }
@@ -146,12 +148,13 @@ func (a *Auditor) step(rec events.Recorded, e events.TurnRecorded, r *run, s eve
 	case s.Kind == events.StepStarted && a.neverApplied(rec, s.Revision):
 		a.violation(name, RuleSteps, "the run %q started under revision %d, which had not been applied", e.Run, s.Revision)
 	case s.Kind == events.StepStarted:
-		r.revision = s.Revision
+		r.revision, r.requester = s.Revision, s.Requester
 	case s.Kind == events.StepEnded:
 		r.last = s.Number
 	case s.Kind == events.StepCall && s.Approved:
 		a.approvedStep(e, s)
-	case s.Kind == events.StepCall && s.Outcome == string(events.CallMade):
-		a.unapprovedStep(rec, e, r.revision, s)
+		a.forbiddenStep(rec, e, r, s)
+	case s.Kind == events.StepCall:
+		a.forbiddenStep(rec, e, r, s)
 	}
 }

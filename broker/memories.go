@@ -121,6 +121,11 @@ func (m *Memories) Drop(ctx context.Context, handle string, below uint64, ids ..
 	return nil
 }
 
+// DropTotal is Drop for the row of a total.
+func (m *Memories) DropTotal(ctx context.Context, handle string, below uint64, key string) error {
+	return m.stream().Purge(ctx, m.store.Subjects().Total(handle, key), below)
+}
+
 // row returns the subject of a row. It refuses what is not the id of a row, which as a filter could
 // cover other rows.
 func (m *Memories) row(handle string, id events.RowID) (string, error) {

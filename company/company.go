@@ -46,6 +46,7 @@ type Company struct {
 
 	retention RetentionSpec  // zero: the defaults
 	places    map[string]int // by handle: the index of its role
+	ruled     bool           // see HasRules
 }
 
 // Role is one place in the company.
@@ -78,6 +79,9 @@ type Role struct {
 	Approve    []string            // tools whose calls wait for approval; see NeedsApproval
 	Sandbox    *events.SandboxSpec // nil: the agent cannot call run_sandbox
 	SlackUser  string              // a human's member ID on Slack
+	Rules      []Rule              // on calls of its tools
+	Bind       []Binding           // arguments that the node fills in
+	Issuers    []string            // whose users Bind accepts, besides those of the seat's own web chat
 	// Access is what a human may do after signing in: decide, read, operate or admin; "" for nothing.
 	Access string
 	Seats  []string // to which Access is limited; nil for all

@@ -35,8 +35,10 @@ func (r Role) NeedsApproval(tool string) bool {
 
 // UnmatchedApprovals returns the entries of Approve that match none of the tools. An entry for send is no
 // mistake even where that tool is not offered.
-func (r Role) UnmatchedApprovals(tools []string) []string {
-	return slices.DeleteFunc(slices.Clone(r.Approve), func(entry string) bool {
+func (r Role) UnmatchedApprovals(tools []string) []string { return unmatched(r.Approve, tools) }
+
+func unmatched(entries, tools []string) []string {
+	return slices.DeleteFunc(slices.Clone(entries), func(entry string) bool {
 		return approves(entry, "send") || slices.ContainsFunc(tools, func(tool string) bool { return approves(entry, tool) })
 	})
 }

@@ -65,6 +65,7 @@ func readCompany(root strictyaml.Place) Company {
 	c.places = make(map[string]int, len(c.Roles))
 	for i, r := range c.Roles {
 		c.places[r.Handle] = i
+		c.ruled = c.ruled || r.hasRules()
 	}
 	c.Integrations = readIntegrations(fields, c.Roles)
 	retention, keepVersions := readRetention(fields)
@@ -160,6 +161,9 @@ var notForHumans = [...]struct{ field, why, fix string }{
 	{"servers", "a human calls no tools", "remove servers"},
 	{"tools", "a human calls no tools", "remove tools"},
 	{"seat_tools", "a human calls no tools", "remove seat_tools"},
+	{"rules", "a human calls no tools", "remove rules"},
+	{"bind", "a human calls no tools", "remove bind"},
+	{"issuers", "a human calls no tools", "remove issuers"},
 	{"when_broken", "a human has no turns", "remove when_broken"},
 	{"concurrency", "a human has no turns", "remove concurrency"},
 	{"budget", "a human has no turns", "remove budget"},
@@ -169,7 +173,9 @@ var notForHumans = [...]struct{ field, why, fix string }{
 // readRole reads one role. lines has the line of each handle so far.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl")
+	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl",
+		"rules", "bind", "issuers",
+	)
 	if !ok {
 		return role
 	}
@@ -223,6 +229,8 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	refuseRenamedSecrets(fields, role.Secrets)
 	useNodeNames(&role)
 	role.readTools(fields, named.servers)
+	role.readRules(fields)
+	role.readBind(fields)
 	people.read(&role, fields)
 	if broken, has := fields.Get("when_broken"); has {
 		role.Again = readWhenBroken(broken)

@@ -24,7 +24,7 @@ func (c Company) Risks() []Risk {
 	for _, r := range c.Roles {
 		risks = append(append(risks, c.serverRisks(r)...), c.dirRisks(r)...)
 	}
-	return append(risks, c.colleagueRisks()...)
+	return slices.Concat(risks, c.colleagueRisks(), c.ruleRisks())
 }
 
 // KeepsServersApart reports whether the role is isolated and has a program that could otherwise reach its servers.
@@ -64,6 +64,12 @@ func (c Company) tokenRisks() (risks []Risk) {
 	for _, r := range c.Roles {
 		if len(r.Approve) > 0 {
 			add(r.Handle, "approve", "approve calls")
+		}
+		if len(r.Rules) > 0 {
+			add(r.Handle, "rules", "apply other rules")
+		}
+		if len(r.Bind) > 0 {
+			add(r.Handle, "bind", "remove the bindings")
 		}
 	}
 	return risks
@@ -155,20 +161,25 @@ func (c Company) colleagueRisks() (risks []Risk) {
 	return risks
 }
 
-// unapproved returns a tool of r's server for which only the colleague needs approval, "" if there is none. Only a
-// running server knows its tools, so the patterns in the document stand for the names that they match.
+// unapproved returns a tool of r's server for which only the colleague needs approval, "" if there is none.
 func (r Role) unapproved(s ToolServer, colleague Role) string {
+	return s.shared(colleague, colleague.Approve, func(tool string) bool { return colleague.NeedsApproval(tool) && !r.NeedsApproval(tool) })
+}
+
+// shared returns a tool of the server that matches, if the colleague has that server too; else "". Only a running server
+// knows its tools, so the patterns in the document, and in entries, stand for the names that they match.
+func (s ToolServer) shared(colleague Role, entries []string, matches func(tool string) bool) string {
 	if !slices.ContainsFunc(colleague.Servers, func(o ToolServer) bool { return o.Name == s.Name }) {
 		return ""
 	}
 	prefix, names := s.Name+"__", slices.Concat(s.Tools, []string{"*"})
-	for _, entry := range colleague.Approve {
+	for _, entry := range entries {
 		if name, ok := strings.CutPrefix(entry, prefix); ok {
 			names = append(names, name)
 		}
 	}
 	for _, name := range names {
-		if colleague.NeedsApproval(prefix+name) && !r.NeedsApproval(prefix+name) && s.offers(name) {
+		if matches(prefix+name) && s.offers(name) {
 			return prefix + name
 		}
 	}

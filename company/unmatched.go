@@ -38,7 +38,7 @@ func refuseImpossibleApprovals(root strictyaml.Place) {
 		case strings.HasPrefix(entry, "!"):
 			fix = "approve has no exceptions, so list the tools that need approval"
 		case strings.ContainsAny(entry, " <>=("):
-			fix = "write one tool's name in each entry, and nothing else; approve has no conditions, so every call of the tool waits"
+			fix = "write one tool's name in each entry, and nothing else; a condition goes into rules, as in {tool: shop__refund, when: \"args.amount > 50\", then: require_approval}"
 		case strings.Contains(strings.TrimSuffix(entry, "*"), "*"):
 			fix = "write * only at the end, as in SERVER__delete_*"
 		}

@@ -20,6 +20,8 @@ type Baggage struct {
 	ReplyFor string `json:"reply_for,omitempty"`
 	// Party is who from outside caused the work, and whose allowance it uses. It is "" for the company's own work.
 	Party string `json:"party,omitempty"`
+	// Requester is who asked for the work.
+	Requester Requester `json:"requester,omitzero"`
 }
 
 // CallbackPrefix and the name of one of the company's callbacks make a reply address.

@@ -22,6 +22,8 @@ type OutsideCall struct {
 	Repeats *CallRepeat `json:"repeats,omitempty"`
 	// Wait is how long the call may still be under way after its tenure has ended. Only seats with lease_ttl set it.
 	Wait Millis `json:"wait_ms,omitempty"`
+	// Totals are what the call adds to the totals of its seat's rules.
+	Totals []TotalCharge `json:"totals,omitempty"`
 }
 
 // CallRepeat names the call of another batch that a run took for its own.

@@ -24,6 +24,7 @@ func jobExamples() []example {
 		Next: "job-" + events.RowKey("next"), Awaits: "a1", Post: "job-" + key + ".finished", Closed: true,
 	}
 	return []example{
+		{events.TotalCounted{Handle: "dev-2", Key: key, Sum: 40_000_000, Until: at}, events.TotalCounted{Handle: "a", Key: key, Until: at}},
 		{full, events.JobRecorded{Handle: "a", Key: key, Change: "c", Epoch: 1, Owner: "n:00000000", Kind: events.JobApproval, State: events.JobWaiting, Created: at, Since: at}},
 		{events.JobPartStored{Handle: "dev-2", Key: key, Data: []byte("{}")}, events.JobPartStored{Handle: "a", Key: key}},
 	}

@@ -109,6 +109,7 @@ type JobRecorded struct {
 	Tool     string  `json:"tool,omitempty"`
 	Args     JobData `json:"args,omitzero"`
 	Server   string  `json:"server,omitempty"` // digest of where the tool's server was when the call was requested
+	Rule     string  `json:"rule,omitempty"`   // that asked for the approval; "" if approve did
 	Approved bool    `json:"approved,omitempty"`
 	Spent    bool    `json:"spent,omitempty"` // an attempt may have made the call, so no other will
 	// Authority is set with an approval or a denial, from feature level 3.

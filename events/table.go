@@ -108,6 +108,7 @@ var table = []row{
 	{"vectors-kept", 1, StreamMemories, atVector, VectorsKept{}},
 	{"call-begun", 1, StreamMemories, atCall, CallBegun{}},
 	{"call-returned", 1, StreamMemories, atCall, CallReturned{}},
+	{"total-counted", 1, StreamMemories, atTotal, TotalCounted{}},
 	{"row-forgotten", 1, StreamMemories, atRow, RowForgotten{}},
 
 	{"usage-charged", 1, StreamUsage, atCharge, UsageCharged{}},

@@ -113,6 +113,9 @@ type TurnStep struct {
 	Cut      bool            `json:"cut,omitempty"`      // a long value was shortened
 	Redacted bool            `json:"redacted,omitempty"` // a secret was removed
 
+	Requester Requester `json:"requester,omitzero"` // of the work, in the first step
+	Rule      string    `json:"rule,omitempty"`     // that denied the call, or made it wait for approval
+
 	// The rest is for the attempt that resumes this one.
 	Calls   int             `json:"calls,omitempty"`   // that the answer asks for
 	Message json.RawMessage `json:"message,omitempty"` // the answer as its endpoint needs it back, if it has calls

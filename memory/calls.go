@@ -30,11 +30,11 @@ func (m *Memories) Calling(ctx context.Context, t *turn.Turn, c events.OutsideCa
 	e := events.CallBegun{RowBody: events.RowBody{Handle: t.Seat, Origin: origin(t.Caller())}, OutsideCall: c}
 	_, e.Key, _ = c.ID().Split()
 	s.waits(t, c.ID(), true)
-	err := s.stored(ctx, func(k *knowledge.Seat) (knowledge.Change, bool, error) {
+	err := s.await(ctx, &change{totals: s.totals.charging(c), decide: func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 		return knowledge.Change{Event: e, Fenced: true}, k.At(c.ID()) > 0, nil
-	})
+	}})
 	if err != nil && ctx.Err() != nil { // its beginning may still get on record: then so does that it was not made
-		_, _ = s.submit(&change{decide: returned(t, events.CallReturned{OutsideCall: c, Outcome: events.CallRefused, Why: "given up before it was on record", Ended: time.Now().UTC()})})
+		_, _ = s.submit(s.returned(t, events.CallReturned{OutsideCall: c, Outcome: events.CallRefused, Why: "given up before it was on record", Ended: time.Now().UTC()}))
 	}
 	if err != nil {
 		s.waits(t, c.ID(), false)
@@ -58,21 +58,21 @@ func (m *Memories) Called(ctx context.Context, t *turn.Turn, c events.CallReturn
 	if c.Outcome == events.CallUnknown {
 		return // its CallBegun says so
 	}
-	if err := s.stored(ctx, returned(t, c)); err != nil && ctx.Err() == nil {
+	if err := s.await(ctx, s.returned(t, c)); err != nil && ctx.Err() == nil {
 		s.Log.Warn("call_result_not_recorded", "tool", c.Tool, "err", err)
 	}
 }
 
-// returned decides what to write of a call that is over: nothing unless its beginning is on record.
-func returned(t *turn.Turn, c events.CallReturned) decision {
+// returned is the change for a call that is over. It writes nothing unless the call's beginning is on record.
+func (s *seat) returned(t *turn.Turn, c events.CallReturned) *change {
 	c.RowBody = events.RowBody{Handle: t.Seat, Origin: origin(t.Caller())}
 	_, c.Key, _ = c.ID().Split()
-	return func(k *knowledge.Seat) (knowledge.Change, bool, error) {
+	return &change{totals: s.totals.refunding(c), decide: func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 		begun, _ := k.Row(c.ID())
 		_, waits := begun.Event.(events.CallBegun)
 		c.Prev = begun.Seq
 		return knowledge.Change{Event: c, Over: begun.Seq}, !waits, nil
-	}
+	}}
 }
 
 // waits notes whether a turn waits for a call: people are told that it runs, not that it is unknown.
@@ -120,12 +120,13 @@ func (s *seat) before(k *knowledge.Seat, mail []string) (all []tool.Past) {
 	return slices.DeleteFunc(all, func(p tool.Past) bool { return taken[effect{p.Work, p.Same, p.Nth}] })
 }
 
-// finishCalls drops the records of calls of finished work.
+// finishCalls drops the records of calls of finished work, and the totals of past periods.
 func (m *Memories) finishCalls(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, writeEvery)
 	defer cancel()
 	for _, s := range m.all() {
 		s.finishCalls(ctx)
+		s.dropTotals(ctx)
 	}
 }
 

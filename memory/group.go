@@ -31,7 +31,7 @@ func rowOf(e events.Event) (row string, groups bool) {
 func nextGroup(k *knowledge.Seat, waiting []*change) (group []knowledge.Change) {
 	rows := map[string]bool{}
 	for _, w := range waiting[:min(len(waiting), maxGroup)] {
-		if w.series {
+		if w.series || w.totals != nil {
 			break
 		}
 		c, known, err := w.decide(k)

@@ -25,7 +25,7 @@ func (m *Memories) Returned(ctx context.Context, tenure commands.Tenure, t *turn
 	if c.Outcome == events.CallUnknown || ctx.Err() != nil {
 		return
 	}
-	if s != nil && s.stored(ctx, returned(t, c)) == nil && s.life.Err() == nil {
+	if s != nil && s.await(ctx, s.returned(t, c)) == nil && s.life.Err() == nil {
 		return
 	}
 	pauses := retry.Backoff(againMin, againMax)

@@ -118,7 +118,12 @@ func (s *seat) pass(ctx context.Context, at time.Time) (more bool, err error) {
 
 // stored writes what decide returns, and waits until it is in the log.
 func (s *seat) stored(ctx context.Context, decide decision) error {
-	c, err := s.submit(&change{decide: decide})
+	return s.await(ctx, &change{decide: decide})
+}
+
+// await is stored for any change.
+func (s *seat) await(ctx context.Context, c *change) error {
+	c, err := s.submit(c)
 	if err != nil {
 		return err
 	}

@@ -34,6 +34,7 @@ type seat struct {
 	mu      sync.Mutex // guards what follows
 	knows   knowledge.Seat
 	jobs    jobRows
+	totals  totalRows
 	waiting []*change
 	writing bool
 	closed  bool
@@ -60,7 +61,7 @@ type seat struct {
 }
 
 func newSeat(ctx context.Context, d Deps, fence *commands.MemoryFence) *seat {
-	s := &seat{Deps: d, handle: fence.Tenure.Lease.ID, fence: fence, settled: fence.Opened, lookedFrom: fence.Opened, reflected: knowledge.Reflected{UpTo: fence.Opened}, used: map[events.RowID]events.RowUse{}, aside: map[events.RowID]time.Time{}, runs: runs{calling: map[events.RowID]bool{}}, unread: map[string]bool{}}
+	s := &seat{Deps: d, handle: fence.Tenure.Lease.ID, fence: fence, settled: fence.Opened, lookedFrom: fence.Opened, reflected: knowledge.Reflected{UpTo: fence.Opened}, used: map[events.RowID]events.RowUse{}, aside: map[events.RowID]time.Time{}, totals: totalRows{}, runs: runs{calling: map[events.RowID]bool{}}, unread: map[string]bool{}}
 	s.life, s.end = context.WithCancelCause(context.WithoutCancel(ctx)) // it outlives the acquisition
 	s.Log = d.Log.With("seat", s.handle, "epoch", fence.Tenure.Epoch)
 	return s
@@ -107,6 +108,7 @@ func (s *seat) learn(r events.Recorded) {
 	defer s.mu.Unlock()
 	s.knows.Apply(r)
 	s.jobs.apply(r)
+	s.totals.apply(r)
 }
 
 // ask reads what the seat knows.

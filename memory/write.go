@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/knowledge"
 )
@@ -30,6 +31,8 @@ type decision func(*knowledge.Seat) (c knowledge.Change, known bool, err error)
 type change struct {
 	decide decision
 	series bool // decide says what to write next, until nothing is left
+	// totals, if not nil, returns the totals that are stored with the row, all or none. It is called after decide, under mu.
+	totals func() ([]events.TotalCounted, error)
 	done   chan struct{}
 	since  time.Time
 	mail   []string // that the turn was about which the change records
@@ -105,9 +108,12 @@ func (s *seat) write() {
 			s.finish(c)
 		}
 		for _, c := range waiting[:singly] {
-			if c.series {
+			switch {
+			case c.series:
 				c.err = s.insistAll(c.decide)
-			} else {
+			case c.totals != nil:
+				c.err = s.patiently(func() error { return s.attemptWithTotals(c) })
+			default:
 				c.known, c.err = s.insist(c.decide)
 			}
 			s.finish(c)
@@ -118,7 +124,7 @@ func (s *seat) write() {
 // finish takes the first change, c, out of those that wait.
 func (s *seat) finish(c *change) {
 	switch {
-	case c.err == nil:
+	case c.err == nil, errors.Is(c.err, rules.ErrTotalReached):
 	case c.mail != nil:
 		s.Log.Error("turn_not_remembered", "events", c.mail, "err", c.err, "do", "nothing: the work is done, and the seat will not remember it")
 	default:

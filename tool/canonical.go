@@ -4,7 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"strconv"
-	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // canonical returns arguments in the form that all equal ones have: keys sorted, and each number in one spelling.
@@ -40,32 +41,11 @@ func canonicalNumbers(value any) any {
 			v[i] = canonicalNumbers(v[i])
 		}
 	case json.Number:
-		exact := scientific(v.String())
-		if f, err := v.Float64(); err == nil && scientific(strconv.FormatFloat(f, 'e', -1, 64)) == exact {
+		exact := plainjson.Scientific(v.String())
+		if f, err := v.Float64(); err == nil && plainjson.Scientific(strconv.FormatFloat(f, 'e', -1, 64)) == exact {
 			return f
 		}
 		return json.Number(exact)
 	}
 	return value
-}
-
-// scientific rewrites a JSON number as its significant digits and an exponent. Unlike math/big, it does not expand
-// 1e999999.
-func scientific(number string) string {
-	mantissa, exponent, has := strings.Cut(strings.ToLower(number), "e")
-	power, err := strconv.ParseInt(exponent, 10, 32)
-	if has && err != nil {
-		return number
-	}
-	whole, fraction, _ := strings.Cut(mantissa, ".")
-	all := strings.TrimLeft(whole+fraction, "-0")
-	digits := strings.TrimRight(all, "0")
-	if digits == "" {
-		return "0"
-	}
-	power += int64(len(all) - len(digits) - len(fraction))
-	if number[0] == '-' {
-		digits = "-" + digits
-	}
-	return digits + "e" + strconv.FormatInt(power, 10)
 }

@@ -37,6 +37,11 @@ func (t Tool) Suspends(args json.RawMessage) bool { return t.suspends != nil && 
 // decided is the context's key for what Decide found about a call of the named tool.
 type decided string
 
+// Suspend returns a context in which Decide finds that a call of t asks for a job. t must come from Suspending.
+func (t Tool) Suspend(ctx context.Context) context.Context {
+	return context.WithValue(ctx, decided(t.Name), true)
+}
+
 // Decide is Suspends for a call that is being made. A revision of the company may change the answer at any time, so
 // the returned context keeps the first one for all that handles the call.
 func (t Tool) Decide(ctx context.Context, args json.RawMessage) (_ context.Context, suspends bool) {

@@ -9,7 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
@@ -62,16 +64,21 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 	}
 	t, found := c.tools.Find(name)
 	ctx, suspends := t.Decide(ctx, args)
-	if suspends {
+	verdict := rules.From(ctx)
+	if suspends || verdict.Then != "" {
 		if value, made := c.earlier.Made(t, tool.SameCall(name, args)); made {
 			return value, nil
 		}
 	}
-	if !found || !t.Recorded() || c.memory == nil || suspends {
+	if verdict.Then == company.Deny || verdict.Then != "" && !suspends {
+		c.called(t, events.CallRefused, 0)
+		return nil, verdict.Refusal(name)
+	}
+	if !found || !recorded(t, verdict) || c.memory == nil || suspends {
 		value, _, err := c.do(ctx, t, name, args, nil)
 		return value, err
 	}
-	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: tool.SameCall(name, args), EventIDs: c.turn.mail(), Wait: c.outliving.wait(t)}
+	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: tool.SameCall(name, args), EventIDs: c.turn.mail(), Wait: c.outliving.wait(t), Totals: verdict.Totals}
 	if p, repeats := c.earlier.Repeats(t, call.Same); repeats {
 		// On record for all the mail of that batch, so that none of the others takes the same call for its own.
 		call.Repeats, call.EventIDs = &events.CallRepeat{WorkKey: p.Work, Nth: p.Nth, For: call.EventIDs}, p.Mail

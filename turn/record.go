@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/refusal"
@@ -82,7 +83,7 @@ func (w *Worker) startRecord(ctx context.Context, a *attempt) context.Context {
 		EventIDs: ids, Conversation: t.Events[0].Conversation, Sender: t.Events[0].Sender, Scope: t.Baggage.Scope,
 		Others: slices.DeleteFunc(t.People(), func(p string) bool { return p == t.Events[0].Sender }), Chains: t.chains(),
 	}, alone)
-	recorder.Add(events.TurnStep{Kind: events.StepStarted, At: t.Began, Revision: revision})
+	recorder.Add(events.TurnStep{Kind: events.StepStarted, At: t.Began, Revision: revision, Requester: t.Baggage.Requester})
 	t.recording = &recording{Recorder: recorder, records: w.Records}
 	return steps.With(ctx, recorder)
 }
@@ -136,16 +137,23 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 // Call implements Calls, and adds the call to the record.
 func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
 	t, _ := a.tools.Find(name)
-	if t.Recorded() {
-		if err := a.flight.beginCall(); err != nil {
-			return nil, err
+	began, holdsMove := time.Now(), false
+	verdict, value, err := underRules(ctx, a.jobs, t, args, false, func(ctx context.Context, v rules.Verdict) (json.RawMessage, error) {
+		if !holdsMove && recorded(t, v) {
+			if err := a.flight.beginCall(); err != nil {
+				return nil, err
+			}
+			holdsMove = true
 		}
+		return a.call(ctx, id, name, v.Args)
+	})
+	if holdsMove {
 		defer func() { a.flight.endCall(a.over.Load()) }() // after the step, which the next holder goes on from
+	} else if errors.Is(err, errMoved) {
+		return nil, err
 	}
-	began := time.Now()
-	value, err := a.call(ctx, id, name, args)
-	s := callStep(began, id, name, args, value, err)
-	s.Local, s.Final = t.Here, a.over.Load() || errors.Is(err, ErrFenced) || ctx.Err() != nil
+	s := callStep(began, id, name, verdict.Args, value, err)
+	s.Rule, s.Local, s.Final = verdict.Rule, t.Here, a.over.Load() || errors.Is(err, ErrFenced) || ctx.Err() != nil
 	a.recorder.Add(s)
 	return value, err
 }

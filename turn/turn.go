@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/watchdog"
@@ -228,9 +229,12 @@ func (w *Worker) callApproved(ctx context.Context, a *attempt, name string, args
 		return tool.Past{}, err
 	}
 	began := time.Now()
-	value, err := calls.Call(ctx, "", name, args)
+	called, _ := calls.tools.Find(name)
+	verdict, value, err := underRules(ctx, a.jobs, called, args, true, func(ctx context.Context, v rules.Verdict) (json.RawMessage, error) {
+		return calls.Call(ctx, "", name, v.Args)
+	})
 	step := callStep(began, "", name, args, value, err)
-	step.Approved = true
+	step.Approved, step.Rule = true, verdict.Rule
 	steps.From(ctx).Add(step)
 	past := tool.Past{Tool: name, Args: args, At: t.Began, Outcome: callOutcome(err), Value: value, Approved: true}
 	if err != nil {

@@ -14,7 +14,7 @@ func role() node {
 		"title":  text.with("maxLength", company.MaxTitle).doc("What people call the role."),
 		"kind":   enum(string(company.Agent), string(company.Human)).byDefault(company.Agent).doc("An agent holds a seat; a human does not."),
 	}
-	for _, more := range []keys{humanKeys(), seatKeys(), programKeys(), jobKeys(), channelKeys()} {
+	for _, more := range []keys{humanKeys(), seatKeys(), programKeys(), jobKeys(), ruleKeys(), channelKeys()} {
 		maps.Copy(all, more)
 	}
 	human := node{"properties": keys{"kind": enum(string(company.Human))}, "required": []string{"kind"}}

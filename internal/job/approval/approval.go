@@ -23,13 +23,23 @@ func Possible(name string) bool {
 	return name == tool.NameSend || strings.Contains(name, "__") || slices.Contains(assigning, name)
 }
 
-// Needed reports whether a person must approve a call. The entry send covers every way to wake another agent.
+// Needed reports whether the role's approve makes a call wait for a person.
 func Needed(c company.Company, role company.Role, name string, args json.RawMessage) bool {
-	if name != tool.NameAsk && !slices.Contains(assigning, name) {
-		return role.NeedsApproval(name)
+	return role.NeedsApproval(Entry(name)) && Covered(c, role, name, args)
+}
+
+// Entry returns the name by which approve and rules know a tool. That is send for every way to wake another agent.
+func Entry(name string) string {
+	if name == tool.NameAsk || slices.Contains(assigning, name) {
+		return tool.NameSend
 	}
-	if !role.NeedsApproval(tool.NameSend) {
-		return false
+	return name
+}
+
+// Covered reports whether the tool's Entry applies to this call. It does not to one that wakes no other agent.
+func Covered(c company.Company, role company.Role, name string, args json.RawMessage) bool {
+	if Entry(name) == name {
+		return true
 	}
 	var names struct{ To, Owner string }
 	_ = json.Unmarshal(args, &names) // as the tools read them, and these refuse what they cannot read

@@ -25,7 +25,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/refusal"
-	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -34,6 +33,8 @@ type Records interface {
 	Jobs(handle string) []*job.Record
 	StoreJob(ctx context.Context, j job.Record, over string) (position uint64, err error)
 	JobDropped(handle, key string)
+	// Total returns the newest record of one of the seat's totals, which is zero if there is none.
+	Total(handle, key string) events.TotalCounted
 }
 
 // Deps are what a Host depends on.
@@ -115,7 +116,7 @@ func (h *Host) Warm(context.Context, string) error { return nil }
 // Up implements part.Part. It recovers the seat's jobs (S1). What they owe starts once the seat is established.
 func (h *Host) Up(ctx context.Context, held part.Held) error {
 	s := &seat{Deps: &h.Deps, tenure: held.Tenure, established: held.Established, writes: semaphore.NewWeighted(allWrites)}
-	if err := s.checkApprovals(ctx); err != nil {
+	if err := s.checkEntries(ctx); err != nil {
 		return err
 	}
 	s.life, s.end = context.WithCancel(context.WithoutCancel(ctx))
@@ -130,29 +131,6 @@ func (h *Host) Up(ctx context.Context, held part.Held) error {
 		if err != nil {
 			return fmt.Errorf("recover %s: %w", j.ID(), err)
 		}
-	}
-	return nil
-}
-
-// checkApprovals refuses a seat on which a misspelt entry would let calls through without approval.
-func (s *seat) checkApprovals(ctx context.Context) error {
-	role, _ := s.Company().Role(s.handle())
-	if len(role.Approve) == 0 {
-		return nil
-	}
-	return unmatched(role, s.Worker.Tools(ctx, s.handle()))
-}
-
-func unmatched(role company.Role, tools []tool.Tool) error {
-	if len(role.Approve) == 0 {
-		return nil
-	}
-	names := make([]string, len(tools))
-	for i, t := range tools {
-		names[i] = t.Name
-	}
-	if entries := role.UnmatchedApprovals(names); len(entries) > 0 {
-		return fmt.Errorf("approve: %q matches no tool of seat %s; correct it in the company file", entries[0], role.Handle)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
@@ -24,10 +25,12 @@ const maxValue = 512 << 10
 type attempt struct {
 	*seat
 	turn      *turn.Turn
-	due       *dueJob     // that the turn resumes
-	continues *job.Record // the continuation of the turn's mail
-	approved  []tool.Past // the call, if this attempt made it
-	later     joiners     // turns that joined due
+	began     company.Company // at Open; it has the seat
+	schemas   map[string]any  // of the turn's tools by name, with their bound arguments
+	due       *dueJob         // that the turn resumes
+	continues *job.Record     // the continuation of the turn's mail
+	approved  []tool.Past     // the call, if this attempt made it
+	later     joiners         // turns that joined due
 	requested *job.Record
 	reserved  bool     // see reserve
 	joins     bool     // requested is a job that was open already
@@ -56,6 +59,7 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 	if !known { // without the role, nothing would need approval
 		return fmt.Errorf("the company has no seat %q any more", a.handle())
 	}
+	a.began, a.schemas = c, schemasOf(a.turn.Tools)
 	// Before the resume, which would spend an approval on a tool that is missing.
 	if err := unmatched(role, a.turn.Tools); err != nil { // a revision or a server has changed since the seat came up
 		a.Worker.GiveBack(a.handle())

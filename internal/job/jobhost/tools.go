@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company"
@@ -14,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
@@ -39,15 +39,11 @@ func always(json.RawMessage) bool { return true }
 func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []tool.Tool {
 	needed := func(t tool.Tool) func(json.RawMessage) bool {
 		return func(args json.RawMessage) bool {
-			now := a.Company()
-			current, known := now.Role(role.Handle)
-			if !known { // it was removed during the turn
-				now, current = c, role
-			}
-			return approval.Needed(now, current, t.Name, args) || a.awaitsApproval(t.Name, args)
+			now, current := a.inForce()
+			return approval.Needed(now, current, t.Name, args) || a.awaitsApproval(t.Name, args) || a.Check(t, args, false).Then == company.RequireApproval
 		}
 	}
-	tools := slices.Clone(a.turn.Tools)
+	tools := a.offered(role)
 	for i, t := range tools {
 		switch {
 		case t.Name == tool.NameAsk:
@@ -98,15 +94,16 @@ func (a *attempt) askApproval(t tool.Tool) tool.Tool {
 		if err != nil {
 			return nil, tool.Refuse(t.Name, "args: %w", err)
 		}
-		c, j := a.Company(), job.Record{Handle: a.handle(), Kind: events.JobApproval, State: events.JobWaiting, Tool: t.Name}
+		verdict := rules.From(ctx)
+		c, j := a.Company(), job.Record{Handle: a.handle(), Kind: events.JobApproval, State: events.JobWaiting, Tool: t.Name, Rule: verdict.Rule}
 		j.To, j.Server = approval.Decider(c, j), approval.ServerOf(c, j)
 		if _, err := a.request(ctx, t.Name, "args", string(args), j); err != nil {
 			return nil, err
 		}
 		if a.joins {
-			return nil, refusal.New(refusal.OnRecord, "approval required: %s has this call already, and makes it once if a person approves. %s", a.Suspended(), stopNow)
+			return nil, refusal.New(refusal.OnRecord, "approval required%s: %s has this call already, and makes it once if a person approves. %s", because(verdict), a.Suspended(), stopNow)
 		}
-		return nil, refusal.New(refusal.OnRecord, "approval required: %s waits for a person, and makes this call if they approve. %s", a.Suspended(), stopNow)
+		return nil, refusal.New(refusal.OnRecord, "approval required%s: %s waits for a person, and makes this call if they approve. %s", because(verdict), a.Suspended(), stopNow)
 	})
 }
 

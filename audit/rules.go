@@ -1,0 +1,61 @@
+package audit
+
+import (
+	"bytes"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/job/rules"
+	"github.com/seat-tenure/tenure/tool"
+)
+
+// forbiddenStep judges a call that was made against approve, rules and bind.
+func (a *Auditor) forbiddenStep(rec events.Recorded, e events.TurnRecorded, r *run, s events.TurnStep) {
+	started := r.revision
+	if started == 0 || s.Outcome != string(events.CallMade) || !approval.Possible(s.Tool) {
+		return
+	}
+	// free reports whether one of some revisions may have let the call pass.
+	free := func(from, to uint64) bool {
+		for number := from; number <= to; number++ {
+			if c := a.company.read(number); c == nil || objection(*c, e.Handle, r.requester, s) == "" {
+				return true
+			}
+		}
+		return false
+	}
+	name, call := events.SeatLease(e.Handle), fingerprint(e.Handle, e.WorkKey, tool.SameCall(s.Tool, s.Input))
+	_, repeats := a.approvals.free.get(call) // a later attempt gets the result again, without a call
+	switch {
+	case repeats || free(started, max(started, a.company.at(rec.At.Add(skew)))): // a turn follows each revision that comes during it
+		if !s.Approved {
+			a.approvals.free.put(call, true)
+		}
+	case !s.Approved && e.Attempt > 1 && free(1, started):
+		a.note(name, NoteEvidence, "the run %q has a result of %s without an approval; an attempt whose steps are lost may have got it before that was needed", e.Run, s.Tool)
+	default:
+		a.violation(name, RuleApproval, "the run %q called %s %s that revision %d requires", e.Run, s.Tool, objection(*a.company.read(started), e.Handle, r.requester, s), started)
+	}
+}
+
+// objection returns what is wrong with a call by the revision c, or "". It takes all totals for empty, because the history
+// keeps only their last versions, and applies no rules to arguments that were cut or had a secret.
+func objection(c company.Company, handle string, requester events.Requester, s events.TurnStep) string {
+	role, known := c.Role(handle)
+	if !s.Approved && (!known || approval.Needed(c, role, s.Tool, s.Input)) {
+		return "without the approval"
+	}
+	if s.Redacted || !bytes.HasPrefix(s.Input, []byte("{")) {
+		return ""
+	}
+	switch v := rules.Check(c, role, rules.Call{Tool: s.Tool, Args: s.Input, Requester: requester, Approved: s.Approved}); {
+	case v.Then == company.Deny:
+		return "without the refusal (" + v.Rule + ")"
+	case v.Then == company.RequireApproval:
+		return "without the approval (" + v.Rule + ")"
+	case tool.SameCall("", v.Args) != tool.SameCall("", s.Input):
+		return "without the bound arguments"
+	}
+	return ""
+}

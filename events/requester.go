@@ -1,0 +1,16 @@
+package events
+
+// A Requester is who asked for some work.
+type Requester struct {
+	Sender  string `json:"sender,omitempty"`
+	Channel string `json:"channel,omitempty"`
+	// User is set only if the identity was verified. It is unique only together with Issuer, who verified it.
+	User   string `json:"user,omitempty"`
+	Issuer string `json:"issuer,omitempty"`
+}
+
+// WebIssuer is the Issuer of the signed-in users of a seat's web chat.
+func WebIssuer(seat string) string { return "web:" + seat }
+
+// TokenIssuer is the Issuer of the users of the token with that name.
+func TokenIssuer(name string) string { return "token:" + name }

@@ -1,0 +1,92 @@
+package jobhost
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/rules"
+	"github.com/seat-tenure/tenure/tool"
+)
+
+// Check returns what the seat's rules, as they are now, do to a call of the turn. Package turn asks before each call.
+func (a *attempt) Check(t tool.Tool, args json.RawMessage, approved bool) rules.Verdict {
+	c, role := a.inForce()
+	return rules.Check(c, role, rules.Call{
+		Tool: t.Name, Args: args, Requester: a.turn.Baggage.Requester, Schema: a.schemas[t.Name], Approved: approved,
+		Total: a.total, At: utcNow(),
+	})
+}
+
+func (s *seat) total(key string) events.TotalCounted { return s.Records.Total(s.handle(), key) }
+
+// inForce returns the newest revision, or that of the turn's beginning if the seat has been removed since.
+func (a *attempt) inForce() (company.Company, company.Role) {
+	c := a.Company()
+	if _, known := c.Role(a.handle()); !known {
+		c = a.began
+	}
+	role, _ := c.Role(a.handle())
+	return c, role
+}
+
+// schemasOf returns the schemas of the tools of servers, by name.
+func schemasOf(tools []tool.Tool) map[string]any {
+	schemas := map[string]any{}
+	for _, t := range tools {
+		if t.Server() != "" {
+			schemas[t.Name] = t.Args
+		}
+	}
+	return schemas
+}
+
+// offered returns the turn's tools as the role's bindings leave them.
+func (a *attempt) offered(role company.Role) []tool.Tool {
+	tools := make([]tool.Tool, 0, len(a.turn.Tools))
+	for _, t := range a.turn.Tools {
+		if t, lacks := rules.Offer(role, t); lacks == "" {
+			tools = append(tools, t)
+		}
+	}
+	return tools
+}
+
+// because returns the reason of a verdict as a remark, or "".
+func because(v rules.Verdict) string {
+	if v.Reason == "" {
+		return ""
+	}
+	return " (" + v.Reason + ")"
+}
+
+// checkEntries refuses a seat on which a misspelt entry would let calls through unchecked.
+func (s *seat) checkEntries(ctx context.Context) error {
+	role, _ := s.Company().Role(s.handle())
+	if !hasEntries(role) {
+		return nil
+	}
+	return unmatched(role, s.Worker.Tools(ctx, s.handle()))
+}
+
+func hasEntries(role company.Role) bool { return len(role.Approve)+len(role.Rules)+len(role.Bind) > 0 }
+
+func unmatched(role company.Role, tools []tool.Tool) error {
+	if !hasEntries(role) {
+		return nil
+	}
+	names := make([]string, len(tools))
+	for i, t := range tools {
+		names[i] = t.Name
+	}
+	key, entries := "approve", role.UnmatchedApprovals(names)
+	if len(entries) == 0 {
+		key, entries = "rules or bind", role.UnmatchedRules(names)
+	}
+	if len(entries) > 0 {
+		return fmt.Errorf("%s: %q matches no tool of seat %s; correct it in the company file", key, entries[0], role.Handle)
+	}
+	return nil
+}

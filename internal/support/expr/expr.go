@@ -1,0 +1,157 @@
+// Package expr evaluates the CEL expressions of a company's rules. They see the arguments of a call as args, and who
+// asked for it as requester.
+//
+// An expression fails wherever a tool could read the arguments in another way than it does: see input.go and literals.go.
+package expr
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+
+	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+	lru "github.com/hashicorp/golang-lru/v2"
+)
+
+const (
+	// MaxSource is the length of an expression, in bytes.
+	MaxSource = 2000
+
+	maxCost     = 100_000 // of one evaluation, in CEL's units: about one for each operation
+	maxPrograms = 4096    // that are kept compiled
+)
+
+// RequesterFields are the fields that requester can have.
+var RequesterFields = []string{"sender", "channel", "user", "issuer"}
+
+var environment = sync.OnceValues(func() (*cel.Env, error) {
+	return cel.NewEnv(append(typeChecks(),
+		cel.Variable("args", cel.MapType(cel.StringType, cel.DynType)),
+		cel.Variable("requester", cel.MapType(cel.StringType, cel.StringType)),
+		cel.CrossTypeNumericComparisons(true),
+		cel.ASTValidators(cel.ValidateRegexLiterals(), cel.ValidateDurationLiterals(), cel.ValidateTimestampLiterals()),
+	)...)
+})
+
+// A program is a compiled expression. It is safe for concurrent use.
+type program struct {
+	cel.Program
+	result types.Kind // DynKind if it depends on the arguments
+}
+
+var programs, _ = lru.New[string, program](maxPrograms) // the size is valid
+
+func compile(source string) (program, error) {
+	if p, ok := programs.Get(source); ok {
+		return p, nil
+	}
+	if len(source) > MaxSource {
+		return program{}, fmt.Errorf("it is %d bytes long, and at most %d are allowed", len(source), MaxSource)
+	}
+	env, err := environment()
+	if err != nil {
+		return program{}, err
+	}
+	parsed, issues := env.Parse(source)
+	if issues.Err() != nil {
+		return program{}, first(issues)
+	}
+	if err := checkRequester(parsed.NativeRep().Expr()); err != nil {
+		return program{}, err
+	}
+	adaptLiterals(parsed.NativeRep())
+	checked, issues := env.Check(parsed)
+	if issues.Err() != nil {
+		return program{}, first(issues)
+	}
+	p := program{result: checked.OutputType().Kind()}
+	if p.Program, err = env.Program(checked, cel.CostLimit(maxCost)); err != nil {
+		return program{}, err
+	}
+	programs.Add(source, p)
+	return p, nil
+}
+
+// first returns the first issue on one line.
+func first(issues *cel.Issues) error {
+	e := issues.Errors()[0]
+	if column := e.Location.Column(); column >= 0 {
+		return fmt.Errorf("%s, at character %d", e.Message, column+1)
+	}
+	return errors.New(e.Message)
+}
+
+// checkRequester refuses a misspelt field, with which the expression would fail for every call.
+func checkRequester(root ast.Expr) (err error) {
+	ast.PostOrderVisit(root, ast.NewExprVisitor(func(e ast.Expr) {
+		if s := e.AsSelect(); e.Kind() == ast.SelectKind && s.Operand().AsIdent() == "requester" && !slices.Contains(RequesterFields, s.FieldName()) {
+			err = fmt.Errorf("requester has no %s, only sender, channel, user and issuer", s.FieldName())
+		}
+	}))
+	return err
+}
+
+var (
+	errNoBool   = errors.New("its result is not true or false")
+	errNoNumber = errors.New("its result is not a number")
+)
+
+// CheckBool returns why Bool would fail for every input, or nil.
+func CheckBool(source string) error { return check(source, errNoBool, types.BoolKind) }
+
+// CheckNumber returns why Number would fail for every input, or nil.
+func CheckNumber(source string) error {
+	return check(source, errNoNumber, types.DoubleKind, types.IntKind)
+}
+
+func check(source string, otherwise error, kinds ...types.Kind) error {
+	p, err := compile(source)
+	if err == nil && p.result != types.DynKind && !slices.Contains(kinds, p.result) {
+		return otherwise
+	}
+	return err
+}
+
+// Bool evaluates a condition.
+func Bool(source string, in Input) (bool, error) {
+	value, err := evaluate(source, in)
+	if err != nil {
+		return false, err
+	}
+	b, ok := value.(types.Bool)
+	if !ok {
+		return false, errNoBool
+	}
+	return bool(b), nil
+}
+
+// Number evaluates an amount. The result is finite.
+func Number(source string, in Input) (float64, error) {
+	value, err := evaluate(source, in)
+	if err != nil {
+		return 0, err
+	}
+	switch n := value.(type) {
+	case types.Int:
+		return float64(n), nil
+	case types.Double:
+		if f := float64(n); !math.IsNaN(f) && !math.IsInf(f, 0) {
+			return f, nil
+		}
+	}
+	return 0, errNoNumber
+}
+
+func evaluate(source string, in Input) (ref.Val, error) {
+	p, err := compile(source)
+	if err != nil {
+		return nil, err
+	}
+	value, _, err := p.Eval(in.variables)
+	return value, err
+}

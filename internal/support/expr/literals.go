@@ -1,0 +1,103 @@
+package expr
+
+import (
+	"slices"
+
+	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/operators"
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+)
+
+// This file makes two changes to plain CEL, in which args.force == true is false for "true", and args.cents / 100 is an
+// error because 100 is not a double.
+
+// A typeCheck is a function that returns its argument if that has one of the types, and fails otherwise. Its name cannot
+// be written in an expression.
+type typeCheck struct {
+	name, wants string
+	types       []ref.Type
+}
+
+var checks = []typeCheck{
+	{"@bool", "true or false", []ref.Type{types.BoolType}},
+	{"@string", "a string", []ref.Type{types.StringType}},
+	{"@number", "a number", []ref.Type{types.DoubleType, types.IntType, types.UintType}},
+}
+
+func typeChecks() (functions []cel.EnvOption) {
+	for _, c := range checks {
+		functions = append(functions, cel.Function(c.name, cel.Overload(c.name, []*cel.Type{cel.DynType}, cel.DynType, cel.UnaryBinding(c.check))))
+	}
+	return functions
+}
+
+func (c typeCheck) check(value ref.Val) ref.Val {
+	if !slices.Contains(c.types, value.Type()) {
+		return types.NewErr("a value of the type %s is compared with %s", value.Type().TypeName(), c.wants)
+	}
+	return value
+}
+
+// checkFor returns the check for what is compared with e, if e is a literal, or a list of literals of one kind.
+func checkFor(e ast.Expr) (typeCheck, bool) {
+	literals := []ast.Expr{e}
+	if e.Kind() == ast.ListKind && e.AsList().Size() > 0 {
+		literals = e.AsList().Elements()
+	}
+	for _, c := range checks {
+		other := func(l ast.Expr) bool {
+			return l.Kind() != ast.LiteralKind || !slices.Contains(c.types, l.AsLiteral().Type())
+		}
+		if !slices.ContainsFunc(literals, other) {
+			return c, true
+		}
+	}
+	return typeCheck{}, false
+}
+
+// adaptLiterals rewrites a parsed expression. Comparing an argument with a literal of another type becomes an error, and a
+// whole number in arithmetic with an argument becomes a double.
+func adaptLiterals(tree *ast.AST) {
+	factory, nextID := ast.NewExprFactory(), ast.MaxID(tree)
+	ast.PostOrderVisit(tree.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
+		operator, operands := e.AsCall().FunctionName(), e.AsCall().Args()
+		if len(operands) != 2 {
+			return
+		}
+		for i, operand := range operands {
+			other := operands[1-i]
+			check, literal := checkFor(other)
+			whole, isWhole := other.AsLiteral().(types.Int)
+			compares := operator == operators.Equals || operator == operators.NotEquals
+			switch {
+			case !isArgument(operand):
+			case isWhole && slices.Contains(arithmetic, operator):
+				other.SetKindCase(factory.NewLiteral(other.ID(), types.Double(whole)))
+			case literal && (compares && other.Kind() == ast.LiteralKind || operator == operators.In && i == 0):
+				inner := factory.NewUnspecifiedExpr(nextID)
+				nextID++
+				inner.SetKindCase(operand)
+				operand.SetKindCase(factory.NewCall(operand.ID(), check.name, inner))
+			}
+		}
+	}))
+}
+
+var arithmetic = []string{operators.Add, operators.Subtract, operators.Multiply, operators.Divide, operators.Negate}
+
+// isArgument reports whether e is a value from the arguments, or is computed from one by arithmetic.
+func isArgument(e ast.Expr) bool {
+	switch e.Kind() {
+	case ast.SelectKind:
+		return !e.AsSelect().IsTestOnly() && e.AsSelect().Operand().AsIdent() != "requester"
+	case ast.IdentKind: // the variable of a macro such as exists; its counter begins with @
+		return e.AsIdent()[0] != '@'
+	case ast.CallKind:
+		call := e.AsCall()
+		return call.FunctionName() == operators.Index || slices.Contains(arithmetic, call.FunctionName()) && slices.ContainsFunc(call.Args(), isArgument)
+	default:
+		return false
+	}
+}
