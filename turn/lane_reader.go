@@ -13,6 +13,9 @@ import (
 // maxCached bounds the bytes of the messages that a seat's lanes keep. The others are read again for their turns.
 const maxCached = 8 << 20
 
+// readSlice is how long mail is sorted before turns may start. Each message costs a round trip to the broker.
+const readSlice = 250 * time.Millisecond
+
 // reader is the state of a mailbox that the loop reads into lanes.
 type reader struct {
 	position uint64   // all mail up to here is in a lane, in unsorted, or settled
@@ -81,7 +84,7 @@ func (l *lanes) state(b *mailbox, now time.Time) boxState {
 
 // read sorts some mail into lanes. It stops in between, so that a backlog does not keep turns from starting.
 func (l *lanes) read(ctx context.Context, b *mailbox) disposition {
-	for range maxLook {
+	for n, began := 0, time.Now(); n < maxLook && time.Since(began) < readSlice; n++ {
 		msg, err := b.nextToSort(ctx)
 		if errors.Is(err, errLacked) {
 			continue
