@@ -150,6 +150,9 @@ func (w *Worker) commit(ctx context.Context, a *attempt) disposition {
 }
 
 func (w *Worker) settle(ctx context.Context, a *attempt) disposition {
+	if !a.recorded && ctx.Err() != nil && a.repeatable() { // whoever waits for the reply would never get it
+		return deferred
+	}
 	switch settlementOf(a.c, a.recorded, w.posts(a.todo[0].mail, a.c)) {
 	case settleNever:
 		return deferred

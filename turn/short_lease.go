@@ -30,6 +30,12 @@ func (a *attempt) continues() bool {
 	return resumes(a.agent.Runner) && leaseTTL(a.box.m.Tenure, a.agent) > 0
 }
 
+// repeatable reports whether a turn that has replied is better run again than left without a completion. A short lease
+// can end during any election, while the ledger has no leader.
+func (a *attempt) repeatable() bool {
+	return a.final != nil && leaseTTL(a.box.m.Tenure, a.agent) > 0 && (a.continues() || !a.result(nil).Unsafe)
+}
+
 // takeUp returns proceed if the attempt may begin. Before that it deals with what the last attempt on its mail has left.
 func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
 	last, _ := aggregates.OpenMail(a.box.cursor().Open, a.todo[0].seq)    // an unfinished batch runs again as it was

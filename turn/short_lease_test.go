@@ -389,3 +389,27 @@ func TestFencedTurnThatHasActedContinuesOnlyWithTheKey(t *testing.T) {
 		})
 	}
 }
+
+// The streams elect their leaders one by one, so the cursor can take writes while the ledger does not.
+func TestReplyThatTheLedgerMissedIsGivenByTheNextTenure(t *testing.T) {
+	for keys, replies := range map[string]bool{withKey: true, "": false} {
+		t.Run(fmt.Sprint(replies), func(t *testing.T) {
+			atTill(t, keys, func(t *testing.T, s *till) {
+				s.first.Conn.Faults.Refuse(events.StreamWork, ">", 1000, events.ErrUnavailable)
+				s.boot("b")
+				close(s.paid)
+				s.Advance(time.Second)
+				if _, err := s.Op.Fence(t.Context(), events.SeatLease("dev"), 1, "stuck", "ops"); err != nil {
+					t.Fatal(err)
+				}
+				s.Until(func() bool { return s.first.Log.Count("completion_unwritten") > 0 })
+				s.Advance(time.Second)
+				s.first.Kill()
+				s.Advance(3 * deskTTL)
+				if s.done("order") != replies || s.made() != "returned" {
+					t.Errorf("done: %v, with the calls %q", s.done("order"), s.made())
+				}
+			})
+		})
+	}
+}
