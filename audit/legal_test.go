@@ -17,6 +17,16 @@ var lookalikes = map[string]func(*shop){
 		s.release()
 		s.add(s.callRow("r"), s.resume("r", `{"order": "A-17", "eur": 90}`), s.resume("r", `{"order": "A-17", "eur": 90}`))
 	},
+	"calls that rules allow": func(s *shop) {
+		s.ruled(over + `require_approval}], bind: {shop__refund: {order: requester.user}}`)
+		s.release()
+		for _, e := range []events.TurnRecorded{
+			s.resume("r", refundArgs), s.attempt("small", "m2", refundStep(`{"eur":50,"order":"A-17"}`, false)), s.attempt("cut", "m3", refundStep(`"{\"eur"`, false)),
+		} {
+			e.Steps[0].Requester = events.Requester{User: "A-17", Issuer: events.WebIssuer("dev")}
+			s.add(e)
+		}
+	},
 	"arguments that were redacted": func(s *shop) {
 		s.release()
 		s.add(with(s.resume("r", `{"order":"[secret]"}`), func(e *events.TurnRecorded) { e.Steps[1].Redacted = true }))

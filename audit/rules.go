@@ -13,7 +13,7 @@ import (
 // forbiddenStep judges a call that was made against approve, rules and bind.
 func (a *Auditor) forbiddenStep(rec events.Recorded, e events.TurnRecorded, r *run, s events.TurnStep) {
 	started := r.revision
-	if started == 0 || s.Outcome != string(events.CallMade) || !approval.Possible(s.Tool) {
+	if started == 0 || s.Outcome != string(events.CallMade) || !approval.Possible(approval.Entry(s.Tool)) {
 		return
 	}
 	// free reports whether one of some revisions may have let the call pass.
@@ -43,7 +43,7 @@ func (a *Auditor) forbiddenStep(rec events.Recorded, e events.TurnRecorded, r *r
 // keeps only their last versions, and applies no rules to arguments that were cut or had a secret.
 func objection(c company.Company, handle string, requester events.Requester, s events.TurnStep) string {
 	role, known := c.Role(handle)
-	if !s.Approved && (!known || approval.Needed(c, role, s.Tool, s.Input)) {
+	if !s.Approved && approval.Possible(s.Tool) && (!known || approval.Needed(c, role, s.Tool, s.Input)) {
 		return "without the approval"
 	}
 	if s.Redacted || !bytes.HasPrefix(s.Input, []byte("{")) {

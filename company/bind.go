@@ -46,7 +46,10 @@ func (r *Role) readBind(fields strictyaml.Map) {
 			places[i].Refuse("only the tools of servers have bound arguments", "write SERVER__TOOL or SERVER__*")
 		}
 		r.checkEntry(places[i], tool)
-		arguments, values, _ := places[i].Entries(maxRules)
+		arguments, values, ok := places[i].Entries(maxRules)
+		if ok && len(arguments) == 0 {
+			places[i].Refuse("binds nothing", "write {ARGUMENT: requester.user}")
+		}
 		for j, argument := range arguments {
 			r.readBinding(values[j], Binding{Tool: tool, Argument: argument})
 		}

@@ -9,8 +9,8 @@ import (
 
 func TestImpossibleApprovalsAreRefusedUnlessStored(t *testing.T) {
 	for entry, want := range map[string]string{
-		"shop__refund if amount > 50":      "no conditions",
-		"shop__refund(amount>50)":          "no conditions",
+		"shop__refund if amount > 50":      "goes into rules",
+		"shop__refund(amount>50)":          "goes into rules",
 		"shop__refund, shop__cancel":       "one tool's name in each entry",
 		"!shop__get":                       "no exceptions",
 		"shop__*_order":                    "only at the end",

@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -81,6 +82,8 @@ func (s *seat) attemptWithTotals(c *change) error {
 	}
 	rows, err := s.Shell.StoreRows(s.life, s.fence, writes)
 	switch {
+	case errors.Is(err, events.ErrConflict) && !writes[0].Fenced: // an erasure may have changed the call's row
+		return cmp.Or(s.reread(s.life, events.IDOf(writes[0].Event.(events.MemoryEvent))), errMoved)
 	case errors.Is(err, events.ErrConflict), errors.Is(err, events.ErrBusy):
 		return s.refused(err)
 	case err != nil:

@@ -3,6 +3,9 @@ package servers_test
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"sync/atomic"
 	"testing"
 
@@ -48,6 +51,32 @@ func TestCallAtURLOutlivesItsSeat(t *testing.T) {
 	}
 	if open, _ := s.Sessions(); open != 0 {
 		t.Error("the session stays open")
+	}
+}
+
+// The lease may end while a call waits for a token, too.
+func TestFenceIsAskedAfterTheLogin(t *testing.T) {
+	t.Parallel()
+	var logins, calls atomic.Int32
+	bank := mcptest.New(t, mcptest.Handlers{"tools/call": func(r *mcptest.Request) {
+		calls.Add(1)
+		r.W.WriteHeader(http.StatusUnauthorized)
+	}})
+	login := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"access_token":"token-%d","expires_in":3600}`, logins.Add(1))
+	}))
+	t.Cleanup(login.Close)
+	b := overlapping(t, servers.Spec{Name: "bank", URL: bank.URL, OAuth: &servers.ClientCredentials{TokenURL: login.URL, ClientID: "clerk", ClientSecret: "right"}})
+	before, errLost := logins.Load(), errors.New("the lease is lost")
+	_, err := b.begin(tool.WithFence(t.Context(), func() error {
+		if logins.Load() > before {
+			return errLost
+		}
+		return nil
+	}))("bank__pay")
+	if !errors.Is(err, errLost) || calls.Load() != 1 { // the first token was rejected
+		t.Errorf("got %v after %d calls", err, calls.Load())
 	}
 }
 

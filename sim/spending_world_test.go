@@ -61,7 +61,8 @@ type spenders struct {
 	*seattest.Fleet
 	t        *testing.T
 	document string
-	model    func(modelRequest) string // the message, or "429 " and a Retry-After; called under mu
+	model    func(modelRequest) string        // the message, or "429 " and a Retry-After; called under mu
+	tools    func(*nodetest.Node) []tool.Tool // nil for none
 	nodes    map[string]*nodetest.Node
 	all      []*nodetest.Node
 
@@ -91,6 +92,9 @@ func (s *spenders) boot(id string) {
 	n := nodetest.Start(s.t.Context(), s.Fleet, id, func(n *nodetest.Node, g *node.Given) {
 		g.Company = &roster.Document{Name: "company.yaml", Text: []byte(s.document), First: true}
 		g.Chat = &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: modelOf{s, n}}}}
+		if s.tools != nil {
+			g.Tools = s.tools(n)
+		}
 	})
 	s.nodes[id], s.all = n, append(s.all, n)
 	s.Until(func() bool { return n.Up() != nil })

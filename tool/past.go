@@ -104,6 +104,14 @@ func (e *Earlier) Repeats(t Tool, same string) (p Past, ok bool) {
 	return e.take(t, i), true
 }
 
+// Again reports whether a call of a Once tool is going to be made under the ids of one on record.
+func (e *Earlier) Again(t Tool, same string) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	i := slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same })
+	return t.Once && i >= 0 && (e.left[i].Nth > 0 || e.left[i].Scope == e.scope)
+}
+
 // Made answers a call that now needs approval, if the agent made it before it did. Otherwise it would be made twice.
 func (e *Earlier) Made(t Tool, same string) (value json.RawMessage, ok bool) {
 	e.mu.Lock()

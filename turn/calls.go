@@ -71,6 +71,9 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		}
 	}
 	if verdict.Then == company.Deny || verdict.Then != "" && !suspends {
+		if value, err, answered := c.earlier.Answer(t, tool.SameCall(name, args)); answered { // its own charge may have filled a total
+			return value, err
+		}
 		c.called(t, events.CallRefused, 0)
 		return nil, verdict.Refusal(name)
 	}
@@ -79,6 +82,9 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		return value, err
 	}
 	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: tool.SameCall(name, args), EventIDs: c.turn.mail(), Wait: c.outliving.wait(t), Totals: verdict.Totals}
+	if c.earlier.Again(t, call.Same) { // it has no second effect, and was charged the first time
+		call.Totals = nil
+	}
 	if p, repeats := c.earlier.Repeats(t, call.Same); repeats {
 		// On record for all the mail of that batch, so that none of the others takes the same call for its own.
 		call.Repeats, call.EventIDs = &events.CallRepeat{WorkKey: p.Work, Nth: p.Nth, For: call.EventIDs}, p.Mail

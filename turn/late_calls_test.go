@@ -1,6 +1,7 @@
 package turn_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,6 +23,7 @@ import (
 type stuckCall struct {
 	turn.Memory
 	at     string
+	tool   string // that it calls; "" for shop__pay
 	erased atomic.Bool
 	looks  func() // if not nil, it is called while the record of an earlier call is read
 
@@ -65,7 +67,7 @@ func (s *stuckCall) Resumes() bool { return s.resumes.Load() }
 
 func (s *stuckCall) Run(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
 	s.calls.Store(&calls)
-	_, err := calls.Call(ctx, "1", "shop__pay", json.RawMessage(`{}`))
+	_, err := calls.Call(ctx, "1", cmp.Or(s.tool, "shop__pay"), json.RawMessage(`{}`))
 	if err == nil {
 		<-ctx.Done()
 		err = context.Cause(ctx)
@@ -241,4 +243,28 @@ func TestMoveWaitsForATurnThatCannotResume(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The question is sent, so a turn that the move ended now would lose its way to the answer.
+func TestMoveLetsATurnThatHasAskedEndByItself(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, s, sent := fleetOf(t), &stuckCall{}, make(chan struct{})
+		ask := tool.OfServer(tool.Tool{Name: tool.NameAsk, Outside: true}, func(context.Context, json.RawMessage) (json.RawMessage, error) {
+			<-sent
+			return json.RawMessage(`{"id":"q"}`), nil
+		})
+		s.resumes.Store(true)
+		s.tool = tool.NameAsk
+		d := sit(t, f, &agent{}, func(w *turn.Worker) {
+			w.Agents, w.Memory, w.Tools = s, s, func(context.Context, string) []tool.Tool { return []tool.Tool{ask} }
+		})
+		sayIn(t, f, "ines", "order")
+		synctest.Wait()
+		time.AfterFunc(2*shortTTL, func() { close(sent) })
+		ctx, cancel := context.WithTimeout(t.Context(), 3*shortTTL)
+		defer cancel()
+		if err := d.inboxes.Quiesce(ctx, "dev", "move"); err == nil { // this agent does not end by itself
+			t.Error("the move ended the turn")
+		}
+	})
 }

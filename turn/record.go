@@ -137,20 +137,23 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 // Call implements Calls, and adds the call to the record.
 func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
 	t, _ := a.tools.Find(name)
-	began, holdsMove := time.Now(), false
+	began := time.Now()
+	var holdsMove, tooLate bool
 	verdict, value, err := underRules(ctx, a.jobs, t, args, false, func(ctx context.Context, v rules.Verdict) (json.RawMessage, error) {
 		if !holdsMove && recorded(t, v) {
 			if err := a.flight.beginCall(); err != nil {
+				tooLate = true
 				return nil, err
 			}
 			holdsMove = true
 		}
 		return a.call(ctx, id, name, v.Args)
 	})
+	if tooLate {
+		return nil, err
+	}
 	if holdsMove {
 		defer func() { a.flight.endCall(a.over.Load()) }() // after the step, which the next holder goes on from
-	} else if errors.Is(err, errMoved) {
-		return nil, err
 	}
 	s := callStep(began, id, name, verdict.Args, value, err)
 	s.Rule, s.Local, s.Final = verdict.Rule, t.Here, a.over.Load() || errors.Is(err, ErrFenced) || ctx.Err() != nil

@@ -413,3 +413,22 @@ func TestReplyThatTheLedgerMissedIsGivenByTheNextTenure(t *testing.T) {
 		})
 	}
 }
+
+func TestFirstTurnDoesNotWaitUntilASlowLinkHasBroughtAllMail(t *testing.T) {
+	atTill(t, withKey, func(t *testing.T, s *till) {
+		const backlog, trip = 60, 40 * time.Millisecond
+		s.first.Kill()
+		for i := range backlog {
+			sayIn(t, s.Fleet, fmt.Sprint("c", i), fmt.Sprint("m", i))
+		}
+		b := s.boot("b")
+		b.Conn.Faults.Delay(trip)
+		for b.Log.Count("seat_attached") == 0 {
+			s.Advance(trip)
+		}
+		s.Advance(backlog * trip / 2)
+		if b.Log.Count("turn_started") == 0 {
+			t.Errorf("no turn has begun:\n%s", b.Log)
+		}
+	})
+}

@@ -99,7 +99,8 @@ func (a *attempt) repeated(j job.Record, text string) *job.Record {
 // a revision has freed the tool since.
 func (a *attempt) awaitsApproval(name string, raw json.RawMessage) bool {
 	return slices.ContainsFunc(a.jobs(), func(j *job.Record) bool {
-		if j.Tool != name || !job.Summarize(*j, "").Waits() {
+		forAnother := j.Rule != "" && j.Baggage.Requester != a.turn.Baggage.Requester // the rule may be about who asks
+		if j.Tool != name || forAnother || !job.Summarize(*j, "").Waits() {
 			return false
 		}
 		args, _ := unambiguous(raw) // if it cannot be read, it is no job's

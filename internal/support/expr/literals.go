@@ -20,9 +20,11 @@ type typeCheck struct {
 	types       []ref.Type
 }
 
+var stringCheck = typeCheck{"@string", "a string", []ref.Type{types.StringType}}
+
 var checks = []typeCheck{
 	{"@bool", "true or false", []ref.Type{types.BoolType}},
-	{"@string", "a string", []ref.Type{types.StringType}},
+	stringCheck,
 	{"@number", "a number", []ref.Type{types.DoubleType, types.IntType, types.UintType}},
 }
 
@@ -40,8 +42,12 @@ func (c typeCheck) check(value ref.Val) ref.Val {
 	return value
 }
 
-// checkFor returns the check for what is compared with e, if e is a literal, or a list of literals of one kind.
+// checkFor returns the check for what is compared with e, if e is a literal, a list of literals of one kind, or a field of
+// the requester.
 func checkFor(e ast.Expr) (typeCheck, bool) {
+	if e.AsSelect().Operand().AsIdent() == "requester" && !e.AsSelect().IsTestOnly() {
+		return stringCheck, true
+	}
 	literals := []ast.Expr{e}
 	if e.Kind() == ast.ListKind && e.AsList().Size() > 0 {
 		literals = e.AsList().Elements()
@@ -68,14 +74,14 @@ func adaptLiterals(tree *ast.AST) {
 		}
 		for i, operand := range operands {
 			other := operands[1-i]
-			check, literal := checkFor(other)
+			check, known := checkFor(other)
 			whole, isWhole := other.AsLiteral().(types.Int)
 			compares := operator == operators.Equals || operator == operators.NotEquals
 			switch {
 			case !isArgument(operand):
 			case isWhole && slices.Contains(arithmetic, operator):
 				other.SetKindCase(factory.NewLiteral(other.ID(), types.Double(whole)))
-			case literal && (compares && other.Kind() == ast.LiteralKind || operator == operators.In && i == 0):
+			case known && (compares && other.Kind() != ast.ListKind || operator == operators.In && i == 0):
 				inner := factory.NewUnspecifiedExpr(nextID)
 				nextID++
 				inner.SetKindCase(operand)

@@ -1,0 +1,34 @@
+package audit_test
+
+import (
+	"github.com/seat-tenure/tenure/audit"
+	"github.com/seat-tenure/tenure/events"
+)
+
+// ruled gives dev these keys in place of approve.
+func (s *shop) ruled(keys string) { s.revise("approve: [shop__refund]", keys) }
+
+const over = `rules: [{tool: shop__refund, when: "args.eur > 50", then: `
+
+var ruleForgeries = []forgery{
+	{audit.RuleApproval, "without the approval (rules[0]", func(s *shop) {
+		s.ruled(over + `require_approval}]`)
+		s.add(s.attempt("r", "m1", refundStep(refundArgs, false)))
+	}},
+	{audit.RuleApproval, "without the refusal (rules[0]", func(s *shop) {
+		s.ruled(over + `deny}]`)
+		s.release()
+		s.add(s.resume("r", refundArgs))
+	}},
+	{audit.RuleApproval, "without the bound arguments", func(s *shop) {
+		s.ruled(`bind: {shop__refund: {order: requester.user}}`)
+		e := s.attempt("r", "m1", refundStep(refundArgs, false))
+		e.Steps[0].Requester = events.Requester{User: "A-18", Issuer: events.WebIssuer("dev")}
+		s.add(e)
+	}},
+	{audit.RuleMemory, "changed a total", func(s *shop) {
+		s.move(beta)
+		s.epoch--
+		s.by(alpha, events.TotalCounted{Handle: "dev", Key: events.RowKey("total")})
+	}},
+}
