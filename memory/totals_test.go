@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/seat/seattest"
 	"github.com/seat-tenure/tenure/turn"
@@ -38,6 +39,7 @@ func (d *desk) wantTotal(sum int64) {
 func TestConcurrentCallsKeepATotal(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
+		leveltest.Raise(t, f.Conn)
 		a := deskOf(t, f, "a").up()
 		a.conn.Faults.Delay(time.Millisecond)
 		var calls sync.WaitGroup
@@ -62,6 +64,7 @@ func TestConcurrentCallsKeepATotal(t *testing.T) {
 func TestOnlyARefusedCallIsRefunded(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
+		leveltest.Raise(t, f.Conn)
 		a := deskOf(t, f, "a").up()
 		for i, outcome := range []events.CallOutcome{events.CallMade, events.CallFailed, events.CallUnknown, "", events.CallRefused} {
 			if err := a.charges(i+1, outcome); err != nil {
@@ -75,6 +78,7 @@ func TestOnlyARefusedCallIsRefunded(t *testing.T) {
 func TestWritesWithoutAnAnswerChangeATotalOnce(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
+		leveltest.Raise(t, f.Conn)
 		a := deskOf(t, f, "a").up()
 		for i, outcome := range []events.CallOutcome{events.CallMade, events.CallRefused, events.CallMade} {
 			a.conn.Faults.DropAnswer(events.StreamMemories, f.Subjects.Total("dev", "*"), 50)
@@ -90,6 +94,7 @@ func TestWritesWithoutAnAnswerChangeATotalOnce(t *testing.T) {
 func TestFormerHolderChargesNothing(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
+		leveltest.Raise(t, f.Conn)
 		a := deskOf(t, f, "a").up()
 		deskOf(t, f, "b").up()
 		if err := a.charges(1, ""); !errors.Is(err, turn.ErrFenced) {
@@ -102,6 +107,7 @@ func TestFormerHolderChargesNothing(t *testing.T) {
 func TestTotalsOfPastPeriodsAreDropped(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
+		leveltest.Raise(t, f.Conn)
 		a := deskOf(t, f, "a").up()
 		if err := a.charges(1, events.CallMade); err != nil {
 			t.Fatal(err)

@@ -133,7 +133,7 @@ func (s *refunders) play(seed uint64) {
 		conversations = 100
 	}
 	first := 1 + draw.IntN(4) // so few that the total is not reached before the faults
-	faults, late := &s.nodes[s.holder()].Conn.Faults, time.Duration(draw.IntN(3000))*time.Millisecond
+	faults, late := s.nodes[s.holder()].Conn.Faults, time.Duration(draw.IntN(3000))*time.Millisecond
 	for i := range conversations {
 		if i == first {
 			s.Advance(time.Duration(200+draw.IntN(400)) * time.Millisecond)

@@ -249,7 +249,7 @@ func TestMoveWaitsForATurnThatCannotResume(t *testing.T) {
 func TestMoveLetsATurnThatHasAskedEndByItself(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, s, sent := fleetOf(t), &stuckCall{}, make(chan struct{})
-		ask := tool.OfServer(tool.Tool{Name: tool.NameAsk, Outside: true}, func(context.Context, json.RawMessage) (json.RawMessage, error) {
+		ask := tool.OfServer(tool.Tool{Name: tool.NameAsk, Outside: true, Hints: json.RawMessage(`{}`), Timeout: time.Minute}, func(context.Context, json.RawMessage) (json.RawMessage, error) {
 			<-sent
 			return json.RawMessage(`{"id":"q"}`), nil
 		})
@@ -264,7 +264,7 @@ func TestMoveLetsATurnThatHasAskedEndByItself(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*shortTTL)
 		defer cancel()
 		if err := d.inboxes.Quiesce(ctx, "dev", "move"); err == nil { // this agent does not end by itself
-			t.Error("the move ended the turn")
+			t.Errorf("the move ended the turn:\n%s", d.log)
 		}
 	})
 }

@@ -66,11 +66,11 @@ func TestRulesDenyAskAndCount(t *testing.T) {
 		}
 		r.must(r.decide(large, job.Approve))
 		r.wantResume(large, `"value":"ok"`)
+		r.Advance(time.Second) // for the records of the turns
 		r.takeOver()
 		if j := r.job(r.suspend("small", refundOf(1))); !strings.HasPrefix(j.Rule, "rules[2]") || got() != `{"eur":30} {"eur":10} {"eur":60}` {
 			t.Errorf("%q asked; the shop got %s", j.Rule, got())
 		}
-		r.Advance(time.Second)
 		if !slices.ContainsFunc(r.History(events.StreamTurns), func(rec events.Recorded) bool {
 			e, _ := rec.Event.(events.TurnRecorded)
 			return slices.ContainsFunc(e.Steps, func(s events.TurnStep) bool { return strings.HasPrefix(s.Rule, "rules[0]") && s.Refusal == "DENIED" })
