@@ -37,7 +37,14 @@ func (c *Cursors) answerOpen(ctx context.Context, mail Purger, s sagas.Retiremen
 		if err != nil {
 			continue
 		}
-		if err := c.answerNone(ctx, s.Handle, m.Answers()); err != nil {
+		if len(m.Answers().Owed) == 0 {
+			continue
+		}
+		who, _, err := c.shell.Requester(ctx, msg, m)
+		if err != nil {
+			return err
+		}
+		if err := c.answerNone(ctx, s.Handle, m.Answers(), who); err != nil {
 			return err
 		}
 	}
@@ -66,17 +73,17 @@ func openAfter(c aggregates.Cursor, seq uint64) uint64 {
 
 // answerNone tells the seats that wait for an answer from a removed seat that none will come. If one of them is
 // removed too, it tells the seats that wait for an answer from that one.
-func (c *Cursors) answerNone(ctx context.Context, seat string, q events.Questions) error {
+func (c *Cursors) answerNone(ctx context.Context, seat string, q events.Questions, who events.Requester) error {
 	for _, owed := range q.Owed {
 		there, err := c.shell.HasSeat(ctx, owed.From)
 		switch {
 		case err != nil:
 		case there:
 			m := owed.Answer(seat, q.Asked, nil, events.NoAnswerFrom(seat))
-			m.Time = time.Now().UTC()
+			m.Time, m.Baggage.Requester = time.Now().UTC(), who // not the one in the question, which its sender chose
 			_, err = c.shell.Send(ctx, m)
 		default:
-			err = c.answerNone(ctx, owed.From, events.Questions{Asked: q.Asked, Owed: owed.Owed})
+			err = c.answerNone(ctx, owed.From, events.Questions{Asked: q.Asked, Owed: owed.Owed}, who)
 		}
 		if errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrBusy) || errors.Is(err, events.ErrUnknown) {
 			return err // a later try may answer

@@ -41,6 +41,8 @@ type Shell struct {
 	hinter   hinter        // nil if the log gives no hints
 
 	screen *func(context.Context, *events.Mail) error // see ScreenMail; a pointer, so that a Shell stays comparable
+
+	requesterKey *func(context.Context) ([]byte, error) // see ProveRequesters
 }
 
 // New returns a shell that writes as self. If log has a method EpochFloor, no claim takes a lower epoch.

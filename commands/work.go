@@ -32,7 +32,14 @@ func (s *Shell) encodeMail(ctx context.Context, m events.Mail) (events.Write, er
 			return events.Write{}, fmt.Errorf("mail to %s: %w", m.Handle, err)
 		}
 	}
-	return events.EncodeMail(s.subjects, m, uuid.NewString())
+	w, err := events.EncodeMail(s.subjects, m, uuid.NewString())
+	if err != nil {
+		return events.Write{}, err
+	}
+	if err := s.writeRequester(ctx, w, m.Baggage.Requester); err != nil {
+		return events.Write{}, fmt.Errorf("mail to %s: %w", m.Handle, err)
+	}
+	return w, nil
 }
 
 // Completed asks the ledger's leader, never a view, whether the work behind an

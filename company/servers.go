@@ -27,6 +27,8 @@ type ToolServer struct {
 	StartTimeout time.Duration // to start and list the tools; 0 for the usual
 	OAuth        *OAuth        // nil: none
 	Tools        []string      // that the role has chosen, with * for any text; nil for all
+
+	PassRequester bool // each call tells the server who asked for the work
 }
 
 // MaxCalls is how many calls of a turn are under way at once.
@@ -58,7 +60,7 @@ func readServers(n strictyaml.Place) map[string]ToolServer {
 
 func readServer(n strictyaml.Place, name string) ToolServer {
 	s := ToolServer{Name: name}
-	fields, ok := n.Fields("type", "command", "args", "env", "url", "headers", "oauth", "start_timeout", "timeout", "result", "calls", "effects", "reads")
+	fields, ok := n.Fields("type", "command", "args", "env", "url", "headers", "oauth", "start_timeout", "timeout", "result", "calls", "effects", "reads", "pass_requester")
 	if !ok {
 		return s
 	}
@@ -98,6 +100,9 @@ func readServer(n strictyaml.Place, name string) ToolServer {
 	}
 	if hasOAuth {
 		s.OAuth = readOAuth(oauth, s.Headers)
+	}
+	if pass, has := fields.Get("pass_requester"); has {
+		s.PassRequester, _ = pass.Bool()
 	}
 	readServerLimits(&s, fields)
 	return s

@@ -20,7 +20,8 @@ type Baggage struct {
 	ReplyFor string `json:"reply_for,omitempty"`
 	// Party is who from outside caused the work, and whose allowance it uses. It is "" for the company's own work.
 	Party string `json:"party,omitempty"`
-	// Requester is who asked for the work.
+	// Requester is who asked for the work. EncodeMail and DecodeMail leave it out, because it needs the fleet's key:
+	// see commands.Shell.Requester.
 	Requester Requester `json:"requester,omitzero"`
 }
 
@@ -57,15 +58,17 @@ func (b Baggage) Audience() Baggage {
 	return Baggage{Scope: b.Scope, ReplyTo: b.ReplyTo, ReplyFor: b.ReplyFor, Party: b.Party}
 }
 
-// Join returns the baggage of a batch that gains a later message: the deeper chain wins.
+// Join returns the baggage of a batch that gains a later message. The deeper chain wins, and of the requester there
+// remains what both have in common.
 func (b Baggage) Join(later Baggage) Baggage {
+	b.Requester = b.Requester.common(later.Requester)
 	if later.Hops > b.Hops {
 		b.Chain, b.Hops = later.Chain, later.Hops
 	}
 	return b
 }
 
-// Answer returns the baggage of the work's answer to q.
+// Answer returns the baggage of the work's answer to q. The work's requester came with the question, so it is the asker's.
 func (b Baggage) Answer(q OpenQuestion) Baggage {
 	b = b.Forward()
 	b.Scope, b.ReplyTo, b.ReplyFor, b.Party = q.Audience.Scope, q.Audience.ReplyTo, q.Audience.ReplyFor, q.Audience.Party

@@ -40,7 +40,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireBriefing(channels),
 		n.wireLevel(), postureModule, n.wireTokens(), n.wireLogServers(),
 		backupsModule, n.wireMasking(), n.wireRetention(),
-		allowancesModule,
+		allowancesModule, n.wireRequesters(),
 		n.wireHooks(secrets, posture),
 		providersModule, transcriptsModule, n.wireTracing(), previewsModule,
 		n.wirePreflight(), n.wireMCP(ctx), sandboxesModule,

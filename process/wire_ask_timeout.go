@@ -118,7 +118,7 @@ func (n *Node) expireUnheld(ctx context.Context, handle string, seqs []uint64, r
 		}
 		worker := &turn.Worker{
 			Subjects: n.Store.Subjects(), Admission: lease, Cursors: cursors, Ledger: shell,
-			Send: agents{n}.send, Observe: n.Metrics.Turns(), Log: n.Log,
+			Send: agents{n}.send, Requesters: turn.Requesters{Of: n.shell.Requester}, Observe: n.Metrics.Turns(), Log: n.Log,
 		}
 		return worker.Expire(ctx, n.mail, boxes[events.Inbox], seqs, reason)
 	})

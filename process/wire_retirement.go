@@ -14,6 +14,7 @@ import (
 // its own, so that the host does not take such a lease for one it forgot.
 func (n *Node) wireRetirement(self events.Incarnation, host *jobhost.Host) module {
 	shell := commands.New(n.gate.Log(n.Store), n.Store.Subjects(), self)
+	n.proveRequesters(shell)
 	jobs := jobhost.NewRetirer(host, shell)
 	windUp := func(ctx context.Context, t commands.Tenure) error {
 		if err := jobs.EndJobs(ctx, t); err != nil {

@@ -34,6 +34,8 @@ type workerHooks struct {
 	files    turn.FileReader
 	refresh  turn.RefreshFunc
 	erasures turn.Erasures
+
+	requesters *turn.Requesters
 	// reflecting says who runs a seat's reflections. They get a worker of their own, see assembleSeats.
 	reflecting *reflecting
 }
@@ -108,6 +110,9 @@ func (h workerHooks) addTo(w *turn.Worker) {
 	}
 	if h.refresh != nil {
 		w.Refresh = h.refresh
+	}
+	if h.requesters != nil {
+		w.Requesters = *h.requesters
 	}
 	if h.erasures != nil {
 		w.Erasures = h.erasures

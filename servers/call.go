@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/tool"
@@ -17,6 +18,9 @@ import (
 const (
 	methodCall = "tools/call"
 	maxSends   = 3 // of a request that is refused for an expired session or token
+
+	// metaRequester is a key of _meta. MCP asks for a prefix in reverse DNS notation.
+	metaRequester = "io.github.seat-tenure/requester"
 )
 
 // fencedError has the reason why a turn's fence kept a call from being sent.
@@ -46,7 +50,7 @@ func (s *server) send(ctx context.Context, l *link, method string, params map[st
 		return l.call(ctx, method, params)
 	}
 	if parent := tracing.TraceParent(ctx); parent != "" {
-		params["_meta"] = map[string]string{tracing.Header: parent}
+		setMeta(params, tracing.Header, parent)
 	}
 	within := s.within
 	if s.URL != "" && method == methodCall { // the server works on when the seat has left, so the caller decides whether to wait
@@ -71,16 +75,28 @@ func (s *server) send(ctx context.Context, l *link, method string, params map[st
 	return result, err
 }
 
+// setMeta adds a key to the _meta of a request.
+func setMeta(params map[string]any, key string, value any) {
+	meta, has := params["_meta"].(map[string]any)
+	if !has {
+		meta = map[string]any{}
+		params["_meta"] = meta
+	}
+	meta[key] = value
+}
+
 func (s *server) callTimeout() time.Duration { return cmp.Or(s.Timeout, callFor) }
 
 // call calls the tool that the server knows by this name.
-func (s *server) call(ctx context.Context, name string, args json.RawMessage) (json.RawMessage, error) {
+func (s *server) call(ctx context.Context, name string, args json.RawMessage, who events.Requester) (json.RawMessage, error) {
 	if len(args) == 0 || string(args) == "null" {
 		args = json.RawMessage(`{}`) // many servers refuse null
 	}
-	return s.serve(ctx, name, func() (json.RawMessage, error) {
-		return s.request(ctx, methodCall, map[string]any{"name": name, "arguments": args})
-	})
+	params := map[string]any{"name": name, "arguments": args}
+	if s.PassRequester {
+		setMeta(params, metaRequester, who)
+	}
+	return s.serve(ctx, name, func() (json.RawMessage, error) { return s.request(ctx, methodCall, params) })
 }
 
 // serve runs an agent's call in one of the server's slots, and turns its outcome into that of a tool.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -146,8 +147,8 @@ func (s *server) tool(t tool.Tool, d listedTool) tool.Tool {
 	t.Title, t.Does, t.Args = d.Title, d.Description, d.InputSchema
 	t.Hints, _ = json.Marshal(&d.Annotations) // strings and booleans always encode
 	t.Outside = tool.Acts(t.Hints) && !slices.Contains(s.Reads, d.Name)
-	return tool.OfServer(t, func(ctx context.Context, args json.RawMessage) (json.RawMessage, error) {
-		return s.call(mcpclient.WithSchema(ctx, d.InputSchema), d.Name, args)
+	return tool.OfServerFor(t, func(ctx context.Context, who events.Requester, args json.RawMessage) (json.RawMessage, error) {
+		return s.call(mcpclient.WithSchema(ctx, d.InputSchema), d.Name, args, who)
 	})
 }
 

@@ -58,6 +58,8 @@ type Spec struct {
 	StartTimeout time.Duration      // to start and list the tools; 0 is 45 seconds
 	Tools        []string           // names of the tools to offer, in which * is any text; none: all
 	OAuth        *ClientCredentials // nil: requests to URL carry no access token
+
+	PassRequester bool // each call has the requester of its turn in _meta
 }
 
 // ClientCredentials are the OAuth credentials with which a server's access tokens are obtained.

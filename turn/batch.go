@@ -122,7 +122,7 @@ func (b *mailbox) gather(ctx context.Context, first *lane.Mail, joining []*lane.
 			return batch{}, err
 		}
 		if there { // else it is looked after when its own turn comes
-			g.take(msg)
+			g.take(ctx, msg)
 		}
 	}
 	if unread := new(lane.Mail); !g.full() && first.Admits(unread) {
@@ -168,7 +168,7 @@ func (b *mailbox) ahead(ctx context.Context, g *gathering, from uint64, most int
 			return err
 		}
 		from = msg.Seq
-		if !g.take(msg) {
+		if !g.take(ctx, msg) {
 			g.seen = append(g.seen, msg.Seq)
 		}
 	}
@@ -183,6 +183,8 @@ type gathering struct {
 	bytes  int
 	shut   bool // something of the conversation did not fit: what follows it must not overtake
 	worker *Worker
+
+	requester *events.Requester // of the first; nil until it is needed
 }
 
 // ordered is the batch in the stream's order, with what was seen on the way to its
@@ -196,12 +198,13 @@ func (g *gathering) ordered() batch {
 func (g *gathering) full() bool { return g.shut || len(g.msgs) >= lane.MaxBatch }
 
 // take adds the message if it belongs to the batch and fits.
-func (g *gathering) take(msg events.Message) bool {
+func (g *gathering) take(ctx context.Context, msg events.Message) bool {
 	mail, err := g.worker.decode(msg)
 	if err != nil || mail.Conversation != g.mail.Conversation || !g.worker.takes(mail.Type) || g.ids[mail.ID] {
 		return false
 	}
-	if g.bytes += len(mail.Data); g.bytes > maxBatchBytes || mail.Baggage.Audience() != g.mail.Baggage.Audience() || g.worker.continues(mail) {
+	g.bytes += len(mail.Data)
+	if g.bytes > maxBatchBytes || mail.Baggage.Audience() != g.mail.Baggage.Audience() || g.worker.continues(mail) || !g.mayShare(ctx, msg, mail) {
 		g.shut = true
 		return false
 	}

@@ -143,6 +143,11 @@ func (b *mailbox) setAside(ctx context.Context, msg events.Message, reason strin
 		return p, err
 	}
 	mail, _ := events.DecodeMail(b.worker.Subjects, msg) // what cannot be read is set aside without an id
+	if len(mail.Answers().Owed) > 0 {                    // only the answer needs the requester
+		if err := b.worker.identify(ctx, msg, &mail); err != nil {
+			return p, err
+		}
+	}
 	p, v := b.worker.setAside(ctx, b.m, msg, mail, reason)
 	if v == deferred {
 		return p, fmt.Errorf("%w: another node has the seat now, or is about to", events.ErrUnavailable)

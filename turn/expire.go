@@ -46,6 +46,9 @@ func (b *mailbox) expireOne(ctx context.Context, seq uint64, reason string) erro
 	if err != nil || mail.Type != events.A2ARequest {
 		return err
 	}
+	if err := w.identify(ctx, msg, &mail); err != nil {
+		return err
+	}
 	// Unlike a turn, this does not go ahead without the ledger: a failure would displace the real answer.
 	c, done, err := w.completion(ctx, mail)
 	if err == nil && !done {

@@ -134,7 +134,7 @@ func (r *laneRun) gather(ctx context.Context) disposition {
 				g = r.box.gathering(msg)
 			}
 		default:
-			g.take(msg)
+			g.take(ctx, msg)
 		}
 		if g.full() {
 			break

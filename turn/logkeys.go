@@ -25,6 +25,8 @@ const (
 	logFenced              = "mailbox_taken_over"
 	logAttemptUnrecorded   = "mailbox_cursor_not_written"
 	logMailUnread          = "mail_not_read"
+	logRequesterUnknown    = "requester_unknown"
+	logRequesterUnproved   = "requester_unproved"
 	logMailGone            = "mail_gone"
 	logMailKept            = "mail_purge_postponed"
 	logMailSwapped         = "mail_stream_swapped"

@@ -105,6 +105,8 @@ type Worker struct {
 	// Scope returns the memory scope in which a seat works on the mail. If it is nil, that is the
 	// scope that the mail carries.
 	Scope func(events.Mail) string
+	// Requesters says who asked for the work on mail.
+	Requesters Requesters
 	// Files reads the attachments of mail. If it is nil, agents are told that they are gone.
 	Files FileReader
 	// Records, if not nil, keeps the steps of turns.
@@ -184,13 +186,15 @@ func (w *Worker) handle(ctx context.Context, in *mailbox, b batch) disposition {
 	all := make([]trigger, len(b.msgs))
 	for i, msg := range b.msgs {
 		mail, err := w.decode(msg)
-		all[i] = trigger{msg.Seq, mail}
 		switch {
 		case err != nil: // it is alone: only readable mail is gathered
 			return w.parkUnreadable(ctx, in, msg, mail, err)
+		case w.identify(ctx, msg, &mail) != nil:
+			return unasked
 		case !w.takes(mail.Type): // K4: told, settled, never recorded in the ledger
 			return w.park(ctx, in, msg, mail, fmt.Sprintf("mail of type %q runs no turn", clip(mail.Type, maxTool)))
 		}
+		all[i] = trigger{msg.Seq, mail}
 	}
 	todo, v := w.skipErased(ctx, in, all, slices.Concat(b.seen, b.seqs()))
 	if v == proceed {

@@ -82,7 +82,8 @@ func (s *Search) classify(t Trace) *candidate {
 		c.named, other = c.named || hers, other || !hers
 		stranger = stranger || !hers && strings.Contains(sender, ":") // a handle is of the company
 	}
-	c.own = inScope || c.named && !t.merged || s.is(events.EraseSender, t.about) || s.is(events.EraseConversation, t.Conversation)
+	c.own = inScope || c.named && !t.merged || s.is(events.EraseSender, t.about) || s.is(events.EraseConversation, t.Conversation) ||
+		s.is(events.EraseSender, t.asker)
 	if s.kind != events.EraseSender || s.subject == "" {
 		return c
 	}

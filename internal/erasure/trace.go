@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/work/requester"
 )
 
 // A Ref names a stored message.
@@ -38,6 +39,7 @@ type Trace struct {
 	Mail         []string // ids
 
 	key     Key
+	asker   string   // the sender of its requester, whose name follows her work to colleagues
 	about   string   // the person whom it describes
 	merged  bool     // it comes from several turns, and not all of one sender
 	running bool     // the other mail of its batch may yet get a turn of its own
@@ -153,6 +155,8 @@ func (t *Trace) mail(m events.Message) {
 	id, chain := h.Get(events.HeaderID), h.Get(events.HeaderChain)
 	t.Senders, t.Conversation, t.Scope = present(h.Get(events.HeaderSender)), h.Get(events.HeaderConversation), h.Get(events.HeaderScope)
 	t.Mail, t.Chains = present(id), present(chain, events.Mail{Handle: t.Seat, ID: id}.ChainAt(m.Seq))
+	claimed, _ := requester.Claimed(h)
+	t.asker = claimed.Sender
 }
 
 func (t *Trace) group(data []byte) error {
@@ -172,15 +176,23 @@ func (t *Trace) group(data []byte) error {
 	return nil
 }
 
-// record reads no steps, which are most of what a search passes over. Quotes within a JSON string are escaped, so no
-// value can look like the key.
+// record reads no steps but the first, since they are most of what a search passes over. Quotes within a JSON string are
+// escaped, so no value can look like the key.
 func (t *Trace) record(work, part string, data []byte) error {
 	if part == "history" {
 		t.linkWork(work)
 		return nil
 	}
-	if head, _, found := bytes.Cut(data, []byte(`,"steps":[`)); found {
+	head, steps, found := bytes.Cut(data, []byte(`,"steps":[`))
+	if found {
 		data = append(slices.Clip(head), '}')
+	}
+	if bytes.HasPrefix(steps, []byte(`{"number":1,`)) {
+		var first struct{ Requester events.Requester }
+		if err := json.NewDecoder(bytes.NewReader(steps)).Decode(&first); err != nil {
+			return err
+		}
+		t.asker = first.Requester.Sender
 	}
 	var a events.TurnAttempt
 	if err := json.Unmarshal(data, &a); err != nil {
@@ -229,6 +241,7 @@ func (t *Trace) event(e events.Event) {
 func (t *Trace) job(j events.JobRecorded) {
 	t.Place, t.work, t.Mail = streams.Jobs, []string{j.Key}, []string{job.FinishedID(j.ID())}
 	t.Senders, t.Conversation, t.Scope, t.Chains = present(j.Sender), j.Conversation, j.Baggage.Scope, present(j.Baggage.Chain)
+	t.asker = j.Baggage.Requester.Sender
 	t.linkWork(j.Key)
 	t.several = len(j.Mail) > 1 || j.Previous != "" || j.Baggage.Hops > 0
 	for _, m := range j.Mail {

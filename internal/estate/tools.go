@@ -163,12 +163,14 @@ func requesting[A any](s *Service, method records.Method, request func(A) record
 // each other tasks.
 //
 // A task from a turn with a memory scope gets a scope of its own. Without one, the assignee would remember all customers'
-// tasks together. That of the turn may name the customer, and no erasure reaches the estate.
+// tasks together. That of the turn may name the customer, and no erasure reaches the estate. Nor does a task keep the
+// requester, since anybody can edit what it asks for.
 func (s *Service) extendChain(ctx context.Context, c tool.Call, q *records.Request) error {
 	if q.Assignee() == "" {
 		return nil
 	}
 	q.Baggage = new(c.Baggage.Forward())
+	q.Baggage.Requester = events.Requester{}
 	if q.Baggage.Scope != "" {
 		q.Baggage.Scope = "task:" + q.Op
 	}

@@ -15,12 +15,15 @@ func TestATaskHasAScopeThatNamesNobody(t *testing.T) {
 	s := &estate.Service{Deps: estate.Deps{Company: func() company.Company { return company.Company{} }}}
 	stored := func(scope, call string) string {
 		var c tool.Call
-		c.Baggage.Scope = scope
+		c.Baggage.Scope, c.Baggage.Requester.Sender = scope, "email:kim@c.example"
 		q := records.Request{
 			Method: records.Add, Kind: events.EstateTask, Title: new("t"), Owner: new("billing"), By: records.BySeat("support"), Op: records.OpID(call),
 		}
 		if err := estate.ExtendChain(s, t.Context(), c, &q); err != nil {
 			t.Fatal(err)
+		}
+		if q.Baggage.Requester != (events.Requester{}) {
+			t.Errorf("a task keeps %+v", q.Baggage.Requester)
 		}
 		return q.Baggage.Scope
 	}

@@ -199,7 +199,7 @@ func Erase(j Record, now time.Time) (_ Record, changed bool) {
 		return j, false
 	}
 	changed = j.State != events.JobEnded || j.Conversation != "" || j.Post != "" || len(j.Questions.Owed) > 0 || !j.Reply.IsZero()
-	j.Sender = ""
+	j.Sender, j.Baggage.Requester = "", events.Requester{}
 	j.Conversation, j.Baggage.ReplyTo, j.Questions.Owed, j.Post, j.Reply = "", "", nil, "", events.JobData{}
 	return End(j, events.JobCancelled, "its customer was erased", now), changed
 }

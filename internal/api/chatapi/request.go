@@ -137,8 +137,8 @@ func Parse(h http.Header, body []byte) (Request, error) {
 		return Request{}, err
 	}
 	if user := cmp.Or(h.Get("X-OpenWebUI-User-Id"), w.SafetyIdentifier, w.User); user != "" {
-		q.Mail.Sender = "chat:" + user
-		if err := intake.Line("user", user, intake.MaxText-len("chat:")); err != nil {
+		q.Mail.Sender = intake.ChatSender + user
+		if err := intake.Line("user", user, intake.MaxText-len(intake.ChatSender)); err != nil {
 			return Request{}, err
 		}
 	}

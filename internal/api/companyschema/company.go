@@ -86,6 +86,8 @@ func server() node {
 		"calls":         integer(1, company.MaxServerCalls).doc("Concurrent calls per seat. By default 8, or for a url the role's concurrency if that is higher."),
 		"effects":       enum("here", "outside").doc("here if what the tools change stays on the node, else outside."),
 		"reads":         oneOrMore(scalar).doc("Tools that change nothing, although the server does not declare it."),
+
+		"pass_requester": boolean.byDefault(false).doc("Each call tells the server who asked for the work, in _meta."),
 	}).exactlyOne("command", "url")
 }
 

@@ -17,7 +17,7 @@ var samples = []string{
 	`company: {name: a, timezone: UTC, url: "https://a.example", loop_limit: 1}`,
 	`company: {name: a, budget: {tokens: &w {day: 1, week: 1, month: 1}, usd: *w, turns: *w}}`,
 	`providers: {p: {api: anthropic, url: "http://a", key: k, headers: {a: b}, concurrency: 1}}`,
-	`servers: {s: {command: [a], args: [a], type: stdio, env: {A: b}, start_timeout: 1m, timeout: 1m, result: 1MB, calls: 1, effects: here, reads: [a]}}`,
+	`servers: {s: {command: [a], args: [a], type: stdio, env: {A: b}, start_timeout: 1m, timeout: 1m, result: 1MB, calls: 1, effects: here, reads: [a], pass_requester: true}}`,
 	`servers: {s: {url: "http://a", headers: {a: b}, oauth: {token_url: "http://a", client_id: a, client_secret: "${secret:a}", scopes: [a]}}}`,
 	`{callbacks: {c: {url: "http://a", secret: s}}, roles: [{handle: a, runner: {echo: {}}}],
 	  hooks: {h: {to: a, verify: github, secret: s, when: {event: [a]}, unless: {event: [b]}, conversation: c, post_to: "callback:c"}}}`,

@@ -39,7 +39,13 @@ func offerTo(who identity.Principal, hasRecords bool) offer {
 	return offer{who.Has(identity.Send), who.Has(identity.Send) || who.Has(identity.Read), reads, reads && who.Has(identity.Operate)}
 }
 
-type requestKey struct{}
+type (
+	requestKey struct{}
+	userKey    struct{}
+)
+
+// headerUser names the user for whom the caller sends mail. It is no argument of the tool, since a model writes those.
+const headerUser = "Tenure-User"
 
 // New returns the handler for callers whom the node has authenticated. The node must also have checked the request's
 // Host against DNS rebinding.
@@ -59,7 +65,8 @@ func New(node Node) http.Handler {
 		DisableLocalhostProtection: true, // it knows no names of proxies
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		h.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), requestKey{}, r.Context().Done())))
+		ctx := context.WithValue(r.Context(), userKey{}, r.Header.Get(headerUser))
+		h.ServeHTTP(w, r.WithContext(context.WithValue(ctx, requestKey{}, r.Context().Done())))
 	})
 }
 

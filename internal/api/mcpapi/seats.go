@@ -94,6 +94,12 @@ func (s server) send(ctx context.Context, a sendArgs) (any, error) {
 	if strings.TrimSpace(a.Text) == "" {
 		return nil, &intake.InvalidError{Field: "text", Problem: "it is empty"}
 	}
+	if user, _ := ctx.Value(userKey{}).(string); user != "" {
+		if err := intake.Line(headerUser, user, intake.MaxText-len(intake.ChatSender)); err != nil {
+			return nil, err
+		}
+		mail.Sender = intake.ChatSender + user
+	}
 	leave, err := s.node.Enter(ctx, a.Seat)
 	if err != nil {
 		return nil, err

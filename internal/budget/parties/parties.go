@@ -4,18 +4,14 @@ package parties
 
 import (
 	"context"
-	"crypto/rand"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -36,11 +32,10 @@ type reached map[string]time.Time
 // Registry is safe for concurrent use. It needs feature level 3, as all work of parties does. Reports are stored while
 // Run runs.
 type Registry struct {
-	keyCell fleetstate.Cell[[]byte]
-	record  fleetstate.Cell[reached]
-	log     *slog.Logger
-	key     atomic.Pointer[[]byte] // nil until it has been read; it never changes
-	wake    chan struct{}          // one slot
+	key    *fleetstate.Key
+	record fleetstate.Cell[reached]
+	log    *slog.Logger
+	wake   chan struct{} // one slot
 
 	mu       sync.Mutex
 	reported reached // by this node
@@ -49,41 +44,19 @@ type Registry struct {
 // New returns a registry. gate, unless nil, delays a write while a backup marks its instant.
 func New(store broker.Store, gate func(context.Context, func() error) error, log *slog.Logger) *Registry {
 	return &Registry{
-		keyCell: fleetstate.Cell[[]byte]{Broker: store, Name: "party-key", Gate: gate},
-		record:  fleetstate.Cell[reached]{Broker: store, Name: "allowances", Gate: gate},
-		log:     log, wake: make(chan struct{}, 1), reported: reached{},
+		key:    &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: store, Name: "party-key", Gate: gate}},
+		record: fleetstate.Cell[reached]{Broker: store, Name: "allowances", Gate: gate},
+		log:    log, wake: make(chan struct{}, 1), reported: reached{},
 	}
 }
 
 // Of returns the party that writes to a seat under that name. Every node of a fleet returns the same.
 func (r *Registry) Of(ctx context.Context, kind allowance.Kind, seat, name string) (allowance.Party, error) {
-	if key := r.key.Load(); key != nil {
-		return allowance.Keyed(*key, kind, seat, name), nil
-	}
-	key, err := r.loadKey(ctx)
+	key, err := r.key.Get(ctx)
 	if err != nil {
 		return allowance.Party{}, fmt.Errorf("read the key of the parties: %w", err)
 	}
-	r.key.Store(&key)
 	return allowance.Keyed(key, kind, seat, name), nil
-}
-
-// loadKey returns the fleet's key, which the first node that needs it creates.
-func (r *Registry) loadKey(ctx context.Context) ([]byte, error) {
-	key, version, err := r.keyCell.Load(ctx)
-	if err != nil || version != 0 {
-		return key, err
-	}
-	key = []byte(rand.Text())
-	err = r.keyCell.Swap(ctx, key, 0)
-	if !errors.Is(err, events.ErrConflict) {
-		return key, err
-	}
-	key, version, err = r.keyCell.Load(ctx)
-	if err == nil && version == 0 { // the other node's write is still in flight
-		err = events.ErrBusy
-	}
-	return key, err
 }
 
 // Report notes that a request was refused. It does not block.

@@ -74,7 +74,8 @@ func (c *Connector) ShowThread(ctx context.Context, t *turn.Turn, next func(cont
 	t.Thread = hook.Marshal(thread)
 	reply, err := next(ctx)
 	if text, _ := outcome.Text(reply.JSON); text != "" {
-		t.AlsoAnswered = thread.Answered()
+		apart := current.UsesRequester() // then the message of another sender needs a turn of its own
+		t.AlsoAnswered = thread.answered(func(sender string) bool { return !apart || sender == t.Baggage.Requester.Sender })
 	}
 	return reply, err
 }

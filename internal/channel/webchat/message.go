@@ -173,7 +173,7 @@ func (s *Server) store(ctx context.Context, r *request, who caller, party allowa
 	mail := events.Mail{
 		Handle: who.Seat, Type: events.ExternalNotification, ID: who.mailID(m.id), Data: hook.Marshal(mailData{m.text, who.user}),
 		Conversation: who.String(), Sender: who.String(), SenderName: who.name,
-		Baggage: events.Baggage{ReplyTo: who.String(), Party: party.String()},
+		Baggage: events.Baggage{ReplyTo: who.String(), Party: party.String(), Requester: who.requester()},
 	}
 	if refused := s.attach(ctx, r, who.Visitor, &mail, m); refused != nil {
 		return refused

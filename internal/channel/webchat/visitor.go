@@ -112,6 +112,14 @@ type caller struct {
 	expires    time.Time // zero for an anonymous one
 }
 
+// requester is zero for an anonymous visitor: the seat takes it from her mail's sender.
+func (c caller) requester() events.Requester {
+	if !c.User {
+		return events.Requester{}
+	}
+	return events.Requester{Sender: c.String(), Channel: Scheme, User: c.user, Issuer: events.WebIssuer(c.Seat)}
+}
+
 var errShortSecret = fmt.Errorf("the secret needs at least %d bytes, such as from `openssl rand -hex 32`", minSecret)
 
 // verifyUser reads a site's JSON Web Token, which any line of the secret may have signed.

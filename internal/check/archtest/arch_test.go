@@ -15,7 +15,7 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/work/outcome", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/work/requester", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/work/outcome", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
@@ -68,7 +68,7 @@ var folders = map[string]folderRule{
 	"lines":       {nil, "a log and a last word wait for no reader, whatever they say"},
 	"watchdog":    {[]string{"clock", "lines"}, "it watches the loops of all packages above it"},
 	"reload":      {nil, "files that are renewed while a process runs are read again in one way, whoever serves with them"},
-	"commands": {[]string{"events", "refusal", "placement", "aggregates", "sagas", "projections", "company", "clock"},
+	"commands": {[]string{"internal/work/requester", "events", "refusal", "placement", "aggregates", "sagas", "projections", "company", "clock"},
 		"the write shell takes the log as an interface of its own, so that any log will do"},
 	"duty": {[]string{"internal/fleet/borrow", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "broker", "badgerstore"},
 		"what one node does for the whole fleet holds leases of its own; it runs no seats and may not reach into the host"},
@@ -81,7 +81,7 @@ var folders = map[string]folderRule{
 	"internal/work/steps": {[]string{"events"}, "runners add steps and the API reads them, so the record takes its stream as an interface"},
 	"internal/erasure/eraser": {[]string{"events", "refusal", "projections", "commands", "broker", "internal/job/approval", "internal/erasure", "internal/fleet/fleetstate", "internal/job", "internal/fleet/peer"},
 		"it reaches what a node runs through interfaces, so it knows no store but the streams"},
-	"internal/erasure":       {[]string{"events", "internal/support/identity", "internal/job"}, "what belongs to a customer follows from the stored messages alone"},
+	"internal/erasure":       {[]string{"internal/work/requester", "events", "internal/support/identity", "internal/job"}, "what belongs to a customer follows from the stored messages alone"},
 	"internal/fleet/follow":  {[]string{"events"}, "every reader catches up with a stream in one way"},
 	"internal/fleet/prune":   {[]string{"events"}, "old messages are removed in one way"},
 	"internal/fleet/streams": {[]string{"events"}, "the streams are listed once"},
@@ -112,14 +112,15 @@ var folders = map[string]folderRule{
 		"handoffs are driven through an interface of the host, which they may not reach into"},
 	"seat": {[]string{"handoff", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore"},
 		"the host runs seats; turns come to it through an interface of its own"},
-	"secret":             {[]string{"company"}, "whatever needs a secret, it is read in one way, and no error tells it"},
-	"child":              {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
-	"internal/work/lane": {[]string{"events"}, "which conversation runs next follows from the mail that waits"},
+	"secret":                  {[]string{"company"}, "whatever needs a secret, it is read in one way, and no error tells it"},
+	"child":                   {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
+	"internal/work/requester": {[]string{"events"}, "who asked for a mail follows from the mail and the fleet's key"},
+	"internal/work/lane":      {[]string{"events"}, "which conversation runs next follows from the mail that waits"},
 	"turn": {[]string{"internal/job/rules", "internal/agent/session", "internal/agent/acp", "internal/work/attach", "internal/model/provider", "internal/work/lane", "internal/support/tracing", "internal/job", "internal/budget", "internal/budget/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
 		"a turn asks for admission through an interface; it may not reach into the host"},
 	"internal/support/identity": {nil, "who may do what is decided in one place, whichever way they came in"},
 	"internal/work/live":        {[]string{"events", "secret", "internal/fleet/peer"}, "previews pass between nodes, and nothing that is true depends on them"},
-	"internal/work/intake":      {[]string{"internal/work/outcome", "events", "company", "projections", "internal/support/identity", "internal/job", "internal/work/live"}, "every API and chat is an adapter over it, so it may know none of them"},
+	"internal/work/intake":      {[]string{"internal/work/requester", "internal/work/outcome", "events", "company", "projections", "internal/support/identity", "internal/job", "internal/work/live"}, "every API and chat is an adapter over it, so it may know none of them"},
 	"internal/api/adapter":      {[]string{"internal/work/outcome", "events", "company", "projections", "internal/support/identity", "internal/work/intake"}, "adapters reach a seat only through the API's rights and limits"},
 	"internal/api/chatapi":      {[]string{"internal/work/outcome", "events", "internal/api/adapter", "internal/work/attach", "internal/support/identity", "internal/work/intake"}, "it translates a protocol, and keeps no state"},
 	"internal/api/mcpapi":       {[]string{"internal/work/outcome", "events", "internal/api/adapter", "internal/support/identity", "internal/work/intake", "internal/estate/records"}, "it translates a protocol, and can neither decide jobs nor operate"},
@@ -143,7 +144,7 @@ var folders = map[string]folderRule{
 	"internal/agent/mcpclient": {[]string{"child", "internal/support/oauth"}, "what became of a request is decided from that request alone, whoever made it"},
 	"internal/support/oauth":   {[]string{"secret"}, "MCP servers and mailboxes get their tokens in one way"},
 	"internal/support/tracing": {[]string{"secret"}, "spans know names and numbers of the work, and never its content"},
-	"servers": {[]string{"internal/agent/mcpclient", "internal/support/oauth", "internal/support/tracing", "child", "part", "tool"},
+	"servers": {[]string{"events", "internal/agent/mcpclient", "internal/support/oauth", "internal/support/tracing", "child", "part", "tool"},
 		"a seat's MCP servers come up and go down with it, whoever calls their tools"},
 	"internal/support/cron": {nil, "due times are computed in one way, for validation and for firing"},
 	"internal/channel/schedule": {[]string{"events", "company", "internal/support/cron"},
@@ -278,7 +279,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/coder/websocket", []string{"graph", "internal/channel/slack"}, []string{"process"}, "only the API and Slack's Socket Mode speak WebSocket"},
 	{"cel.dev/cel-go", []string{"internal/support/expr"}, nil, "the expressions of rules are CEL"},
 	{"github.com/hashicorp/golang-lru/v2", []string{"graph", "internal/channel/webchat", "internal/support/expr"}, nil, "recent events, addresses and expressions are kept in memory"},
-	{"github.com/golang-jwt/jwt/v5", []string{"internal/channel/webchat"}, nil, "sites sign their users in with the libraries that they have"},
+	{"github.com/golang-jwt/jwt/v5", []string{"internal/channel/webchat"}, []string{"process"}, "sites sign their users in with the libraries that they have"},
 	{"github.com/coreos/go-oidc/v3", []string{"internal/api/signin"}, nil, "ID tokens are checked in one place"},
 	{"github.com/spf13/", []string{"cmd", "internal/cli", "process"}, nil, "commands are parsed in cmd/ alone; what a flag says of the node file is decided beside it"},
 	{"github.com/mattn/go-isatty", []string{"plain"}, nil, "whether a person reads along is found out in one way"},

@@ -83,7 +83,7 @@ func (a *attempt) repeated(j job.Record, text string) *job.Record {
 	j.Args = job.Text(text)
 	c, call := a.Company(), approval.CallOf(j)
 	for _, other := range a.related() {
-		if other.Kind != j.Kind || !job.Joinable(*other, a.turn.Baggage.ReplyTo) {
+		if other.Kind != j.Kind || !job.Joinable(*other, a.turn.Baggage.ReplyTo) || !mayShare(c, *other, a.turn.Baggage) {
 			continue
 		}
 		if j.Kind == events.JobApproval && approval.CallOf(*other) == call && !approval.ServerChanged(c, *other) ||
@@ -93,6 +93,11 @@ func (a *attempt) repeated(j job.Record, text string) *job.Record {
 		}
 	}
 	return nil
+}
+
+// mayShare reports whether the requester of some mail lets it join, answer or continue the work of j.
+func mayShare(c company.Company, j job.Record, mail events.Baggage) bool {
+	return j.Baggage.Requester == mail.Requester || !c.UsesRequester()
 }
 
 // awaitsApproval reports whether a job of the seat is yet to make the call. Then it is not made a second way, even if
@@ -139,6 +144,7 @@ func (a *attempt) join(ctx context.Context, e turn.TurnEnd) error {
 			return j, false, errJoinedTooLate
 		}
 		j.Baggage.ReplyFor = cmp.Or(j.Baggage.ReplyFor, a.turn.Baggage.ReplyFor)
+		j.Baggage.Requester = j.Baggage.Join(a.turn.Baggage).Requester
 		return job.Join(j, mail, a.turn.Questions, a.turn.Baggage.ReplyTo), true, nil
 	})
 	if err != nil {

@@ -67,7 +67,7 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 	}
 	if a.due != nil {
 		err = a.resume(ctx, call)
-	} else if a.continues = continuationOf(a.jobs(), a.turn.Events[0].ID); a.continues != nil && a.continues.Baggage.Scope == a.turn.Baggage.Scope {
+	} else if a.continues = continuationOf(a.jobs(), a.turn.Events[0].ID); a.mayContinue(c) {
 		if err = a.restore(ctx, *a.continues); errors.Is(err, events.ErrNotFound) {
 			err = nil // the answer is still worth a turn
 		}
@@ -79,6 +79,11 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 	a.turn.Tools = a.tools(c, role, len(related) > 0)
 	a.turn.OpenJobs = a.describe(ctx, c, related)
 	return nil
+}
+
+// mayContinue reports whether the turn gets the context that was kept for its mail. A sender chooses the mail's id.
+func (a *attempt) mayContinue(c company.Company) bool {
+	return a.continues != nil && a.continues.Baggage.Scope == a.turn.Baggage.Scope && mayShare(c, *a.continues, a.turn.Baggage)
 }
 
 // restore gives the turn the context that j keeps.

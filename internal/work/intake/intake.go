@@ -93,15 +93,15 @@ func (e *MaybeStoredError) Error() string {
 	return "the mail may have been stored; send it again with the id " + e.ID + ", and no second turn starts"
 }
 
-// Submit stores mail in its seat's inbox, as Own returns it, and returns its position. It sets the mailbox, time, source
-// and actor, and a visitor as the sender. Errors: those of Check, *MaybeStoredError, and the broker's.
+// Submit stores mail in its seat's inbox, as Own returns it, and returns its position. It sets the mailbox, time, source,
+// actor and requester, and a visitor as the sender. Errors: those of Check, *MaybeStoredError, and the broker's.
 func (in *Intake) Submit(ctx context.Context, who identity.Principal, mail events.Mail) (uint64, error) {
 	if err := in.Check(ctx, who, mail); err != nil {
 		return 0, err
 	}
 	mail = Own(who, mail)
 	mail.Mailbox, mail.Time, mail.Source, mail.Actor = events.Inbox, time.Now(), string(in.Self), who.ID
-	mail.Baggage.Party = in.Party(who, mail)
+	mail.Baggage.Party, mail.Baggage.Requester = in.Party(who, mail), verified(who, mail)
 	if who.Kind == identity.Visitor {
 		mail.Sender, mail.Actor = who.ID, ""
 	}

@@ -19,7 +19,7 @@ type Request struct {
 		Name, Cursor, URI string
 		RequestID         json.RawMessage
 		Arguments         json.RawMessage
-		Meta              map[string]string `json:"_meta"`
+		Meta              map[string]any `json:"_meta"`
 	}
 	HTTP *http.Request
 	W    http.ResponseWriter
