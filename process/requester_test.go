@@ -104,7 +104,11 @@ func TestRequesterCannotBeClaimed(t *testing.T) {
 		s.api("POST /seats/support/mail?conversation="+kim+"&from="+kim, `{}`, "202")
 		s.api("POST /seats/support/mail?from=token:app/42", `{}`, "202")
 		s.publish("support", nil, `{}`, "ce-id", "bare", "requester", claim)
-		s.expect("support:refused support:refused support:refused support:refused")
+		for i, req := range s.expect("support:refused support:refused support:refused support:refused") {
+			if who := req.Baggage.Requester; who.Sender == "" || who.Channel == "" || who.User != "" || who.Issuer != "" {
+				t.Errorf("turn %d has %+v", i, who)
+			}
+		}
 
 		// The answer is the node's own mail, so it must not take the user from the question.
 		s.publish("billing", nil, `{}`, "ce-id", "q", "ce-type", events.A2ARequest, "ce-source", "support", "questions", `{"asked":1,"audience":{"requester":`+claim+`}}`)
