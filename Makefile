@@ -35,11 +35,11 @@ SEATS         ?= 10000
 
 # Seconds after the start of `make ci` by which each stage has ended; what one does not
 # use, the next ones have. They leave room for a busy machine with empty caches.
-CI_BUILD_LINT := 900
-CI_TEST       := 1450
-CI_RACE       := 3200
-CI_SIM        := 3350
-CI_PROGRAMS   := 3850
+CI_BUILD_LINT := 1200
+CI_TEST       := 1900
+CI_RACE       := 3450
+CI_SIM        := 3600
+CI_PROGRAMS   := 4000
 CI_COMPAT     := 4180
 
 # Seeds that `make sim` plays, and the first of them. The stage of `make ci` plays
@@ -118,9 +118,9 @@ RACE := -shuffle=on -gcflags=all=-d=checkptr=0 -p $(RACE_PARALLEL) -parallel $(R
 test-race sim-race interop-race: export GORACE := atexit_sleep_ms=50
 test-race sim-race interop-race: export GOGC := 200
 
-# What `make ci` leaves out of test-race, to stay within its time on a slow machine. archtest only reads files. The
-# simulator's tests need ten minutes with the detector: CI runs sim-race instead, and `make interop` all of them.
-CI_RACE_EXCEPT := sim|archtest
+# What `make ci` leaves out of test-race, to stay within its time on a slow machine. The simulator's tests need ten minutes
+# with the detector: CI runs sim-race instead, and `make interop` all of them. The other packages start no goroutine.
+CI_RACE_EXCEPT := sim|archtest|aggregates|audit|company|knowledge|learning|placement|projections|recall|sagas
 
 .PHONY: test-race
 test-race: ## every package at its default depth, with the race detector (gcc); NO_CONFINE as for test
