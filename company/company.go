@@ -79,7 +79,7 @@ type Role struct {
 	Approve    []string            // tools whose calls wait for approval; see NeedsApproval
 	Sandbox    *events.SandboxSpec // nil: the agent cannot call run_sandbox
 	SlackUser  string              // a human's member ID on Slack
-	Rules      []Rule              // on calls of its tools
+	Rules      []CallRule          // on calls of its tools
 	Bind       []Binding           // arguments that the node fills in
 	Issuers    []string            // whose users Bind accepts, besides those of the seat's own web chat
 	// Access is what a human may do after signing in: decide, read, operate or admin; "" for nothing.

@@ -19,21 +19,21 @@ const (
 	MaxTotal = 1e12
 )
 
-// An Effect is what a rule does to a call that it matches.
-type Effect string
+// A RuleEffect is what a rule does to a call that it matches.
+type RuleEffect string
 
 // The effects. Deny wins.
 const (
-	RequireApproval Effect = "require_approval"
-	Deny            Effect = "deny"
+	RequireApproval RuleEffect = "require_approval"
+	Deny            RuleEffect = "deny"
 )
 
-// A Rule matches the calls of a tool for which When is true and, if it has a Total, that would pass that.
-type Rule struct {
+// A CallRule matches the calls of a tool for which When is true and, if it has a Total, that would pass that.
+type CallRule struct {
 	Tool   string // as an entry of Role.Approve
 	When   string // a CEL expression; "" is true
 	Total  *Total
-	Then   Effect
+	Then   RuleEffect
 	Reason string // for the agent; may be ""
 }
 
@@ -51,7 +51,7 @@ type TotalLimit struct {
 }
 
 // Covers reports whether the rule is about the tool.
-func (r Rule) Covers(tool string) bool { return approves(r.Tool, tool) }
+func (r CallRule) Covers(tool string) bool { return approves(r.Tool, tool) }
 
 // HasRules reports whether some role has rules or bindings, so that it matters who asked for a turn.
 func (c Company) HasRules() bool { return c.ruled }
@@ -87,7 +87,7 @@ func (r *Role) readRules(fields strictyaml.Map) {
 	}
 }
 
-func (r *Role) readRule(n strictyaml.Place) (rule Rule) {
+func (r *Role) readRule(n strictyaml.Place) (rule CallRule) {
 	fields, ok := n.Fields("tool", "when", "total", "then", "reason")
 	if !ok {
 		return rule
@@ -106,7 +106,7 @@ func (r *Role) readRule(n strictyaml.Place) (rule Rule) {
 	const effects = "write then: deny, or then: require_approval"
 	if at, has := fields.Require("then", effects); has {
 		word, ok := at.Word(string(Deny), string(RequireApproval))
-		if rule.Then = Effect(word); ok && rule.Then != Deny && rule.Then != RequireApproval {
+		if rule.Then = RuleEffect(word); ok && rule.Then != Deny && rule.Then != RequireApproval {
 			at.Refuse(strictyaml.Quote(word)+" is nothing that a rule can do", effects+"; a call that no rule matches is made")
 		}
 	}
@@ -198,7 +198,7 @@ func (r Role) lacksRulesOf(colleague Role, tool string) bool {
 	if r.NeedsApproval(tool) {
 		return false
 	}
-	covers := func(rule Rule) bool { return rule.Covers(tool) }
+	covers := func(rule CallRule) bool { return rule.Covers(tool) }
 	if slices.ContainsFunc(colleague.Rules, covers) && !slices.ContainsFunc(r.Rules, covers) {
 		return true
 	}

@@ -16,13 +16,18 @@ import (
 
 var totalKey = events.RowKey("refunds")
 
-// charges records a call that adds 40 to a total of at most 300, and its outcome unless that is "".
+// refundOf is a call that adds 40 to a total of at most 300.
+func refundOf(t *turn.Turn, number int) events.OutsideCall {
+	charge := events.TotalCharge{Key: totalKey, Amount: 40, Until: time.Now().UTC().Truncate(24 * time.Hour).Add(24 * time.Hour), Limit: new(int64(300))}
+	return events.OutsideCall{
+		Run: t.Run, Number: number, Tool: "shop__refund", Same: "same", EventIDs: []string{"e-order"}, Began: time.Now(), Totals: []events.TotalCharge{charge},
+	}
+}
+
+// charges records such a call, and its outcome unless that is "".
 func (d *desk) charges(number int, outcome events.CallOutcome) error {
 	t := d.attempt("r" + d.tenure.Owner.NodeID())
-	charge := events.TotalCharge{Key: totalKey, Amount: 40, Until: time.Now().UTC().Truncate(24 * time.Hour).Add(24 * time.Hour), Limit: new(int64(300))}
-	c, err := d.Calling(d.t.Context(), t, events.OutsideCall{
-		Run: t.Run, Number: number, Tool: "shop__refund", Same: "same", EventIDs: []string{"e-order"}, Began: time.Now(), Totals: []events.TotalCharge{charge},
-	}, false)
+	c, err := d.Calling(d.t.Context(), t, refundOf(t, number), false)
 	if err == nil && outcome != "" {
 		d.Called(d.t.Context(), t, events.CallReturned{OutsideCall: c, Outcome: outcome, Ended: time.Now()})
 	}
@@ -75,16 +80,34 @@ func TestOnlyARefusedCallIsRefunded(t *testing.T) {
 	})
 }
 
+func TestCallThatWasNeverChargedIsNotRefunded(t *testing.T) {
+	t.Parallel()
+	play(t, func(t *testing.T, f *seattest.Fleet) {
+		leveltest.Raise(t, f.Conn)
+		a := deskOf(t, f, "a").up()
+		if err := a.charges(1, events.CallMade); err != nil {
+			t.Fatal(err)
+		}
+		turn := a.attempt("other")
+		a.Called(t.Context(), turn, events.CallReturned{OutsideCall: refundOf(turn, 1), Outcome: events.CallRefused, Ended: time.Now()})
+		a.wantTotal(40)
+	})
+}
+
 func TestWritesWithoutAnAnswerChangeATotalOnce(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		leveltest.Raise(t, f.Conn)
 		a := deskOf(t, f, "a").up()
 		for i, outcome := range []events.CallOutcome{events.CallMade, events.CallRefused, events.CallMade} {
-			a.conn.Faults.DropAnswer(events.StreamMemories, f.Subjects.Total("dev", "*"), 50)
+			a.conn.Faults.Delay(100 * time.Millisecond)
+			a.conn.Faults.DropAnswer(events.StreamMemories, ">", 1)
+			time.AfterFunc(101*time.Millisecond, func() { a.conn.Faults.CutOff(true) }) // so it cannot read the write back
+			time.AfterFunc(time.Minute, func() { a.conn.Faults.CutOff(false) })
 			if err := a.charges(i+1, outcome); err != nil {
 				t.Fatal(err)
 			}
+			f.Advance(time.Minute)
 		}
 		a.wantTotal(80)
 		deskOf(t, f, "b").up().wantTotal(80)

@@ -137,13 +137,13 @@ func (s *refunders) play(seed uint64) {
 	for i := range conversations {
 		if i == first {
 			s.Advance(time.Duration(200+draw.IntN(400)) * time.Millisecond)
-			switch total := s.Subjects.Total("support", "*"); draw.IntN(4) {
+			switch calls := s.Subjects.Prefix() + ".memories.support.call.*"; draw.IntN(4) { // totals are written with them
 			case 0:
-				faults.DropAnswer(events.StreamMemories, total, 1+draw.IntN(9))
+				faults.DropAnswer(events.StreamMemories, calls, 1+draw.IntN(9))
 			case 1:
-				faults.DropWrite(events.StreamMemories, total, 1+draw.IntN(9))
+				faults.DropWrite(events.StreamMemories, calls, 1+draw.IntN(9))
 			case 2:
-				faults.LandLate(events.StreamMemories, total, 1+draw.IntN(9), late)
+				faults.LandLate(events.StreamMemories, calls, 1+draw.IntN(9), late)
 			}
 		}
 		s.ask(i)

@@ -213,6 +213,7 @@ func (r *replica) notify(ctx context.Context, id string) error {
 	}
 	if task.Task.Baggage != nil {
 		mail.Baggage = *task.Task.Baggage
+		mail.Baggage.Requester = events.Requester{} // a peer's request may name one, and this node would sign it
 	}
 	if _, err = r.Shell.Send(ctx, mail); err == nil {
 		told.Generation = a.Generation

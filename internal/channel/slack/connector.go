@@ -75,7 +75,7 @@ func (c *Connector) ShowThread(ctx context.Context, t *turn.Turn, next func(cont
 	reply, err := next(ctx)
 	if text, _ := outcome.Text(reply.JSON); text != "" {
 		apart := current.UsesRequester() // then the message of another sender needs a turn of its own
-		t.AlsoAnswered = thread.answered(func(sender string) bool { return !apart || sender == t.Baggage.Requester.Sender })
+		t.AlsoAnswered = thread.Answered(func(sender string) bool { return !apart || sender == t.Baggage.Requester.Sender })
 	}
 	return reply, err
 }

@@ -60,7 +60,7 @@ func TestReplyDoesNotAnswerFilesThatItOnlyNamed(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		d.Inject("conversations.replies", "C1", slacktest.Respond(`{"ok":true,"messages":[{"ts":"1.1","user":"U2"},{"ts":"1.2","user":"U2","files":[{"name":"a.pdf"}]}]}`))
 		thread, err := d.api.Thread(t.Context(), "a", d.thread, "2.5")
-		if err != nil || fmt.Sprint(thread.Messages[1].Files, thread.Answered()) != "[a.pdf] [chat:slack:C1:1.1]" {
+		if err != nil || fmt.Sprint(thread.Messages[1].Files, thread.Answered(func(string) bool { return true })) != "[a.pdf] [chat:slack:C1:1.1]" {
 			t.Errorf("got %+v, %v", thread, err)
 		}
 	})

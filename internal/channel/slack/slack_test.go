@@ -242,7 +242,7 @@ func TestThread(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := strings.ReplaceAll(strings.Join(thread.Answered(), " "), "chat:slack:C1:", "")
+			got := strings.ReplaceAll(strings.Join(thread.Answered(func(string) bool { return true }), " "), "chat:slack:C1:", "")
 			if len(thread.Messages) != shown || thread.Dropped != dropped || got != strings.Join(answered, " ") {
 				t.Errorf("%d shown, %d dropped, answered %s; want %d, %d, %s", len(thread.Messages), thread.Dropped, got, shown, dropped, answered)
 			}

@@ -88,11 +88,8 @@ func (t *Thread) dropOldest() { t.Messages, t.Dropped = t.Messages[1:], t.Droppe
 
 // Answered returns the second keys of the messages that a reply to this thread also answers (K2): those of other
 // people that are shown, after the seat's last reply and before the waking message. A message with files needs its own
-// turn, since this one has only their names.
-func (t *Thread) Answered() []string { return t.answered(func(string) bool { return true }) }
-
-// answered is Answered for the messages of some senders.
-func (t *Thread) answered(from func(sender string) bool) (keys []string) {
+// turn, since this one has only their names. from chooses among the senders.
+func (t *Thread) Answered(from func(sender string) bool) (keys []string) {
 	for _, m := range t.Messages {
 		key := ChatKey(Address{t.waking.Channel, m.TS}.String())
 		if key != "" && !m.Own && from(m.Sender) && len(m.Files) == 0 && compareTS(m.TS, t.lastReply) > 0 && compareTS(m.TS, t.waking.TS) < 0 {

@@ -34,7 +34,7 @@ func (h *Host) Take(ctx context.Context, seq uint64, mail events.Mail) (taken bo
 	}
 	answers := func(j job.Record) bool {
 		j.To = approval.Decider(c, j)
-		return job.AnsweredBy(j, mail, seq, human, approval.Rights(c, j).Deputies...) && mayShare(c, j, mail.Baggage)
+		return job.AnsweredBy(j, mail, seq, human, approval.Rights(c, j).Deputies...) && mayReach(c, j, mail.Baggage)
 	}
 	asking := slices.DeleteFunc(slices.Clone(jobs), func(j *job.Record) bool { return !answers(*j) })
 	slices.SortStableFunc(asking, func(a, b *job.Record) int {

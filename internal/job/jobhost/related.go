@@ -39,9 +39,10 @@ func (a *attempt) thread() job.Thread {
 
 // related returns the other jobs of the turn's thread, oldest first.
 func (a *attempt) related() (found []*job.Record) {
-	thread := a.thread()
+	c, thread := a.Company(), a.thread()
 	for _, j := range a.jobs() {
-		if j.Kind != events.JobContinuation && (a.due == nil || j.Key != a.due.j.Key) && thread.Shares(job.ThreadOf(*j)) {
+		other := j.Kind != events.JobContinuation && (a.due == nil || j.Key != a.due.j.Key)
+		if other && thread.Shares(job.ThreadOf(*j)) && mayReach(c, *j, a.turn.Baggage) {
 			found = append(found, j)
 		}
 	}
@@ -95,9 +96,14 @@ func (a *attempt) repeated(j job.Record, text string) *job.Record {
 	return nil
 }
 
-// mayShare reports whether the requester of some mail lets it join, answer or continue the work of j.
+// mayShare reports whether the requester of some mail lets it join or continue the work of j.
 func mayShare(c company.Company, j job.Record, mail events.Baggage) bool {
 	return j.Baggage.Requester == mail.Requester || !c.UsesRequester()
+}
+
+// mayReach reports whether the requester of some mail lets it see, answer or withdraw j. The job of a verified user is hers alone.
+func mayReach(c company.Company, j job.Record, mail events.Baggage) bool {
+	return j.Baggage.Requester.User == "" || mayShare(c, j, mail)
 }
 
 // awaitsApproval reports whether a job of the seat is yet to make the call. Then it is not made a second way, even if

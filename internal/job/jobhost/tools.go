@@ -98,6 +98,9 @@ func (a *attempt) askApproval(t tool.Tool) tool.Tool {
 		if verdict.Rule == "" { // another turn may have filled a total since
 			verdict = a.Check(t, raw, false)
 		}
+		if verdict.Then == company.Deny {
+			return nil, verdict.Refusal(t.Name)
+		}
 		c, j := a.Company(), job.Record{Handle: a.handle(), Kind: events.JobApproval, State: events.JobWaiting, Tool: t.Name, Rule: verdict.Rule}
 		j.To, j.Server = approval.Decider(c, j), approval.ServerOf(c, j)
 		if _, err := a.request(ctx, t.Name, "args", string(args), j); err != nil {

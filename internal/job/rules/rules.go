@@ -42,7 +42,7 @@ type Verdict struct {
 	// Args are what was checked, and what the tool must get.
 	Args json.RawMessage
 	// Then is "" if no rule matches. The role's approve may still make the call wait.
-	Then   company.Effect
+	Then   company.RuleEffect
 	Rule   string // names what decided Then, for people
 	Reason string // for the agent
 	// Totals are to be charged if the call is made.
@@ -57,7 +57,7 @@ func (v Verdict) Refusal(name string) error {
 // Applies reports whether the role has rules or bindings for the tool. If not, Check lets every call pass as it is.
 func Applies(role company.Role, name string) bool {
 	entry := approval.Entry(name)
-	return slices.ContainsFunc(role.Rules, func(r company.Rule) bool { return r.Covers(entry) }) || len(role.Bound(name)) > 0
+	return slices.ContainsFunc(role.Rules, func(r company.CallRule) bool { return r.Covers(entry) }) || len(role.Bound(name)) > 0
 }
 
 // Check binds the call's arguments, and applies all rules of its tool.
@@ -134,7 +134,7 @@ func holds(when string, in expr.Input) (_ bool, why error) {
 }
 
 // describe returns a rule's tool and conditions.
-func describe(rule company.Rule) string {
+func describe(rule company.CallRule) string {
 	text := rule.Tool
 	if rule.When != "" {
 		text += " when " + rule.When
@@ -149,7 +149,7 @@ func describe(rule company.Rule) string {
 const maxText = 300
 
 // reason tells the agent why a rule matches. failed is why it could not be evaluated, or nil.
-func reason(rule company.Rule, failed error) string {
+func reason(rule company.CallRule, failed error) string {
 	text := cmp.Or(rule.Reason, "the seat has a rule for "+describe(rule))
 	if failed != nil {
 		text += fmt.Sprintf(" (the rule counts as matching, because it could not be evaluated: %s)", events.Shorten(failed.Error(), maxText))

@@ -63,7 +63,7 @@ func (d *desk) check(args string) rules.Verdict {
 func (d *desk) refunds(amounts ...any) (letters string) {
 	for _, amount := range amounts {
 		v := d.check(fmt.Sprintf(`{"amount":%v}`, amount))
-		letters += map[company.Effect]string{"": "m", company.RequireApproval: "w", company.Deny: "d"}[v.Then]
+		letters += map[company.RuleEffect]string{"": "m", company.RequireApproval: "w", company.Deny: "d"}[v.Then]
 		for _, c := range v.Totals {
 			if total, err := rules.Charge(d.totals[c.Key], c); v.Then == "" && err == nil {
 				d.totals[c.Key] = total
@@ -112,7 +112,7 @@ func TestToolGetsWhatWasChecked(t *testing.T) {
 
 func TestRuleOnSendCoversEveryWayToWakeAnAgent(t *testing.T) {
 	d := deskWith(t, `rules: [{tool: send, when: 'args.to == "ops"', then: deny}]`)
-	for call, want := range map[string]company.Effect{
+	for call, want := range map[string]company.RuleEffect{
 		`send {"to":"ops"}`: company.Deny, `send {"to":"sales"}`: "", `ask {"to":"ops"}`: company.Deny, `ask {"to":"ada"}`: "",
 		`add_task {"owner":"ops"}`: company.Deny, `add_task {"title":"t"}`: "", `recall {"to":"ops"}`: "",
 	} {

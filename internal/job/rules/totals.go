@@ -47,7 +47,7 @@ func Refund(total events.TotalCounted, c events.TotalCharge) events.TotalCounted
 
 // charge adds to the verdict what the call counts for a rule's total, and reports whether that passes one of its limits.
 // An amount that cannot be evaluated fills the total, and unknown says why. limited: the call may not pass the limits.
-func (v *Verdict) charge(c company.Company, rule company.Rule, call Call, in expr.Input, limited bool) (passes bool, unknown error) {
+func (v *Verdict) charge(c company.Company, rule company.CallRule, call Call, in expr.Input, limited bool) (passes bool, unknown error) {
 	amount, unknown := amountOf(*rule.Total, in)
 	for _, l := range rule.Total.Limits {
 		limit := millionths(l.Max)
@@ -104,7 +104,7 @@ func millionths(amount float64) int64 {
 
 // keyOf names the row of a total. It leaves out the limit and the effect, so that a new limit goes on from the old sum.
 // All who are not verified have no user, and so share a row.
-func keyOf(rule company.Rule, l company.TotalLimit, who events.Requester) string {
+func keyOf(rule company.CallRule, l company.TotalLimit, who events.Requester) string {
 	parts := []string{rule.Tool, rule.When, rule.Total.Of, l.Window.String()}
 	if rule.Total.PerUser {
 		parts = append(parts, who.Issuer, who.User)
