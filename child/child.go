@@ -75,6 +75,7 @@ type Program struct {
 	User     *User
 	Limits   Limits
 	Confined *Confinement // nil: the program sees what its user may see
+	Network  *Network     // nil: it has this process's; needs Confined
 	Mark     Mark
 	// Of is whose processes these are: a seat, or a part of one. Started ends and looks for all of
 	// one owner together.
@@ -141,6 +142,8 @@ type Child struct {
 	group  string // control group; "" for none
 	limits Limits
 	stderr *stderrLog // read after End
+
+	disconnect func() // ends Network.Serve
 
 	out     chan []byte   // lines for stdin
 	hushed  chan struct{} // closed by Hush
@@ -262,6 +265,11 @@ func (p Program) Check() error {
 			return err
 		}
 	}
+	if p.Network != nil {
+		if err := p.checkNetwork(); err != nil {
+			return err
+		}
+	}
 	_, err := p.Limits.together()
 	return err
 }
@@ -272,8 +280,11 @@ func (p Program) Start() (*Child, error) {
 	if err != nil {
 		return nil, err
 	}
+	if p.Network != nil && p.Confined == nil {
+		return nil, errNotConfined
+	}
 	if p.Confined != nil {
-		if path, p.Command, err = p.Confined.wrap(path, p.Command, p.User); err != nil {
+		if path, p.Command, err = p.Confined.wrap(path, p.Command, p.User, p.Network); err != nil {
 			return nil, err
 		}
 	}
@@ -306,7 +317,7 @@ func (p Program) Start() (*Child, error) {
 	if c.memory == nil {
 		c.memory = &Started{}
 	}
-	if err := c.launch(p.Mark, t, p.Stdout, p.Stderr); err != nil {
+	if err := c.launch(p, t); err != nil {
 		_ = os.Remove(t.Group) // "" for none
 		return nil, err
 	}
@@ -341,7 +352,11 @@ func childEnv(environ []string, mark string) []string {
 }
 
 // launch makes the pipes, starts the keeper and the goroutines.
-func (c *Child) launch(m Mark, t terms, stdout, stderr io.Writer) (err error) {
+func (c *Child) launch(p Program, t terms) error {
+	forNetwork, disconnect, err := p.Network.start()
+	if err != nil {
+		return err
+	}
 	var theirs, ours []*os.File
 	pipe := func() (r, w *os.File) {
 		if err == nil {
@@ -355,24 +370,27 @@ func (c *Child) launch(m Mark, t terms, stdout, stderr io.Writer) (err error) {
 	controlR, controlW := pipe()
 	statusR, statusW := pipe()
 	theirs = []*os.File{stdinR, stdoutW, stderrW, keeperControl: controlR, keeperStatus: statusW}
+	theirs = append(theirs, forNetwork...)
 	ours = []*os.File{stdinW, stdoutR, stderrR, controlW, statusR}
 	if err == nil {
 		c.memory.addKeeper(controlW, ownerOf(c.run.mark)) // first: the node may hang once the program runs
-		err = c.assignKeeper(m, t, theirs)
+		err = c.assignKeeper(p.Mark, t, theirs)
 	}
 	closeAll(theirs)
 	if err != nil {
 		c.memory.removeKeeper(controlW)
 		closeAll(ours)
+		disconnect()
 		return err
 	}
+	c.disconnect = disconnect
 	c.pipes = pipes{stdin: stdinW, stdout: stdoutR, stderr: stderrR, control: controlW, status: statusR}
 	go c.write()
-	go c.read(stdout)
+	go c.read(p.Stdout)
 	go func() {
 		defer close(c.logging)
-		if stderr != nil {
-			_, _ = io.Copy(stderr, c.pipes.stderr)
+		if p.Stderr != nil {
+			_, _ = io.Copy(p.Stderr, c.pipes.stderr)
 			return
 		}
 		c.stderr.readFrom(c.pipes.stderr)

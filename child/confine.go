@@ -7,7 +7,7 @@ import (
 )
 
 // Confinement is what a program sees of the machine when bubblewrap runs it: its own processes and temporary
-// folder, the network, and all files to read, but for those that are hidden.
+// folder, the network unless it has a Network, and all files to read, but for those that are hidden.
 type Confinement struct {
 	Hidden []string // files and folders; what is not there is passed over
 	Own    []string // folders that the program can change, also below hidden ones
@@ -17,6 +17,8 @@ type Confinement struct {
 	// any other folder shows once it is replaced or created. No confined program may be able to change them: it
 	// could put a link in the place of an entry while that is mounted.
 	Frozen []string
+
+	offline bool // set by wrap: the program has a network of its own
 }
 
 // CanConfine returns why programs cannot be confined here, nil if they can.
@@ -37,11 +39,20 @@ func bubblewrap() (path string, err error) {
 	return path, nil
 }
 
-// wrap returns the command line that runs a program in its confinement, as user unless that is nil.
-func (c Confinement) wrap(path string, command []string, user *User) (wrapped string, args []string, err error) {
+// wrap returns the command line that runs a program in its confinement, as user and in network unless these are nil.
+func (c Confinement) wrap(path string, command []string, user *User, network *Network) (wrapped string, args []string, err error) {
 	if wrapped, err = bubblewrap(); err != nil {
 		return "", nil, err
 	}
 	args = []string{"bwrap", "--die-with-parent", "--unshare-pid", "--unshare-ipc", "--cap-drop", "ALL"}
-	return wrapped, slices.Concat(args, c.mounts(path, user), []string{"--", path}, command[1:]), nil
+	command = append([]string{path}, command[1:]...)
+	if network != nil {
+		sockets, err := socketFiles(c.Own)
+		if err != nil {
+			return "", nil, err
+		}
+		c.Hidden, c.offline = slices.Concat(c.Hidden, sockets), true
+		args, command = append(args, "--unshare-net"), network.command(command)
+	}
+	return wrapped, slices.Concat(args, c.mounts(path, user), []string{"--"}, command), nil
 }

@@ -45,10 +45,12 @@ func Living(table []Row, program Row, known []Row, hidden int) []int {
 
 // Wrap returns the command line that runs a program in a confinement.
 func Wrap(c Confinement, path string, command ...string) (wrapped string, args []string, err error) {
-	return c.wrap(path, command, nil)
+	return c.wrap(path, command, nil, nil)
 }
 
-var WrapFor = Confinement.wrap
+func WrapFor(c Confinement, path string, command []string, user *User) (wrapped string, args []string, err error) {
+	return c.wrap(path, command, user, nil)
+}
 
 type Cgroup = cgroup
 

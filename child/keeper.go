@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -36,7 +37,7 @@ const keeperName = "tenure-keeper"
 const keeperSocket = 3
 
 // The pipes that come with each program, after its own three. They are new each time, so that no order or report
-// can be taken for another program's.
+// can be taken for another program's. The files for a Network follow them.
 const (
 	keeperControl = 3 // reads: orders of the node; closed means that the node is dead
 	keeperStatus  = 4 // writes: what happened, one line each
@@ -79,6 +80,10 @@ var KillLimit = 5 * time.Second
 // then never returns. A binary that starts programs calls it first in main, and a test
 // binary first in TestMain.
 func KeepIfAsked() {
+	if len(os.Args) > 3 && os.Args[1] == listenArg { // see Network
+		fmt.Fprintln(os.Stderr, listenAndExec(os.Args[2], os.Args[3:]))
+		os.Exit(1)
+	}
 	if len(os.Args) < 3 || os.Args[0] != keeperName {
 		return
 	}
@@ -106,7 +111,7 @@ func serve() {
 	for {
 		var t terms
 		fds, err := receivePipes()
-		if err != nil || len(fds) != keeperPipes || launches.Decode(&t) != nil {
+		if err != nil || len(fds) < keeperPipes || launches.Decode(&t) != nil {
 			return
 		}
 		keep(t, fds, changed, unfit)
@@ -114,16 +119,12 @@ func serve() {
 }
 
 func receivePipes() ([]int, error) {
-	rights := make([]byte, unix.CmsgSpace(4*keeperPipes))
+	rights := make([]byte, unix.CmsgSpace(4*(keeperPipes+listenFiles)))
 	_, n, _, _, err := unix.Recvmsg(keeperSocket, make([]byte, 1), rights, recvFlags)
 	if err != nil {
 		return nil, err
 	}
-	messages, err := unix.ParseSocketControlMessage(rights[:n])
-	if err != nil || len(messages) == 0 {
-		return nil, err
-	}
-	fds, err := unix.ParseUnixRights(&messages[0])
+	fds, err := parseRights(rights[:n])
 	if platform.Portable {
 		for _, fd := range fds {
 			unix.CloseOnExec(fd)
@@ -132,18 +133,28 @@ func receivePipes() ([]int, error) {
 	return fds, err
 }
 
+// parseRights returns the descriptors that came with a message.
+func parseRights(rights []byte) ([]int, error) {
+	messages, err := unix.ParseSocketControlMessage(rights)
+	if err != nil || len(messages) == 0 {
+		return nil, err
+	}
+	return unix.ParseUnixRights(&messages[0])
+}
+
 // keep starts a program, unless the keeper is unfit, and returns when nothing of it is left.
 func keep(t terms, fds []int, changed <-chan os.Signal, unfit error) {
 	lease, err := newLeaseEnd()
 	defer lease.close()
 	k := &keeper{status: os.NewFile(uintptr(fds[keeperStatus]), "status"), lease: lease}
 	defer k.status.Close()
+	files := slices.Concat(fds[:keeperControl], fds[keeperPipes:]) // of the program
 	if err = errors.Join(unfit, err, unix.SetNonblock(fds[keeperControl], true)); err == nil {
-		k.program, err = t.start(fds[:keeperControl])
+		k.program, err = t.start(files)
 	}
 	control := os.NewFile(uintptr(fds[keeperControl]), "control")
 	defer control.Close()
-	for _, fd := range fds[:keeperControl] { // so that they close when the program closes them
+	for _, fd := range files { // so that they close when the program closes them
 		_ = unix.Close(fd)
 	}
 	if err != nil {

@@ -107,7 +107,7 @@ func (c Confinement) mounts(program string, user *User) []string {
 		switch now := t.at(s.at); {
 		case s.rule == ruleTemporary:
 			t.mount(s.at, emptied, "--tmpfs")
-			if resolver := "/run/systemd/resolve"; s.at == "/run" {
+			if resolver := "/run/systemd/resolve"; s.at == "/run" && !c.offline { // its socket would pass names on
 				t.mount(resolver, readable, "--ro-bind-try", resolver)
 			}
 		case s.rule == ruleProgram && now == emptied && !hides(steps, s.at):

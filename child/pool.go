@@ -34,19 +34,29 @@ type keeperProcess struct {
 	idleSince time.Time
 }
 
-// startKeeper starts a keeper that has no program yet. title is shown in the process list.
-func startKeeper(env, title []string) (*keeperProcess, error) {
+// connectedPair returns a connection, and its other end for a new process.
+func connectedPair() (*net.UnixConn, *os.File, error) {
 	fds, err := socketPair()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	ours, theirs := os.NewFile(uintptr(fds[0]), "keeper"), os.NewFile(uintptr(fds[1]), "node")
+	ours, theirs := os.NewFile(uintptr(fds[0]), "child"), os.NewFile(uintptr(fds[1]), "node")
 	defer ours.Close()
-	defer theirs.Close()
 	conn, err := net.FileConn(ours)
+	if err != nil {
+		_ = theirs.Close()
+		return nil, nil, err
+	}
+	return conn.(*net.UnixConn), theirs, nil
+}
+
+// startKeeper starts a keeper that has no program yet. title is shown in the process list.
+func startKeeper(env, title []string) (*keeperProcess, error) {
+	conn, theirs, err := connectedPair()
 	if err != nil {
 		return nil, err
 	}
+	defer theirs.Close()
 	// argv[0] makes it a keeper; /proc/self/exe is this very binary, also after a
 	// newer one was put in its place.
 	cmd := &exec.Cmd{
@@ -58,7 +68,7 @@ func startKeeper(env, title []string) (*keeperProcess, error) {
 		return nil, err
 	}
 	p, _ := readProcess(cmd.Process.Pid)
-	return &keeperProcess{cmd: cmd, process: p, conn: conn.(*net.UnixConn), launches: gob.NewEncoder(conn)}, nil
+	return &keeperProcess{cmd: cmd, process: p, conn: conn, launches: gob.NewEncoder(conn)}, nil
 }
 
 // launch hands the keeper a program and its pipes. After an error the program has not started.

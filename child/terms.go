@@ -23,18 +23,20 @@ type terms struct {
 	Memory    uint64 // limit of each process, where there is no group; 0: none
 }
 
-// start starts the program with these three descriptors.
-func (t terms) start(stdio []int) (pid int, err error) {
+// start starts the program with these descriptors, of which the first three are stdin, stdout and stderr.
+func (t terms) start(fds []int) (pid int, err error) {
 	if t.Umask >= 0 {
 		defer unix.Umask(unix.Umask(t.Umask))
 	}
 	attr := &syscall.ProcAttr{
-		Dir:   t.Dir,
-		Env:   t.Env,
-		Files: []uintptr{uintptr(stdio[0]), uintptr(stdio[1]), uintptr(stdio[2])},
+		Dir: t.Dir,
+		Env: t.Env,
 		// A session is a process group too, and one that no terminal's Ctrl-C
 		// reaches: the node decides when a turn ends.
 		Sys: platform.KillWithParent(&syscall.SysProcAttr{Setsid: true}),
+	}
+	for _, fd := range fds {
+		attr.Files = append(attr.Files, uintptr(fd))
 	}
 	if t.Group != "" {
 		group, err := os.Open(t.Group)
@@ -45,7 +47,7 @@ func (t terms) start(stdio []int) (pid int, err error) {
 		startInGroup(attr.Sys, group)
 	}
 	if u := t.User; u != nil {
-		for _, fd := range stdio { // else the program could not open /dev/stderr
+		for _, fd := range fds[:3] { // else the program could not open /dev/stderr
 			_ = unix.Fchown(fd, int(u.UID), int(u.GID))
 		}
 		attr.Sys.Credential = &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: u.Groups}
