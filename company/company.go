@@ -72,6 +72,8 @@ type Role struct {
 	Limits  Limits            // of its program
 	Confine bool              // bubblewrap hides the node, other seats and their processes from its program
 	Servers []ToolServer      // whose tools its agent can call
+	// Network limits what its program and its local sandbox reach; nil: nothing does. It is only set with Confine.
+	Network *events.NetworkSpec
 	// SeatTools are the built-in tools that the role has chosen; nil for all. See Company.Offers.
 	SeatTools []string
 	// Supervisor is the human role that decides approvals and answers sandboxes; "" for any operator.

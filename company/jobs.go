@@ -173,7 +173,7 @@ func readSandbox(n strictyaml.Place, role Role) *events.SandboxSpec {
 		}
 		s.Provider, s.ProviderEnv, keep = readSandboxProgram(provider, "the role's env"), role.Env, defaultKeep
 	} else {
-		s.User, s.Confine = role.User, role.Confine
+		s.User, s.Confine, s.Network = role.User, role.Confine, role.Network
 		s.Memory, s.CPU, s.Processes = role.Limits.Memory, role.Limits.CPU, role.Limits.Processes
 	}
 	s.Timeout = readSandboxTime(fields, "timeout", defaultSandboxTimeout)

@@ -173,7 +173,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 // readRole reads one role. lines has the line of each handle so far.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl",
+	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "network", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl",
 		"rules", "bind", "issuers",
 	)
 	if !ok {
@@ -199,7 +199,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 				field.Refuse(f.why, f.fix)
 			}
 		}
-		refuseProgram(fields, "a human has no programs", "secrets", "env", "user", "dir", "limits", "confine")
+		refuseProgram(fields, "a human has no programs", "secrets", "env", "user", "dir", "limits", "confine", "network")
 		people.read(&role, fields)
 		return role
 	}

@@ -46,6 +46,7 @@ func readProgramOf(role *Role, fields strictyaml.Map) {
 			n.Refuse(strictyaml.Quote(with)+" cannot confine a program", "write bwrap, or remove confine")
 		}
 	}
+	role.readNetwork(fields)
 }
 
 func refuseProgram(fields strictyaml.Map, why string, keys ...string) {

@@ -22,7 +22,7 @@ type Risk struct {
 func (c Company) Risks() []Risk {
 	risks := c.tokenRisks()
 	for _, r := range c.Roles {
-		risks = append(append(risks, c.serverRisks(r)...), c.dirRisks(r)...)
+		risks = slices.Concat(risks, c.serverRisks(r), c.dirRisks(r), r.networkRisks())
 	}
 	return slices.Concat(risks, c.colleagueRisks(), c.ruleRisks())
 }

@@ -50,6 +50,9 @@ func TestRisksAreWarnedOf(t *testing.T) {
 		{"", secret + "AGENT, user: a, servers: [pay]", "the same user as the agent of a"},
 		{"", secret + "MODEL, user: a, servers: [pay] | AGENT, user: a", "the same user as the agent of b"},
 
+		{"", "MODEL, confine: bwrap, network: none, sandbox: {command: [sh], provider: [host]}", "roles[0].sandbox: network does not apply to a sandbox.provider"},
+		{"", "MODEL, confine: bwrap, network: none, sandbox: {command: [sh]}", ""},
+
 		{"", "AGENT, confine: bwrap, dir: /srv/ | runner: {exec: [/srv/bin/b]}", `roles[0].dir: dir holds "/srv/bin/b"`},
 		{"", "AGENT, user: a, dir: /srv/tools, servers: [files]", "can change what the server files runs"},
 		{"", "AGENT, confine: bwrap, dir: /srv/data, servers: [files]", ""},

@@ -21,6 +21,13 @@ type SandboxSpec struct {
 	Memory    int64   `json:"memory,omitempty"`
 	CPU       float64 `json:"cpu,omitempty"`
 	Processes int     `json:"processes,omitempty"`
+
+	Network *NetworkSpec `json:"network,omitempty"` // nil: it has the node's
+}
+
+// NetworkSpec gives a confined program a network of its own.
+type NetworkSpec struct {
+	Hosts []string `json:"hosts,omitempty"` // that it can reach, as a role's `network` lists them; empty for none
 }
 
 // Local reports whether the sandbox runs on the node that launches it.

@@ -45,7 +45,10 @@ func New(l net.Listener) *Gateway {
 }
 
 // URL is where agents find it.
-func (g *Gateway) URL() string { return "http://" + g.listener.Addr().String() + "/mcp" }
+func (g *Gateway) URL() string { return "http://" + g.Addr() + "/mcp" }
+
+// Addr is the HOST:PORT of URL.
+func (g *Gateway) Addr() string { return g.listener.Addr().String() }
 
 // Serve answers agents until ctx ends.
 func (g *Gateway) Serve(ctx context.Context) error {

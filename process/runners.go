@@ -48,6 +48,9 @@ func (r runners) program(role company.Role) turn.Exec {
 	if role.Confine {
 		program.Hidden = r.n.hidden()
 	}
+	if role.Network != nil {
+		program.Network = &turn.Egress{Hosts: role.Network.Hosts, Fence: func(seat string, epoch uint64) error { return r.n.host.Fence(seat, epoch) }}
+	}
 	return program
 }
 

@@ -1,13 +1,11 @@
 package turn
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -137,10 +135,10 @@ func (a ACP) attempt(ctx context.Context, req Request, r *acpRun) (Reply, error)
 	for _, t := range tools {
 		config.Tools = append(config.Tools, t.Name)
 	}
-	direct := strings.TrimPrefix(cmp.Or(os.Getenv("NO_PROXY"), os.Getenv("no_proxy"))+",127.0.0.1", ",") // the gateway is on this machine
-	a.env.Vars = slices.Concat(acp.Defaults(a.env.Vars), a.env.Vars, []string{"NO_PROXY=" + direct, "no_proxy=" + direct})
+	a.env.Vars = slices.Concat(acp.Defaults(a.env.Vars), a.env.Vars)
+	a.Exec = a.reaching(a.Gateway)
 	a.token = strings.NewReplacer(open.Token, "[token]").Replace
-	proc, err := a.start(req)
+	proc, err := a.start(ctx, req)
 	if err != nil {
 		return Reply{}, err
 	}

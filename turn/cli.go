@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
@@ -222,7 +221,7 @@ func (c CLI) runOnce(ctx context.Context, req Request, calls Calls, first []byte
 	if err != nil {
 		return Reply{}, &StartError{c.String(), err}
 	}
-	proc, err := program.start(req)
+	proc, err := program.start(ctx, req)
 	if err != nil {
 		return Reply{}, c.named(err)
 	}
@@ -273,9 +272,9 @@ func (c CLI) prepare(token string) (Exec, error) {
 		}
 		return out
 	}
-	direct := strings.TrimPrefix(cmp.Or(os.Getenv("NO_PROXY"), os.Getenv("no_proxy"))+",127.0.0.1", ",") // the gateway is on this machine
 	e.Program, e.token = fill(c.Kind.Program), strings.NewReplacer(token, "[token]").Replace
-	e.env.Vars = slices.Concat(c.Kind.defaults, e.env.Vars, fill(c.Kind.Env), []string{"NO_PROXY=" + direct, "no_proxy=" + direct})
+	e.env.Vars = slices.Concat(c.Kind.defaults, e.env.Vars, fill(c.Kind.Env))
+	e = e.reaching(c.Gateway)
 	if c.Kind.Config == nil {
 		return e, nil
 	}

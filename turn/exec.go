@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/internal/work/preview"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
 // DefaultTimeout is how long a program may take when its role says nothing.
@@ -57,6 +58,8 @@ type Exec struct {
 	Limits child.Limits
 	// Hidden is what the program does not see, see child.Confinement; nil: it is not confined.
 	Hidden []string
+	// Network limits what a confined program reaches; nil: nothing does.
+	Network *Egress
 	// Concurrency is how many turns the seat runs at once; 0 means 1. Above 1, a program without Dir works in Folder.
 	Concurrency int
 	// Slots gives each running program of a seat its own folders in Folder; nil: all get the same.
@@ -66,6 +69,7 @@ type Exec struct {
 	token    func(text string) string // removes the token of the run; nil: it has none
 	home     child.Home
 	confined *child.Confinement
+	tools    string        // HOST:PORT of the gateway, which the program reaches whatever its Network; "" for none
 	loadFor  time.Duration // tests shorten loadLimit with it
 	owned    bool          // the program has folders of its own
 	maxLine  int           // of its stdout, in bytes; 0 is MaxLine
@@ -93,12 +97,17 @@ func (e Exec) speaking() Exec {
 
 // Check returns what the program needs and this machine does not have, nil if it has all. It starts nothing.
 func (e Exec) Check(ctx context.Context) error {
+	program := child.Program{Command: e.Program, Dir: e.Dir, Limits: e.Limits}
 	if e.Env != nil {
-		if _, err := e.Env(ctx); err != nil {
+		env, err := e.Env(ctx)
+		if err != nil {
 			return fmt.Errorf("%s cannot run here: %w", e, err)
 		}
+		program.User = env.User
 	}
-	program := child.Program{Command: e.Program, Dir: e.Dir, Limits: e.Limits}
+	if e.Network != nil {
+		program.Network = &child.Network{}
+	}
 	if e.Hidden != nil {
 		program.Confined = &child.Confinement{}
 	}
@@ -207,9 +216,11 @@ func endProgram(ctx context.Context, c *child.Child, how child.Farewell) error {
 }
 
 // start starts the program of a run.
-func (e Exec) start(req Request) (*child.Child, error) { return e.startWith(req, e.wrote(req)) }
+func (e Exec) start(ctx context.Context, req Request) (*child.Child, error) {
+	return e.startWith(ctx, req, e.wrote(req), e.refusals(req, steps.From(ctx)).Add)
+}
 
-func (e Exec) startWith(req Request, stderr func(line string, cut bool)) (*child.Child, error) {
+func (e Exec) startWith(ctx context.Context, req Request, stderr func(line string, cut bool), refused func(target, why string)) (*child.Child, error) {
 	if len(e.Program) == 0 || e.Program[0] == "" {
 		return nil, &StartError{"an empty program", errors.New("the runner names none")}
 	}
@@ -217,9 +228,13 @@ func (e Exec) startWith(req Request, stderr func(line string, cut bool)) (*child
 	if log != nil {
 		log = log.With(keySeat, req.Seat, keyEpoch, req.Epoch)
 	}
-	c, err := child.Program{
+	program := child.Program{
 		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Confined: e.confined, Hide: child.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims, MaxLine: e.maxLine, Expected: true,
-	}.Start()
+	}
+	if err := e.connect(ctx, &program, req, refused); err != nil {
+		return nil, &StartError{e.String(), err}
+	}
+	c, err := program.Start()
 	if err != nil {
 		return nil, &StartError{e.String(), err}
 	}
@@ -244,7 +259,7 @@ func (e Exec) Run(ctx context.Context, req Request, calls Calls) (reply Reply, e
 	if err != nil {
 		return Reply{}, err
 	}
-	c, err := e.speaking().start(req)
+	c, err := e.speaking().start(ctx, req)
 	if err != nil {
 		return Reply{}, err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
 // KeptExec is an Exec whose program stays after a done line, and reads the seat's next turn. Unlike other runners it
@@ -111,7 +112,10 @@ func (k KeptExec) launch(ctx context.Context, e Exec, req Request, key programKe
 		log: cmp.Or(e.Log, slog.New(slog.DiscardHandler)).With(keySeat, req.Seat, keyEpoch, req.Epoch),
 	}
 	p.request.Store(&req)
-	if p.child, err = e.speaking().startWith(req, func(line string, cut bool) { e.wrote(*p.request.Load())(line, cut) }); err != nil {
+	p.refusals.Store(e.refusals(req, nil))
+	stderr := func(line string, cut bool) { e.wrote(*p.request.Load())(line, cut) }
+	refused := func(target, why string) { p.refusals.Load().Add(target, why) }
+	if p.child, err = e.speaking().startWith(ctx, req, stderr, refused); err != nil {
 		return nil, err
 	}
 	p.stopped, p.stop = context.WithCancelCause(context.WithoutCancel(ctx))
@@ -160,6 +164,7 @@ func (k KeptExec) converse(ctx context.Context, p *keptProgram, req Request, fir
 		return Reply{}, err
 	}
 	p.request.Store(&req)
+	p.refusals.Store(p.exec.refusals(req, steps.From(ctx)))
 	t := talk{child: p.child, calls: callsOfProgram(req, calls), limit: k.limit(), runID: req.run, running: p.turns > 0}
 	v := t.run(ctx, first)
 	if kept = v.reply != nil && ctx.Err() == nil && !suspended(calls); kept {

@@ -32,6 +32,8 @@ func (k KeptExec) multiplex(ctx context.Context, req Request, first []byte, call
 	if err != nil {
 		return Reply{}, err
 	}
+	// A connection names no turn, and one customer's record must not show what another's turn asked for.
+	p.refusals.Store(p.exec.refusals(*p.request.Load(), nil))
 	first, files, err := p.exec.withPaths(ctx, req, first)
 	defer files.Remove()
 	t := &sharedTurn{p: p, req: req, route: route, calls: callsOfProgram(req, calls), trace: Trace{Program: k.String(), shared: true}}

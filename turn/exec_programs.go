@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/support/egress"
 )
 
 // defaultMaxIdle is for how many idle seats a node keeps programs.
@@ -48,15 +49,16 @@ type seatPrograms struct {
 // is multiplexed belongs to the goroutine of sharedProgram.serve.
 type keptProgram struct {
 	slot
-	key     programKey
-	current func() bool
-	exec    Exec // with its folders
-	child   *child.Child
-	log     *slog.Logger
-	request atomic.Pointer[Request] // of its latest turn
-	turns   int                     // that it has done
-	watcher sync.WaitGroup          // of watchSecrets
-	shared  *sharedProgram          // nil unless it is multiplexed
+	key      programKey
+	current  func() bool
+	exec     Exec // with its folders
+	child    *child.Child
+	log      *slog.Logger
+	request  atomic.Pointer[Request]         // of its latest turn
+	refusals atomic.Pointer[egress.Refusals] // of that turn
+	turns    int                             // that it has done
+	watcher  sync.WaitGroup                  // of watchSecrets
+	shared   *sharedProgram                  // nil unless it is multiplexed
 
 	users     int // turns that use it, or wait for its slot
 	idleSince time.Time

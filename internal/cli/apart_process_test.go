@@ -81,6 +81,7 @@ roles:
   - {handle: confined, confine: bwrap, runner: {exec: [sh, -c, %[1]s]}}
   - {handle: above, confine: bwrap, dir: %[3]s, runner: {exec: [sh, -c, %[1]s]}}
   - {handle: both, user: "54326", confine: bwrap, runner: {exec: [sh, -c, %[1]s]}}
+  - {handle: offline, user: "54327", confine: bwrap, network: none, runner: {exec: [sh, -c, %[1]s]}}
   - handle: reviewer
     user: "54322"
     runner: {exec: [sh, -c, 'read -r turn; echo private > notes; echo "{\"type\":\"done\",\"reply\":\"$PWD\"}"']}
@@ -100,6 +101,9 @@ roles:
 		const sees = "got list list-of-seats keeper keepers-files " + own
 		want["confined"], want["both"], want["served"] = "0 0  "+sees, "54326 54326 54326 "+sees, "it reads 0 lines"
 		want["above"] = want["confined"] // it works in the folder that has the data directory
+		if child.CanIsolateNetwork() == nil {
+			want["offline"] = "54327 54327 54327 " + sees
+		}
 	}
 	p.awaitHeld(0, 1+len(want), startLimit)
 	if said := p.must(nil, "--token-file", data+"/token", "send", "reviewer", "--id", "a", "--wait"); !strings.Contains(said, data+"/seats/reviewer/user-54322/work") {

@@ -84,6 +84,8 @@ func abilities() string {
 	confined := "yes"
 	if err := child.CanConfine(); err != nil {
 		confined = "no, " + err.Error()
+	} else if err := child.CanIsolateNetwork(); err != nil {
+		confined = "yes, but " + err.Error()
 	}
 	return "seats can have another user here: " + user + "\nseats can have limits here: " + limits + "\nseats can be confined here: " + confined + "\n"
 }

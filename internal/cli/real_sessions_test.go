@@ -31,6 +31,7 @@ type sessionRig struct {
 	*countingModel
 	t                    *testing.T
 	agent, home, company string
+	model                string      // HOST:PORT
 	rejects              atomic.Bool // the model refuses requests that have what was learnt
 }
 
@@ -48,6 +49,7 @@ func newSessionRig(t *testing.T, agent, keys string, script ...string) *sessionR
 		r.ServeHTTP(w, req)
 	}))
 	t.Cleanup(model.Close)
+	r.model = model.Listener.Addr().String()
 	if agent == "codex" {
 		shell, order = `functions.exec_command {"cmd":%q,"login":false}`, "shop__order"
 		args = []string{"--sandbox", "danger-full-access", "-c", "model_provider=local", "-c",

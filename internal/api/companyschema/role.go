@@ -91,6 +91,7 @@ func programKeys() keys {
 			"processes": integer(1, 1_000_000).doc("Processes with their threads."),
 		}).doc("Resource limits for the program and each MCP server."),
 		"confine": enum("bwrap").doc("Bubblewrap hides the node and other seats from the seat's programs."),
+		"network": oneOrMore(scalar).doc("The only hosts that the seat's program and local sandbox can reach, such as api.anthropic.com, *.github.com or localhost:8080; or none. Needs confine."),
 	}
 }
 

@@ -68,6 +68,7 @@ type keeper struct {
 	launchPlan
 	redactor
 	stdout, stderr *tail
+	refusals       *tail // of the proxy
 	end            context.CancelCauseFunc
 	done           chan struct{} // closed when the status is stored
 
@@ -102,18 +103,22 @@ func (k *keeper) start(ctx context.Context, dir string) (*child.Child, error) {
 		return nil, err
 	}
 	k.redactor = newRedactor(k.Secrets)
-	k.stdout, k.stderr = k.tail(MaxResult), k.tail(MaxLog)
+	k.stdout, k.stderr, k.refusals = k.tail(MaxResult), k.tail(MaxLog), k.tail(MaxLog)
 	listener, err := withSocket(dir, func(path string) (net.Listener, error) { return new(net.ListenConfig).Listen(ctx, "unix", path) })
 	if err != nil {
 		return nil, err
 	}
 	spec := k.Ref.Spec
-	command, err := child.Program{
+	program := child.Program{
 		Command: spec.Command, Dir: k.Home.Work, Env: k.Env, User: k.User, Confined: k.Confined, Limits: limits(spec),
 		Stdout: k.stdout, Stderr: k.stderr,
 		// The sandbox's id stands in for the data directory's, so a node's boot sweep spares these processes.
 		Mark: child.Mark{DataDir: k.Ref.ID, Incarnation: "keeper"}, Of: k.Ref.Seat, Epoch: uint64(k.Ref.Launch),
-	}.Start()
+	}
+	if err := k.connect(ctx, &program); err != nil {
+		return nil, err
+	}
+	command, err := program.Start()
 	if err == nil {
 		err = command.AwaitStart(ctx)
 	}
@@ -143,7 +148,7 @@ func (k *keeper) wait(ctx context.Context, command *child.Child) Status {
 	_ = command.End(context.WithoutCancel(ctx), child.Farewell{Polite: ended == nil, Soon: true}) // Stop looks for survivors
 	exit := command.Exit()
 	s := Status{
-		State: Exited, ExitCode: exit.Code, Stdout: k.stdout.String(), Stderr: k.stderr.String(),
+		State: Exited, ExitCode: exit.Code, Stdout: k.stdout.String(), Stderr: k.withRefusals(k.stderr.String()),
 		Question: k.readFile(questionFile), Usage: []byte(k.readFile(usageFile)),
 	}
 	switch {
@@ -208,7 +213,7 @@ func (k *keeper) handle(conn net.Conn) {
 	}
 	k.mu.Unlock()
 	// With the usage so far, because a launch that times out or is cancelled has no later status.
-	s := Status{State: Running, Stderr: k.wholeLines(k.stderr.String()), Usage: []byte(k.readFile(usageFile))}
+	s := Status{State: Running, Stderr: k.withRefusals(k.wholeLines(k.stderr.String())), Usage: []byte(k.readFile(usageFile))}
 	_ = json.NewEncoder(conn).Encode(k.sanitize(s))
 }
 

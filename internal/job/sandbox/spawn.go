@@ -36,9 +36,13 @@ func Check(ctx context.Context, spec events.SandboxSpec, secrets Secrets) error 
 		if spec.Confine {
 			program.Confined = &child.Confinement{}
 		}
+		if spec.Network != nil {
+			program.Network = &child.Network{}
+		}
 	}
 	_, noSecret := secrets.expand(ctx, spec)
-	_, noUser := user(spec)
+	var noUser error
+	program.User, noUser = user(spec)
 	if err := errors.Join(noSecret, noUser, program.Check()); err != nil {
 		return fmt.Errorf("the sandbox's %s cannot run here: %w", program.Command[0], err)
 	}
