@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -25,13 +26,14 @@ func init() { behaviours["visits"], behaviours["holds"] = visits, holds }
 // visits answers each turn with what it could reach of its arguments: a Unix socket, and URLs, which it asks for
 // directly and through its proxy. It also reports the node's password, and descriptors that it was not meant to get.
 func visits(p program, args []string) {
-	for line, ok := p.line(); ok; line, ok = p.line() {
-		var got []any
-		for _, fd := range []string{"3", "4"} {
-			if file, _ := os.Readlink("/proc/self/fd/" + fd); strings.HasPrefix(file, "socket:") || strings.HasSuffix(file, ".test") {
-				got = append(got, file)
-			}
+	var inherited []any
+	for _, fd := range []string{"3", "4"} {
+		if file, _ := os.Readlink("/proc/self/fd/" + fd); strings.HasPrefix(file, "socket:") || strings.HasSuffix(file, ".test") {
+			inherited = append(inherited, file)
 		}
+	}
+	for line, ok := p.line(); ok; line, ok = p.line() {
+		got := slices.Clone(inherited)
 		if first, _ := os.ReadFile("/proc/1/environ"); strings.Contains(fmt.Sprint(os.Environ(), string(first)), "hunter2") {
 			got = append(got, "password")
 		}
@@ -84,8 +86,11 @@ func TestProgramsReachOnlyTheirNetwork(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer socket.Close()
+	socket.(*net.UnixListener).SetUnlinkOnClose(false)
 	for _, kind := range []string{"once", "kept", "multiplexed"} {
 		t.Run(kind, func(t *testing.T) {
+			// Its file stays for longer: a program of another test cannot start if a socket vanishes while it is being hidden.
+			defer socket.Close()
 			e, log := runner(t, "visits", socket.Addr().String(), listed.URL, shop.URL)
 			e = limited(t, e, listed.Listener.Addr().String())
 			var fenced atomic.Bool
