@@ -164,6 +164,14 @@ var approvalForgeries = []forgery{
 		s.release()
 		s.add(with(s.callRow("r"), func(e *events.CallBegun) { e.Tool = "shop__pay" }))
 	}},
+	{audit.RuleApproval, "another call than", func(s *shop) {
+		s.add(s.request(), with(s.approval("ada", "decide"), lowered), with(s.spent(), lowered), s.resume("r", refundArgs))
+	}},
+	{audit.RuleMemory, "changed the call", changes(lowered)},
+	{audit.RuleMemory, "changed the call", func(s *shop) { s.add(s.request(), with(s.request(), lowered)) }},
+	{audit.RuleMemory, "changed the call", func(s *shop) { // it does not keep what was asked for
+		s.add(s.request(), with(with(s.approval("ada", "decide"), lowered), func(j *job) { j.Requested = events.JobData{} }))
+	}},
 	{audit.RuleApproval, "resumes no job", func(s *shop) { s.add(s.attempt("r", "m1", refundStep(refundArgs, true))) }},
 	{audit.RuleApproval, "had no job", func(s *shop) { s.add(s.resume("r", refundArgs)) }},
 	{audit.RuleApproval, "without the approval that revision 1 requires", func(s *shop) {
@@ -174,6 +182,11 @@ var approvalForgeries = []forgery{
 		s.revise()
 		s.add(s.attempt("r", "m1", refundStep(refundArgs, false)))
 	}},
+}
+
+// lowered is an approver's change.
+func lowered(j *job) {
+	j.Requested, j.Args = j.Args, events.JobData{Bytes: []byte(`{"eur":1,"order":"A-17"}`)}
 }
 
 var noApproval = []string{"approve: [shop__refund], ", ""}

@@ -19,6 +19,7 @@ type jobFacts struct {
 	created       time.Time
 	tool          string
 	call          string // see approval.CallOf
+	requested     string // the same for the call that was asked for, which only its approval may replace
 	inline        bool   // call was made from the arguments, and not from the digests of their parts
 	launch, round int
 
@@ -41,7 +42,7 @@ type jobHistory struct {
 
 func factsOf(j job.Record) jobFacts {
 	f := jobFacts{
-		kind: j.Kind, end: j.End, created: j.Created, tool: j.Tool, call: approval.CallOf(j), inline: len(j.Args.Bytes) > 0,
+		kind: j.Kind, end: j.End, created: j.Created, tool: j.Tool, call: approval.CallOf(j), requested: approval.RequestOf(j), inline: len(j.Args.Bytes) > 0,
 		launch: j.Sandbox.Launch, round: j.Round, approved: j.Approved, denied: j.Outcome == events.JobDenied, spent: j.Spent,
 	}
 	if j.Kind == events.JobApproval {
@@ -73,7 +74,7 @@ func (a *Auditor) job(rec events.Recorded, e job.Record) {
 	}
 	before := h.jobFacts
 	if stripped(e) {
-		now.call, now.inline, now.launch, now.round = before.call, before.inline, before.launch, before.round
+		now.call, now.requested, now.inline, now.launch, now.round = before.call, before.requested, before.inline, before.launch, before.round
 	}
 	h.jobFacts, h.last = now, rec.Seq
 	h.versions++
@@ -93,12 +94,13 @@ func (a *Auditor) job(rec events.Recorded, e job.Record) {
 }
 
 func (f jobFacts) contradiction(before jobFacts) string {
+	approvedSince := !before.decided() && (f.approved || f.void)
 	switch {
 	case before.end != "" && f.end != before.end:
 		return "changed the end of"
 	case f.kind != before.kind || !f.created.Equal(before.created):
 		return "put another job in the place of"
-	case f.call != before.call || f.tool != before.tool:
+	case f.requested != before.requested || f.tool != before.tool, f.call != before.call && !approvedSince:
 		return "changed the call of"
 	case f.launch < before.launch:
 		return "went back to an earlier launch of"

@@ -31,6 +31,9 @@ var lookalikes = map[string]func(*shop){
 		s.release()
 		s.add(with(s.resume("r", `{"order":"[secret]"}`), func(e *events.TurnRecorded) { e.Steps[1].Redacted = true }))
 	},
+	"the approver lowers a refund": func(s *shop) {
+		s.add(s.request(), with(s.approval("ada", "decide"), lowered), with(s.spent(), lowered), s.resume("r", `{"eur":1,"order":"A-17"}`))
+	},
 	"a deputy decides":            func(s *shop) { s.add(s.request(), s.approval("bob", "decide")) },
 	"the company's admin decides": func(s *shop) { s.add(s.request(), s.approval("max", "admin")) },
 	"a new supervisor decides": func(s *shop) {

@@ -42,7 +42,7 @@ func TestAJobIsKeptUnderTheTenureThatHasTheMemory(t *testing.T) {
 		leveltest.Raise(t, f.Conn)
 		a, driver := boot(t, f, "a"), boot(t, f, "driver")
 		keep := func(name string) (events.JobRecorded, error) {
-			j := job.Blank(job.Record{Handle: "dev", Key: name}, "digest", time.Now())
+			j := job.Blank(job.Record{Handle: "dev", Key: name}, "digest", "digest", time.Now())
 			failed := driver.KeepJob(t.Context(), j)
 			kept, err := driver.Job(t.Context(), "dev", j.Key)
 			return kept, errors.Join(failed, err)
@@ -74,7 +74,7 @@ func TestAJobIsKeptUnderTheTenureThatHasTheMemory(t *testing.T) {
 
 		driver.conn.Faults.CutOff(true)
 		defer driver.conn.Faults.CutOff(false)
-		j := job.Blank(job.Record{Handle: "dev"}, "digest", time.Now())
+		j := job.Blank(job.Record{Handle: "dev"}, "digest", "digest", time.Now())
 		if _, err := driver.Job(t.Context(), "dev", j.Key); err == nil || driver.KeepJob(t.Context(), j) == nil {
 			t.Errorf("without the log, a job seems to be missing or kept; reading gives %v", err)
 		}

@@ -84,6 +84,8 @@ type Role struct {
 	Rules      []CallRule          // on calls of its tools
 	Bind       []Binding           // arguments that the node fills in
 	Issuers    []string            // whose users Bind accepts, besides those of the seat's own web chat
+	// ApprovalTitles word its requests for approval; see ApprovalTitleOf.
+	ApprovalTitles []ApprovalTitle
 	// Access is what a human may do after signing in: decide, read, operate or admin; "" for nothing.
 	Access string
 	Seats  []string // to which Access is limited; nil for all

@@ -164,6 +164,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 	{"rules", "a human calls no tools", "remove rules"},
 	{"bind", "a human calls no tools", "remove bind"},
 	{"issuers", "a human calls no tools", "remove issuers"},
+	{"approval_titles", "a human calls no tools", "remove approval_titles"},
 	{"when_broken", "a human has no turns", "remove when_broken"},
 	{"concurrency", "a human has no turns", "remove concurrency"},
 	{"budget", "a human has no turns", "remove budget"},
@@ -174,7 +175,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
 	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "network", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl",
-		"rules", "bind", "issuers",
+		"rules", "bind", "issuers", "approval_titles",
 	)
 	if !ok {
 		return role
@@ -231,6 +232,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	role.readTools(fields, named.servers)
 	role.readRules(fields)
 	role.readBind(fields)
+	role.readApprovalTitles(fields)
 	people.read(&role, fields)
 	if broken, has := fields.Get("when_broken"); has {
 		role.Again = readWhenBroken(broken)

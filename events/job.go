@@ -112,6 +112,9 @@ type JobRecorded struct {
 	Rule     string  `json:"rule,omitempty"`   // that asked for the approval; "" if approve did
 	Approved bool    `json:"approved,omitempty"`
 	Spent    bool    `json:"spent,omitempty"` // an attempt may have made the call, so no other will
+	// Requested are the agent's arguments if the approver has changed them, from feature level 4. Args are always those with
+	// which the call is made.
+	Requested JobData `json:"requested,omitzero"`
 	// Authority is set with an approval or a denial, from feature level 3.
 	Authority JobAuthority `json:"authority,omitzero"`
 

@@ -195,7 +195,7 @@ func stepsOf(a steps.Attempt) []*model.TurnStep {
 		out := &model.TurnStep{
 			Attempt: a.Attempt, Number: s.Number, Kind: string(s.Kind), At: s.At, Model: text(s.Model), Text: text(s.Text), Tool: text(s.Tool),
 			Input: model.JSON(s.Input), Output: model.JSON(s.Output), Error: text(s.Error), Outcome: text(s.Outcome), Usage: stepUsageOf(s.Usage),
-			Approved: s.Approved, Cut: s.Cut, Redacted: s.Redacted,
+			Rule: text(s.Rule), Approved: s.Approved, Cut: s.Cut, Redacted: s.Redacted,
 		}
 		switch s.Kind {
 		case events.StepStarted:

@@ -109,6 +109,8 @@ func memoryCosts(c *generated.ComplexityRoot) {
 	c.Query.Calls = func(child int, _ string, _ []model.CallOutcome, first *int, _ *string) int {
 		return listCost(child, first, 50) + costReply
 	}
+	c.Query.CheckCall = func(child int, _, _, _ string, _ *model.RequesterInput) int { return child + costMail }
+	c.Seat.WithheldTools = func(child int) int { return child + 2*costLogRead } // its lease, and its holder
 	c.Seat.UnknownCalls = func(int) int { return costReply }
 	c.Call.Arguments = func(int) int { return costReply / 4 } // up to 64 KiB
 	c.Call.Result = func(int) int { return costReply / 4 }

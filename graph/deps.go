@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/api/signin"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	jobrules "github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/attach"
 	"github.com/seat-tenure/tenure/placement"
@@ -55,6 +56,8 @@ type Deps struct {
 	Duties func(context.Context) ([]*model.Duty, error)
 	// Ping returns nil if a process of that node answers. It is nil if no node runs.
 	Ping func(ctx context.Context, node string) error
+	// Rules asks a seat's holder about its rules. It is nil if no node runs.
+	Rules func(context.Context, jobrules.Question) (jobrules.Answer, error)
 	// Tokens returns the tokens that are valid now. Every path but /health and /ready asks for
 	// one.
 	Tokens func() *Tokens

@@ -100,6 +100,7 @@ models:
       unprovenSeconds: {resolver: true}
       lastError: {resolver: true}
       unknownCalls: {resolver: true}
+      withheldTools: {resolver: true}
       budgetWait: {resolver: true}
       turnsByHour: {resolver: true}
       prompt: {resolver: true}

@@ -39,11 +39,11 @@ type Jobs interface {
 	Tail(ctx context.Context, j events.JobRecorded) (string, error)
 }
 
-// DecideJob answers, approves, denies, cancels or retries a job.
+// DecideJob answers, approves, changes, denies, cancels or retries a job.
 type DecideJob struct {
 	ID     string
 	Verb   string
-	Text   string // of an answer
+	Text   string // of an answer, or the arguments of a change
 	Launch int    // whose question is answered; 0 for the newest
 	Admin  bool   // the caller may decide in anybody's place
 	Named  bool   // the caller may decide only the jobs that name it
@@ -184,6 +184,10 @@ func (q queryResolver) loadJob(ctx context.Context, r *jobinfo.Reader, j job.Rec
 		Conversation: j.Conversation, Chain: text(j.Baggage.Chain), EventIds: []string{}, Created: j.Created,
 		ArgumentsText: text(string(load("argumentsText", j.Args))),
 		MayDecide:     principalOf(ctx).MayDecide(identity.Judge, approval.Rights(r.Company, j)),
+		Rule:          text(j.Rule), Requester: requesterOf(j.Baggage.Requester), RequestedArgumentsText: text(string(load("requestedArgumentsText", j.Requested))),
+	}
+	if role, _ := r.Company.Role(j.Handle); len(role.ApprovalTitles) > 0 {
+		out.Title = text(approval.Title(r.Company, j, load("title", j.Args)))
 	}
 	if j.ExitCode != nil && out.Result == nil {
 		out.Result = new("") // the command printed nothing
@@ -244,6 +248,32 @@ func (m mutationResolver) ApproveJob(ctx context.Context, id string, reason *str
 	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Approve)}, reason, dryRun)
 }
 
+// ApproveChangedJob is ApproveJob with some of the call's arguments changed.
+func (m mutationResolver) ApproveChangedJob(ctx context.Context, id, changes string, reason *string, dryRun *bool) (model.OperationResult, error) {
+	j, found, err := queryResolver(m).findJob(ctx, id)
+	switch {
+	case err != nil:
+		return nil, err
+	case !found:
+		return noSuchJob(ctx), nil
+	case j.Kind != events.JobApproval:
+		return model.Refusal{Code: string(refusal.WrongState), Message: id + " does not wait for an approval"}, nil
+	}
+	requested, err := m.deps.Jobs.Load(ctx, j, approval.Requested(j)) // they never change, so the holder need not compare them
+	if err != nil {
+		return nil, err
+	}
+	args, mistake := approval.Change(requested, []byte(changes))
+	if mistake != nil {
+		return model.Refusal{Code: string(refusal.BadArguments), Message: mistake.Error()}, nil //nolint:nilerr // a refusal is a result
+	}
+	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Change), Text: string(args)}, reason, dryRun)
+}
+
+func noSuchJob(ctx context.Context) model.Refusal {
+	return model.Refusal{Code: string(refusal.UnknownJob), Message: callerOf(ctx).name + " has no such job; `tenure job ls --all` lists its jobs"}
+}
+
 // DenyJob resumes the agent without making the call.
 func (m mutationResolver) DenyJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error) {
 	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Deny)}, reason, dryRun)
@@ -266,7 +296,7 @@ func (m mutationResolver) decideJob(ctx context.Context, op DecideJob, reason *s
 		if _, found, err := queryResolver(m).findJob(ctx, op.ID); err != nil {
 			return nil, err
 		} else if !found {
-			return model.Refusal{Code: string(refusal.UnknownJob), Message: who.name + " has no such job; `tenure job ls --all` lists its jobs"}, nil
+			return noSuchJob(ctx), nil
 		}
 	}
 	if reason == nil || *reason == "" {
@@ -284,6 +314,7 @@ func jobCosts(c *generated.ComplexityRoot) {
 	c.Job.Reply = func(int) int { return 5 * costLogRead }
 	c.Query.JobLog = func(int, string) int { return 3 * costReply } // it may run a provider
 	c.Mutation.AnswerJob = func(int, string, string, *int, *string, *bool) int { return costMail }
+	c.Mutation.ApproveChangedJob = func(int, string, string, *string, *bool) int { return costMail }
 	decision := func(int, string, *string, *bool) int { return costMail }
 	c.Mutation.ApproveJob, c.Mutation.DenyJob, c.Mutation.CancelJob, c.Mutation.RetryJob = decision, decision, decision, decision
 }

@@ -39,7 +39,8 @@ var rootRules = map[string][]rule{
 		{ofSeat, 0, `seat holderAt tenures events turns attempts turnRecord mailbox sagas waitingMail parkedMail parkedContent
 			pausedTurn memory memoryRow recall conversation conversations recurringWork usageByDay calls`},
 		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers companyRevisions
-			explainPlacement explainTurn topUsage memoryOverview sharedSkills task tasks page file paths search estate retention erasure erasures`},
+			explainPlacement explainTurn topUsage memoryOverview sharedSkills task tasks page file paths search estate retention erasure erasures
+			checkCall`},
 	},
 	"Subscription": {
 		{filtered, RoleSend, "previews"},
@@ -47,7 +48,7 @@ var rootRules = map[string][]rule{
 	},
 	"Mutation": {
 		{filtered, RoleSend, "sendMessage"},
-		{filtered, RoleDecide, "answerJob approveJob denyJob"},
+		{filtered, RoleDecide, "answerJob approveJob approveChangedJob denyJob"},
 		{filtered, 0, "cancelJob retryJob"},
 		{ofSeat, 0, `runSchedule moveSeat releaseSeat fenceSeat pauseSeat resumeSeat stopConversation replayParked dropParked
 			dropWaiting forgetMemory pinSkill teachSkill restoreSkill`},

@@ -40,7 +40,8 @@ var openFields = map[string]string{
 	"Forgotten":       "by why",
 	"HourTurns":       "from turns",
 	"Job": `id handle kind state outcome end why to by brief question answer tool arguments argumentsText result
-		exitCode reply next launch node owner epoch conversation chain eventIds created ended marks background mayDecide`,
+		exitCode reply next launch node owner epoch conversation chain eventIds created ended marks background mayDecide
+		title rule requester requestedArgumentsText`,
 	"JobBackground": "sender senderName message reason lookups earlierLookups",
 	"JobConnection": "edges pageInfo totalCount",
 	"JobEdge":       "cursor node",
@@ -71,12 +72,13 @@ var openFields = map[string]string{
 	"RecalledRow":          "row matched weak",
 	"RecurringWork":        "asOf works",
 	"Refused":              "code message",
+	"Requester":            "sender channel user issuer",
 	"Saga": `id kind step handle from to fromOwner toOwner reason by startedAt startedPosition deadline endedAt
 		outcome cause darkFor`,
 	"SagaConnection": "asOf edges pageInfo totalCount",
 	"SagaEdge":       "cursor node",
 	"Seat": `handle agentId title state owner epoch since expiresAt preferred paused pause unprovenSeconds
-		silence working load lastError startError unprovenWhy unknownCalls budgetWait handoff tenures turnsByHour prompt`,
+		silence working load lastError startError unprovenWhy unknownCalls budgetWait handoff tenures turnsByHour prompt withheldTools`,
 	"SeatConnection":   "asOf edges pageInfo totalCount",
 	"SeatEdge":         "cursor node",
 	"SendResult":       "id mailSequence completion",
@@ -91,7 +93,7 @@ var openFields = map[string]string{
 	"TurnEdge":         "cursor node",
 	"TurnMemory":       "expired mail tools calls",
 	"TurnStep": `attempt number kind at took revision model text tool input output error outcome usage resumedSteps
-		approved cut redacted`,
+		rule approved cut redacted`,
 	"Usage": `handle from until timezone tokens inputTokens cachedTokens outputTokens usd turns unpricedTokens
 		unreported caps exhausted`,
 	"UsageCaps": "tokens usd turns",
@@ -99,5 +101,6 @@ var openFields = map[string]string{
 		undecodable`,
 	"WaitingMailConnection": "edges pageInfo",
 	"WaitingMailEdge":       "cursor node",
+	"WithheldTool":          "tool argument",
 	"Work":                  "turns tools ended asked",
 }

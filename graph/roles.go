@@ -79,8 +79,9 @@ var needs = map[string]TokenRole{
 	"retireMailbox":  RoleAdmin,
 	"erase":          RoleAdmin,
 
-	"removeLogServer":  RoleAdmin,
-	"stopConversation": RoleOperate,
+	"approveChangedJob": RoleOperate,
+	"removeLogServer":   RoleAdmin,
+	"stopConversation":  RoleOperate,
 }
 
 // Needs returns the role that a mutation asks for. decided is false for a mutation that

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -59,6 +60,11 @@ func (o *Operator) decideJobOnce(ctx context.Context, by graph.Act, op graph.Dec
 		info, err := o.Store.Stream(events.StreamMemories).Info(ctx)
 		return graph.Done{Position: info.Last, Would: "change nothing: this decision is already recorded"}, err
 	}
+	if d.Verb == job.Change { // an older holder would only say that it does not know the verb
+		if err := o.Shell.Require(ctx, level.Four, "changing the arguments of a call"); err != nil {
+			return graph.Done{}, err
+		}
+	}
 	if by.DryRun {
 		ctx = commands.DryRun(ctx)
 	}
@@ -95,6 +101,8 @@ func describeDecision(j job.Record, verb job.Verb) string {
 	switch {
 	case verb == job.Approve:
 		effect = fmt.Sprintf("call %s once, then %s", j.Tool, effect)
+	case verb == job.Change:
+		verb, effect = job.Approve, fmt.Sprintf("call %s once with the changed arguments, then %s", j.Tool, effect)
 	case verb == job.Deny:
 		effect += " without calling " + j.Tool
 	case verb == job.Cancel && j.Sandbox.ID != "":

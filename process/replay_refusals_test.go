@@ -87,6 +87,9 @@ func checkReplayedQueries(t *testing.T, ask replaytest.Asker) {
 		if f.Arguments.ForName("handle") != nil {
 			args = `(handle: "support")`
 		}
+		if f.Arguments.ForName("tool") != nil {
+			args = `(handle: "support", tool: "send")`
+		}
 		if got, _ := ask("{" + f.Name + args + " {__typename}}"); !bytes.Contains(got, []byte(`"UNAVAILABLE"`)) {
 			t.Errorf("Query.%s is listed as refused: got %s", f.Name, got)
 		}

@@ -78,7 +78,7 @@ var routeProbes = map[string][]string{
 const showsOthers = `Query.seat Query.seats Query.tenures Query.events Query.completion Query.lastCompletion Query.turns
 	Query.attempts Query.turnRecord Query.waitingMail Query.parkedMail Query.parkedContent Query.memory Query.memoryRow Query.recall
 	Query.conversations Query.conversation Query.findConversations
-	Query.usage Query.jobs Query.job Query.company Query.schedules Mutation.approveJob
+	Query.usage Query.jobs Query.job Query.company Query.schedules Mutation.approveJob Mutation.approveChangedJob
 	Mutation.cancelJob Mutation.sendMessage Subscription.events Subscription.previews`
 
 // TestRightsMatrix makes every request as every kind of principal: for its own data, for others', and with the two mixed.
@@ -259,6 +259,7 @@ func (m *rightsMatrix) selection(name string, path []string, prefix string) stri
 func (m *rightsMatrix) arguments(f *ast.FieldDefinition, a aim) string {
 	values := map[string]string{
 		"dryRun": "true", "first": "4", "type": `"task_assigned"`, "query": `"word"`, "name": `"daily"`, "path": `"notes.md"`, "to": `"n1"`,
+		"tool": `"send"`, "changes": `"{\"data\":2}"`,
 		"at": fmt.Sprintf("{time: %q}", time.Now().Add(-time.Second).Format(time.RFC3339)),
 	}
 	for name, value := range a {

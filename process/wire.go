@@ -28,6 +28,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	notices, noticesModule := n.wireNotices(secrets, channels.Outbox, directMessages(slack), posture)
 	files, attachmentsModule := n.wireAttachments(memories, allowances, notices)
 	sessions, sessionsModule := n.wireSessions(memories)
+	servers, serversModule := n.wireMCP(ctx)
 	estate, estateModule := n.wireEstate(posture, meter, backups, asker)
 
 	n.exposed = exposed{posture, backups, estate}
@@ -43,7 +44,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		allowancesModule, n.wireRequesters(),
 		n.wireHooks(secrets, posture),
 		providersModule, transcriptsModule, n.wireTracing(), previewsModule,
-		n.wirePreflight(), n.wireMCP(ctx), sandboxesModule,
+		n.wirePreflight(), serversModule, sandboxesModule,
 		channelsModule,
 		n.wireSlack(slack, channels, files, notices, posture),
 		n.wireCallbacks(secrets, channels),
@@ -54,6 +55,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireLearning(memories, jobs),
 		n.wireRetirement(retirer, jobs),
 		n.wireAskTimeout(jobs, meter),
+		n.wireRuleChecks(jobs, servers),
 		n.wireSchedules(posture),
 		n.wireIntegrations(posture, slack.Check),
 		estateModule, n.wirePrograms(), sessionsModule,

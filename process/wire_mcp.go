@@ -9,7 +9,7 @@ import (
 )
 
 // wireMCP gives each seat its MCP servers and their tools.
-func (n *Node) wireMCP(ctx context.Context) module {
+func (n *Node) wireMCP(ctx context.Context) (*servers.Servers, module) {
 	var old removal // of what the servers left
 	s := servers.New(ctx, agents{n}.servers, n.mark(), n.Log)
 	s.Gone = func(handle string) { old.start(isolation.EmptyServerFolders(folderOf(n.SeatsDir, handle))) }
@@ -19,7 +19,7 @@ func (n *Node) wireMCP(ctx context.Context) module {
 		role, _ := n.company().Role(handle)
 		return role.MaxTurns() > 1
 	}
-	return module{parts: []part.Part{s}, seatTools: s.Tools, close: func(ctx context.Context) {
+	return s, module{parts: []part.Part{s}, seatTools: s.Tools, close: func(ctx context.Context) {
 		s.Close()
 		old.wait(ctx, removeAtEnd)
 	}}

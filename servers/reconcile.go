@@ -36,6 +36,7 @@ type seat struct {
 	phase   phase
 	tools   []tool.Tool // of running, for a turn that cannot wait for the loop
 	users   *users      // of those tools
+	listed  []tool.Tool // of staged, or else of running
 
 	// Owned by Up, then by the loop, then by Down.
 	running *set
@@ -160,6 +161,7 @@ func (st *seat) next() (todo signals, _ phase) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	todo, st.pending, st.tools, st.users = st.pending, signals{}, st.running.tools, &st.running.users
+	st.listed = cmp.Or(st.staged, st.running).tools
 	switch {
 	case todo.any():
 		st.phase = working

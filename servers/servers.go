@@ -182,6 +182,7 @@ func (s *Servers) Up(ctx context.Context, held part.Held) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st.running, st.tools, st.users, st.phase = one, one.tools, &one.users, dormant
+	st.listed = one.tools
 	if len(specs) > 0 || st.pending.any() {
 		st.rouse()
 	}

@@ -41,7 +41,7 @@ var argumentTypes = map[string]string{
 	"id": "ID!", "handle": "ID!", "to": "ID!", "deadline": "Duration", "positions": "[Position!]!",
 	"now": "Boolean", "stopTurn": "Boolean", "dryRun": "Boolean", "reason": "String!",
 	"name": "String!", "pinned": "Boolean", "summary": "String", "body": "String!", "text": "String!", "launch": "Int",
-	"kind": "String!", "op": "String", "from": "ID", "fromLog": "Boolean", "conversation": "String!",
+	"kind": "String!", "op": "String", "from": "ID", "fromLog": "Boolean", "conversation": "String!", "changes": "String!",
 }
 
 // DryRun says what a command would do.

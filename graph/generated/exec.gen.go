@@ -141,6 +141,15 @@ type ComplexityRoot struct {
 		Why       func(childComplexity int) int
 	}
 
+	CallCheck struct {
+		ArgumentsText  func(childComplexity int) int
+		HolderAnswered func(childComplexity int) int
+		Reason         func(childComplexity int) int
+		Rule           func(childComplexity int) int
+		Totals         func(childComplexity int) int
+		Verdict        func(childComplexity int) int
+	}
+
 	CallConnection struct {
 		AsOf       func(childComplexity int) int
 		Edges      func(childComplexity int) int
@@ -157,6 +166,13 @@ type ComplexityRoot struct {
 		Name  func(childComplexity int) int
 		Role  func(childComplexity int) int
 		Seats func(childComplexity int) int
+	}
+
+	CheckedTotal struct {
+		Adds    func(childComplexity int) int
+		Counted func(childComplexity int) int
+		Limit   func(childComplexity int) int
+		Until   func(childComplexity int) int
 	}
 
 	CompanyRevision struct {
@@ -389,6 +405,7 @@ type ComplexityRoot struct {
 		Arguments  func(childComplexity int) int
 		Error      func(childComplexity int) int
 		Outcome    func(childComplexity int) int
+		Requested  func(childComplexity int) int
 		Tool       func(childComplexity int) int
 	}
 
@@ -477,37 +494,41 @@ type ComplexityRoot struct {
 	}
 
 	Job struct {
-		Answer        func(childComplexity int) int
-		Arguments     func(childComplexity int) int
-		ArgumentsText func(childComplexity int) int
-		Background    func(childComplexity int) int
-		Brief         func(childComplexity int) int
-		By            func(childComplexity int) int
-		Chain         func(childComplexity int) int
-		Conversation  func(childComplexity int) int
-		Created       func(childComplexity int) int
-		End           func(childComplexity int) int
-		Ended         func(childComplexity int) int
-		Epoch         func(childComplexity int) int
-		EventIds      func(childComplexity int) int
-		ExitCode      func(childComplexity int) int
-		Handle        func(childComplexity int) int
-		ID            func(childComplexity int) int
-		Kind          func(childComplexity int) int
-		Launch        func(childComplexity int) int
-		Marks         func(childComplexity int) int
-		MayDecide     func(childComplexity int) int
-		Next          func(childComplexity int) int
-		Node          func(childComplexity int) int
-		Outcome       func(childComplexity int) int
-		Owner         func(childComplexity int) int
-		Question      func(childComplexity int) int
-		Reply         func(childComplexity int) int
-		Result        func(childComplexity int) int
-		State         func(childComplexity int) int
-		To            func(childComplexity int) int
-		Tool          func(childComplexity int) int
-		Why           func(childComplexity int) int
+		Answer                 func(childComplexity int) int
+		Arguments              func(childComplexity int) int
+		ArgumentsText          func(childComplexity int) int
+		Background             func(childComplexity int) int
+		Brief                  func(childComplexity int) int
+		By                     func(childComplexity int) int
+		Chain                  func(childComplexity int) int
+		Conversation           func(childComplexity int) int
+		Created                func(childComplexity int) int
+		End                    func(childComplexity int) int
+		Ended                  func(childComplexity int) int
+		Epoch                  func(childComplexity int) int
+		EventIds               func(childComplexity int) int
+		ExitCode               func(childComplexity int) int
+		Handle                 func(childComplexity int) int
+		ID                     func(childComplexity int) int
+		Kind                   func(childComplexity int) int
+		Launch                 func(childComplexity int) int
+		Marks                  func(childComplexity int) int
+		MayDecide              func(childComplexity int) int
+		Next                   func(childComplexity int) int
+		Node                   func(childComplexity int) int
+		Outcome                func(childComplexity int) int
+		Owner                  func(childComplexity int) int
+		Question               func(childComplexity int) int
+		Reply                  func(childComplexity int) int
+		RequestedArgumentsText func(childComplexity int) int
+		Requester              func(childComplexity int) int
+		Result                 func(childComplexity int) int
+		Rule                   func(childComplexity int) int
+		State                  func(childComplexity int) int
+		Title                  func(childComplexity int) int
+		To                     func(childComplexity int) int
+		Tool                   func(childComplexity int) int
+		Why                    func(childComplexity int) int
 	}
 
 	JobBackground struct {
@@ -697,44 +718,45 @@ type ComplexityRoot struct {
 	}
 
 	Mutation struct {
-		AddTask          func(childComplexity int, title string, text *string, owner *string, priority *int, labels []string, needs []string, op *string) int
-		AnswerJob        func(childComplexity int, id string, text string, launch *int, reason *string, dryRun *bool) int
-		ApplyCompany     func(childComplexity int, document string, expectedRevision *int, dryRun *bool, reason string) int
-		ApproveJob       func(childComplexity int, id string, reason *string, dryRun *bool) int
-		CancelJob        func(childComplexity int, id string, reason *string, dryRun *bool) int
-		ClaimTask        func(childComplexity int, as string, id *string, label *string, op *string) int
-		CordonNode       func(childComplexity int, id string, dryRun *bool, reason string) int
-		DeleteRecord     func(childComplexity int, kind string, id string, op *string, dryRun *bool, reason string) int
-		DenyJob          func(childComplexity int, id string, reason *string, dryRun *bool) int
-		DraftSkill       func(childComplexity int, name string, like []string) int
-		DrainNode        func(childComplexity int, id string, deadline *time.Duration, dryRun *bool, reason string) int
-		DropParked       func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		DropWaiting      func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		Erase            func(childComplexity int, sender *string, conversation *string, dryRun *bool, reason string) int
-		EvictNode        func(childComplexity int, id string, dryRun *bool, reason string) int
-		FenceSeat        func(childComplexity int, handle string, dryRun *bool, reason string) int
-		ForgetMemory     func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
-		MoveSeat         func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
-		PauseSeat        func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
-		PinSkill         func(childComplexity int, handle string, name string, pinned *bool, dryRun *bool, reason string) int
-		ReadmitNode      func(childComplexity int, id string, dryRun *bool, reason string) int
-		Reanchor         func(childComplexity int, from *string, fromLog *bool, dryRun *bool, reason string) int
-		ReleaseSeat      func(childComplexity int, handle string, dryRun *bool, reason string) int
-		RemoveLogServer  func(childComplexity int, id string, dryRun *bool, reason string) int
-		ReplayParked     func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		RestoreSkill     func(childComplexity int, handle string, name string, dryRun *bool, reason string) int
-		ResumeSeat       func(childComplexity int, handle string, dryRun *bool, reason string) int
-		RetireMailbox    func(childComplexity int, handle string, now *bool, dryRun *bool, reason string) int
-		RetryJob         func(childComplexity int, id string, reason *string, dryRun *bool) int
-		RunIntegration   func(childComplexity int, kind string) int
-		RunSchedule      func(childComplexity int, handle string, name string, id *string) int
-		SendMessage      func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration, replyTo *string) int
-		StopConversation func(childComplexity int, handle string, conversation string, dryRun *bool, reason string) int
-		TeachSkill       func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
-		UncordonNode     func(childComplexity int, id string, dryRun *bool, reason string) int
-		UpdateTask       func(childComplexity int, id string, state *string, owner *string, priority *int, labels []string, title *string, text *string, note *string, version *int, op *string) int
-		UpgradeFleet     func(childComplexity int, dryRun *bool, reason *string) int
-		WritePage        func(childComplexity int, path string, text string, version *int, op *string) int
+		AddTask           func(childComplexity int, title string, text *string, owner *string, priority *int, labels []string, needs []string, op *string) int
+		AnswerJob         func(childComplexity int, id string, text string, launch *int, reason *string, dryRun *bool) int
+		ApplyCompany      func(childComplexity int, document string, expectedRevision *int, dryRun *bool, reason string) int
+		ApproveChangedJob func(childComplexity int, id string, changes string, reason *string, dryRun *bool) int
+		ApproveJob        func(childComplexity int, id string, reason *string, dryRun *bool) int
+		CancelJob         func(childComplexity int, id string, reason *string, dryRun *bool) int
+		ClaimTask         func(childComplexity int, as string, id *string, label *string, op *string) int
+		CordonNode        func(childComplexity int, id string, dryRun *bool, reason string) int
+		DeleteRecord      func(childComplexity int, kind string, id string, op *string, dryRun *bool, reason string) int
+		DenyJob           func(childComplexity int, id string, reason *string, dryRun *bool) int
+		DraftSkill        func(childComplexity int, name string, like []string) int
+		DrainNode         func(childComplexity int, id string, deadline *time.Duration, dryRun *bool, reason string) int
+		DropParked        func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		DropWaiting       func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		Erase             func(childComplexity int, sender *string, conversation *string, dryRun *bool, reason string) int
+		EvictNode         func(childComplexity int, id string, dryRun *bool, reason string) int
+		FenceSeat         func(childComplexity int, handle string, dryRun *bool, reason string) int
+		ForgetMemory      func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
+		MoveSeat          func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
+		PauseSeat         func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
+		PinSkill          func(childComplexity int, handle string, name string, pinned *bool, dryRun *bool, reason string) int
+		ReadmitNode       func(childComplexity int, id string, dryRun *bool, reason string) int
+		Reanchor          func(childComplexity int, from *string, fromLog *bool, dryRun *bool, reason string) int
+		ReleaseSeat       func(childComplexity int, handle string, dryRun *bool, reason string) int
+		RemoveLogServer   func(childComplexity int, id string, dryRun *bool, reason string) int
+		ReplayParked      func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		RestoreSkill      func(childComplexity int, handle string, name string, dryRun *bool, reason string) int
+		ResumeSeat        func(childComplexity int, handle string, dryRun *bool, reason string) int
+		RetireMailbox     func(childComplexity int, handle string, now *bool, dryRun *bool, reason string) int
+		RetryJob          func(childComplexity int, id string, reason *string, dryRun *bool) int
+		RunIntegration    func(childComplexity int, kind string) int
+		RunSchedule       func(childComplexity int, handle string, name string, id *string) int
+		SendMessage       func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration, replyTo *string) int
+		StopConversation  func(childComplexity int, handle string, conversation string, dryRun *bool, reason string) int
+		TeachSkill        func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
+		UncordonNode      func(childComplexity int, id string, dryRun *bool, reason string) int
+		UpdateTask        func(childComplexity int, id string, state *string, owner *string, priority *int, labels []string, title *string, text *string, note *string, version *int, op *string) int
+		UpgradeFleet      func(childComplexity int, dryRun *bool, reason *string) int
+		WritePage         func(childComplexity int, path string, text string, version *int, op *string) int
 	}
 
 	Node struct {
@@ -891,6 +913,7 @@ type ComplexityRoot struct {
 		Attempts          func(childComplexity int, handle *string, conversation *string, failed *bool, first *int, after *string) int
 		Caller            func(childComplexity int) int
 		Calls             func(childComplexity int, handle string, outcomes []model.CallOutcome, first *int, after *string) int
+		CheckCall         func(childComplexity int, handle string, tool string, arguments string, requester *model.RequesterInput) int
 		Company           func(childComplexity int, revision *int) int
 		CompanyRevisions  func(childComplexity int, first *int, after *string) int
 		Completion        func(childComplexity int, handle string, eventID string) int
@@ -972,6 +995,13 @@ type ComplexityRoot struct {
 		Place func(childComplexity int) int
 		Stays func(childComplexity int) int
 		What  func(childComplexity int) int
+	}
+
+	Requester struct {
+		Channel func(childComplexity int) int
+		Issuer  func(childComplexity int) int
+		Sender  func(childComplexity int) int
+		User    func(childComplexity int) int
 	}
 
 	RetainedLog struct {
@@ -1056,6 +1086,7 @@ type ComplexityRoot struct {
 		UnknownCalls    func(childComplexity int) int
 		UnprovenSeconds func(childComplexity int) int
 		UnprovenWhy     func(childComplexity int) int
+		WithheldTools   func(childComplexity int) int
 		Working         func(childComplexity int) int
 	}
 
@@ -1265,6 +1296,7 @@ type ComplexityRoot struct {
 		Redacted     func(childComplexity int) int
 		ResumedSteps func(childComplexity int) int
 		Revision     func(childComplexity int) int
+		Rule         func(childComplexity int) int
 		Text         func(childComplexity int) int
 		Took         func(childComplexity int) int
 		Tool         func(childComplexity int) int
@@ -1323,6 +1355,11 @@ type ComplexityRoot struct {
 		Node   func(childComplexity int) int
 	}
 
+	WithheldTool struct {
+		Argument func(childComplexity int) int
+		Tool     func(childComplexity int) int
+	}
+
 	Work struct {
 		Asked func(childComplexity int) int
 		Ended func(childComplexity int) int
@@ -1377,6 +1414,7 @@ type MutationResolver interface {
 	PinSkill(ctx context.Context, handle string, name string, pinned *bool, dryRun *bool, reason string) (model.OperationResult, error)
 	AnswerJob(ctx context.Context, id string, text string, launch *int, reason *string, dryRun *bool) (model.OperationResult, error)
 	ApproveJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error)
+	ApproveChangedJob(ctx context.Context, id string, changes string, reason *string, dryRun *bool) (model.OperationResult, error)
 	DenyJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error)
 	CancelJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error)
 	RetryJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error)
@@ -1442,6 +1480,7 @@ type QueryResolver interface {
 	Usage(ctx context.Context, handle *string, window *model.UsageWindow, at *time.Time) ([]*model.Usage, error)
 	UsageByDay(ctx context.Context, handle *string, days *int) ([]*model.Usage, error)
 	TopUsage(ctx context.Context, window *model.UsageWindow, at *time.Time, first *int) ([]*model.Usage, error)
+	CheckCall(ctx context.Context, handle string, tool string, arguments string, requester *model.RequesterInput) (*model.CallCheck, error)
 	Calls(ctx context.Context, handle string, outcomes []model.CallOutcome, first *int, after *string) (*model.CallConnection, error)
 	Jobs(ctx context.Context, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) (*model.JobConnection, error)
 	Job(ctx context.Context, id string) (*model.Job, error)
@@ -1470,6 +1509,7 @@ type SeatResolver interface {
 	LastError(ctx context.Context, obj *model.Seat) (*model.LastError, error)
 
 	UnknownCalls(ctx context.Context, obj *model.Seat) (*int, error)
+	WithheldTools(ctx context.Context, obj *model.Seat) ([]*model.WithheldTool, error)
 	BudgetWait(ctx context.Context, obj *model.Seat) (*string, error)
 
 	Tenures(ctx context.Context, obj *model.Seat, first *int, after *string) (*model.TenureConnection, error)
@@ -1891,6 +1931,43 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.Call.Why(childComplexity), true
 
+	case "CallCheck.argumentsText":
+		if e.ComplexityRoot.CallCheck.ArgumentsText == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CallCheck.ArgumentsText(childComplexity), true
+	case "CallCheck.holderAnswered":
+		if e.ComplexityRoot.CallCheck.HolderAnswered == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CallCheck.HolderAnswered(childComplexity), true
+	case "CallCheck.reason":
+		if e.ComplexityRoot.CallCheck.Reason == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CallCheck.Reason(childComplexity), true
+	case "CallCheck.rule":
+		if e.ComplexityRoot.CallCheck.Rule == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CallCheck.Rule(childComplexity), true
+	case "CallCheck.totals":
+		if e.ComplexityRoot.CallCheck.Totals == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CallCheck.Totals(childComplexity), true
+	case "CallCheck.verdict":
+		if e.ComplexityRoot.CallCheck.Verdict == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CallCheck.Verdict(childComplexity), true
+
 	case "CallConnection.asOf":
 		if e.ComplexityRoot.CallConnection.AsOf == nil {
 			break
@@ -1947,6 +2024,31 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Caller.Seats(childComplexity), true
+
+	case "CheckedTotal.adds":
+		if e.ComplexityRoot.CheckedTotal.Adds == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CheckedTotal.Adds(childComplexity), true
+	case "CheckedTotal.counted":
+		if e.ComplexityRoot.CheckedTotal.Counted == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CheckedTotal.Counted(childComplexity), true
+	case "CheckedTotal.limit":
+		if e.ComplexityRoot.CheckedTotal.Limit == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CheckedTotal.Limit(childComplexity), true
+	case "CheckedTotal.until":
+		if e.ComplexityRoot.CheckedTotal.Until == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CheckedTotal.Until(childComplexity), true
 
 	case "CompanyRevision.actor":
 		if e.ComplexityRoot.CompanyRevision.Actor == nil {
@@ -2919,6 +3021,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ExplainedCall.Outcome(childComplexity), true
+	case "ExplainedCall.requested":
+		if e.ComplexityRoot.ExplainedCall.Requested == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedCall.Requested(childComplexity), true
 	case "ExplainedCall.tool":
 		if e.ComplexityRoot.ExplainedCall.Tool == nil {
 			break
@@ -3416,18 +3524,42 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.Reply(childComplexity), true
+	case "Job.requestedArgumentsText":
+		if e.ComplexityRoot.Job.RequestedArgumentsText == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.RequestedArgumentsText(childComplexity), true
+	case "Job.requester":
+		if e.ComplexityRoot.Job.Requester == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Requester(childComplexity), true
 	case "Job.result":
 		if e.ComplexityRoot.Job.Result == nil {
 			break
 		}
 
 		return e.ComplexityRoot.Job.Result(childComplexity), true
+	case "Job.rule":
+		if e.ComplexityRoot.Job.Rule == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Rule(childComplexity), true
 	case "Job.state":
 		if e.ComplexityRoot.Job.State == nil {
 			break
 		}
 
 		return e.ComplexityRoot.Job.State(childComplexity), true
+	case "Job.title":
+		if e.ComplexityRoot.Job.Title == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Title(childComplexity), true
 	case "Job.to":
 		if e.ComplexityRoot.Job.To == nil {
 			break
@@ -4188,6 +4320,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.ApplyCompany(childComplexity, args["document"].(string), args["expectedRevision"].(*int), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.approveChangedJob":
+		if e.ComplexityRoot.Mutation.ApproveChangedJob == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_approveChangedJob_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.ApproveChangedJob(childComplexity, args["id"].(string), args["changes"].(string), args["reason"].(*string), args["dryRun"].(*bool)), true
 	case "Mutation.approveJob":
 		if e.ComplexityRoot.Mutation.ApproveJob == nil {
 			break
@@ -5218,6 +5361,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Calls(childComplexity, args["handle"].(string), args["outcomes"].([]model.CallOutcome), args["first"].(*int), args["after"].(*string)), true
+	case "Query.checkCall":
+		if e.ComplexityRoot.Query.CheckCall == nil {
+			break
+		}
+
+		args, err := ec.field_Query_checkCall_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.CheckCall(childComplexity, args["handle"].(string), args["tool"].(string), args["arguments"].(string), args["requester"].(*model.RequesterInput)), true
 	case "Query.company":
 		if e.ComplexityRoot.Query.Company == nil {
 			break
@@ -5856,6 +6010,31 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.Remnant.What(childComplexity), true
 
+	case "Requester.channel":
+		if e.ComplexityRoot.Requester.Channel == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Requester.Channel(childComplexity), true
+	case "Requester.issuer":
+		if e.ComplexityRoot.Requester.Issuer == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Requester.Issuer(childComplexity), true
+	case "Requester.sender":
+		if e.ComplexityRoot.Requester.Sender == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Requester.Sender(childComplexity), true
+	case "Requester.user":
+		if e.ComplexityRoot.Requester.User == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Requester.User(childComplexity), true
+
 	case "RetainedLog.floor":
 		if e.ComplexityRoot.RetainedLog.Floor == nil {
 			break
@@ -6228,6 +6407,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Seat.UnprovenWhy(childComplexity), true
+	case "Seat.withheldTools":
+		if e.ComplexityRoot.Seat.WithheldTools == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Seat.WithheldTools(childComplexity), true
 	case "Seat.working":
 		if e.ComplexityRoot.Seat.Working == nil {
 			break
@@ -7033,6 +7218,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.TurnStep.Revision(childComplexity), true
+	case "TurnStep.rule":
+		if e.ComplexityRoot.TurnStep.Rule == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Rule(childComplexity), true
 	case "TurnStep.text":
 		if e.ComplexityRoot.TurnStep.Text == nil {
 			break
@@ -7285,6 +7476,19 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.WaitingMailEdge.Node(childComplexity), true
 
+	case "WithheldTool.argument":
+		if e.ComplexityRoot.WithheldTool.Argument == nil {
+			break
+		}
+
+		return e.ComplexityRoot.WithheldTool.Argument(childComplexity), true
+	case "WithheldTool.tool":
+		if e.ComplexityRoot.WithheldTool.Tool == nil {
+			break
+		}
+
+		return e.ComplexityRoot.WithheldTool.Tool(childComplexity), true
+
 	case "Work.asked":
 		if e.ComplexityRoot.Work.Asked == nil {
 			break
@@ -7323,6 +7527,7 @@ func (e *executableSchema) Exec(ctx context.Context) graphql.ResponseHandler {
 			graphql.NewInputUnmarshaler("MailboxFilter", ec.unmarshalInputMailboxFilter),
 			graphql.NewInputUnmarshaler("MessageSender", ec.unmarshalInputMessageSender),
 			graphql.NewInputUnmarshaler("PointInTime", ec.unmarshalInputPointInTime),
+			graphql.NewInputUnmarshaler("RequesterInput", ec.unmarshalInputRequesterInput),
 			graphql.NewInputUnmarshaler("SeatFilter", ec.unmarshalInputSeatFilter),
 		)
 	}
@@ -7770,6 +7975,17 @@ type Query {
     "How many seats at most, 1 to 500."
     first: Int = 20
   ): [Usage!]!
+  "What the seat's rules, bind and approve would do with a call now. It makes no call, and counts for no total."
+  checkCall(
+    "Handle of the seat."
+    handle: ID!
+    "The tool as the agent names it: SERVER__TOOL, send, ask, add_task or update_task."
+    tool: String!
+    "The agent's arguments, as the text of a JSON object of at most 64 KiB."
+    arguments: String! = "{}"
+    "Who asked for the work; nobody when left out, as for a task."
+    requester: RequesterInput
+  ): CallCheck!
   "What a seat's agents did outside, the newest call first: all calls for mail that is still open, and those for finished work that the seat remembers. Errors are as of memory."
   calls(
     "Handle of the seat."
@@ -8359,6 +8575,17 @@ type Mutation {
   approveJob(
     "Id of the job."
     id: ID!
+    "Why, in one line of at most 500 bytes."
+    reason: String
+    "Say what would be done, and change nothing."
+    dryRun: Boolean = false
+  ): OperationResult!
+  "As approveJob, with some arguments changed. If the rules deny the changed call, or it changes a bound argument, it is refused with DENIED, and the job still waits. It needs feature level 4."
+  approveChangedJob(
+    "Id of the job."
+    id: ID!
+    "The new values as the text of a JSON object, by the names of arguments that the call has. Each keeps its JSON type, except to or from null."
+    changes: String!
     "Why, in one line of at most 500 bytes."
     reason: String
     "Say what would be done, and change nothing."
@@ -8992,6 +9219,8 @@ type Seat {
   unprovenWhy: String
   "How many of its agents' calls have the outcome UNKNOWN. Null when no node holds the seat, or its holder does not answer."
   unknownCalls: Int
+  "The tools that its agent is not offered, because they lack an argument that the role binds. Null when it binds some, and no holder answers."
+  withheldTools: [WithheldTool!]
   "Which cap keeps the seat's mail waiting and when it resets, for people; null if all caps have room."
   budgetWait: String
   "The handoff that is moving it; null when none is."
@@ -9476,6 +9705,8 @@ type ExplainedCall {
   approved: Boolean!
   "Who; null if that is no longer on record."
   approvedBy: String
+  "The agent's arguments as JSON text, if the approver changed them. Those over 1 KiB are only an ellipsis; the job has them."
+  requested: String
 }
 
 "What a turn waited for. Fields are null if they are no longer on record."
@@ -9554,6 +9785,8 @@ type TurnStep {
   usage: StepUsage
   "For resumed, how many steps of earlier attempts it goes on from."
   resumedSteps: Int
+  "The rule that denied the call, or made it wait for approval."
+  rule: String
   "The node made this call after a person had approved it."
   approved: Boolean!
   "A long value was shortened."
@@ -10397,6 +10630,14 @@ type Job {
   arguments: JSON
   "The same as JSON text, for clients whose parser would round long numbers or drop repeated keys."
   argumentsText: String
+  "The arguments that the agent asked for, as JSON text, if the approver has changed them."
+  requestedArgumentsText: String
+  "The call in the words of the role's approval_titles, by the current revision: one line of plain text. The values in it may be a stranger's."
+  title: String
+  "The rule that asked for the approval; null if approve did."
+  rule: String
+  "Who asked for the work; null if that is nobody, or was not recorded."
+  requester: Requester
   "The last 64 KiB of the command's stdout, or the approved call's value as JSON text."
   result: String
   "The command's exit code."
@@ -10429,6 +10670,80 @@ type Job {
   background: JobBackground
   "Whether the caller may answer, approve or deny it, if it waits for that."
   mayDecide: Boolean!
+}
+
+"Who asked for some work. Rules and bind see these fields."
+type Requester {
+  "Who the mail says it is from. That is not verified."
+  sender: String
+  "The way on which it came."
+  channel: String
+  "The user, if the identity was verified. It is unique only together with the issuer."
+  user: String
+  "Who verified it: web:SEAT or token:NAME."
+  issuer: String
+}
+
+"A Requester to try the rules with."
+input RequesterInput {
+  "Who the mail says it is from."
+  sender: String
+  "The way on which it came."
+  channel: String
+  "The verified user."
+  user: String
+  "Who verified the user: web:SEAT or token:NAME; the seat's own web chat when left out."
+  issuer: String
+}
+
+"What would become of a call."
+enum CallVerdict {
+  "It would be made."
+  ALLOW
+  "It would wait for a person."
+  REQUIRE_APPROVAL
+  "It would be refused."
+  DENY
+  "The agent does not have the tool."
+  NOT_OFFERED
+  "It depends on totals, and no holder of the seat answered."
+  UNKNOWN
+}
+
+"What a seat's rules would do with a call."
+type CallCheck {
+  "What would become of it."
+  verdict: CallVerdict!
+  "What decides that: a rule, bind or approve."
+  rule: String
+  "Why; for a rule, what the agent would be told."
+  reason: String
+  "The arguments as the tool would get them, with the bound ones, as JSON text."
+  argumentsText: String!
+  "The totals for which it would count, in the order of their rules."
+  totals: [CheckedTotal!]!
+  "If false, the totals are not known, and neither is whether the seat has the tool."
+  holderAnswered: Boolean!
+}
+
+"A total of a seat's rules, in its present period."
+type CheckedTotal {
+  "Its sum so far; null if that is not known."
+  counted: Float
+  "What the call would add."
+  adds: Float!
+  "The lowest limit that rules set for it."
+  limit: Float!
+  "When the period ends."
+  until: Time!
+}
+
+"A tool that a pattern of bind matches, and that lacks the argument."
+type WithheldTool {
+  "Its name."
+  tool: String!
+  "The bound argument that it lacks."
+  argument: String!
 }
 
 "What led to a job. Its texts are as strangers, agents and tools wrote them."
@@ -10964,6 +11279,24 @@ func (ec *executionContext) childFields_Call(ctx context.Context, field graphql.
 	return nil, fmt.Errorf("no field named %q was found under type Call", field.Name)
 }
 
+func (ec *executionContext) childFields_CallCheck(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "verdict":
+		return ec.fieldContext_CallCheck_verdict(ctx, field)
+	case "rule":
+		return ec.fieldContext_CallCheck_rule(ctx, field)
+	case "reason":
+		return ec.fieldContext_CallCheck_reason(ctx, field)
+	case "argumentsText":
+		return ec.fieldContext_CallCheck_argumentsText(ctx, field)
+	case "totals":
+		return ec.fieldContext_CallCheck_totals(ctx, field)
+	case "holderAnswered":
+		return ec.fieldContext_CallCheck_holderAnswered(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type CallCheck", field.Name)
+}
+
 func (ec *executionContext) childFields_CallConnection(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "asOf":
@@ -10998,6 +11331,20 @@ func (ec *executionContext) childFields_Caller(ctx context.Context, field graphq
 		return ec.fieldContext_Caller_seats(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Caller", field.Name)
+}
+
+func (ec *executionContext) childFields_CheckedTotal(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "counted":
+		return ec.fieldContext_CheckedTotal_counted(ctx, field)
+	case "adds":
+		return ec.fieldContext_CheckedTotal_adds(ctx, field)
+	case "limit":
+		return ec.fieldContext_CheckedTotal_limit(ctx, field)
+	case "until":
+		return ec.fieldContext_CheckedTotal_until(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type CheckedTotal", field.Name)
 }
 
 func (ec *executionContext) childFields_CompanyRevision(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -11426,6 +11773,8 @@ func (ec *executionContext) childFields_ExplainedCall(ctx context.Context, field
 		return ec.fieldContext_ExplainedCall_approved(ctx, field)
 	case "approvedBy":
 		return ec.fieldContext_ExplainedCall_approvedBy(ctx, field)
+	case "requested":
+		return ec.fieldContext_ExplainedCall_requested(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type ExplainedCall", field.Name)
 }
@@ -11620,6 +11969,14 @@ func (ec *executionContext) childFields_Job(ctx context.Context, field graphql.C
 		return ec.fieldContext_Job_arguments(ctx, field)
 	case "argumentsText":
 		return ec.fieldContext_Job_argumentsText(ctx, field)
+	case "requestedArgumentsText":
+		return ec.fieldContext_Job_requestedArgumentsText(ctx, field)
+	case "title":
+		return ec.fieldContext_Job_title(ctx, field)
+	case "rule":
+		return ec.fieldContext_Job_rule(ctx, field)
+	case "requester":
+		return ec.fieldContext_Job_requester(ctx, field)
 	case "result":
 		return ec.fieldContext_Job_result(ctx, field)
 	case "exitCode":
@@ -12346,6 +12703,20 @@ func (ec *executionContext) childFields_Remnant(ctx context.Context, field graph
 	return nil, fmt.Errorf("no field named %q was found under type Remnant", field.Name)
 }
 
+func (ec *executionContext) childFields_Requester(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "sender":
+		return ec.fieldContext_Requester_sender(ctx, field)
+	case "channel":
+		return ec.fieldContext_Requester_channel(ctx, field)
+	case "user":
+		return ec.fieldContext_Requester_user(ctx, field)
+	case "issuer":
+		return ec.fieldContext_Requester_issuer(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Requester", field.Name)
+}
+
 func (ec *executionContext) childFields_RetainedLog(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "stream":
@@ -12506,6 +12877,8 @@ func (ec *executionContext) childFields_Seat(ctx context.Context, field graphql.
 		return ec.fieldContext_Seat_unprovenWhy(ctx, field)
 	case "unknownCalls":
 		return ec.fieldContext_Seat_unknownCalls(ctx, field)
+	case "withheldTools":
+		return ec.fieldContext_Seat_withheldTools(ctx, field)
 	case "budgetWait":
 		return ec.fieldContext_Seat_budgetWait(ctx, field)
 	case "handoff":
@@ -12900,6 +13273,8 @@ func (ec *executionContext) childFields_TurnStep(ctx context.Context, field grap
 		return ec.fieldContext_TurnStep_usage(ctx, field)
 	case "resumedSteps":
 		return ec.fieldContext_TurnStep_resumedSteps(ctx, field)
+	case "rule":
+		return ec.fieldContext_TurnStep_rule(ctx, field)
 	case "approved":
 		return ec.fieldContext_TurnStep_approved(ctx, field)
 	case "cut":
@@ -13012,6 +13387,16 @@ func (ec *executionContext) childFields_WaitingMailEdge(ctx context.Context, fie
 		return ec.fieldContext_WaitingMailEdge_node(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type WaitingMailEdge", field.Name)
+}
+
+func (ec *executionContext) childFields_WithheldTool(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "tool":
+		return ec.fieldContext_WithheldTool_tool(ctx, field)
+	case "argument":
+		return ec.fieldContext_WithheldTool_argument(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type WithheldTool", field.Name)
 }
 
 func (ec *executionContext) childFields_Work(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -13309,6 +13694,44 @@ func (ec *executionContext) field_Mutation_applyCompany_args(ctx context.Context
 		return nil, err
 	}
 	args["reason"] = arg3
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_approveChangedJob_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "changes",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["changes"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "reason",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["reason"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["dryRun"] = arg3
 	return args, nil
 }
 
@@ -14711,6 +15134,44 @@ func (ec *executionContext) field_Query_calls_args(ctx context.Context, rawArgs 
 		return nil, err
 	}
 	args["after"] = arg3
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_checkCall_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "tool",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["tool"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "arguments",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["arguments"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "requester",
+		func(ctx context.Context, v any) (*model.RequesterInput, error) {
+			return ec.unmarshalORequesterInput2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRequesterInput(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["requester"] = arg3
 	return args, nil
 }
 
@@ -17706,6 +18167,153 @@ func (ec *executionContext) fieldContext_Call_node(_ context.Context, field grap
 	return graphql.NewScalarFieldContext("Call", field, false, false, "ID")
 }
 
+func (ec *executionContext) _CallCheck_verdict(ctx context.Context, field graphql.CollectedField, obj *model.CallCheck) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CallCheck_verdict(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Verdict, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.CallVerdict) graphql.Marshaler {
+			return ec.marshalNCallVerdict2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallVerdict(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CallCheck_verdict(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CallCheck", field, false, false, "CallVerdict")
+}
+
+func (ec *executionContext) _CallCheck_rule(ctx context.Context, field graphql.CollectedField, obj *model.CallCheck) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CallCheck_rule(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Rule, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_CallCheck_rule(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CallCheck", field, false, false, "String")
+}
+
+func (ec *executionContext) _CallCheck_reason(ctx context.Context, field graphql.CollectedField, obj *model.CallCheck) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CallCheck_reason(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Reason, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_CallCheck_reason(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CallCheck", field, false, false, "String")
+}
+
+func (ec *executionContext) _CallCheck_argumentsText(ctx context.Context, field graphql.CollectedField, obj *model.CallCheck) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CallCheck_argumentsText(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ArgumentsText, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CallCheck_argumentsText(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CallCheck", field, false, false, "String")
+}
+
+func (ec *executionContext) _CallCheck_totals(ctx context.Context, field graphql.CollectedField, obj *model.CallCheck) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CallCheck_totals(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Totals, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.CheckedTotal) graphql.Marshaler {
+			return ec.marshalNCheckedTotal2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCheckedTotalᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CallCheck_totals(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "CallCheck",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_CheckedTotal(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _CallCheck_holderAnswered(ctx context.Context, field graphql.CollectedField, obj *model.CallCheck) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CallCheck_holderAnswered(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.HolderAnswered, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CallCheck_holderAnswered(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CallCheck", field, false, false, "Boolean")
+}
+
 func (ec *executionContext) _CallConnection_asOf(ctx context.Context, field graphql.CollectedField, obj *model.CallConnection) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -17947,6 +18555,98 @@ func (ec *executionContext) _Caller_seats(ctx context.Context, field graphql.Col
 }
 func (ec *executionContext) fieldContext_Caller_seats(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Caller", field, true, true, "ID")
+}
+
+func (ec *executionContext) _CheckedTotal_counted(ctx context.Context, field graphql.CollectedField, obj *model.CheckedTotal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CheckedTotal_counted(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Counted, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *float64) graphql.Marshaler {
+			return ec.marshalOFloat2ᚖfloat64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_CheckedTotal_counted(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CheckedTotal", field, false, false, "Float")
+}
+
+func (ec *executionContext) _CheckedTotal_adds(ctx context.Context, field graphql.CollectedField, obj *model.CheckedTotal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CheckedTotal_adds(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Adds, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v float64) graphql.Marshaler {
+			return ec.marshalNFloat2float64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CheckedTotal_adds(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CheckedTotal", field, false, false, "Float")
+}
+
+func (ec *executionContext) _CheckedTotal_limit(ctx context.Context, field graphql.CollectedField, obj *model.CheckedTotal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CheckedTotal_limit(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Limit, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v float64) graphql.Marshaler {
+			return ec.marshalNFloat2float64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CheckedTotal_limit(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CheckedTotal", field, false, false, "Float")
+}
+
+func (ec *executionContext) _CheckedTotal_until(ctx context.Context, field graphql.CollectedField, obj *model.CheckedTotal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CheckedTotal_until(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Until, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CheckedTotal_until(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CheckedTotal", field, false, false, "Time")
 }
 
 func (ec *executionContext) _CompanyRevision_revision(ctx context.Context, field graphql.CollectedField, obj *model.CompanyRevision) (ret graphql.Marshaler) {
@@ -21838,6 +22538,29 @@ func (ec *executionContext) fieldContext_ExplainedCall_approvedBy(_ context.Cont
 	return graphql.NewScalarFieldContext("ExplainedCall", field, false, false, "String")
 }
 
+func (ec *executionContext) _ExplainedCall_requested(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedCall_requested(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Requested, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedCall_requested(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedCall", field, false, false, "String")
+}
+
 func (ec *executionContext) _ExplainedCost_tokens(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCost) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -23495,6 +24218,107 @@ func (ec *executionContext) _Job_argumentsText(ctx context.Context, field graphq
 }
 func (ec *executionContext) fieldContext_Job_argumentsText(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Job", field, false, false, "String")
+}
+
+func (ec *executionContext) _Job_requestedArgumentsText(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_requestedArgumentsText(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.RequestedArgumentsText, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_requestedArgumentsText(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "String")
+}
+
+func (ec *executionContext) _Job_title(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_title(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Title, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_title(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "String")
+}
+
+func (ec *executionContext) _Job_rule(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_rule(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Rule, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_rule(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "String")
+}
+
+func (ec *executionContext) _Job_requester(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_requester(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Requester, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Requester) graphql.Marshaler {
+			return ec.marshalORequester2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRequester(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_requester(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Job",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Requester(ctx, field)
+		},
+	}
+	return fc, nil
 }
 
 func (ec *executionContext) _Job_result(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
@@ -27726,6 +28550,50 @@ func (ec *executionContext) fieldContext_Mutation_approveJob(ctx context.Context
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Mutation_approveJob_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_approveChangedJob(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_approveChangedJob(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().ApproveChangedJob(ctx, fc.Args["id"].(string), fc.Args["changes"].(string), fc.Args["reason"].(*string), fc.Args["dryRun"].(*bool))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.OperationResult) graphql.Marshaler {
+			return ec.marshalNOperationResult2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐOperationResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_approveChangedJob(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type OperationResult does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_approveChangedJob_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -32528,6 +33396,50 @@ func (ec *executionContext) fieldContext_Query_topUsage(ctx context.Context, fie
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_checkCall(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_checkCall(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().CheckCall(ctx, fc.Args["handle"].(string), fc.Args["tool"].(string), fc.Args["arguments"].(string), fc.Args["requester"].(*model.RequesterInput))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.CallCheck) graphql.Marshaler {
+			return ec.marshalNCallCheck2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallCheck(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_checkCall(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_CallCheck(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_checkCall_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_calls(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -33561,6 +34473,98 @@ func (ec *executionContext) _Remnant_stays(ctx context.Context, field graphql.Co
 }
 func (ec *executionContext) fieldContext_Remnant_stays(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Remnant", field, false, false, "String")
+}
+
+func (ec *executionContext) _Requester_sender(ctx context.Context, field graphql.CollectedField, obj *model.Requester) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Requester_sender(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Sender, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Requester_sender(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Requester", field, false, false, "String")
+}
+
+func (ec *executionContext) _Requester_channel(ctx context.Context, field graphql.CollectedField, obj *model.Requester) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Requester_channel(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Channel, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Requester_channel(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Requester", field, false, false, "String")
+}
+
+func (ec *executionContext) _Requester_user(ctx context.Context, field graphql.CollectedField, obj *model.Requester) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Requester_user(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.User, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Requester_user(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Requester", field, false, false, "String")
+}
+
+func (ec *executionContext) _Requester_issuer(ctx context.Context, field graphql.CollectedField, obj *model.Requester) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Requester_issuer(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Issuer, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Requester_issuer(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Requester", field, false, false, "String")
 }
 
 func (ec *executionContext) _RetainedLog_stream(ctx context.Context, field graphql.CollectedField, obj *model.RetainedLog) (ret graphql.Marshaler) {
@@ -35003,6 +36007,38 @@ func (ec *executionContext) _Seat_unknownCalls(ctx context.Context, field graphq
 }
 func (ec *executionContext) fieldContext_Seat_unknownCalls(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Seat", field, true, true, "Int")
+}
+
+func (ec *executionContext) _Seat_withheldTools(ctx context.Context, field graphql.CollectedField, obj *model.Seat) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Seat_withheldTools(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Seat().WithheldTools(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.WithheldTool) graphql.Marshaler {
+			return ec.marshalOWithheldTool2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐWithheldToolᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Seat_withheldTools(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Seat",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_WithheldTool(ctx, field)
+		},
+	}
+	return fc, nil
 }
 
 func (ec *executionContext) _Seat_budgetWait(ctx context.Context, field graphql.CollectedField, obj *model.Seat) (ret graphql.Marshaler) {
@@ -38387,6 +39423,29 @@ func (ec *executionContext) fieldContext_TurnStep_resumedSteps(_ context.Context
 	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Int")
 }
 
+func (ec *executionContext) _TurnStep_rule(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_rule(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Rule, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_rule(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "String")
+}
+
 func (ec *executionContext) _TurnStep_approved(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -39350,6 +40409,52 @@ func (ec *executionContext) fieldContext_WaitingMailEdge_node(_ context.Context,
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _WithheldTool_tool(ctx context.Context, field graphql.CollectedField, obj *model.WithheldTool) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_WithheldTool_tool(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tool, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_WithheldTool_tool(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("WithheldTool", field, false, false, "String")
+}
+
+func (ec *executionContext) _WithheldTool_argument(ctx context.Context, field graphql.CollectedField, obj *model.WithheldTool) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_WithheldTool_argument(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Argument, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_WithheldTool_argument(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("WithheldTool", field, false, false, "String")
 }
 
 func (ec *executionContext) _Work_turns(ctx context.Context, field graphql.CollectedField, obj *model.Work) (ret graphql.Marshaler) {
@@ -40741,6 +41846,69 @@ func UnmarshalPointInTime(ctx context.Context, raw any) (model.PointInTime, erro
 	return out, err
 }
 
+func (ec *executionContext) unmarshalInputRequesterInput(ctx context.Context, obj any) (model.RequesterInput, error) {
+	var it model.RequesterInput
+	if obj == nil {
+		return it, nil
+	}
+
+	asMap := map[string]any{}
+	for k, v := range obj.(map[string]any) {
+		asMap[k] = v
+	}
+
+	fieldsInOrder := [...]string{"sender", "channel", "user", "issuer"}
+	for _, k := range fieldsInOrder {
+		v, ok := asMap[k]
+		if !ok {
+			continue
+		}
+		switch k {
+		case "sender":
+			ctx := graphql.WithPathContext(ctx, graphql.NewPathWithField("sender"))
+			data, err := ec.unmarshalOString2ᚖstring(ctx, v)
+			if err != nil {
+				return it, err
+			}
+			it.Sender = data
+		case "channel":
+			ctx := graphql.WithPathContext(ctx, graphql.NewPathWithField("channel"))
+			data, err := ec.unmarshalOString2ᚖstring(ctx, v)
+			if err != nil {
+				return it, err
+			}
+			it.Channel = data
+		case "user":
+			ctx := graphql.WithPathContext(ctx, graphql.NewPathWithField("user"))
+			data, err := ec.unmarshalOString2ᚖstring(ctx, v)
+			if err != nil {
+				return it, err
+			}
+			it.User = data
+		case "issuer":
+			ctx := graphql.WithPathContext(ctx, graphql.NewPathWithField("issuer"))
+			data, err := ec.unmarshalOString2ᚖstring(ctx, v)
+			if err != nil {
+				return it, err
+			}
+			it.Issuer = data
+		}
+	}
+	return it, nil
+}
+
+// UnmarshalRequesterInput unmarshals raw into the RequesterInput input type, using the
+// unmarshaler bound to ctx's request. Call it from a resolver to decode an input
+// object that was not passed as a field argument.
+//
+// ctx must come from a gqlgen request; outside one there is no unmarshaler to use
+// and the returned error says so.
+func UnmarshalRequesterInput(ctx context.Context, raw any) (model.RequesterInput, error) {
+	var out model.RequesterInput
+	err := graphql.UnmarshalNamedInputFromContext(ctx, "RequesterInput", raw, &out)
+	return out, err
+}
+
 func (ec *executionContext) unmarshalInputSeatFilter(ctx context.Context, obj any) (model.SeatFilter, error) {
 	var it model.SeatFilter
 	if obj == nil {
@@ -41487,6 +42655,64 @@ func (ec *executionContext) _Call(ctx context.Context, sel ast.SelectionSet, obj
 	return out
 }
 
+var callCheckImplementors = []string{"CallCheck"}
+
+func (ec *executionContext) _CallCheck(ctx context.Context, sel ast.SelectionSet, obj *model.CallCheck) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, callCheckImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("CallCheck")
+		case "verdict":
+			out.Values[i] = ec._CallCheck_verdict(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "rule":
+			out.Values[i] = ec._CallCheck_rule(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "reason":
+			out.Values[i] = ec._CallCheck_reason(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "argumentsText":
+			out.Values[i] = ec._CallCheck_argumentsText(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "totals":
+			out.Values[i] = ec._CallCheck_totals(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "holderAnswered":
+			out.Values[i] = ec._CallCheck_holderAnswered(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var callConnectionImplementors = []string{"CallConnection"}
 
 func (ec *executionContext) _CallConnection(ctx context.Context, sel ast.SelectionSet, obj *model.CallConnection) graphql.Marshaler {
@@ -41600,6 +42826,54 @@ func (ec *executionContext) _Caller(ctx context.Context, sel ast.SelectionSet, o
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Caller_seats(ctx, field, obj)
 				})
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var checkedTotalImplementors = []string{"CheckedTotal"}
+
+func (ec *executionContext) _CheckedTotal(ctx context.Context, sel ast.SelectionSet, obj *model.CheckedTotal) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, checkedTotalImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("CheckedTotal")
+		case "counted":
+			out.Values[i] = ec._CheckedTotal_counted(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "adds":
+			out.Values[i] = ec._CheckedTotal_adds(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "limit":
+			out.Values[i] = ec._CheckedTotal_limit(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "until":
+			out.Values[i] = ec._CheckedTotal_until(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -43092,6 +44366,11 @@ func (ec *executionContext) _ExplainedCall(ctx context.Context, sel ast.Selectio
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "requested":
+			out.Values[i] = ec._ExplainedCall_requested(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -43747,6 +45026,26 @@ func (ec *executionContext) _Job(ctx context.Context, sel ast.SelectionSet, obj 
 			}
 		case "argumentsText":
 			out.Values[i] = ec._Job_argumentsText(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "requestedArgumentsText":
+			out.Values[i] = ec._Job_requestedArgumentsText(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "title":
+			out.Values[i] = ec._Job_title(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "rule":
+			out.Values[i] = ec._Job_rule(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "requester":
+			out.Values[i] = ec._Job_requester(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
@@ -45276,6 +46575,13 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "approveChangedJob":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_approveChangedJob(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		case "denyJob":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_denyJob(ctx, field)
@@ -46631,6 +47937,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_topUsage(ctx, field)
 				})
+		case "checkCall":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_checkCall(ctx, field)
+				})
 		case "calls":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
 				true, true,
@@ -46937,6 +48249,54 @@ func (ec *executionContext) _Remnant(ctx context.Context, sel ast.SelectionSet, 
 		case "stays":
 			out.Values[i] = ec._Remnant_stays(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var requesterImplementors = []string{"Requester"}
+
+func (ec *executionContext) _Requester(ctx context.Context, sel ast.SelectionSet, obj *model.Requester) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, requesterImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Requester")
+		case "sender":
+			out.Values[i] = ec._Requester_sender(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "channel":
+			out.Values[i] = ec._Requester_channel(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "user":
+			out.Values[i] = ec._Requester_user(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "issuer":
+			out.Values[i] = ec._Requester_issuer(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:
@@ -47460,6 +48820,12 @@ func (ec *executionContext) _Seat(ctx context.Context, sel ast.SelectionSet, obj
 				true, false,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Seat_unknownCalls(ctx, field, obj)
+				})
+		case "withheldTools":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Seat_withheldTools(ctx, field, obj)
 				})
 		case "budgetWait":
 			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
@@ -48858,6 +50224,11 @@ func (ec *executionContext) _TurnStep(ctx context.Context, sel ast.SelectionSet,
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "rule":
+			out.Values[i] = ec._TurnStep_rule(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		case "approved":
 			out.Values[i] = ec._TurnStep_approved(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
@@ -49195,6 +50566,44 @@ func (ec *executionContext) _WaitingMailEdge(ctx context.Context, sel ast.Select
 			}
 		case "node":
 			out.Values[i] = ec._WaitingMailEdge_node(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var withheldToolImplementors = []string{"WithheldTool"}
+
+func (ec *executionContext) _WithheldTool(ctx context.Context, sel ast.SelectionSet, obj *model.WithheldTool) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, withheldToolImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("WithheldTool")
+		case "tool":
+			out.Values[i] = ec._WithheldTool_tool(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "argument":
+			out.Values[i] = ec._WithheldTool_argument(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -49791,6 +51200,14 @@ func (ec *executionContext) marshalNCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenur
 	return ec._Call(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNCallCheck2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallCheck(ctx context.Context, sel ast.SelectionSet, v *model.CallCheck) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "CallCheck!")
+		return graphql.Null
+	}
+	return ec._CallCheck(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNCallConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallConnection(ctx context.Context, sel ast.SelectionSet, v *model.CallConnection) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "CallConnection!")
@@ -49833,12 +51250,46 @@ func (ec *executionContext) marshalNCallOutcome2githubᚗcomᚋseatᚑtenureᚋt
 	return v
 }
 
+func (ec *executionContext) unmarshalNCallVerdict2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallVerdict(ctx context.Context, v any) (model.CallVerdict, error) {
+	var res model.CallVerdict
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNCallVerdict2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallVerdict(ctx context.Context, sel ast.SelectionSet, v model.CallVerdict) graphql.Marshaler {
+	return v
+}
+
 func (ec *executionContext) marshalNCaller2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCaller(ctx context.Context, sel ast.SelectionSet, v *model.Caller) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "Caller!")
 		return graphql.Null
 	}
 	return ec._Caller(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNCheckedTotal2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCheckedTotalᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.CheckedTotal) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNCheckedTotal2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCheckedTotal(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNCheckedTotal2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCheckedTotal(ctx context.Context, sel ast.SelectionSet, v *model.CheckedTotal) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "CheckedTotal!")
+		return graphql.Null
+	}
+	return ec._CheckedTotal(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNCompanyRevision2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCompanyRevision(ctx context.Context, sel ast.SelectionSet, v *model.CompanyRevision) graphql.Marshaler {
@@ -51595,6 +53046,14 @@ func (ec *executionContext) marshalNWaitingMailState2githubᚗcomᚋseatᚑtenur
 	return v
 }
 
+func (ec *executionContext) marshalNWithheldTool2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐWithheldTool(ctx context.Context, sel ast.SelectionSet, v *model.WithheldTool) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "WithheldTool!")
+		return graphql.Null
+	}
+	return ec._WithheldTool(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNWork2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐWorkᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Work) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
@@ -52531,6 +53990,21 @@ func (ec *executionContext) marshalOPosition2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 	return v
 }
 
+func (ec *executionContext) marshalORequester2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRequester(ctx context.Context, sel ast.SelectionSet, v *model.Requester) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._Requester(ctx, sel, v)
+}
+
+func (ec *executionContext) unmarshalORequesterInput2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRequesterInput(ctx context.Context, v any) (*model.RequesterInput, error) {
+	if v == nil {
+		return nil, nil
+	}
+	res, err := ec.unmarshalInputRequesterInput(ctx, v)
+	return &res, graphql.ErrorOnPath(ctx, err)
+}
+
 func (ec *executionContext) marshalORetention2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRetention(ctx context.Context, sel ast.SelectionSet, v *model.Retention) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
@@ -52794,6 +54268,25 @@ func (ec *executionContext) marshalOWaitingMailConnection2ᚖgithubᚗcomᚋseat
 		return graphql.Null
 	}
 	return ec._WaitingMailConnection(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalOWithheldTool2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐWithheldToolᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.WithheldTool) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNWithheldTool2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐWithheldTool(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
 }
 
 func (ec *executionContext) marshalO__EnumValue2ᚕgithubᚗcomᚋ99designsᚋgqlgenᚋgraphqlᚋintrospectionᚐEnumValueᚄ(ctx context.Context, sel ast.SelectionSet, v []introspection.EnumValue) graphql.Marshaler {

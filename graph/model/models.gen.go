@@ -192,6 +192,22 @@ type Call struct {
 	Node *string `json:"node,omitempty"`
 }
 
+// What a seat's rules would do with a call.
+type CallCheck struct {
+	// What would become of it.
+	Verdict CallVerdict `json:"verdict"`
+	// What decides that: a rule, bind or approve.
+	Rule *string `json:"rule,omitempty"`
+	// Why; for a rule, what the agent would be told.
+	Reason *string `json:"reason,omitempty"`
+	// The arguments as the tool would get them, with the bound ones, as JSON text.
+	ArgumentsText string `json:"argumentsText"`
+	// The totals for which it would count, in the order of their rules.
+	Totals []*CheckedTotal `json:"totals"`
+	// If false, the totals are not known, and neither is whether the seat has the tool.
+	HolderAnswered bool `json:"holderAnswered"`
+}
+
 // One page of a seat's calls.
 type CallConnection struct {
 	// Who answered.
@@ -210,6 +226,18 @@ type CallEdge struct {
 	Cursor string `json:"cursor"`
 	// The call.
 	Node *Call `json:"node"`
+}
+
+// A total of a seat's rules, in its present period.
+type CheckedTotal struct {
+	// Its sum so far; null if that is not known.
+	Counted *float64 `json:"counted,omitempty"`
+	// What the call would add.
+	Adds float64 `json:"adds"`
+	// The lowest limit that rules set for it.
+	Limit float64 `json:"limit"`
+	// When the period ends.
+	Until time.Time `json:"until"`
 }
 
 // One revision of the company.
@@ -622,6 +650,14 @@ type Job struct {
 	Arguments JSON `json:"arguments,omitempty"`
 	// The same as JSON text, for clients whose parser would round long numbers or drop repeated keys.
 	ArgumentsText *string `json:"argumentsText,omitempty"`
+	// The arguments that the agent asked for, as JSON text, if the approver has changed them.
+	RequestedArgumentsText *string `json:"requestedArgumentsText,omitempty"`
+	// The call in the words of the role's approval_titles, by the current revision: one line of plain text. The values in it may be a stranger's.
+	Title *string `json:"title,omitempty"`
+	// The rule that asked for the approval; null if approve did.
+	Rule *string `json:"rule,omitempty"`
+	// Who asked for the work; null if that is nobody, or was not recorded.
+	Requester *Requester `json:"requester,omitempty"`
 	// The last 64 KiB of the command's stdout, or the approved call's value as JSON text.
 	Result *string `json:"result,omitempty"`
 	// The command's exit code.
@@ -1182,6 +1218,30 @@ type Remnant struct {
 	Stays string `json:"stays"`
 }
 
+// Who asked for some work. Rules and bind see these fields.
+type Requester struct {
+	// Who the mail says it is from. That is not verified.
+	Sender *string `json:"sender,omitempty"`
+	// The way on which it came.
+	Channel *string `json:"channel,omitempty"`
+	// The user, if the identity was verified. It is unique only together with the issuer.
+	User *string `json:"user,omitempty"`
+	// Who verified it: web:SEAT or token:NAME.
+	Issuer *string `json:"issuer,omitempty"`
+}
+
+// A Requester to try the rules with.
+type RequesterInput struct {
+	// Who the mail says it is from.
+	Sender *string `json:"sender,omitempty"`
+	// The way on which it came.
+	Channel *string `json:"channel,omitempty"`
+	// The verified user.
+	User *string `json:"user,omitempty"`
+	// Who verified the user: web:SEAT or token:NAME; the seat's own web chat when left out.
+	Issuer *string `json:"issuer,omitempty"`
+}
+
 // The retention floor of one stream.
 type RetainedLog struct {
 	// Its name.
@@ -1572,6 +1632,8 @@ type TurnStep struct {
 	Usage *StepUsage `json:"usage,omitempty"`
 	// For resumed, how many steps of earlier attempts it goes on from.
 	ResumedSteps *int `json:"resumedSteps,omitempty"`
+	// The rule that denied the call, or made it wait for approval.
+	Rule *string `json:"rule,omitempty"`
 	// The node made this call after a person had approved it.
 	Approved bool `json:"approved"`
 	// A long value was shortened.
@@ -1674,6 +1736,14 @@ type WaitingMailEdge struct {
 	Node *WaitingMail `json:"node"`
 }
 
+// A tool that a pattern of bind matches, and that lacks the argument.
+type WithheldTool struct {
+	// Its name.
+	Tool string `json:"tool"`
+	// The bound argument that it lacks.
+	Argument string `json:"argument"`
+}
+
 // Turns in which much the same was asked and done.
 type Work struct {
 	// Ids of the newest of these turns, the newest last.
@@ -1748,6 +1818,73 @@ func (e *CallOutcome) UnmarshalJSON(b []byte) error {
 }
 
 func (e CallOutcome) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// What would become of a call.
+type CallVerdict string
+
+const (
+	// It would be made.
+	CallVerdictAllow CallVerdict = "ALLOW"
+	// It would wait for a person.
+	CallVerdictRequireApproval CallVerdict = "REQUIRE_APPROVAL"
+	// It would be refused.
+	CallVerdictDeny CallVerdict = "DENY"
+	// The agent does not have the tool.
+	CallVerdictNotOffered CallVerdict = "NOT_OFFERED"
+	// It depends on totals, and no holder of the seat answered.
+	CallVerdictUnknown CallVerdict = "UNKNOWN"
+)
+
+var AllCallVerdict = []CallVerdict{
+	CallVerdictAllow,
+	CallVerdictRequireApproval,
+	CallVerdictDeny,
+	CallVerdictNotOffered,
+	CallVerdictUnknown,
+}
+
+func (e CallVerdict) IsValid() bool {
+	switch e {
+	case CallVerdictAllow, CallVerdictRequireApproval, CallVerdictDeny, CallVerdictNotOffered, CallVerdictUnknown:
+		return true
+	}
+	return false
+}
+
+func (e CallVerdict) String() string {
+	return string(e)
+}
+
+func (e *CallVerdict) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = CallVerdict(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid CallVerdict", str)
+	}
+	return nil
+}
+
+func (e CallVerdict) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *CallVerdict) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e CallVerdict) MarshalJSON() ([]byte, error) {
 	var buf bytes.Buffer
 	e.MarshalGQL(&buf)
 	return buf.Bytes(), nil

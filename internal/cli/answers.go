@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"strconv"
 	"time"
@@ -118,8 +119,10 @@ type apiSeatInFull struct {
 	UnprovenSeconds *int       `json:"unprovenSeconds"`
 	UnprovenWhy     *string    `json:"unprovenWhy"`
 	UnknownCalls    *int       `json:"unknownCalls"`
-	BudgetWait      *string    `json:"budgetWait,omitempty"`
-	Handoff         *struct {
+	// WithheldTools is null if it is not known, and missing from an older node, which binds nothing.
+	WithheldTools json.RawMessage `json:"withheldTools,omitempty"`
+	BudgetWait    *string         `json:"budgetWait,omitempty"`
+	Handoff       *struct {
 		ID   string  `json:"id"`
 		Step string  `json:"step"`
 		To   *string `json:"to"`

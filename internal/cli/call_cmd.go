@@ -15,8 +15,8 @@ func (c *cli) callCommand() *cobra.Command {
 		Short: "what the agents of seats did outside",
 		Long: `A node records a call that reaches outside before it makes the call. So the log has every
 call that an agent made, or may have made, even if its node died.`,
-		Example: "  tenure call ls writer\n  tenure call ls writer --outcome unknown",
-	}, c.callListCommand())
+		Example: "  tenure call ls writer\n  tenure call ls writer --outcome unknown\n  tenure call check support shop__refund --args '{\"amount\":120}'",
+	}, c.callListCommand(), c.callCheckCommand())
 }
 
 const callsQuery = `query($handle: ID!, $outcomes: [CallOutcome!], $first: Int, $after: String) {

@@ -26,12 +26,12 @@ needs approval. Whichever node holds the seat when the job finishes resumes the 
 }
 
 const (
-	jobFields = `id handle kind state outcome end why to by brief question answer tool arguments result exitCode reply next
+	jobFields = `id handle kind state outcome end why to by brief question answer title tool arguments requestedArgumentsText rule result exitCode reply next
   launch node owner epoch conversation eventIds created ended`
 	jobMarks = ` marks { kind job text }`
 	jobQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` } }`
 	// jobShowQuery makes the node read the record of turns, so commands that poll do not use it.
-	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` background { sender senderName message reason } } }`
+	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` requester { sender channel user issuer } background { sender senderName message reason } } }`
 	jobsQuery    = `query($handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
   jobs(handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
     edges { node { ` + jobFields + jobMarks + ` } } pageInfo { hasNextPage endCursor }
@@ -165,8 +165,9 @@ func (c *cli) jobShowCommand() *cobra.Command {
 		Use:   "show ID",
 		Short: "show one job",
 		Long: `Shows a job in full. For an approval, the arguments are exactly those with which the call
-is made. While it waits, it also shows who wrote the mail that led to it, that mail, and the
-agent's reason. Senders choose their own names.`,
+is made; "requested" has the agent's, if the approver changed them. "rule" is the rule that
+asked for the approval. While it waits, it also shows who wrote the mail that led to it, that
+mail, and the agent's reason. Senders choose their own names.`,
 		Example: "  tenure job show ID\n  tenure job show ID -o json | jq -r .result",
 		Args:    oneArg("job id"),
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
@@ -199,7 +200,10 @@ func (o output) job(j apiJob) error {
 		if json.Unmarshal(fields[name], &text) != nil {
 			text = string(fields[name])
 		}
-		add(name, text)
+		add(strings.TrimSuffix(name, "ArgumentsText"), text) // "requested" keeps the column narrow
+	}
+	if r := j.Requester; r != nil {
+		add("requester", describeRequester(*r))
 	}
 	if b := j.Background; b != nil {
 		empty := new("")
@@ -212,6 +216,21 @@ func (o output) job(j apiJob) error {
 		rows = append(rows, []string{"mark", printableLine(m.Text)})
 	}
 	return o.table(nil, rows)
+}
+
+// describeRequester quotes each value, since senders and sites choose them.
+func describeRequester(r model.Requester) string {
+	parts := []string{"not verified"}
+	if r.User != nil && r.Issuer != nil {
+		parts[0] = fmt.Sprintf("user %q, verified by %q", *r.User, *r.Issuer)
+	}
+	if r.Channel != nil {
+		parts = append(parts, fmt.Sprintf("channel %q", *r.Channel))
+	}
+	if r.Sender != nil {
+		parts = append(parts, fmt.Sprintf("sender %q", *r.Sender))
+	}
+	return strings.Join(parts, ", ")
 }
 
 // printableLine keeps a line of a job's text from controlling the terminal.

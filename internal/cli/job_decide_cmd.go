@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/refusal"
@@ -40,8 +42,11 @@ A job that is for a person needs a token of that name, or an admin token.`,
 		Use:   "approve ID",
 		Short: "let a call be made",
 		Long: `Has the node make the call at most once, and resume the agent with its result. A job that is
-for a person needs a token of that name, or an admin token. The first decision wins.`,
-		Example: "  tenure job approve ID\n  tenure job approve ID --dry-run",
+for a person needs a token of that name, or an admin token. The first decision wins.
+
+--set changes an argument first. The value of a string is taken as it is, and any other as JSON.
+If the seat's rules deny the changed call, the job still waits. The agent is told of the change.`,
+		Example: "  tenure job approve ID\n  tenure job approve ID --set amount=50\n  tenure job approve ID --dry-run",
 		Args:    oneArg("job id"),
 	}, {
 		Use:     "deny ID",
@@ -64,15 +69,19 @@ for a person needs a token of that name, or an admin token. The first decision w
 	}}
 	for _, cmd := range commands {
 		var a act
+		var settings []string
 		a.add(cmd)
+		if cmd.Name() == "approve" {
+			cmd.Flags().StringArrayVar(&settings, "set", nil, "change an argument of the call, as `NAME=VALUE`; may be repeated")
+		}
 		cmd.RunE = c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
-			return c.decideJob(cmd, cl, &a, args)
+			return c.decideJob(cmd, cl, &a, args, settings)
 		})
 	}
 	return commands
 }
 
-func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args []string) error {
+func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args, settings []string) error {
 	if err := a.check(); err != nil && a.reason != "" { // the reason is optional
 		return err
 	}
@@ -94,11 +103,19 @@ func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args []st
 		}
 	}
 	what, arguments := cmd.Name()+" "+j.ID, map[string]any{"id": j.ID, "reason": a.reason}
+	subject := j.subject()
+	if len(settings) > 0 {
+		changes, err := changesOf(j, settings)
+		if err != nil {
+			return err
+		}
+		mutation, arguments["changes"], subject = "approveChangedJob", changes, subject+", changed to "+changes
+	}
 	if len(args) == 2 {
 		arguments["launch"] = j.Launch // so that a retry cannot answer the next question
 		arguments["text"], err = answerText(cmd, args[1])
 	} else if !a.dryRun {
-		err = c.confirm(cmd, a, what+": "+plain.Line(j.subject()))
+		err = c.confirm(cmd, a, what+": "+plain.Line(subject))
 	}
 	if err != nil {
 		return err
@@ -115,6 +132,28 @@ func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args []st
 		return err
 	}
 	return c.output(cmd).accepted(what, accepted)
+}
+
+// changesOf turns the values of --set into a JSON object. The node refuses names that the call lacks.
+func changesOf(j apiJob, settings []string) (string, error) {
+	var now map[string]json.RawMessage
+	_ = json.Unmarshal(j.Arguments, &now) // other values have no names
+	changes := map[string]any{}
+	for _, setting := range settings {
+		name, value, ok := strings.Cut(setting, "=")
+		switch {
+		case !ok || changes[name] != nil:
+			return "", exit.Usagef("--set: write NAME=VALUE once for each argument, as in --set amount=50")
+		case now[name] == nil || now[name][0] == '"':
+			changes[name] = value
+		case !json.Valid([]byte(value)):
+			return "", exit.Usagef("--set %s: its value is %s, so write JSON, such as 49.50", plain.Text(name), brief(string(now[name])))
+		default:
+			changes[name] = json.RawMessage(value)
+		}
+	}
+	data, err := plainjson.Marshal(changes)
+	return string(data), err
 }
 
 // throughFailover repeats a request while it fails as it does after a node's death: the servers elect a leader, and the

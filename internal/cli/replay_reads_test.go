@@ -36,6 +36,7 @@ var (
 		"inbox peek": {"SEAT", "an export does not have the mail that waited"},
 		"seat logs":  {"SEAT", "an export does not have what agents wrote"},
 		"file get":   {"FILE", "an export does not have the bytes of files"},
+		"call check": {"SEAT send", "only running nodes know a seat's tools and totals"},
 		"server ls":  {"", "only a running node can tell about the servers"},
 	}
 	// noReads change something, ask no node, or wait for what comes.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -17,6 +19,7 @@ const seatQuery = `query($handle: ID!, $tenures: Int) {
   ` + asOfFields + `
   seat(handle: $handle) {
     ` + client.SeatFields + ` ` + client.LoadFields + ` expiresAt preferred paused pause { ` + pauseFields + ` } unprovenSeconds unprovenWhy unknownCalls budgetWait handoff { id step to }
+    withheldTools { tool argument }
     tenures(first: $tenures) { edges { node { ` + tenureFields + ` } } pageInfo { hasNextPage endCursor } }
   }
 }`
@@ -36,7 +39,8 @@ of the last %d tenures ended. LAPSED means that the holder stopped renewing, and
 another claim ended its tenure.
 
 The last error says why the newest turn failed, until a turn completes. If the error is
-long, only its beginning and end are kept.`, recentTenures),
+long, only its beginning and end are kept. A tool is withheld from the agent if bind names an
+argument that it lacks.`, recentTenures),
 		Example: "  tenure seat show writer\n  tenure seat show writer -o json | jq -r .seat.epoch",
 		Args:    oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -102,6 +106,7 @@ func (c *cli) seatCard(out output, s apiSeatInFull) error {
 		}
 		rows = append(rows, []string{"unknown calls", calls})
 	}
+	rows = append(rows, withheldRows(s.WithheldTools)...)
 	if s.UnprovenSeconds != nil {
 		unproven := human(time.Duration(*s.UnprovenSeconds) * time.Second)
 		if s.UnprovenWhy != nil { // an older build does not say
@@ -120,6 +125,18 @@ func (c *cli) seatCard(out output, s apiSeatInFull) error {
 		return err
 	}
 	return c.tenureTable(out, s.Tenures)
+}
+
+func withheldRows(answer json.RawMessage) (rows [][]string) {
+	if string(answer) == "null" {
+		return [][]string{{"withheld", "not known: no node that holds the seat answered"}}
+	}
+	var tools []model.WithheldTool
+	_ = json.Unmarshal(answer, &tools) // an older node leaves it out
+	for _, t := range tools {
+		rows = append(rows, []string{"withheld", plain.Text(t.Tool) + ", which lacks the bound argument " + plain.Text(t.Argument)})
+	}
+	return rows
 }
 
 func (c *cli) tenureTable(out output, tenures tenureList) error {

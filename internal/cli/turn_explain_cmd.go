@@ -24,7 +24,7 @@ const explainTurnQuery = `query($handle: ID!, $id: ID!) {
       handle eventId outcome why job { id kind tool state outcome to by }
       attempts {
         node epoch movedFrom moveReason began revision models outcome error ownToolUses
-        calls { tool arguments outcome error approved approvedBy }
+        calls { tool arguments outcome error approved approvedBy requested }
       }
     }
     cost { tokens unpricedTokens usd complete }
@@ -191,6 +191,9 @@ func explainedCall(c explain.ExplainedCall) string {
 	p.quote("%s", c.Error)
 	if c.Arguments != nil {
 		p = append(p, "with "+brief(*c.Arguments))
+	}
+	if c.Requested != nil {
+		p = append(p, "changed from "+brief(*c.Requested))
 	}
 	return p.String()
 }

@@ -19,7 +19,7 @@ import (
 const shownOfValue = 2000
 
 const recordFields = `attempt { ` + attemptFields + ` }
-  steps { number kind at took revision model text tool input output error outcome ` + stepUsageFields + ` resumedSteps approved cut redacted }
+  steps { number kind at took revision model text tool input output error outcome ` + stepUsageFields + ` resumedSteps rule approved cut redacted }
   missingSteps`
 
 const turnRecordQuery = `query($handle: ID!, $id: ID!) { turnRecord(handle: $handle, eventId: $id) { ` + recordFields + ` } }`
@@ -27,7 +27,7 @@ const turnRecordQuery = `query($handle: ID!, $id: ID!) { turnRecord(handle: $han
 type attemptRecord model.AttemptRecord
 
 func (r *attemptRecord) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
-func (r attemptRecord) MarshalJSON() ([]byte, error)  { return marshalModel(r, recordFields) }
+func (r attemptRecord) MarshalJSON() ([]byte, error)  { return marshalModel(r, recordFields, "rule") }
 
 func (c *cli) turnShowCommand() *cobra.Command {
 	var full bool
@@ -95,6 +95,7 @@ func (p *recordPage) attempt(r attemptRecord) {
 		}
 		p.value("text", *cmp.Or(s.Text, new("")))
 		p.value(input, jsonText(s.Input))
+		p.value("rule", *cmp.Or(s.Rule, new("")))
 		p.value(output, jsonText(s.Output))
 		p.value("error", *cmp.Or(s.Error, new("")))
 	}

@@ -15,9 +15,9 @@ func TestABlankJobKeepsOnlyTheCall(t *testing.T) {
 	hers := job.Text(`"kim"`)
 	j := job.Record{
 		Handle: "dev", Key: events.RowKey("j"), Kind: events.JobApproval, State: events.JobResuming, Tool: "order", Approved: true, Spent: true,
-		Sender: "kim", Conversation: "kim", Why: "kim", Args: hers, Result: hers, Mail: []events.JobMail{{EventIDs: []string{"kim"}}},
+		Sender: "kim", Conversation: "kim", Why: "kim", Args: hers, Requested: hers, Result: hers, Mail: []events.JobMail{{EventIDs: []string{"kim"}}},
 	}
-	blank := job.Blank(j, "digest", time.Now())
+	blank := job.Blank(j, "digest", "first", time.Now())
 	if call, is := job.BlankedCall(blank); !is || call != "digest" || !job.Summarize(blank, call).Made() || len(job.Owed(blank)) > 0 {
 		t.Errorf("the copy is %+v", blank)
 	}

@@ -16,7 +16,7 @@ func Text(s string) events.JobData { return events.JobData{Bytes: []byte(s)} }
 
 // Values returns pointers to all values of j, which the caller may set.
 func Values(j *Record) []*events.JobData {
-	all := append(Contexts(j), &j.Brief, &j.Result, &j.Log, &j.Args, &j.Reply)
+	all := append(Contexts(j), &j.Brief, &j.Result, &j.Log, &j.Args, &j.Requested, &j.Reply)
 	j.Exchanges = slices.Clone(j.Exchanges)
 	for i := range j.Exchanges {
 		all = append(all, &j.Exchanges[i].Question, &j.Exchanges[i].Answer)

@@ -13,10 +13,10 @@ func TestAJobHasThePartsOfAllItsValues(t *testing.T) {
 	long := func(s string) events.JobData { return job.Text(strings.Repeat(s, 2000)) }
 	j, parts := job.Split(job.Record{
 		Context: job.Text("first"), Mail: []events.JobMail{{Context: job.Text("joined")}},
-		Brief: long("b"), Result: long("r"), Log: long("l"), Args: long("a"), Reply: long("y"),
+		Brief: long("b"), Result: long("r"), Log: long("l"), Args: long("a"), Requested: long("e"), Reply: long("y"),
 		Exchanges: []events.JobExchange{{Question: long("q"), Answer: long("n")}},
 	})
-	if len(parts) != 9 || job.HasPart(j, events.Digest("another")) {
+	if len(parts) != 10 || job.HasPart(j, events.Digest("another")) {
 		t.Errorf("%d parts are split from %+v", len(parts), j)
 	}
 	for _, p := range parts {

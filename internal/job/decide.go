@@ -22,6 +22,9 @@ const (
 	Deny    Verb = "deny"
 	Cancel  Verb = "cancel"
 	Retry   Verb = "retry"
+	// Change approves the call with the arguments in Decision.Text. It is no field of an approval, because a holder that
+	// did not know the field would make the unchanged call.
+	Change Verb = "change"
 )
 
 func (v Verb) act() identity.Act {
@@ -76,7 +79,7 @@ func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, chang
 	switch d.Verb {
 	case Answer:
 		return answer(j, d, now)
-	case Approve, Deny:
+	case Approve, Change, Deny:
 		return judge(j, d, now)
 	case Cancel:
 		return cancel(j, d, inFlight, now)
@@ -131,10 +134,13 @@ func answer(j Record, d Decision, now time.Time) (Record, bool, error) {
 }
 
 func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
-	denied := j.Outcome == events.JobDenied
+	denied, wasChanged := j.Outcome == events.JobDenied, !j.Requested.IsZero()
+	sameArgs := d.Verb == Approve && !wasChanged || d.Verb == Change && Equal(j.Args, d.Text)
 	switch {
-	case j.Approved && d.Verb == Approve, denied && d.Verb == Deny:
+	case j.Approved && sameArgs, denied && d.Verb == Deny:
 		return j, false, nil
+	case j.Approved && (wasChanged || d.Verb == Change):
+		return j, false, refusal.New(refusal.AlreadyDecided, "%s has already approved %s, with other arguments; see `tenure job show %[2]s`", j.By, j.ID())
 	case j.Approved:
 		return j, false, refusal.New(refusal.AlreadyDecided, "%s has already approved %s", j.By, j.ID())
 	case denied && j.By == "":
@@ -143,8 +149,13 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 		return j, false, refusal.New(refusal.AlreadyDecided, "%s has already denied %s", j.By, j.ID())
 	case j.Kind != events.JobApproval || j.State != events.JobWaiting:
 		return j, false, wrongState(j, "it does not wait for an approval")
+	case d.Verb == Change && (len(d.Text) > MaxText || !strings.HasPrefix(d.Text, "{") || events.ValidData([]byte(d.Text)) != nil):
+		return j, false, refusal.New(refusal.BadArguments, "the arguments must be a JSON object of at most %d bytes", MaxText)
 	}
-	j.By, j.Approved = d.By, d.Verb == Approve
+	j.By, j.Approved = d.By, d.Verb != Deny
+	if d.Verb == Change && !sameArgs {
+		j.Requested, j.Args = j.Args, Text(d.Text)
+	}
 	if d.Revision > 0 {
 		j.Authority = events.JobAuthority{Revision: d.Revision, Access: d.Access().String()}
 	}

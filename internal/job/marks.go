@@ -22,6 +22,7 @@ type Summary struct {
 	Created, Since        time.Time
 	Thread                Thread
 	Call                  string // equal for approvals of the same call; "" for other jobs
+	Requested             string // the same for the call that was asked for, if the approver has changed that; else ""
 }
 
 // Summarize returns the summary of j, whose call has that key.
@@ -72,6 +73,9 @@ func NewApprovals(jobs []*Summary) Approvals {
 	for _, s := range jobs {
 		if s.Call != "" && (s.Made() || s.Waits()) {
 			a.byCall[s.Call] = append(a.byCall[s.Call], s)
+			if s.Requested != "" && s.Requested != s.Call { // whoever is asked for it again must know what came of it
+				a.byCall[s.Requested] = append(a.byCall[s.Requested], s)
+			}
 			a.byThread[threadToolOf(s)] = append(a.byThread[threadToolOf(s)], s)
 		}
 	}
@@ -92,5 +96,5 @@ func (a Approvals) Like(s *Summary) (made, waiting, similar []*Summary) {
 		return found
 	}
 	return newest(a.byCall[s.Call], (*Summary).Made), newest(a.byCall[s.Call], (*Summary).Waits),
-		newest(a.byThread[threadToolOf(s)], func(other *Summary) bool { return other.Call != s.Call })
+		newest(a.byThread[threadToolOf(s)], func(other *Summary) bool { return other.Call != s.Call && other.Requested != s.Call })
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
+	"github.com/seat-tenure/tenure/internal/support/visible"
 )
 
 // How many bytes of arguments, or of a question, one message shows in all.
@@ -15,7 +17,10 @@ const (
 
 const (
 	maxProse = 400 // characters of a request or a reason, in a message about one job
-	verbShow = "show"
+	// maxSubject is how many bytes of a letter's first line become its subject. A number that was cut there unmarked would
+	// read as a smaller one.
+	maxSubject = 100
+	verbShow   = "show"
 )
 
 func title(views []View) string {
@@ -47,9 +52,12 @@ func fields(v View, n, room int) (all []channel.Field, whole bool) {
 		}
 		add("Warning", mark.Text, max(prose, 160))
 	}
+	if v.Title != "" { // else the heading names it
+		add("Tool", v.ToolName(), maxProse)
+	}
 	asked := channel.Field{Label: "Question", Text: lines(v.Question), Block: true}
 	if v.Tool != "" {
-		asked.Label, asked.Text = "Arguments", argumentLines(v.Arguments, func(r rune) bool { return invisible(r) || reorders(r) })
+		asked.Label, asked.Text = "Arguments", argumentLines(v.Arguments, visible.Misleads)
 	}
 	switch whole = len(asked.Text) <= room/n; {
 	case !whole:
@@ -60,6 +68,8 @@ func fields(v View, n, room int) (all []channel.Field, whole bool) {
 			add("Not ASCII", lookalikes(asked.Text), maxProse)
 		}
 	}
+	add("Rule", v.Rule, prose)
+	add("Requester", v.Requester, min(prose, 200))
 	add("Agent's reason", v.Reason, prose)
 	add("Mail from", v.From, min(prose, 200))
 	add("Mail", v.Request, prose)
@@ -98,10 +108,10 @@ func Card(id string, views []View) channel.Card {
 func Letter(views []View, urls []string) string {
 	var out strings.Builder
 	if views[0].Renewed { // her reply has got the agent's answer, so she may think that she has decided
-		out.WriteString("New link: " + title(views) + "\n\nYour link was quoted in a message to an agent, as in a reply. " +
+		out.WriteString(shorten.FitBytes("New link: "+title(views), maxSubject) + "\n\nYour link was quoted in a message to an agent, as in a reply. " +
 			"That decided nothing, and the link no longer works.\n")
 	} else {
-		out.WriteString(title(views) + "\n")
+		out.WriteString(shorten.FitBytes(title(views), maxSubject) + "\n")
 	}
 	for i, v := range views {
 		if out.WriteString("\n"); len(views) > 1 {

@@ -84,6 +84,25 @@ func TestArgumentsCannotDisguiseThemselves(t *testing.T) {
 	}
 }
 
+func TestATitleHidesNothingOfTheCall(t *testing.T) {
+	v := notify.View{
+		NoticeJob: events.NoticeJob{Seat: "support", Job: "job-1"}, Tool: "shop__refund", Arguments: []byte(`{"eur":1000000}`),
+		Title: "Job: " + strings.Repeat("x", 76) + " 1000000", Rule: "rules[1]\nJob: x", Requester: "verified\nJob: y",
+	}
+	letter := notify.Letter([]notify.View{v}, nil)
+	if subject, _, _ := strings.Cut(letter, "\n"); len(subject) > 100 || !strings.HasPrefix(subject, "support asks: Job: x") || !strings.HasSuffix(subject, "…") {
+		t.Errorf("the subject is %q", subject)
+	}
+	for _, want := range []string{"\nTool: shop__refund\n", `"eur": 1000000`, "\nRule: rules[1] Job: x\n", "\nRequester: verified Job: y\n"} {
+		if !strings.Contains(letter, want) {
+			t.Errorf("the letter lacks %q:\n%s", want, letter)
+		}
+	}
+	if s := notify.Card("id", []notify.View{v}).Sections[0]; s.Heading != "support asks: "+v.Title || fieldOf(s, "Tool") != v.Tool {
+		t.Errorf("the card is %+v", s)
+	}
+}
+
 func TestWhatIsNotShownWholeHasNoApproveButton(t *testing.T) {
 	padded := func(n int) notify.View {
 		return notify.View{Tool: "t", Arguments: []byte(`{"a":"` + strings.Repeat("x", n) + `","eur":900}`)}

@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/support/visible"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -39,7 +40,7 @@ var (
 		"line":      oneLine,
 		"lines":     lines,
 		"prose":     func(text string) string { return excerpt(lines(text), maxShown) },
-		"arguments": func(args []byte) template.HTML { return marked(argumentLines(args, invisible)) },
+		"arguments": func(args []byte) template.HTML { return marked(argumentLines(args, visible.Hidden)) },
 		"rows":      argumentRows,
 		"marked":    marked,
 	}).Parse(pageHTML))

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/support/visible"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -23,7 +24,10 @@ type View struct {
 	Renewed bool   // the person's earlier link was revoked
 
 	Tool      string // "" for a question
+	Title     string // of the call, from approval.Title; may be ""
 	Arguments []byte
+	Rule      string // that asked for the approval; "" if approve did
+	Requester string // whether the customer was verified, and as whom; "" if no rule asks that
 	Question  string
 	From      string // who wrote the mail that began the work
 	Request   string // that mail's text
@@ -51,15 +55,23 @@ func countWaiting(views []View) (n int) {
 // Heading says who asks for what.
 func (v View) Heading() string {
 	heading := v.Seat + " has a question"
-	if v.Tool != "" {
-		heading = v.Seat + " asks to call " + excerpt(escaped(v.Tool, func(r rune) bool { return r > '~' || r < ' ' }), 100)
-	} else if v.Outcome == gone {
+	switch {
+	case v.Title != "": // it may begin with a stranger's value, which must not begin a line
+		heading = v.Seat + " asks: " + v.Title
+	case v.Tool != "":
+		heading = v.Seat + " asks to call " + v.ToolName()
+	case v.Outcome == gone:
 		heading = "A job of " + v.Seat
 	}
 	if v.Reminder && v.Outcome == "" {
 		return "Still waiting: " + heading
 	}
 	return heading
+}
+
+// ToolName returns the tool's name in ASCII.
+func (v View) ToolName() string {
+	return excerpt(visible.Escape(v.Tool, func(r rune) bool { return r > '~' || r < ' ' }), 100)
 }
 
 // Recorded reports whether the agent's calls are known.
@@ -89,6 +101,8 @@ func outcomeOf(c company.Company, person string, w events.NoticeJob, j job.Recor
 		return ""
 	case j.End == events.JobCancelled && !j.Spent && !answered && j.Outcome != events.JobDenied:
 		return "Ended: " + excerpt(oneLine(j.Failure), 200) + "."
+	case j.Approved && !j.Requested.IsZero():
+		return "Approved" + by + ", with changed arguments."
 	case j.Approved:
 		return "Approved" + by + "."
 	case answered:
@@ -142,6 +156,7 @@ func (s *Service) view(ctx context.Context, c company.Company, explainer Explain
 		return loaded
 	}
 	v.Arguments = load(j.Args)
+	v.Title = approval.Title(c, j, v.Arguments)
 	for _, x := range j.Exchanges {
 		if x.Launch == w.Launch {
 			v.Question = string(load(x.Question))
@@ -156,6 +171,7 @@ func (s *Service) view(ctx context.Context, c company.Company, explainer Explain
 	if role, _ := c.Role(j.Handle); role.DecideWithin > 0 {
 		v.Deadline = localTime(j.Since.Add(role.DecideWithin), c.Timezone)
 	}
+	v.Rule, v.Requester = j.Rule, requesterOf(c, j)
 	b, err := explainer.Background(ctx, j)
 	v.From = b.Sender
 	if b.SenderName != "" { // the name is the sender's own choice, so it comes last
@@ -163,6 +179,17 @@ func (s *Service) view(ctx context.Context, c company.Company, explainer Explain
 	}
 	v.Request, v.Reason, v.Lookups, v.EarlierLookups = b.Message, b.Reason, b.Lookups, b.EarlierLookups
 	return v, err
+}
+
+// requesterOf names the verified user of a job. That there is none is worth saying only where rules tell users apart.
+func requesterOf(c company.Company, j job.Record) string {
+	switch who := j.Baggage.Requester; {
+	case who.User != "":
+		return fmt.Sprintf("verified by %s as the user %q", who.Issuer, who.User)
+	case c.HasRules():
+		return "not verified"
+	}
+	return ""
 }
 
 // marksOf returns the warnings about a job that waits. If they cannot be read, it warns of that.

@@ -8,46 +8,14 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf16"
 
-	"golang.org/x/text/unicode/bidi"
+	"github.com/seat-tenure/tenure/internal/support/visible"
 )
 
-// invisible reports whether r shows nothing, or changes how its neighbours look. The console has the same rule.
-func invisible(r rune) bool {
-	return r != ' ' && (!unicode.IsGraphic(r) || r == '\u2800' ||
-		unicode.In(r, unicode.Z, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector))
-}
-
-// reorders reports whether r is written from right to left, so that it can swap the numbers next to it.
-func reorders(r rune) bool {
-	p, _ := bidi.LookupRune(r)
-	return p.Class() == bidi.R || p.Class() == bidi.AL || p.Class() == bidi.AN
-}
-
-// escaped spells characters as JSON does. So it does with a space after another: padding would push text to the start of
-// a wrapped line, where it passes for a field.
-func escaped(text string, hides func(rune) bool) string {
-	var out strings.Builder
-	last := rune(0)
-	for _, r := range text {
-		switch {
-		case r == '\n':
-			out.WriteString(`\n`)
-		case hides(r) || r == ' ' && last == ' ':
-			for _, unit := range utf16.AppendRune(nil, r) {
-				fmt.Fprintf(&out, `\u%04x`, unit)
-			}
-		default:
-			out.WriteRune(r)
-		}
-		last = r
-	}
-	return out.String()
-}
-
 // oneLine returns prose as one line in which every character shows.
-func oneLine(text string) string { return escaped(strings.Join(strings.Fields(text), " "), invisible) }
+func oneLine(text string) string {
+	return visible.Escape(strings.Join(strings.Fields(text), " "), visible.Hidden)
+}
 
 // lines is oneLine for each line, and leaves out empty ones.
 func lines(text string) string {
@@ -74,12 +42,12 @@ func argumentLines(args []byte, hides func(rune) bool) string {
 	const maxIndent = 20
 	var indented bytes.Buffer
 	if bytes.Count(args, []byte("["))+bytes.Count(args, []byte("{")) > 2000 || json.Indent(&indented, args, "", "  ") != nil {
-		return escaped(string(args), hides) // indenting takes the square of the depth
+		return visible.Escape(string(args), hides) // indenting takes the square of the depth
 	}
 	all := strings.Split(indented.String(), "\n")
 	for i, line := range all {
 		value := strings.TrimLeft(line, " ")
-		all[i] = line[:min(len(line)-len(value), maxIndent)] + escaped(value, hides)
+		all[i] = line[:min(len(line)-len(value), maxIndent)] + visible.Escape(value, hides)
 	}
 	return strings.Join(all, "\n")
 }
@@ -99,7 +67,7 @@ func argumentRows(args []byte) (rows []argumentRow) {
 		if err != nil || d.Decode(&value) != nil {
 			return nil
 		}
-		row := argumentRow{plainString(fmt.Sprint(name)), argumentLines(value, invisible)}
+		row := argumentRow{plainString(fmt.Sprint(name)), argumentLines(value, visible.Hidden)}
 		if text := ""; value[0] == '"' && json.Unmarshal(value, &text) == nil && !strings.ContainsRune(text, unicode.ReplacementChar) {
 			row.Value = plainString(text)
 		}
@@ -113,7 +81,7 @@ var ambiguous = regexp.MustCompile(`(?i)^$|^[\s"[{]|\s$|^(true|false|null|-?[\d.
 
 // plainString shows a string without quotes, unless it is ambiguous then.
 func plainString(text string) string {
-	shown := escaped(strings.ReplaceAll(text, `\`, `\\`), invisible)
+	shown := visible.Escape(strings.ReplaceAll(text, `\`, `\\`), visible.Hidden)
 	if ambiguous.MatchString(text) {
 		return `"` + strings.ReplaceAll(shown, `"`, `\"`) + `"`
 	}

@@ -102,6 +102,8 @@ func jobKeys() keys {
 		"remind_after":  duration.doc("After how long a waiting job is sent again, and to the deputies. Needs notices_from."),
 		"decide_within": duration.doc("After how long an approval is denied and a question fails."),
 		"approve":       oneOrMore(scalar).doc("Tools whose calls wait for a person: send, SERVER__TOOL or SERVER__*."),
+
+		"approval_titles": mapOf(text.matching(`\S`, "Write a title such as Refund {amount} for order {order}.")).doc("By tool: how a request for approval is worded. {NAME} stands for an argument."),
 		"sandbox": object(keys{
 			"command":    program.doc("The program, by absolute path or on PATH, and its arguments."),
 			"provider":   oneOrMore(scalar).byDefault("local").doc("local, or a program that hosts sandboxes and its arguments."),

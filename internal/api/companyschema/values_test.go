@@ -36,6 +36,7 @@ var samples = []string{
 	`roles: [{handle: a, runner: {exec: [a]}, rules: [{tool: send, when: "true", total: {of: args.n, per: user, day: 1, week: 1, month: 1}, then: deny, reason: r}]}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, bind: {s__t: {customer: requester.user}}, issuers: ["token:shop"]}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, approve: [send], sandbox: {command: [a], provider: [a], env: {A: b}, timeout: 1h, keep: 1h, lost_after: 1h}}]`,
+	`roles: [{handle: a, runner: {exec: [a]}, approval_titles: {send: "Write to {to}"}}]`,
 	`{servers: {s: {command: [a]}}, roles: [{handle: a, runner: {exec: [a]}, servers: [s], tools: {s: [a]}}]}`,
 	`{callbacks: {c: {url: "http://a", secret: s}}, roles: [{handle: a, runner: {echo: {}},
 	  schedules: [{name: a, cron: "@daily", timezone: UTC, data: 1, conversation: c, post_to: "callback:c", catchup: 1m}, {name: b, every: 1h}]}]}`,

@@ -3,6 +3,7 @@ package replaytest
 // Refused lists the reads that a replay refuses, each with its reason. Fields are named Type.field.
 var Refused = map[string]string{
 	"Query.waitingMail": "an export does not have the mail that waited",
+	"Query.checkCall":   "only running nodes know a seat's tools and totals",
 	"Query.logServers":  "the broker's servers are no events",
 }
 
@@ -27,6 +28,7 @@ var Unknown = map[string]string{
 	"Node.load":                              "only running nodes know it",
 	"Seat.load":                              "only running nodes know it",
 	"Seat.unknownCalls":                      "only its node knows that a call without a result still runs",
+	"Seat.withheldTools":                     "only running nodes know it",
 	"Seat.working":                           "only running nodes know it",
 	"Node.posture":                           "only running nodes know it",
 	"Fleet.logReplicas":                      "the broker's servers are no events",

@@ -62,7 +62,7 @@ func TestLongCallsAreEqualBeforeAndAfterTheyAreStored(t *testing.T) {
 func TestABlankJobHasTheCallOfItsOriginal(t *testing.T) {
 	j := job.Record{Kind: events.JobApproval, Tool: "send", Args: job.Text(`{"to":"bank"}`)}
 	call := approval.CallOf(j)
-	if got := approval.CallOf(job.Blank(j, call, time.Now())); got != call {
+	if got := approval.CallOf(job.Blank(j, call, call, time.Now())); got != call {
 		t.Errorf("got %q, want %q", got, call)
 	}
 }

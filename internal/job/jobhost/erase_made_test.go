@@ -92,7 +92,7 @@ func TestABlankJobExpiresUnderAHolderThatNeverReadIt(t *testing.T) {
 		r.takeOver()
 		for key, age := range map[string]time.Duration{"old": 8 * 24 * time.Hour, "new": time.Hour} {
 			then := time.Now().Add(-age)
-			r.must(nil, r.Op.KeepJob(r.t.Context(), job.Blank(job.Record{Handle: "dev", Key: key, Tool: key, Created: then}, "digest", then)))
+			r.must(nil, r.Op.KeepJob(r.t.Context(), job.Blank(job.Record{Handle: "dev", Key: key, Tool: key, Created: then}, "digest", "digest", then)))
 		}
 		r.Advance(25 * time.Hour) // holders sweep once a day
 		r.until("only the new one is left", func() bool { left := r.jobs(); return len(left) == 1 && left[0].Tool == "new" })

@@ -91,5 +91,9 @@ func (x *Index) refresh(ctx context.Context) error {
 }
 
 func (x *Index) put(j job.Record) {
-	x.jobs[j.Key], x.sorted = job.Summarize(j, approval.CallOf(j)), nil
+	s := job.Summarize(j, approval.CallOf(j))
+	if !j.Requested.IsZero() {
+		s.Requested = approval.RequestOf(j)
+	}
+	x.jobs[j.Key], x.sorted = s, nil
 }

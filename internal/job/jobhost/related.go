@@ -87,7 +87,7 @@ func (a *attempt) repeated(j job.Record, text string) *job.Record {
 		if other.Kind != j.Kind || !job.Joinable(*other, a.turn.Baggage.ReplyTo) || !mayShare(c, *other, a.turn.Baggage) {
 			continue
 		}
-		if j.Kind == events.JobApproval && approval.CallOf(*other) == call && !approval.ServerChanged(c, *other) ||
+		if j.Kind == events.JobApproval && approval.Covers(*other, call) && !approval.ServerChanged(c, *other) ||
 			j.Kind == events.JobQuestion && other.To == j.To && job.Equal(job.LastExchange(*other).Question, text) ||
 			j.Kind == events.JobSandbox && job.Equal(other.Brief, text) {
 			return other
@@ -115,7 +115,7 @@ func (a *attempt) awaitsApproval(name string, raw json.RawMessage) bool {
 			return false
 		}
 		args, _ := unambiguous(raw) // if it cannot be read, it is no job's
-		return approval.CallOf(*j) == approval.CallOf(job.Record{Kind: j.Kind, Tool: name, Args: events.JobData{Bytes: args}})
+		return approval.Covers(*j, approval.CallOf(job.Record{Kind: j.Kind, Tool: name, Args: events.JobData{Bytes: args}}))
 	})
 }
 

@@ -187,6 +187,9 @@ func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage,
 		data["question"], data["reply"], data["by"] = string(load(x.Question)), string(load(x.Answer)), j.By
 	default:
 		data["tool"], data["args"], data["by"] = j.Tool, load(j.Args), j.By
+		if !j.Requested.IsZero() {
+			data["requested_args"], data["note"] = load(j.Requested), changedNote
+		}
 		if !j.Result.IsZero() {
 			data["value"] = load(j.Result)
 		}

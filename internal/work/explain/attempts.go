@@ -101,11 +101,18 @@ func nameApprover(attempts []ExplainedAttempt, f WorkFacts, t TurnFacts) {
 	if j == nil {
 		return
 	}
+	var spent bool
+	var requested *string
+	for _, t := range f.Turns {
+		if t.Job != nil && t.Job.ID() == j.ID {
+			spent, requested = spent || t.Job.Spent, requestedOf(*t.Job)
+		}
+	}
 	var first *ExplainedCall
 	for _, a := range attempts {
 		for i, call := range a.Calls {
 			if call.Approved {
-				a.Calls[i].ApprovedBy = j.By
+				a.Calls[i].ApprovedBy, a.Calls[i].Requested = j.By, requested
 				return
 			}
 			if first == nil && j.Tool != nil && call.Tool == *j.Tool {
@@ -113,8 +120,15 @@ func nameApprover(attempts []ExplainedAttempt, f WorkFacts, t TurnFacts) {
 			}
 		}
 	}
-	spent := slices.ContainsFunc(f.Turns, func(t TurnFacts) bool { return t.Job != nil && t.Job.ID() == j.ID && t.Job.Spent })
 	if first != nil && (spent || j.Outcome != nil && *j.Outcome == string(events.JobMade)) {
-		first.Approved, first.ApprovedBy = true, j.By
+		first.Approved, first.ApprovedBy, first.Requested = true, j.By, requested
 	}
+}
+
+// requestedOf returns the arguments that an approver has replaced, or nil. Long ones are not in the job's record.
+func requestedOf(j events.JobRecorded) *string {
+	if len(j.Requested.Parts) > 0 {
+		return new("…")
+	}
+	return text(string(j.Requested.Bytes))
 }

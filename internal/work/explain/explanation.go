@@ -58,6 +58,8 @@ type ExplainedCall struct {
 	Error      *string `json:"error"`
 	Approved   bool    `json:"approved"`
 	ApprovedBy *string `json:"approvedBy"`
+	// Requested are the agent's arguments if the approver changed them.
+	Requested *string `json:"requested"`
 }
 
 // ExplainedJob is what a turn waited for.

@@ -73,3 +73,46 @@ export function Arguments({ json }: { json: string }): JSX.Element {
     )
   }, [json])
 }
+
+/** A Field is one argument as a person edits it: a string as it is, and any other value as JSON. */
+export interface Field { name: string; isString: boolean; was: string; text: string }
+
+export function fieldsOf(json: string): Field[] {
+  return members(json.match(tokens) ?? []).map(([name, , ...value]) => {
+    const isString = value[0].startsWith('"')
+    const text: string = isString ? JSON.parse(value[0]) : value.join('')
+    return { name: JSON.parse(name), isString, was: text, text }
+  })
+}
+
+export function isValid({ isString, text }: Field): boolean {
+  try {
+    return isString || JSON.parse(text) !== undefined
+  } catch {
+    return false
+  }
+}
+
+/** objectOf writes valid fields as a JSON object, with their numbers as they were typed. */
+export const objectOf = (fields: Field[]): string => `{${fields.map((f) => `${JSON.stringify(f.name)}:${f.isString ? JSON.stringify(f.text) : f.text}`).join(',')}}`
+
+export function ArgumentsForm({ fields, onChange }: { fields: Field[]; onChange: (fields: Field[]) => void }): JSX.Element {
+  return (
+    <table class="values" aria-label="Changed arguments" dir="ltr">
+      <tbody>
+        {fields.map((f) => (
+          <tr key={f.name}>
+            <th scope="row">{plain(JSON.stringify(f.name))}</th>
+            <td>
+              <textarea
+                aria-label={`New value of ${f.name}`} aria-invalid={!isValid(f)} rows={f.was.length > 60 ? 3 : 1} spellcheck={false} value={f.text}
+                onInput={(e) => onChange(fields.map((other) => (other === f ? { ...f, text: e.currentTarget.value } : other)))}
+              />
+              {!isValid(f) && <span class="warn">Write it as in JSON, such as 49.50.</span>}
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}

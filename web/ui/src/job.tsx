@@ -4,21 +4,21 @@ import { useEffect, useState } from 'preact/hooks'
 import { accepted, type Act, Button } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
-import { Arguments } from './arguments'
+import { Arguments, ArgumentsForm, type Field, fieldsOf, isValid, objectOf } from './arguments'
 import { Background, Fact } from './background'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
 import { List, More, Unseen } from './list'
 import { link } from './place'
 import { may, mayOpen } from './rights'
-import type { Job, JobMarkKind, JobOutcome, JobState } from './schema'
+import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema'
 import { clock, excerpt, took } from './words'
 
-const fields = `id handle kind state outcome end why to by brief question answer tool argumentsText exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }`
+const fields = `id handle kind state outcome end why to by brief question answer title tool argumentsText requestedArgumentsText rule requester { channel user issuer } exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }`
 const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
   jobs(handle: $handle, states: $states, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
 const one = gql`query($id: ID!) { job(id: $id) { ${fields} } }`
-const about = gql`query($id: ID!) { job(id: $id) { kind to tool brief question } }`
+const about = gql`query($id: ID!) { job(id: $id) { kind to title tool brief question } }`
 const result = gql`query($id: ID!) { job(id: $id) { result } }`
 const log = gql`query($id: ID!) { jobLog(id: $id) }`
 const waiting = gql`query { jobs(states: [WAITING, STUCK], first: 1) { totalCount } }`
@@ -57,7 +57,7 @@ export function JobById({ id }: { id: string }): JSX.Element {
 /** JobSummary says in one line why a turn suspended. */
 export function JobSummary({ id }: { id: string }): JSX.Element {
   const job = useAnswer<{ job: Job | null }>(about, { id }).got?.job
-  const summary = job && { APPROVAL: `Asked for approval to call ${job.tool}`, QUESTION: `Asked ${job.to}: ${job.question}`, SANDBOX: `Started a job: ${job.brief}` }[job.kind]
+  const summary = job && { APPROVAL: job.title ? `Asked for approval: ${job.title}` : `Asked for approval to call ${job.tool}`, QUESTION: `Asked ${job.to}: ${job.question}`, SANDBOX: `Started a job: ${job.brief}` }[job.kind]
   return <bdi>{excerpt(summary ?? 'Started a job')}</bdi>
 }
 
@@ -92,7 +92,8 @@ function conversationOf({ id, handle, conversation, eventIds: [mail] }: Job): st
 /** JobCard shows what a person decides on as written: Markdown can hide text, as in the title of a link. */
 function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; standalone?: boolean }): JSX.Element {
   const asks = job.state === 'WAITING' ? 'asks' : 'asked'
-  const what = { APPROVAL: <>{asks} to call <code>{job.tool}</code></>, QUESTION: `${asks} a question`, SANDBOX: 'started a sandbox job' }[job.kind]
+  const call = job.title ? <>{asks}: <b class="wraps"><bdi>{job.title}</bdi></b></> : <>{asks} to call <code>{job.tool}</code></>
+  const what = { APPROVAL: call, QUESTION: `${asks} a question`, SANDBOX: 'started a sandbox job' }[job.kind]
   const running = job.state === 'RUNNING'
   return (
     <div class="job">
@@ -100,7 +101,11 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
       <Marks job={job} />
       {job.state === 'WAITING' && job.kind !== 'SANDBOX' && <Background job={job} withMessage={standalone} />}
       {job.brief && <p class="verbatim">{job.brief}</p>}
-      {job.argumentsText && <Fact label="Arguments"><Arguments json={job.argumentsText} /></Fact>}
+      {job.kind === 'APPROVAL' && job.requester && <Fact label="Requester"><Who requester={job.requester} /></Fact>}
+      {job.rule && <Fact label="Rule"><p class="verbatim">{job.rule}</p></Fact>}
+      {job.title && <Fact label="Tool"><code>{job.tool}</code></Fact>}
+      {job.requestedArgumentsText && <Fact label="Asked for"><Arguments json={job.requestedArgumentsText} /></Fact>}
+      {job.argumentsText && <Fact label={job.requestedArgumentsText ? 'Changed to' : 'Arguments'}><Arguments json={job.argumentsText} /></Fact>}
       {job.question && <Fact label="Question"><p class="verbatim">{job.question}</p></Fact>}
       {job.answer && <Fact label="Answer"><p class="verbatim">{job.answer}</p></Fact>}
       {job.why && <Fact label="Why"><p class="verbatim">{job.why}</p></Fact>}
@@ -122,6 +127,10 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
   )
 }
 
+function Who({ requester: { user, issuer, channel } }: { requester: Requester }): JSX.Element {
+  return <p class="wraps">{user ? <>User <b><bdi>{user}</bdi></b>, verified by <bdi>{issuer}</bdi></> : 'Not verified'}{channel && <span class="soft"> · {channel}</span>}</p>
+}
+
 const marks: Record<JobMarkKind, string> = {
   SAME_CALL_MADE: 'Repeat', SAME_CALL_WAITS: 'Repeat', SIMILAR_CALL: 'Similar call', SERVER_CHANGED: 'Server changed', NEWER_MAIL: 'Newer mail', MAIL_UNCHECKED: 'Not checked',
 }
@@ -135,23 +144,42 @@ function Marks({ job }: { job: Job }): JSX.Element {
 
 function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; children: ComponentChildren }): JSX.Element {
   const [text, setText] = useState('')
+  const [draft, setDraft] = useState<Field[] | null>(null) // while the arguments are being changed
   const approves = job.state === 'WAITING' && job.kind === 'APPROVAL'
   const answers = job.state === 'WAITING' && !approves
   const mine = job.mayDecide && may('DECIDE')
   const act = (name: string, mutation: string, more?: Partial<Act>): Act => ({
     name, mutation, on: approves ? `${job.tool} for ${job.handle}` : `of ${job.handle}`, args: { id: job.id }, optionalReason: true, done: refresh,
     needs: ['cancelJob', 'retryJob'].includes(mutation) ? 'OPERATE' : 'DECIDE',
-    details: <>{job.argumentsText && <Arguments json={job.argumentsText} />}<Marks job={job} /></>, ...more,
+    details: <>{job.title && <p class="verbatim">{job.title}</p>}{job.argumentsText && <Arguments json={job.argumentsText} />}<Marks job={job} /></>, ...more,
   })
   const answer = { on: job.handle, args: { id: job.id, text, launch: job.launch }, details: <blockquote class="verbatim">{text}</blockquote> }
+  const changed = draft?.filter((f) => f.text !== f.was) ?? []
+  const change = draft && changed.length > 0 && changed.every(isValid) && {
+    args: { id: job.id, changes: objectOf(changed) },
+    details: <><p>You changed {changed.map((f) => f.name).join(', ')}. The call is made with:</p><Arguments json={objectOf(draft)} /><Marks job={job} /></>,
+  }
   return (
     <>
+      {approves && mine && draft && <Fact label="Change to"><ArgumentsForm fields={draft} onChange={setDraft} /></Fact>}
       {answers && mine && <textarea aria-label={`Your answer to ${job.handle}`} placeholder="Your answer" rows={1} value={text} onInput={(e) => setText(e.currentTarget.value)} />}
       <div class="line">
         {children}
         <div class="acts">
           {!approves && job.state !== 'ENDED' && job.state !== 'RESUMING' && <Button act={act('Cancel job', 'cancelJob')} />}
-          {approves && mine && <><Button act={act('Deny', 'denyJob')} /><Button act={act('Approve', 'approveJob', { look: 'do' })} /></>}
+          {approves && mine && !draft && (
+            <>
+              <Button act={act('Deny', 'denyJob')} />
+              {job.argumentsText?.startsWith('{"') && <button type="button" onClick={() => setDraft(fieldsOf(job.argumentsText!))}>Change</button>}
+              <Button act={act('Approve', 'approveJob', { look: 'do' })} />
+            </>
+          )}
+          {approves && mine && draft && (
+            <>
+              <button type="button" onClick={() => setDraft(null)}>Discard changes</button>
+              <Button off={!change} act={act('Approve changed', 'approveChangedJob', { ...change, look: 'do' })} />
+            </>
+          )}
           {answers && mine && <Button off={!text.trim()} act={act('Answer', 'answerJob', { ...answer, look: 'do' })} />}
           {job.state === 'STUCK' && <Button act={act('Retry job', 'retryJob', { look: 'do' })} />}
         </div>

@@ -13,7 +13,7 @@ const record = gql`query($handle: ID!, $eventId: ID!) {
   turnRecord(handle: $handle, eventId: $eventId) {
     missingSteps
     attempt { run number node epoch began outcome ${usage} }
-    steps { number kind at took revision model text tool input output error outcome resumedSteps approved cut redacted ${usage} }
+    steps { number kind at took revision model text tool input output error outcome resumedSteps rule approved cut redacted ${usage} }
   }
 }`
 
@@ -126,7 +126,7 @@ function Values({ step }: { step: TurnStep }): JSX.Element {
     u && `${count(u.inputTokens, 'token')} in${u.cachedTokens ? ` (${u.cachedTokens.toLocaleString('en')} cached)` : ''}, ${u.outputTokens.toLocaleString('en')} out`,
     step.cut && 'a long value was shortened', step.redacted && 'a secret was removed',
   ]
-  const values = { [step.tool ? 'Arguments' : 'Mail']: step.input, Text: step.text, [step.tool ? 'Result' : 'Reply']: step.tool ? unwrapped(step.output) : step.output, Error: step.error }
+  const values = { [step.tool ? 'Arguments' : 'Mail']: step.input, Rule: step.rule, Text: step.text, [step.tool ? 'Result' : 'Reply']: step.tool ? unwrapped(step.output) : step.output, Error: step.error }
   return (
     <div class="step-values">
       <p class="soft">{facts.filter(Boolean).join(' · ')}</p>

@@ -1,0 +1,67 @@
+package approval
+
+import (
+	"encoding/json"
+	"regexp"
+	"strings"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/expr"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
+	"github.com/seat-tenure/tenure/internal/support/visible"
+)
+
+// Limits of a title, in characters.
+const (
+	maxTitle      = 300
+	maxTitleValue = 60
+)
+
+var (
+	// word matches the strings that need no quotes, because they cannot pass for several words of the title.
+	word = regexp.MustCompile(`^[\pL\pM\pN\p{Sc}#@._/+-]+$`)
+	// link matches what mail programs let the reader click.
+	link = regexp.MustCompile(`(?i)://|www\.|\w\.[a-z]{2,}/`)
+)
+
+// Title returns the role's title for j, whose arguments are args, or "" if it has none. It is one line in which every
+// character shows. The values in it may be a stranger's.
+func Title(c company.Company, j job.Record, args []byte) string {
+	role, _ := c.Role(j.Handle)
+	title, found := role.ApprovalTitleOf(Entry(j.Tool))
+	if !found || !strings.HasPrefix(string(args), "{") { // such as those of a blank job
+		return ""
+	}
+	return shorten.FitRunes(title.Fill(func(path []string) string { return titleValue(args, path) }), maxTitle)
+}
+
+func titleValue(value json.RawMessage, path []string) string {
+	for _, name := range path {
+		value = member(value, name)
+	}
+	shown := string(value)
+	var text string
+	if json.Unmarshal(value, &text) == nil && word.MatchString(text) {
+		shown = text
+	}
+	switch {
+	case shown == "":
+		return "?"
+	case link.MatchString(shown + " " + text): // in an e-mail it would come before our own link
+		return "(a link)"
+	}
+	return shorten.FitRunes(visible.Escape(shown, visible.Misleads), maxTitleValue)
+}
+
+// member returns nil if the object lacks the name, or also has it in another spelling, which the tool might read instead.
+func member(object json.RawMessage, name string) json.RawMessage {
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(object, &members) // other values have none
+	for other := range members {
+		if other != name && expr.Fold(other) == expr.Fold(name) {
+			return nil
+		}
+	}
+	return members[name]
+}

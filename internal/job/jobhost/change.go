@@ -1,0 +1,39 @@
+package jobhost
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/rules"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+// changedNote tells an agent of a change. A model that overlooked it would tell the customer what it had asked for.
+const changedNote = "the approver changed the arguments: args were approved, and requested_args were not"
+
+// checkChange refuses the arguments that an approver has given j, unless the rules of the revision c allow them. The rules
+// are checked once more when the call is made, but then a refusal has used up the request.
+func (s *seat) checkChange(ctx context.Context, c company.Company, j job.Record, args string) error {
+	if err := s.Shell.Require(ctx, level.Four, "changing the arguments of a call"); err != nil {
+		return err
+	}
+	role, _ := c.Role(j.Handle)
+	v := rules.Check(c, role, rules.Call{
+		Tool: j.Tool, Args: json.RawMessage(args), Requester: j.Baggage.Requester, Approved: true, Total: s.total, At: utcNow(),
+	})
+	switch {
+	case v.Then != company.Deny:
+		return nil
+	case v.Rule == "bind":
+		var names []string
+		for _, b := range role.Bound(j.Tool) {
+			names = append(names, b.Argument)
+		}
+		return refusal.New(refusal.Denied, "%s still waits: only the requester's own value may be in %s", j.ID(), strings.Join(names, " and "))
+	}
+	return refusal.New(refusal.Denied, "%s still waits: the changed call is denied by %s (%s)", j.ID(), v.Rule, v.Reason)
+}

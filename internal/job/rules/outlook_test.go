@@ -1,0 +1,31 @@
+package rules_test
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/job/rules"
+)
+
+func TestUnknownTotalsAreNotTakenForZero(t *testing.T) {
+	t.Parallel()
+	c, err := company.Parse("company.yaml", []byte(`company: {name: Acme}
+roles:
+  - handle: dev
+    runner: {exec: [a]}
+    rules:
+      - {tool: send, when: "args.eur > 500", then: deny}
+      - {tool: send, when: "args.eur > 50", then: require_approval}
+      - {tool: send, when: "args.eur > 1", total: {of: args.eur, day: 300}, then: require_approval}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for eur, want := range map[string]rules.Fate{"1": rules.Allowed, "40": rules.Undecided, "60": rules.NeedsApproval, "501": rules.Denied} {
+		got := rules.ForeseeUnheld(c, c.Roles[0], rules.Call{Tool: "send", Args: json.RawMessage(`{"eur":` + eur + `}`), At: time.Now()})
+		if got.Fate != want || eur != "1" && (len(got.Totals) != 1 || got.Totals[0].Counted != nil) {
+			t.Errorf("%s: got %+v, want %s and a total that is not known", eur, got, want)
+		}
+	}
+}

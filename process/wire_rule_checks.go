@@ -1,0 +1,40 @@
+package process
+
+import (
+	"context"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/fleet/peer"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/rules"
+	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/servers"
+)
+
+// ruleCheckTimeout is how long people wait for a seat's holder to answer about its rules.
+const ruleCheckTimeout = 3 * time.Second
+
+// wireRuleChecks lets the API ask a seat's holder which tools it withholds, and what it would do with a call.
+func (n *Node) wireRuleChecks(jobs *jobhost.Host, servers *servers.Servers) module {
+	method := peer.Method[rules.Question, rules.Answer]{
+		Name: "seat-rules", Bus: n.bus, Self: n.self,
+		Handle: func(_ context.Context, q rules.Question) (rules.Answer, error) {
+			return jobs.AskRules(q, servers.Listed)
+		},
+	}
+	ask := func(ctx context.Context, q rules.Question) (rules.Answer, error) {
+		ctx, cancel := context.WithTimeout(ctx, ruleCheckTimeout)
+		defer cancel()
+		lease, held, err := n.liveLease(ctx, events.SeatLease(q.Handle))
+		if err != nil {
+			return rules.Answer{}, err
+		}
+		if !held {
+			return rules.Answer{}, refusal.New(refusal.NoHolder, "no node holds seat %q", q.Handle)
+		}
+		return method.Call(ctx, lease.Owner.NodeID(), q)
+	}
+	return module{peers: []func(){method.Serve}, api: func(d *graph.Deps) { d.Rules = ask }}
+}
