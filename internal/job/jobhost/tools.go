@@ -40,7 +40,7 @@ func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []to
 	needed := func(t tool.Tool) func(json.RawMessage) bool {
 		return func(args json.RawMessage) bool {
 			now, current := a.inForce()
-			return approval.Needed(now, current, t.Name, args) || a.awaitsApproval(t.Name, args) || a.Check(t, args, false).Then == company.RequireApproval
+			return approval.Needed(now, current, t.Name, args) || a.awaitsApproval(t.Name, args)
 		}
 	}
 	tools := a.offered(role)
@@ -95,12 +95,6 @@ func (a *attempt) askApproval(t tool.Tool) tool.Tool {
 			return nil, tool.Refuse(t.Name, "args: %w", err)
 		}
 		verdict := rules.From(ctx)
-		if verdict.Rule == "" { // another turn may have filled a total since
-			verdict = a.Check(t, raw, false)
-		}
-		if verdict.Then == company.Deny {
-			return nil, verdict.Refusal(t.Name)
-		}
 		c, j := a.Company(), job.Record{Handle: a.handle(), Kind: events.JobApproval, State: events.JobWaiting, Tool: t.Name, Rule: verdict.Rule}
 		j.To, j.Server = approval.Decider(c, j), approval.ServerOf(c, j)
 		if _, err := a.request(ctx, t.Name, "args", string(args), j); err != nil {
