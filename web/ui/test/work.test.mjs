@@ -15,7 +15,7 @@ const company = {
   servers: { shop: { command: [path('../../../examples/refund/shop.sh')] } },
   roles: [
     { handle: 'ada', title: 'Owner', kind: 'human' },
-    { handle: 'support', title: 'Customer support', runner, servers: ['shop'], supervisor: 'ada', approve: ['shop__refund'], approval_titles: { shop__refund: 'Refund {eur} for order {order}' }, rules: [{ tool: 'shop__refund', when: 'args.eur > 500', then: 'deny' }], memory: { scope: 'conversation' }, budget: { tokens: { day: 100_000 } } },
+    { handle: 'support', title: 'Customer support', runner, servers: ['shop'], supervisor: 'ada', approve: ['shop__refund'], approval_titles: { shop__refund: 'Refund {eur} for order {order}' }, rules: [{ tool: 'shop__refund', when: 'args.eur > 1000', then: 'deny' }], memory: { scope: 'conversation' }, budget: { tokens: { day: 100_000 } } },
     { handle: 'stock', title: 'Warehouse', runner },
     { handle: 'books', title: 'Bookkeeper', runner },
     { handle: 'buyer', title: 'Purchasing', runner },
@@ -127,6 +127,28 @@ test('memory shows the scope of a row, and which hits are weak', async () => {
   }
 })
 
+test('the approver lowers a refund, and cannot raise it past a rule', async () => {
+  await go(page, 'jobs?state=waiting')
+  send('support', { text: 'The teapot of order A-17 arrived broken.' }, '--from', 'chat:leo', '--conversation', 'ticket-18')
+  const card = page.locator('.job').filter({ hasText: 'chat:leo' })
+  await see('Refund 64.9 for order A-17', card)
+  await card.getByRole('button', { name: 'Change', exact: true }).click()
+  const amount = card.getByLabel('New value of eur')
+  const approve = card.getByRole('button', { name: 'Approve changed' })
+  await amount.fill('6O')
+  assert.ok(await approve.isDisabled())
+  await amount.fill('2000')
+  await approve.click()
+  await see('denied by rules[0]', page.getByRole('dialog'))
+  await page.getByRole('dialog').getByRole('button', { name: 'Cancel' }).click()
+  await amount.fill('20.50')
+  await screenshot('change')
+  await decide(card, 'Approve changed', (dialog) => see('20.50', dialog))
+  await go(page, 'jobs?state=ended')
+  await reads(page.locator('.job'), /Refund 20\.50 for order A-17.*Asked for.*64\.9.*Changed to.*20\.50/s)
+  await screenshot('changed')
+})
+
 test('the box to write in is on the screen of a phone', async () => {
   await page.setViewportSize({ width: 390, height: 780 })
   await go(page, 'seat?handle=support&conversation=ticket-17')
@@ -211,26 +233,4 @@ test('what has expired or cannot be read is not shown as empty', async () => {
   for (const name of ['Waiting for you', 'Latest turns', 'Spending']) await see('This cannot be seen now', region(name))
   await see('between turns', region('Seats'))
   assert.equal(await page.getByText(/No approval|No turn|\$0|idle/).count(), 0)
-})
-
-test('the approver lowers a refund, and cannot raise it past a rule', async () => {
-  await go(page, 'jobs?state=waiting')
-  send('support', { text: 'The teapot of order A-17 arrived broken.' }, '--from', 'chat:leo', '--conversation', 'ticket-18')
-  const card = page.locator('.job').filter({ hasText: 'chat:leo' })
-  await see('Refund 64.9 for order A-17', card)
-  await card.getByRole('button', { name: 'Change', exact: true }).click()
-  const amount = card.getByLabel('New value of eur')
-  const approve = card.getByRole('button', { name: 'Approve changed' })
-  await amount.fill('6O')
-  assert.ok(await approve.isDisabled())
-  await amount.fill('600')
-  await approve.click()
-  await see('denied by rules[0]', page.getByRole('dialog'))
-  await page.getByRole('dialog').getByRole('button', { name: 'Cancel' }).click()
-  await amount.fill('20.50')
-  await screenshot('change')
-  await decide(card, 'Approve changed', (dialog) => see('20.50', dialog))
-  await go(page, 'jobs?state=ended')
-  await reads(page.locator('.job'), /Refund 20\.50 for order A-17.*Asked for.*64\.9.*Changed to.*20\.50/s)
-  await screenshot('changed')
 })
