@@ -32,11 +32,15 @@ func bubblewrap() (path string, err error) {
 	if path, err = exec.LookPath("bwrap"); err != nil {
 		return "", fmt.Errorf("%w; install bubblewrap on this node, or remove `confine` from the role", err)
 	}
-	probe := exec.Cmd{Path: path, Args: []string{path, "--ro-bind", "/", "/", "--unshare-pid", "--proc", "/proc", "true"}}
-	if err := probe.Run(); err != nil {
+	if err := probe(path, "--unshare-pid", "--proc", "/proc"); err != nil {
 		return "", fmt.Errorf("%s cannot work here: %w; let this node's user make namespaces, or remove `confine` from the role", path, err)
 	}
 	return path, nil
+}
+
+// probe tries whether the bwrap at path can run a program with these flags.
+func probe(path string, flags ...string) error {
+	return (&exec.Cmd{Path: path, Args: slices.Concat([]string{path, "--ro-bind", "/", "/"}, flags, []string{"true"})}).Run()
 }
 
 // wrap returns the command line that runs a program in its confinement, as user and in network unless these are nil.

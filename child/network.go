@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -46,8 +45,7 @@ func CanIsolateNetwork() error {
 	if err != nil {
 		return err
 	}
-	probe := exec.Cmd{Path: path, Args: []string{path, "--ro-bind", "/", "/", "--unshare-net", "true"}}
-	if err := probe.Run(); err != nil {
+	if err := probe(path, "--unshare-net"); err != nil {
 		return fmt.Errorf("%s cannot make a network namespace here: %w; let this node's user make them, or remove `network` from the role", path, err)
 	}
 	return nil

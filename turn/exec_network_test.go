@@ -89,7 +89,7 @@ func TestProgramsReachOnlyTheirNetwork(t *testing.T) {
 	socket.(*net.UnixListener).SetUnlinkOnClose(false)
 	for _, kind := range []string{"once", "kept", "multiplexed"} {
 		t.Run(kind, func(t *testing.T) {
-			// Its file stays for longer: a program of another test cannot start if a socket vanishes while it is being hidden.
+			// Only the first kind meets the socket. Its file stays for longer: a program of another test cannot start if a socket vanishes while it is being hidden.
 			defer socket.Close()
 			e, log := runner(t, "visits", socket.Addr().String(), listed.URL, shop.URL)
 			e = limited(t, e, listed.Listener.Addr().String())

@@ -93,9 +93,12 @@ func (p *Proxy) serve(ctx context.Context, stop <-chan struct{}, listeners []net
 	server := &http.Server{
 		ReadHeaderTimeout: headerFor, IdleTimeout: idleFor, MaxHeaderBytes: maxHeader, ErrorLog: silent(),
 		BaseContext: func(net.Listener) context.Context { return ctx },
+		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			running.Add(1) // a tunnel outlasts the server's count of its connection
+			running.Add(1) // the server neither counts nor closes a tunnel or an upgraded connection
 			defer running.Done()
+			conn := r.Context().Value(connKey{}).(net.Conn)
+			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 			p.handle(w, r)
 		}),
 		ConnState: func(_ net.Conn, state http.ConnState) {
@@ -112,6 +115,9 @@ func (p *Proxy) serve(ctx context.Context, stop <-chan struct{}, listeners []net
 	<-stop
 	_ = server.Close()
 }
+
+// connKey is the key of a request's connection in its context.
+type connKey struct{}
 
 // silent keeps a program from filling the node's log with its broken requests.
 func silent() *log.Logger { return slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) }
@@ -159,6 +165,13 @@ func (p *Proxy) forward(w http.ResponseWriter, r *http.Request, to route) {
 		Transport: &http.Transport{
 			Proxy: http.ProxyURL(to.via), DisableKeepAlives: true, DisableCompression: true, TLSHandshakeTimeout: connectFor,
 			DialContext: func(context.Context, string, string) (net.Conn, error) { return p.open(r.Context(), to) },
+		},
+		ModifyResponse: func(answer *http.Response) error {
+			if to.via != nil && to.via.User != nil && answer.StatusCode >= http.StatusBadRequest {
+				_ = answer.Body.Close() // a proxy's error page may quote the request, which has the node's password
+				answer.Body, answer.Header, answer.ContentLength = http.NoBody, http.Header{}, 0
+			}
+			return nil
 		},
 		FlushInterval: -1, ErrorLog: silent(), ErrorHandler: fail,
 	}).ServeHTTP(w, r)

@@ -115,6 +115,12 @@ func (r *rig) dial(ctx context.Context, _, address string) (net.Conn, error) {
 			switch {
 			case strings.HasPrefix(req.Host, "denied."):
 				io.WriteString(theirs, "HTTP/1.1 407 No\r\n\r\n")
+			case strings.HasPrefix(req.Host, "missing."):
+				io.WriteString(theirs, "HTTP/1.1 503 No\r\nConnection: close\r\n\r\n"+req.Header.Get("Proxy-Authorization"))
+				return
+			case req.Header.Get("Upgrade") != "":
+				io.WriteString(theirs, "HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: feed\r\n\r\n")
+				io.WriteString(theirs, "what the program never reads")
 			case req.Method == http.MethodConnect:
 				io.WriteString(theirs, "HTTP/1.1 200 OK\r\n\r\n")
 			default:
@@ -279,6 +285,26 @@ func TestConnectionsEndWithTheProxy(t *testing.T) {
 			if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 				t.Errorf("connection %d: %v", i, err)
 			}
+		}
+	})
+}
+
+func TestUpgradedConnectionEndsWithTheProxy(t *testing.T) {
+	withRig(t, "", func(t *testing.T, r *rig) {
+		conn := r.inside[0].dial()
+		io.WriteString(conn, "GET http://a.example/ HTTP/1.1\r\nHost: a.example\r\nConnection: Upgrade\r\nUpgrade: feed\r\n\r\n")
+		if answer, err := http.ReadResponse(bufio.NewReader(conn), nil); err != nil || answer.StatusCode != http.StatusSwitchingProtocols {
+			t.Fatalf("got %v, %v", answer, err)
+		}
+		synctest.Wait()
+		r.stop() // the bubble fails if this blocks
+	})
+}
+
+func TestErrorPageOfTheNodesProxyIsWithheld(t *testing.T) {
+	withRig(t, "http://me:hunter2@proxy.example:8000", func(t *testing.T, r *rig) {
+		if status, body := ask(r.inside[0].dial(), "GET http://missing.b.example/"); status != http.StatusServiceUnavailable || body != "" {
+			t.Errorf("got %d %q", status, body)
 		}
 	})
 }

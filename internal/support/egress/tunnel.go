@@ -125,6 +125,7 @@ func relay(ctx context.Context, program, remote net.Conn) {
 		if _, err := io.Copy(remote, program); err != nil || closeWrite(remote) != nil {
 			end()
 		}
+		_ = remote.SetReadDeadline(time.Now().Add(idleFor)) // the program may be gone, and the remote side may never close
 	})
 	running.Go(func() {
 		_, _ = io.Copy(program, remote)
