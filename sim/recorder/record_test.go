@@ -66,6 +66,7 @@ func (f *fleet) apply(reason string, roles ...string) {
 	doc, _ := json.Marshal(strings.NewReplacer(
 		"imaps://imap.shop.example", "imap://localhost", "smtps://smtp.shop.example", "smtp://localhost", // the stand-in has no public certificate
 		"    confine: bwrap", "    # confine: bwrap", // no program runs
+		"    lease_ttl: 6s", "    # lease_ttl: 6s", // without support, the seats divide evenly, and no node has room for a move
 		"    approve: [shop__refund]\n", "    approve: [shop__refund]\n    rules: [{tool: shop__refund, total: {of: args.eur, month: 5000}, then: deny}]\n",
 		"\nroles:\n", "\nintegrations:\n  accounts: {exec: [sync-accounts], every: 24h}\n\nroles:\n",
 	).Replace(string(example)) + "\n" + designer + printer + strings.Join(roles, ""))
