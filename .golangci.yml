@@ -4,7 +4,7 @@
 version: "2"
 
 run:
-  timeout: 10m # on a busy machine; the stages of make ci have limits of their own
+  timeout: 18m # on a busy machine; the stages of make ci have limits of their own
   modules-download-mode: readonly
 
 linters:

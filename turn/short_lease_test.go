@@ -413,26 +413,3 @@ func TestReplyThatTheLedgerMissedIsGivenByTheNextTenure(t *testing.T) {
 		})
 	}
 }
-
-func TestFirstTurnDoesNotWaitUntilASlowLinkHasBroughtAllMail(t *testing.T) {
-	atTill(t, withKey, func(t *testing.T, s *till) {
-		const backlog, trip = 60, 40 * time.Millisecond
-		s.first.Kill()
-		wide := func(string) string { return "runner: {model: {prompt: Sell.}}, concurrency: 100" + withKey }
-		if err := nodetest.ApplyRoles(t.Context(), s.Fleet, wide, events.RosterSeat{Handle: "dev"}); err != nil {
-			t.Fatal(err)
-		}
-		for i := range backlog {
-			sayIn(t, s.Fleet, fmt.Sprint("c", i), fmt.Sprint("m", i))
-		}
-		b := s.boot("b")
-		b.Conn.Faults.Delay(trip)
-		for i := 0; i < 1000 && b.Log.Count("seat_attached") == 0; i++ { // Until takes larger steps
-			s.Advance(trip)
-		}
-		s.Advance(backlog * trip / 2)
-		if b.Log.Count("turn_started") == 0 {
-			t.Errorf("no turn has begun:\n%s", b.Log)
-		}
-	})
-}

@@ -164,7 +164,7 @@ func (p *Proxy) forward(w http.ResponseWriter, r *http.Request, to route) {
 		},
 		Transport: &http.Transport{
 			Proxy: http.ProxyURL(to.via), DisableKeepAlives: true, DisableCompression: true, TLSHandshakeTimeout: connectFor,
-			DialContext: func(context.Context, string, string) (net.Conn, error) { return p.open(r.Context(), to) },
+			DialContext: func(context.Context, string, string) (net.Conn, error) { return p.open(r.Context(), to) }, //nolint:contextcheck // the transport's context outlives the request
 		},
 		ModifyResponse: func(answer *http.Response) error {
 			if to.via != nil && to.via.User != nil && answer.StatusCode >= http.StatusBadRequest {

@@ -15,6 +15,7 @@ const company = {
   servers: { shop: { command: [path('../../../examples/refund/shop.sh')] } },
   roles: [
     { handle: 'ada', title: 'Owner', kind: 'human' },
+    // oxlint-disable-next-line unicorn/no-thenable -- then is a key of the company file
     { handle: 'support', title: 'Customer support', runner, servers: ['shop'], supervisor: 'ada', approve: ['shop__refund'], approval_titles: { shop__refund: 'Refund {eur} for order {order}' }, rules: [{ tool: 'shop__refund', when: 'args.eur > 1000', then: 'deny' }], memory: { scope: 'conversation' }, budget: { tokens: { day: 100_000 } } },
     { handle: 'stock', title: 'Warehouse', runner },
     { handle: 'books', title: 'Bookkeeper', runner },
