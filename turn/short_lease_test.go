@@ -11,12 +11,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/nodetest"
@@ -412,4 +414,53 @@ func TestReplyThatTheLedgerMissedIsGivenByTheNextTenure(t *testing.T) {
 			})
 		})
 	}
+}
+
+const trip = 40 * time.Millisecond
+
+// farStore takes a round trip for each message of a mailbox. Faults.Delay slows only writes.
+type farStore struct{ broker.Store }
+
+func (s farStore) Stream(st events.Stream) broker.Stream {
+	if st != events.StreamMail {
+		return s.Store.Stream(st)
+	}
+	return farStream{s.Store.Stream(st)}
+}
+
+type farStream struct{ broker.Stream }
+
+func (s farStream) Next(ctx context.Context, filter string, from uint64) (events.Message, error) {
+	retry.Sleep(ctx, trip)
+	return s.Stream.Next(ctx, filter, from)
+}
+
+func TestFirstTurnDoesNotWaitUntilASlowLinkHasBroughtAllMail(t *testing.T) {
+	const backlog = 100
+	synctest.Test(t, func(t *testing.T) {
+		f := seattest.New(t, deskTTL)
+		leveltest.Raise(t, f.Conn)
+		role := func(string) string { return "runner: {echo: {}}, concurrency: 100" }
+		if err := nodetest.ApplyRoles(t.Context(), f, role, events.RosterSeat{Handle: "dev"}); err != nil {
+			t.Fatal(err)
+		}
+		for i := range backlog {
+			sayIn(t, f, fmt.Sprint("c", i), fmt.Sprint("m", i))
+		}
+		n := nodetest.Start(t.Context(), f, "a", func(_ *nodetest.Node, g *process.Given) { g.Store = farStore{g.Store} })
+		defer func() { n.Kill(); <-n.Ended() }()
+		tripsUntil := func(line string) (trips int) {
+			for ; n.Log.Count(line) == 0; trips++ {
+				if trips == 1000 {
+					t.Fatalf("no %s:\n%s", line, n.Log)
+				}
+				f.Advance(trip)
+			}
+			return trips
+		}
+		tripsUntil("seat_claimed")
+		if trips := tripsUntil("turn_started"); trips > backlog/2 {
+			t.Errorf("the first turn began %d round trips after the claim", trips)
+		}
+	})
 }
