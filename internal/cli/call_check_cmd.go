@@ -33,7 +33,8 @@ is 0 whatever the verdict.
 
 Only the seat's holder knows its totals and tools. If none answers, a verdict that depends on a
 total is UNKNOWN. Without --user, the requester is not verified.`,
-		Example: `  tenure call check support shop__refund --args '{"amount":120}' --user 42
+		Example: `  tenure call check support shop__refund --user 42
+  tenure call check support shop__refund --args '{"amount":120}' --user 42
   tenure call check support shop__order --user 42 --issuer token:shop -o json | jq -r .verdict`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
