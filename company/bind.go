@@ -67,7 +67,7 @@ func (r *Role) readBinding(n strictyaml.Place, b Binding) {
 	}
 	switch {
 	case !ok || !slices.Contains(expr.RequesterFields, b.Field):
-		n.Refuse(strictyaml.Quote(text)+" is no field of the requester", "write requester.user, requester.issuer, requester.sender or requester.channel")
+		n.Refuse(strictyaml.Quote(text)+" is not a field of the requester", "write requester.user, requester.issuer, requester.sender or requester.channel")
 	case slices.ContainsFunc(r.Bind, conflicts):
 		n.Refuse("another entry binds this argument of the same tool to another field", "remove one of them")
 	case b.Field == "sender":

@@ -46,7 +46,8 @@ type Company struct {
 
 	retention RetentionSpec  // zero: the defaults
 	places    map[string]int // by handle: the index of its role
-	ruled     bool           // see HasRules
+
+	usesRequester bool
 }
 
 // Role is one place in the company.

@@ -65,7 +65,7 @@ func readCompany(root strictyaml.Place) Company {
 	c.places = make(map[string]int, len(c.Roles))
 	for i, r := range c.Roles {
 		c.places[r.Handle] = i
-		c.ruled = c.ruled || r.hasRules()
+		c.usesRequester = c.usesRequester || r.usesRequester()
 	}
 	c.Integrations = readIntegrations(fields, c.Roles)
 	retention, keepVersions := readRetention(fields)

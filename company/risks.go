@@ -22,7 +22,7 @@ type Risk struct {
 func (c Company) Risks() []Risk {
 	risks := c.tokenRisks()
 	for _, r := range c.Roles {
-		risks = slices.Concat(risks, c.serverRisks(r), c.dirRisks(r), r.networkRisks())
+		risks = append(risks, slices.Concat(c.serverRisks(r), c.dirRisks(r), r.networkRisks())...)
 	}
 	return slices.Concat(risks, c.colleagueRisks(), c.ruleRisks())
 }

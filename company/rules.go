@@ -53,8 +53,13 @@ type TotalLimit struct {
 // Covers reports whether the rule is about the tool.
 func (r CallRule) Covers(tool string) bool { return approves(r.Tool, tool) }
 
-// HasRules reports whether some role has rules or bindings, so that it matters who asked for a turn.
-func (c Company) HasRules() bool { return c.ruled }
+// UsesRequester reports whether a call can depend on who asked for it: some role has rules or bindings, or a server that is
+// told the requester. The work of different requesters is then kept apart.
+func (c Company) UsesRequester() bool { return c.usesRequester }
+
+func (r *Role) usesRequester() bool {
+	return r.hasRules() || slices.ContainsFunc(r.Servers, func(s ToolServer) bool { return s.PassRequester })
+}
 
 func (r *Role) hasRules() bool { return len(r.Rules)+len(r.Bind) > 0 }
 

@@ -38,8 +38,8 @@ func TestBadRulesAreRefused(t *testing.T) {
 		`rules: [{tool: send, total: {day: 2e12}, then: deny}]`:                   "not a valid limit",
 		`rules: [{tool: send, total: {day: 1, per: visitor}, then: deny}]`:        "write seat or user",
 		`rules: [{tool: send, total: {day: 1, of: args.n > 1}, then: deny}]`:      "not a number",
-		`bind: {shop__a: {customer: user}}`:                                       "no field of the requester",
-		`bind: {shop__a: {customer: requester.id}}`:                               "no field of the requester",
+		`bind: {shop__a: {customer: user}}`:                                       "not a field of the requester",
+		`bind: {shop__a: {customer: requester.id}}`:                               "not a field of the requester",
 		`bind: {shop__a: }`:                                                       "binds nothing",
 		`bind: {send: {to: requester.user}}`:                                      "only the tools of servers",
 		`bind: {"shop__*": {c: requester.user}, shop__a: {C: requester.channel}}`: "another entry binds",
@@ -54,11 +54,11 @@ func TestBadRulesAreRefused(t *testing.T) {
 func TestRulesNeedLevelFour(t *testing.T) {
 	for _, keys := range []string{someRule, someBinding} {
 		c, err := company.Parse("", ruledDoc("title: t", keys))
-		if err != nil || !c.HasRules() || company.CheckLevel(ruledDoc(keys), level.Three) == nil || company.CheckLevel(ruledDoc(keys), level.Four) != nil {
+		if err != nil || !c.UsesRequester() || company.CheckLevel(ruledDoc(keys), level.Three) == nil || company.CheckLevel(ruledDoc(keys), level.Four) != nil {
 			t.Errorf("%s: %v", keys, err)
 		}
 	}
-	if c, _ := company.Parse("", ruledDoc("approve: [send]")); c.HasRules() {
+	if c, _ := company.Parse("", ruledDoc("approve: [send]")); c.UsesRequester() {
 		t.Error("approve counts as a rule")
 	}
 }

@@ -8584,7 +8584,7 @@ type Mutation {
   approveChangedJob(
     "Id of the job."
     id: ID!
-    "The new values as the text of a JSON object, by the names of arguments that the call has. Each keeps its JSON type, except to or from null."
+    "The new values as the text of a JSON object, by the names of arguments that the call has. Each keeps its JSON type, unless it was null."
     changes: String!
     "Why, in one line of at most 500 bytes."
     reason: String

@@ -22,7 +22,7 @@ const (
 	Deny    Verb = "deny"
 	Cancel  Verb = "cancel"
 	Retry   Verb = "retry"
-	// Change approves the call with the arguments in Decision.Text. It is no field of an approval, because a holder that
+	// Change approves the call with the arguments in Decision.Text. It is not a field of an approval, because a holder that
 	// did not know the field would make the unchanged call.
 	Change Verb = "change"
 )

@@ -186,7 +186,7 @@ func requesterOf(c company.Company, j job.Record) string {
 	switch who := j.Baggage.Requester; {
 	case who.User != "":
 		return fmt.Sprintf("verified by %s as the user %q", who.Issuer, who.User)
-	case c.HasRules():
+	case c.UsesRequester():
 		return "not verified"
 	}
 	return ""

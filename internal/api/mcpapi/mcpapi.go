@@ -44,7 +44,7 @@ type (
 	userKey    struct{}
 )
 
-// headerUser names the user for whom the caller sends mail. It is no argument of the tool, since a model writes those.
+// headerUser names the user for whom the caller sends mail. It is not an argument of the tool, since a model writes those.
 const headerUser = "Tenure-User"
 
 // New returns the handler for callers whom the node has authenticated. The node must also have checked the request's

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/expr"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
@@ -37,11 +38,11 @@ func Covers(j job.Record, call string) bool {
 // It refuses a new name and another type. Either is likely a slip, with which the call would be made as the approver did
 // not want it.
 func Change(requested, changes []byte) ([]byte, error) {
-	args, err := decodeObject(requested)
+	args, err := DecodeArgs(requested)
 	if err != nil {
 		return nil, errors.New("the call has no named arguments")
 	}
-	values, err := decodeObject(changes)
+	values, err := DecodeArgs(changes)
 	if err != nil || len(values) == 0 {
 		return nil, errors.New(`write a JSON object with the arguments to change, such as {"amount": 50}`)
 	}
@@ -50,15 +51,21 @@ func Change(requested, changes []byte) ([]byte, error) {
 		if !has {
 			return nil, fmt.Errorf("the call has no argument %.80q, and only those that it has can be changed", name)
 		}
-		if was, is := typeOf(old), typeOf(values[name]); was != is && old != nil && values[name] != nil {
+		if was, is := typeOf(old), typeOf(values[name]); was != is && old != nil {
 			return nil, fmt.Errorf("the argument %.80q is %s, and cannot become %s", name, was, is)
+		}
+		for other := range args {
+			if _, changed := values[other]; !changed && expr.Fold(other) == expr.Fold(name) {
+				return nil, fmt.Errorf("the call also has %.80q, which the tool might read instead of %.80q; change both, or deny the call", other, name)
+			}
 		}
 		args[name] = values[name]
 	}
 	return plainjson.Marshal(args)
 }
 
-func decodeObject(data []byte) (object map[string]any, _ error) {
+// DecodeArgs reads a JSON object, or null. It keeps the last of several equal keys, and numbers as they are written.
+func DecodeArgs(data []byte) (object map[string]any, _ error) {
 	if err := events.ValidData(data); err != nil {
 		return nil, err
 	}
@@ -70,6 +77,8 @@ func decodeObject(data []byte) (object map[string]any, _ error) {
 
 func typeOf(value any) string {
 	switch value.(type) {
+	case nil:
+		return "null"
 	case string:
 		return "a string"
 	case json.Number:

@@ -15,7 +15,8 @@ func TestChange(t *testing.T) {
 	const requested = `{"eur":120,"id":9007199254740993,"note":null,"to":"<a>"}`
 	for changes, want := range map[string]string{
 		`{"eur": 1, "eur": 49.50}`: `{"eur":49.50,"id":9007199254740993,"note":null,"to":"<a>"}`,
-		`{"note":"x","to":null}`:   `{"eur":120,"id":9007199254740993,"note":"x","to":null}`,
+		`{"note":"x"}`:             `{"eur":120,"id":9007199254740993,"note":"x","to":"<a>"}`,
+		`{"eur":null}`:             "is a number, and cannot become null",
 		`{"Eur":50}`:               `no argument "Eur"`,
 		`{"eur":"50"}`:             "is a number, and cannot become a string",
 		`{"eur":50} x`:             "write a JSON object",
@@ -26,6 +27,17 @@ func TestChange(t *testing.T) {
 		if string(got) != want && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: got %s, %v; want %s", changes, got, err, want)
 		}
+	}
+}
+
+func TestChangeMissesNoSpellingOfAnArgument(t *testing.T) {
+	t.Parallel()
+	requested := []byte(`{"refundAmount":900,"refund_amount":900}`)
+	if got, err := approval.Change(requested, []byte(`{"refundAmount":50}`)); err == nil {
+		t.Errorf("the call becomes %s", got)
+	}
+	if _, err := approval.Change(requested, []byte(`{"refundAmount":50,"refund_amount":50}`)); err != nil {
+		t.Error(err)
 	}
 }
 

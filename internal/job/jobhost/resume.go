@@ -67,7 +67,10 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 	}
 	if a.due != nil {
 		err = a.resume(ctx, call)
-	} else if a.continues = continuationOf(a.jobs(), a.turn.Events[0].ID); a.mayContinue(c) {
+	} else {
+		a.continues = continuationOf(a.jobs(), a.turn.Events[0].ID)
+	}
+	if a.mayContinue(c) {
 		if err = a.restore(ctx, *a.continues); errors.Is(err, events.ErrNotFound) {
 			err = nil // the answer is still worth a turn
 		}

@@ -3,7 +3,6 @@
 package rules
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -66,9 +65,12 @@ func Check(c company.Company, role company.Role, call Call) Verdict {
 	if !Applies(role, call.Tool) {
 		return v
 	}
-	args, err := decode(call.Args)
+	args, err := approval.DecodeArgs(call.Args)
 	if err != nil {
-		return Verdict{Args: call.Args, Then: company.Deny, Rule: "rules", Reason: fmt.Sprintf("nothing was done, because the arguments cannot be read (%v): write them again", err)}
+		return Verdict{Args: call.Args, Then: company.Deny, Rule: "rules", Reason: fmt.Sprintf("nothing was done, because the arguments are not a JSON object (%v): write them again", err)}
+	}
+	if args == nil { // null
+		args = map[string]any{}
 	}
 	unbound := bind(role, call, args)
 	v.Args, _ = plainjson.Marshal(args) // they were decoded from JSON
@@ -98,23 +100,6 @@ func Check(c company.Company, role company.Role, call Call) Verdict {
 		}
 	}
 	return v
-}
-
-// decode keeps the last of several equal keys, and numbers as they are written.
-func decode(raw json.RawMessage) (map[string]any, error) {
-	if err := events.ValidData(raw); err != nil {
-		return nil, err
-	}
-	var args map[string]any
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.UseNumber()
-	if d.Decode(&args) != nil {
-		return nil, errors.New("they are not a JSON object")
-	}
-	if args == nil { // null
-		args = map[string]any{}
-	}
-	return args, nil
 }
 
 // fieldsOf returns the fields that the requester has, by their names in the company file.
