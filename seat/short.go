@@ -83,9 +83,13 @@ func (w *sweeper) nextPass(pass Pass) time.Duration {
 	return sooner(pass.NextLapse, max(passAgain, time.Since(w.waitingSince)/4), true)
 }
 
-// anyFreeShort reports whether one of these seats has no live holder, and would get a short lease.
+// anyFreeShort reports whether one of these seats, which the node does not hold, has no live holder and would get a
+// short lease. The view may not show yet that the node has given one back.
 func (w *sweeper) anyFreeShort(handles []string, v placement.View) bool {
-	return len(w.shortTTLs) > 0 && slices.ContainsFunc(handles, func(handle string) bool { return v.Owner[handle] == "" && w.shortTTL(handle) > 0 })
+	return len(w.shortTTLs) > 0 && slices.ContainsFunc(handles, func(handle string) bool {
+		owner := v.Owner[handle]
+		return (owner == "" || owner == w.cfg.NodeID) && w.shortTTL(handle) > 0
+	})
 }
 
 // nextSilence is the earlier of next and when the peer can lose its part in the shares of short leases.
