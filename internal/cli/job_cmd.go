@@ -155,7 +155,7 @@ func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, variables map[stri
 			if j.End != nil && *j.End != model.JobEndCompleted {
 				outcome = given(j.End)
 			}
-			return []string{plain.Text(j.ID), plain.Text(j.Handle), string(j.Kind), string(j.State), outcome, given(j.To), ago(&j.Created, c.now()), j.flags() + brief(j.subject())}
+			return []string{plain.Text(j.ID), plain.Text(j.Handle), string(j.Kind), string(j.State), outcome, given(j.To), ago(&j.Created, c.now()), j.flags() + brief(*cmp.Or(j.Title, new(j.subject())))}
 		},
 	}.write(c.output(cmd))
 }
