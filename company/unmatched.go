@@ -53,9 +53,14 @@ func warnOfApproval(n strictyaml.Place, entry string, role Role) {
 	case impossibleTool(entry): // refuseImpossibleApprovals reports it
 	case !role.mayHaveTool(entry):
 		n.Warn(strictyaml.Quote(entry)+problem, "write send, SERVER__TOOL or SERVER__* with one of the role's servers")
-	case slices.ContainsFunc(role.Servers, func(s ToolServer) bool { return s.leavesOut(entry) }):
+	case role.LacksServerTool(entry):
 		n.Warn(strictyaml.Quote(entry)+problem, "add the tool to the role's tools, or remove it here")
 	}
+}
+
+// LacksServerTool reports whether the document alone shows that the role's agent is not offered a server's tool of that name.
+func (r Role) LacksServerTool(tool string) bool {
+	return !r.mayHaveTool(tool) || slices.ContainsFunc(r.Servers, func(s ToolServer) bool { return s.leavesOut(tool) })
 }
 
 // leavesOut reports whether it is certain that the role's choice of tools excludes the one offered under that name.

@@ -66,6 +66,9 @@ total is UNKNOWN. Without --user, the requester is not verified.`,
 		if !got.CheckCall.HolderAnswered {
 			warn(cmd, "no holder of the seat answered, so its totals are unknown, and so is whether it has this tool")
 		}
+		if rule := got.CheckCall.Rule; rule != nil && *rule == "bind" {
+			warn(cmd, "bind takes the requester from --user and the other flags; an --issuer other than the seat's web chat must be in the role's issuers")
+		}
 		return c.output(cmd).callCheck(got.CheckCall)
 	}
 	return cmd

@@ -52,12 +52,16 @@ func TestRulesAtTheCommandLine(t *testing.T) {
 	says(`call check lacking shop__order --user 42`, `NOT_OFFERED.*customer`)
 	says(`call check bound shop__order --sender kim --args {"What":"x"}`, `REQUIRE_APPROVAL.*approve.*{"what":"kim"}`)
 	says(`call check away shop__order --args {"what":"ink"} -o jsonl`, `"verdict":"UNKNOWN".*"counted":null.*"holderAnswered":false`)
+	if _, said, _ := p.tenure("call", "check", "bound", "shop__order"); !strings.Contains(said, "from --user") {
+		t.Errorf("without a requester, call check says %q", said)
+	}
 	refuses(`call check clerk order`, `rules cover only`)
 	refuses(`call check clerk shop__order --args [1]`, `JSON object`)
 	says(`seat show lacking`, `withheld +shop__order, which lacks the bound argument customer`)
 	says(`seat show lacking -o jsonl`, `"withheldTools":\[{"tool":"shop__order","argument":"customer"}\]`)
 
 	id := p.suspend("buyA").ID
+	says(`job ls`, `WAITING.*Order buyA`)
 	says(`job show `+id, `title +Order buyA.*rule +rules\[1\]`)
 	says(`turn show clerk buyA`, `rule +\S* ?rules\[1\]`)
 	refuses(`job approve `+id+` --set what=gold`, `No gold.*DENIED`)

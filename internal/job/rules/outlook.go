@@ -72,12 +72,14 @@ func Withheld(role company.Role, tools []tool.Tool) (withheld []WithheldTool) {
 	return withheld
 }
 
+const noSuchTool = "no server of the seat has this tool, or the role's tools leave it out"
+
 // Foresee returns what would become of a call on a seat whose servers have these tools. call.Total must not be nil.
 func Foresee(c company.Company, role company.Role, tools []tool.Tool, call Call) Outlook {
 	if strings.Contains(call.Tool, "__") {
 		i := slices.IndexFunc(tools, func(t tool.Tool) bool { return t.Name == call.Tool })
 		if i < 0 {
-			return notOffered(call, "no server of the seat has this tool, or the role's tools leave it out")
+			return notOffered(call, noSuchTool)
 		}
 		if _, lacks := Offer(role, tools[i]); lacks != "" {
 			return notOffered(call, "it is withheld, because it lacks the bound argument "+lacks)
@@ -87,8 +89,12 @@ func Foresee(c company.Company, role company.Role, tools []tool.Tool, call Call)
 	return foresee(c, role, call)
 }
 
-// ForeseeUnheld is Foresee where the seat's tools and totals are not known. It assumes that the seat has the tool.
+// ForeseeUnheld is Foresee where the seat's tools and totals are not known. It assumes that the seat has the tool if
+// the role allows that.
 func ForeseeUnheld(c company.Company, role company.Role, call Call) Outlook {
+	if strings.Contains(call.Tool, "__") && role.LacksServerTool(call.Tool) {
+		return notOffered(call, noSuchTool)
+	}
 	call.Total = func(string) events.TotalCounted { return events.TotalCounted{} }
 	best := foresee(c, role, call)
 	call.Total = func(string) events.TotalCounted {

@@ -29,3 +29,18 @@ roles:
 		}
 	}
 }
+
+func TestToolsThatTheRoleLacksAreNotOffered(t *testing.T) {
+	t.Parallel()
+	c, err := company.Parse("company.yaml", []byte(`company: {name: Acme}
+servers: {shop: {command: [shop]}, bank: {command: [bank]}}
+roles: [{handle: dev, runner: {exec: [a]}, servers: [shop], tools: {shop: [order]}}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]rules.Fate{"shop__order": rules.Allowed, "shop__refund": rules.NotOffered, "bank__pay": rules.NotOffered} {
+		if got := rules.ForeseeUnheld(c, c.Roles[0], rules.Call{Tool: name, Args: json.RawMessage(`{}`)}); got.Fate != want {
+			t.Errorf("%s: got %+v, want %s", name, got, want)
+		}
+	}
+}
