@@ -5,10 +5,12 @@
 package expr
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 
 	"cel.dev/cel-go/cel"
@@ -62,7 +64,7 @@ func compile(source string) (program, error) {
 	if issues.Err() != nil {
 		return program{}, first(issues)
 	}
-	if err := checkRequester(parsed.NativeRep().Expr()); err != nil {
+	if err := cmp.Or(checkRequester(parsed.NativeRep().Expr()), checkOrderings(parsed.NativeRep().Expr())); err != nil {
 		return program{}, err
 	}
 	adaptLiterals(parsed.NativeRep())
@@ -98,8 +100,9 @@ func checkRequester(root ast.Expr) (err error) {
 }
 
 var (
-	errNoBool   = errors.New("its result is not true or false")
-	errNoNumber = errors.New("its result is not a number")
+	errNoBool    = errors.New("its result is not true or false")
+	errNoNumber  = errors.New("its result is not a number")
+	errWrongType = errors.New("an argument has another type than the rule needs, such as a string for a number")
 )
 
 // CheckBool returns why Bool would fail for every input, or nil.
@@ -154,5 +157,8 @@ func evaluate(source string, in Input) (ref.Val, error) {
 		return nil, err
 	}
 	value, _, err := p.Eval(in.variables)
+	if err != nil && strings.HasPrefix(err.Error(), "no such overload") { // CEL has no error value for it
+		err = errWrongType
+	}
 	return value, err
 }

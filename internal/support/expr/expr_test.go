@@ -45,6 +45,8 @@ func TestBool(t *testing.T) {
 		{`"force" in args`, `{}`, "false"},
 		{`args.force == true`, `{"force":"true"}`, fails},
 		{`args.force == true`, `{"force":false}`, "false"},
+		{`args.day >= "2026-12-01" && args.id != "500"`, `{"day":"2026-12-28","id":"1"}`, "true"},
+		{`double(args.amount) > 500`, `{"amount":"1000"}`, "true"},
 		{`args.force`, `{"force":1}`, fails},
 		{`100 == args.amount`, `{"amount":"100"}`, fails},
 		{`args.amount == 100`, `{"amount":100.0}`, "true"},
@@ -81,6 +83,15 @@ func TestBool(t *testing.T) {
 	}
 }
 
+func TestAWrongTypeIsExplained(t *testing.T) {
+	in, _ := input(`{"amount":"60","to":1}`)
+	for _, source := range []string{`args.amount > 50`, `args.amount * 2 > 50`, `args.to.endsWith("a")`} {
+		if _, err := expr.Bool(source, in); err == nil || !strings.Contains(err.Error(), "another type") {
+			t.Errorf("%s: %v", source, err)
+		}
+	}
+}
+
 func TestNumber(t *testing.T) {
 	in, _ := input(`{"cents":1250,"zero":0,"text":"3","items":[1,2]}`)
 	for source, want := range map[string]float64{`args.cents / 100`: 12.5, `size(args.items)`: 2, `-args.cents`: -1250, `1`: 1} {
@@ -101,6 +112,8 @@ func TestMistakesAreFoundBeforeACall(t *testing.T) {
 		`args.amount > 50 and true`:   "at character 18",
 		`args.amount = 50`:            "at character 13",
 		``:                            "Syntax error",
+		`args.amount > "500"`:         "without quotes",
+		`"9.50" <= args.amount`:       "without quotes",
 		`size(args)`:                  "not true or false",
 		`requester.usr == "a"`:        "requester has no usr",
 		`requester.user == 42`:        "no matching overload",

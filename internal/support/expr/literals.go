@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"fmt"
 	"slices"
 
 	"cel.dev/cel-go/cel"
@@ -8,6 +9,8 @@ import (
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
+
+	"github.com/seat-tenure/tenure/internal/support/units"
 )
 
 // This file makes two changes to plain CEL, in which args.force == true is false for "true", and args.cents / 100 is an
@@ -92,6 +95,24 @@ func adaptLiterals(tree *ast.AST) {
 }
 
 var arithmetic = []string{operators.Add, operators.Subtract, operators.Multiply, operators.Divide, operators.Negate}
+
+var orderings = []string{operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals}
+
+// checkOrderings refuses a number in quotes beside < or >. Strings are ordered letter by letter, so "1000" is less than "500".
+func checkOrderings(root ast.Expr) (err error) {
+	ast.PostOrderVisit(root, ast.NewExprVisitor(func(e ast.Expr) {
+		if !slices.Contains(orderings, e.AsCall().FunctionName()) {
+			return
+		}
+		for _, operand := range e.AsCall().Args() {
+			text, _ := operand.AsLiteral().(types.String)
+			if _, isNumber := units.Amount(string(text)); isNumber {
+				err = fmt.Errorf("%q would be compared letter by letter, so write it without quotes, and double(args.NAME) for an argument that is a string", string(text))
+			}
+		}
+	}))
+	return err
+}
 
 // isArgument reports whether e is a value from the arguments, or is computed from one by arithmetic.
 func isArgument(e ast.Expr) bool {
