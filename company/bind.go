@@ -72,8 +72,8 @@ func (r *Role) readBinding(n strictyaml.Place, b Binding) {
 		n.Refuse("another entry binds this argument of the same tool to another field", "remove one of them")
 	case b.Field == "sender":
 		n.Warn("requester.sender is not verified, so a stranger can claim another's", "write requester.user, unless the tool only notes it")
-	case b.Field != "channel" && r.Web == nil && len(r.Issuers) == 0:
-		n.Warn("the seat has no web chat and no issuers, so every call of the tool is refused", "list who may name its users, as in issuers: [token:shop]")
+	case b.Field != "channel" && !r.signsIn() && len(r.Issuers) == 0:
+		n.Warn("the seat has no web chat with sign-in and no issuers, so every call of the tool is refused", "add web.secret, or list who may name its users, as in issuers: [token:shop]")
 	}
 	r.Bind = append(r.Bind, b)
 }
@@ -87,4 +87,20 @@ func readIssuers(n strictyaml.Place) []string {
 		}
 	}
 	return issuers
+}
+
+// signsIn reports whether the role's web chat verifies users.
+func (r Role) signsIn() bool { return r.Web != nil && r.Web.Secret != "" }
+
+// idleIssuers returns the entries of issuers that name a web chat which verifies nobody. They open nothing, so Risks lacks them.
+func (c Company) idleIssuers() (found []Risk) {
+	for _, r := range c.Roles {
+		for _, issuer := range r.Issuers {
+			_, name, _ := strings.Cut(issuer, ":")
+			if named, _ := c.Role(name); issuer == events.WebIssuer(name) && !named.signsIn() {
+				found = append(found, Risk{r.Handle, "issuers", strictyaml.Quote(issuer) + " names no seat whose web chat signs users in", "correct the handle, or give that seat web.secret"})
+			}
+		}
+	}
+	return found
 }

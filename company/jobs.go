@@ -140,9 +140,12 @@ func readApprove(n strictyaml.Place, role Role) []string {
 
 // mayHaveTool reports whether an entry of Approve can match. Only a running server knows its tools.
 func (r Role) mayHaveTool(entry string) bool {
-	return approves(entry, "send") || slices.ContainsFunc(r.Servers, func(s ToolServer) bool {
-		return strings.HasPrefix(entry, s.Name+"__") || approves(entry, s.Name+"__")
-	})
+	return approves(entry, "send") || slices.ContainsFunc(r.Servers, func(s ToolServer) bool { return s.mayMatch(entry) })
+}
+
+// mayMatch reports whether an entry of Approve can match a tool of this server.
+func (s ToolServer) mayMatch(entry string) bool {
+	return strings.HasPrefix(entry, s.Name+"__") || approves(entry, s.Name+"__")
 }
 
 func readSandbox(n strictyaml.Place, role Role) *events.SandboxSpec {

@@ -1,6 +1,7 @@
 package company
 
 import (
+	"net/url"
 	"slices"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
@@ -52,4 +53,38 @@ func (r Role) networkRisks() []Risk {
 	}
 	return []Risk{{r.Handle, "sandbox", "network does not apply to a sandbox.provider, so the agent of " + r.Handle + " can reach other hosts from its sandbox",
 		"limit the network at the provider, or remove provider to use a local sandbox"}}
+}
+
+// bypassRisks returns the servers that r's programs may reach directly, although some role's calls of them are checked.
+func (c Company) bypassRisks(r Role) (risks []Risk) {
+	if r.Network == nil {
+		return nil
+	}
+	allowed, _ := hostlist.Parse(r.Network.Hosts) // readNetwork has checked them
+	seen := map[string]bool{}
+	for _, guarded := range c.Roles {
+		entries := slices.Concat(guarded.Approve, guarded.ruledTools())
+		for _, s := range guarded.Servers {
+			if !seen[s.Name] && slices.ContainsFunc(entries, s.mayMatch) && s.within(allowed) {
+				seen[s.Name] = true
+				risks = append(risks, Risk{r.Handle, "network", "the programs of " + r.Handle + " can reach the server " + s.Name + " directly, past the rules and approvals of " + guarded.Handle,
+					"remove its host from network; a seat's tools work without it"})
+			}
+		}
+	}
+	return risks
+}
+
+// within reports whether the list allows the server's URL.
+func (s ToolServer) within(allowed hostlist.List) bool {
+	at, err := url.Parse(s.URL)
+	if err != nil {
+		return false
+	}
+	port := uint16(443)
+	if at.Scheme == "http" {
+		port = 80
+	}
+	target, err := hostlist.ParseTarget(at.Host, port)
+	return err == nil && allowed.Allows(target)
 }

@@ -22,7 +22,7 @@ type Risk struct {
 func (c Company) Risks() []Risk {
 	risks := c.tokenRisks()
 	for _, r := range c.Roles {
-		risks = append(risks, slices.Concat(c.serverRisks(r), c.dirRisks(r), r.networkRisks())...)
+		risks = append(risks, slices.Concat(c.serverRisks(r), c.dirRisks(r), r.networkRisks(), c.bypassRisks(r))...)
 	}
 	return slices.Concat(risks, c.colleagueRisks(), c.ruleRisks())
 }
@@ -211,7 +211,7 @@ func warnOfRisks(root strictyaml.Place, c Company) {
 			}
 		}
 	}
-	for _, risk := range c.Risks() {
+	for _, risk := range slices.Concat(c.Risks(), c.idleIssuers()) {
 		owner, ok := owners[risk.Handle]
 		if !ok {
 			continue

@@ -64,6 +64,10 @@ func TestRulesNeedLevelFour(t *testing.T) {
 }
 
 func TestRulesThatDoLessThanTheySeemToAreWarnedOf(t *testing.T) {
+	chat := func(more string) string {
+		return `memory: {scope: sender}, budget: {turns: {day: 5}}, web: {origins: ["https://shop.example"]` + more + `}`
+	}
+	shell := func(host string) string { return `, confine: bwrap, sandbox: {command: [sh]}, network: [` + host + `]` }
 	for _, c := range []struct {
 		roles []string
 		want  string
@@ -71,7 +75,15 @@ func TestRulesThatDoLessThanTheySeemToAreWarnedOf(t *testing.T) {
 		{[]string{someRule + ", " + someBinding}, ""},
 		{[]string{`rules: [{tool: bank__pay, then: deny}]`}, "can match no tool"},
 		{[]string{`bind: {shop__a: {c: requester.sender}}`}, "is not verified"},
-		{[]string{`bind: {shop__a: {c: requester.user}}`}, "no web chat and no issuers"},
+		{[]string{`bind: {shop__a: {c: requester.user}}`}, "no web chat with sign-in and no issuers"},
+		{[]string{chat("") + `, bind: {shop__a: {c: requester.user}}`}, "add web.secret"},
+		{[]string{chat(", secret: site") + `, bind: {shop__a: {c: requester.user}}, issuers: ["web:a"]`}, ""},
+		{[]string{`issuers: ["web:typo"]`}, `"web:typo" names no seat`},
+		{[]string{`issuers: ["web:b"]`, chat("")}, `"web:b" names no seat whose web chat signs users in`},
+		{[]string{someRule + shell("shop.example")}, "a can reach the server shop directly"},
+		{[]string{"approve: [shop__refund]", "approve: [shop__refund]" + shell(`"*.example"`)}, "b can reach the server shop directly, past the rules and approvals of a"},
+		{[]string{someRule + shell(`"shop.example:80"`)}, ""},
+		{[]string{"approve: [send]" + shell("shop.example")}, ""},
 		{[]string{someRule, "title: t"}, "b can call shop__refund without a rule"},
 		{[]string{someBinding, "tools: {shop: [refund]}"}, "b can call shop__refund without a rule or binding that a has"},
 		{[]string{someRule, "tools: {shop: [search]}"}, ""},
