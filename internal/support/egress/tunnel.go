@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -121,16 +122,35 @@ func relay(ctx context.Context, program, remote net.Conn) {
 	defer running.Wait()
 	ctx, end := context.WithCancel(ctx)
 	defer end()
+	answers := &lingering{Conn: remote}
 	running.Go(func() {
 		if _, err := io.Copy(remote, program); err != nil || closeWrite(remote) != nil {
 			end()
 		}
-		_ = remote.SetReadDeadline(time.Now().Add(idleFor)) // the program may be gone, and the remote side may never close
+		answers.linger() // the program may be gone, and the remote side may never close
 	})
 	running.Go(func() {
-		_, _ = io.Copy(program, remote)
+		_, _ = io.Copy(program, answers)
 		end()
 	})
 	<-ctx.Done()
 	_, _ = program.Close(), remote.Close()
+}
+
+// lingering is a connection whose reads, once linger is called, fail after idleFor without data.
+type lingering struct {
+	net.Conn
+	limited atomic.Bool
+}
+
+func (c *lingering) linger() {
+	c.limited.Store(true)
+	_ = c.SetReadDeadline(time.Now().Add(idleFor)) // if it is closed, the read fails too
+}
+
+func (c *lingering) Read(b []byte) (int, error) {
+	if c.limited.Load() {
+		c.linger()
+	}
+	return c.Conn.Read(b)
 }
