@@ -34,7 +34,7 @@ func (n *Node) wireErasure(
 	here := erasing{n, &webchat.Store{Broker: n.Store}, channels.Outbox, notices, memories, jobs, steps, transcripts, sessions}
 	e := eraser.New(eraser.Deps{
 		Store: n.Store, Shell: n.shell, Self: n.self, Bus: n.bus, Views: n.Views, Files: here, Fleet: here, Here: here, Log: n.Log,
-		Key: fleetstate.Cell[erasure.Key]{Broker: n.Store, Name: "erasure-key", Gate: n.gate.Pass},
+		Key: &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: "erasure-key", Gate: n.gate.Pass}},
 	})
 	channels.Erased = e.HasChain
 	channels.MailErased = func(seat, id string) (erased bool, _ error) {

@@ -11,6 +11,10 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
+// MaxSubject is how many bytes of a report's first line become its subject. Writers shorten that line themselves, because
+// a number that was cut there unmarked would read as a smaller one.
+const MaxSubject = 100
+
 // Kinds of post. Only a reply has the agent's words. They are stored in the event log.
 const (
 	KindReply    = ""

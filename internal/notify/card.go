@@ -17,10 +17,7 @@ const (
 
 const (
 	maxProse = 400 // characters of a request or a reason, in a message about one job
-	// maxSubject is how many bytes of a letter's first line become its subject. A number that was cut there unmarked would
-	// read as a smaller one.
-	maxSubject = 100
-	verbShow   = "show"
+	verbShow = "show"
 )
 
 func title(views []View) string {
@@ -108,10 +105,10 @@ func Card(id string, views []View) channel.Card {
 func Letter(views []View, urls []string) string {
 	var out strings.Builder
 	if views[0].Renewed { // her reply has got the agent's answer, so she may think that she has decided
-		out.WriteString(shorten.FitBytes("New link: "+title(views), maxSubject) + "\n\nYour link was quoted in a message to an agent, as in a reply. " +
+		out.WriteString(shorten.FitBytes("New link: "+title(views), channel.MaxSubject) + "\n\nYour link was quoted in a message to an agent, as in a reply. " +
 			"That decided nothing, and the link no longer works.\n")
 	} else {
-		out.WriteString(shorten.FitBytes(title(views), maxSubject) + "\n")
+		out.WriteString(shorten.FitBytes(title(views), channel.MaxSubject) + "\n")
 	}
 	for i, v := range views {
 		if out.WriteString("\n"); len(views) > 1 {

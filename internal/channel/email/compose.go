@@ -13,6 +13,7 @@ import (
 	"github.com/emersion/go-message/mail"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
@@ -61,7 +62,7 @@ func parseRoute(address string) (route, bool) {
 // reportRoute starts a thread with a person. Its subject is the seat and the first line of the text.
 func reportRoute(to, seat, text, key string) route {
 	first, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	return route{to: to, thread: digest(key), subject: seat + ": " + oneLine(strings.Trim(first, "#* \r"), 100)}
+	return route{to: to, thread: digest(key), subject: seat + ": " + oneLine(strings.Trim(first, "#* \r"), channel.MaxSubject)}
 }
 
 // A rendering is the text of a message. Without html, the message is plain text.

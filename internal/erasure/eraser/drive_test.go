@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/erasure/eraser"
+	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
@@ -54,8 +55,8 @@ func erasing(t *testing.T) (*seattest.Fleet, *alone, *eraser.Eraser) {
 	f := seattest.New(t, 15*time.Second)
 	leveltest.Raise(t, f.Conn)
 	node := &alone{self: f.Boot("a"), rows: map[string]bool{}}
-	e := eraser.New(eraser.Deps{Store: f.Conn, Shell: f.Op, Self: node.self, Views: node, Files: node, Fleet: node, Here: node, Log: slog.New(slog.DiscardHandler)})
-	e.SetKey(erasure.Key("a key"))
+	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: f.Conn, Name: "erasure-key"}}
+	e := eraser.New(eraser.Deps{Key: key, Store: f.Conn, Shell: f.Op, Self: node.self, Views: node, Files: node, Fleet: node, Here: node, Log: slog.New(slog.DiscardHandler)})
 	store(t, f, events.ErasureRequested{ID: "era-1", Kind: events.EraseSender, Subject: "digest", By: "ada", Reason: "asked"})
 	return f, node, e
 }

@@ -17,7 +17,6 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
@@ -66,7 +65,7 @@ type Deps struct {
 	Files Files
 	Fleet Fleet
 	Here  Node
-	Key   fleetstate.Cell[erasure.Key]
+	Key   *fleetstate.Key
 	Log   *slog.Logger
 }
 
@@ -74,8 +73,7 @@ type Deps struct {
 type Eraser struct {
 	Deps
 	ledger
-	wake  chan struct{} // one slot
-	key   atomic.Pointer[erasure.Key]
+	wake  chan struct{}       // one slot
 	late  map[string][]string // by id, the tokens of rows that catchUp has found; Run's alone
 	names sync.Map            // by id, of the erasures that were requested here and are not complete
 }
@@ -90,25 +88,15 @@ func New(d Deps) *Eraser {
 // LoadKey returns the fleet's key, which the first node that needs it creates. Below feature level 3 there is no place
 // for it, and each call makes a new one.
 func (e *Eraser) LoadKey(ctx context.Context) (erasure.Key, error) {
-	if key := e.key.Load(); key != nil {
-		return *key, nil
-	}
-	fresh := erasure.Key(rand.Text())
 	if err := e.Shell.Require(ctx, level.Three, "erasing"); refusal.Is(err, refusal.NeedsUpgrade) {
-		return fresh, nil
+		return erasure.Key(rand.Text()), nil
 	} else if err != nil {
 		return nil, err
 	}
-	key, version, err := e.Key.Load(ctx)
-	if err == nil && version == 0 {
-		if key, err = fresh, e.Key.Swap(ctx, fresh, 0); errors.Is(err, events.ErrConflict) {
-			key, _, err = e.Key.Load(ctx)
-		}
+	key, err := e.Key.Get(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("read the key of erasures: %w", err)
 	}
-	if err != nil || len(key) == 0 {
-		return nil, fmt.Errorf("read the key of erasures: %w", cmp.Or(err, events.ErrUnavailable))
-	}
-	e.key.Store(&key)
 	return key, nil
 }
 

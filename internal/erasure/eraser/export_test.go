@@ -9,7 +9,6 @@ import (
 
 const MaskFor = maskFor
 
-func (e *Eraser) SetKey(key erasure.Key)                       { e.key.Store(&key) }
 func (e *Eraser) Load(ctx context.Context) error               { return e.load(ctx) }
 func (e *Eraser) CatchUp(ctx context.Context, id string) error { return e.catchUp(ctx, id) }
 

@@ -1,7 +1,6 @@
 package jobhost
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -110,13 +109,8 @@ func (a *attempt) askApproval(t tool.Tool) tool.Tool {
 // unambiguous rewrites arguments without duplicate keys or needless escapes, so that the person who approves them
 // reads what the server will read. Numbers stay as they are written.
 func unambiguous(raw json.RawMessage) ([]byte, error) {
-	if err := events.ValidData(raw); err != nil {
-		return nil, err
-	}
-	var args any
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.UseNumber()
-	if err := d.Decode(&args); err != nil {
+	args, err := approval.DecodeArgs(raw)
+	if err != nil {
 		return nil, err
 	}
 	return plainjson.Marshal(args)
