@@ -215,8 +215,9 @@ func TestAHandoffClaimsWithTheSeatsTTL(t *testing.T) {
 func TestStartsThatGetNoAnswerAreRepeatedEverMoreSlowly(t *testing.T) {
 	for _, c := range []struct {
 		failing         string
-		soon, aMinuteOn int // starts within two seconds, at least; and within a minute, at most
-	}{{"short", 6, 45}, {"long", 1, 14}} {
+		lag             time.Duration // above the pause between two starts, the view still shows the lease of the first
+		soon, aMinuteOn int           // starts within two seconds, at least; and within a minute, at most
+	}{{"short", 0, 6, 45}, {"short", 300 * time.Millisecond, 3, 45}, {"long", 0, 1, 14}} {
 		synctest.Test(t, func(t *testing.T) {
 			f := seattest.New(t, fleetTTL)
 			f.Roster(events.RosterSeat{Handle: "short", LeaseTTL: events.MillisOf(shortTTL)}, events.RosterSeat{Handle: "long"})
@@ -226,7 +227,7 @@ func TestStartsThatGetNoAnswerAreRepeatedEverMoreSlowly(t *testing.T) {
 				}
 				return nil
 			}}
-			f.Start(seattest.Config{ID: "a", Parts: func(*seattest.Node) []part.Part { return []part.Part{memory} }})
+			f.Start(seattest.Config{ID: "a", Lag: c.lag, Parts: func(*seattest.Node) []part.Part { return []part.Part{memory} }})
 			f.Until(func() bool { return len(f.Tenures(c.failing)) > 0 })
 			f.Advance(2 * time.Second)
 			soon := len(f.Tenures(c.failing))

@@ -2,10 +2,12 @@ package seattest
 
 import (
 	"context"
+	"time"
 
 	"github.com/seat-tenure/tenure/badgerstore"
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/seat"
 )
@@ -37,6 +39,7 @@ func (m model) reached(ctx context.Context, position uint64) error {
 type source struct {
 	store broker.Store
 	host  *seat.Host
+	lag   time.Duration
 }
 
 // Check implements badgerstore.Source: no stream is swapped here.
@@ -48,6 +51,9 @@ func (s source) Check(ctx context.Context, _ badgerstore.Checkpoint) (string, er
 // Follow implements badgerstore.Source.
 func (s source) Follow(ctx context.Context, from uint64, fn func(badgerstore.Batch) error) error {
 	return broker.NewSource(s.store).Follow(ctx, events.StreamFleet, from, func(batch []events.Recorded, caughtUp bool) error {
+		if s.lag > 0 && !retry.Sleep(ctx, s.lag) {
+			return ctx.Err()
+		}
 		if err := fn(badgerstore.Batch{Events: batch, CaughtUp: caughtUp}); err != nil {
 			return err
 		}

@@ -41,6 +41,8 @@ type Config struct {
 	Store func(broker.Store) broker.Store
 	// Behind says that the node's view is not level with the log (P10).
 	Behind func() bool
+	// Lag is how long the node's view takes for each batch of events.
+	Lag time.Duration
 	// Converged says that the node runs the company that its view has (P10); default: it does.
 	Converged func() bool
 	// Watches says that the node runs no seats.
@@ -101,7 +103,7 @@ func (f *Fleet) Start(cfg Config) *Node {
 	serving, end := context.WithCancel(context.WithoutCancel(f.tb.Context()))
 	n.stop = stop
 	n.parts.Go(func() { _ = n.logClock.Run(serving) })
-	n.parts.Go(func() { _ = n.model.rows.Project(serving, source{n.Store, n.Host}, events.StreamFleet) })
+	n.parts.Go(func() { _ = n.model.rows.Project(serving, source{n.Store, n.Host, cfg.Lag}, events.StreamFleet) })
 	n.parts.Go(func() {
 		_ = n.Host.Run(running)
 		close(n.ended)
