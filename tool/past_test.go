@@ -102,3 +102,22 @@ func TestShown(t *testing.T) {
 		t.Errorf("%d calls take %d bytes of a turn: %v", len(before), len(line), err)
 	}
 }
+
+func TestOnlyMailUnderEarlierIDsIsSentAgain(t *testing.T) {
+	run, send := tool.Run{ID: "r2", Seat: "dev", WorkKey: "e1"}, tool.Send(nil)
+	for name, c := range map[string]struct {
+		tool   tool.Tool
+		before tool.Past
+		want   bool
+	}{
+		"the same work":         {send, tool.Past{Same: "same", Scope: run.Scope()}, true},
+		"another batch":         {send, tool.Past{Same: "same", Scope: "other", Nth: 1}, true},
+		"its ids are not known": {send, tool.Past{Same: "same", Scope: "other"}, false},
+		"other mail":            {send, tool.Past{Same: "other", Scope: run.Scope()}, false},
+		"a server's tool":       {tool.Tool{Name: "shop__order"}, tool.Past{Same: "same", Scope: run.Scope()}, false},
+	} {
+		if got := tool.NewEarlier(run, []tool.Past{c.before}, false).Again(c.tool, "same"); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}

@@ -71,11 +71,7 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		}
 	}
 	if verdict.Then == company.Deny || verdict.Then != "" && !suspends {
-		if value, err, answered := c.earlier.Answer(t, tool.SameCall(name, args)); answered { // its own charge may have filled a total
-			return value, err
-		}
-		c.called(t, events.CallRefused, 0)
-		return nil, verdict.Refusal(name)
+		return c.deny(t, name, tool.SameCall(name, args), verdict)
 	}
 	if !found || !recorded(t, verdict) || c.memory == nil || suspends {
 		value, _, err := c.do(ctx, t, name, args, nil)
@@ -107,6 +103,20 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		return c.doRecorded(ctx, t, call, args)
 	}
 	return c.outlive(ctx, t, call, args)
+}
+
+// deny answers a call that a rule stops. An earlier attempt may have made it, and have filled a total with that, so the
+// agent is not simply told that it was refused.
+func (c *fencedCalls) deny(t tool.Tool, name, same string, verdict rules.Verdict) (json.RawMessage, error) {
+	again := c.earlier.Again(t, same)
+	if value, err, answered := c.earlier.Answer(t, same); answered {
+		return value, err
+	}
+	c.called(t, events.CallRefused, 0)
+	if again {
+		return nil, refusal.New(refusal.OnRecord, "an earlier attempt at this work may have made this call, and it is not made again: %s", verdict.Reason)
+	}
+	return nil, verdict.Refusal(name)
 }
 
 // doRecorded makes a call whose beginning is on record, and records what became of it.

@@ -156,7 +156,10 @@ func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage
 		defer func() { a.flight.endCall(a.over.Load()) }() // after the step, which the next holder goes on from
 	}
 	s := callStep(began, id, name, verdict.Args, value, err)
-	s.Rule, s.Local, s.Final = verdict.Rule, t.Here, a.over.Load() || errors.Is(err, ErrFenced) || ctx.Err() != nil
+	s.Local, s.Final = t.Here, a.over.Load() || errors.Is(err, ErrFenced) || ctx.Err() != nil
+	if err != nil { // else the result of an earlier attempt's call may have answered it
+		s.Rule = verdict.Rule
+	}
 	a.recorder.Add(s)
 	return value, err
 }

@@ -43,22 +43,27 @@ func (v *verdicts) Check(tool.Tool, json.RawMessage, bool) rules.Verdict {
 }
 
 func TestCallThatMayHaveBeenMadeIsNotSaidToBeDenied(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		f, a, read := fleetOf(t), &agent{}, make(chan error, 9)
-		d := &diary{before: []tool.Past{{Tool: "order", Same: tool.SameCall("order", []byte(`{"checked":1}`)), Outcome: events.CallUnknown}}}
-		a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
-			_, err := calls.Call(ctx, "1", "order", json.RawMessage(`{}`))
-			read <- err
-			return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+	for name, nth := range map[string]int{"order": 0, "send": 1} {
+		synctest.Test(t, func(t *testing.T) {
+			f, a, read := fleetOf(t), &agent{}, make(chan error, 9)
+			earlier := tool.Past{Tool: name, Same: tool.SameCall(name, []byte(`{"checked":1}`)), Outcome: events.CallUnknown, Nth: nth}
+			earlier.Scope = tool.Run{Seat: "dev", WorkKey: "e1"}.Scope()
+			d := &diary{before: []tool.Past{earlier}}
+			a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+				_, err := calls.Call(ctx, "1", name, json.RawMessage(`{}`))
+				read <- err
+				return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+			})
+			sit(t, f, a, func(w *turn.Worker) {
+				w.Memory, w.Jobs = d, &verdicts{left: []rules.Verdict{{Then: company.Deny}}}
+				w.Tools = func(ctx context.Context, seat string) []tool.Tool { return append(d.tools(ctx, seat), tool.Send(nil)) }
+			})
+			send(t, f, "e1")
+			if err := <-read; !strings.Contains(fmt.Sprint(err), "may have made this call") {
+				t.Errorf("of %s the agent reads %v", name, err)
+			}
 		})
-		sit(t, f, a, func(w *turn.Worker) {
-			w.Memory, w.Tools, w.Jobs = d, d.tools, &verdicts{left: []rules.Verdict{{Then: company.Deny}}}
-		})
-		send(t, f, "e1")
-		if err := <-read; !strings.Contains(fmt.Sprint(err), "may have made this call") {
-			t.Errorf("the agent reads %v", err)
-		}
-	})
+	}
 }
 
 func TestCallsFollowTheirVerdict(t *testing.T) {

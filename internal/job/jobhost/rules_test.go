@@ -55,6 +55,14 @@ func (r *rig) says(id, call string) string {
 	return string(r.completion(id).Reply)
 }
 
+// hasStep reports whether some turn's record has such a step.
+func (r *rig) hasStep(such func(events.TurnStep) bool) bool {
+	return slices.ContainsFunc(r.History(events.StreamTurns), func(rec events.Recorded) bool {
+		e, _ := rec.Event.(events.TurnRecorded)
+		return slices.ContainsFunc(e.Steps, such)
+	})
+}
+
 func TestRulesDenyAskAndCount(t *testing.T) {
 	underRules(t, refundTiers, func(r *rig, got func() string) {
 		if reply := r.says("a", refundOf(501)); !strings.Contains(reply, "shop__refund refused: Call us.") {
@@ -73,10 +81,7 @@ func TestRulesDenyAskAndCount(t *testing.T) {
 		if j := r.job(r.suspend("small", refundOf(1))); !strings.HasPrefix(j.Rule, "rules[2]") || got() != `{"eur":30} {"eur":10} {"eur":60}` {
 			t.Errorf("%q asked; the shop got %s", j.Rule, got())
 		}
-		if !slices.ContainsFunc(r.History(events.StreamTurns), func(rec events.Recorded) bool {
-			e, _ := rec.Event.(events.TurnRecorded)
-			return slices.ContainsFunc(e.Steps, func(s events.TurnStep) bool { return strings.HasPrefix(s.Rule, "rules[0]") && s.Refusal == "DENIED" })
-		}) {
+		if !r.hasStep(func(s events.TurnStep) bool { return strings.HasPrefix(s.Rule, "rules[0]") && s.Refusal == "DENIED" }) {
 			t.Error("no step names the rule that denied")
 		}
 	})
@@ -123,6 +128,10 @@ func TestRepeatedAttemptIsNotDeniedItsOwnCall(t *testing.T) {
 		r.takeOver()
 		if reply := string(r.completion("a").Reply); reply != "[]" || got() != `{"eur":5}` {
 			t.Errorf("replied %s; the shop got %s", reply, got())
+		}
+		r.Advance(time.Second) // for the record of the turn
+		if r.hasStep(func(s events.TurnStep) bool { return s.Rule != "" }) {
+			t.Error("a call that was made names a rule that denied it")
 		}
 	})
 }
