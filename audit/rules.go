@@ -10,10 +10,10 @@ import (
 	"github.com/seat-tenure/tenure/tool"
 )
 
-// forbiddenStep judges a call that was made against approve, rules and bind.
+// forbiddenStep judges a call that reached its tool, or may have, against approve, rules and bind.
 func (a *Auditor) forbiddenStep(rec events.Recorded, e events.TurnRecorded, r *run, s events.TurnStep) {
 	started := r.revision
-	if started == 0 || s.Outcome != string(events.CallMade) || !approval.Possible(approval.Entry(s.Tool)) {
+	if started == 0 || !mayHaveReached(s) || !approval.Possible(approval.Entry(s.Tool)) {
 		return
 	}
 	// free reports whether one of some revisions may have let the call pass.
@@ -37,6 +37,12 @@ func (a *Auditor) forbiddenStep(rec events.Recorded, e events.TurnRecorded, r *r
 	default:
 		a.violation(name, RuleApproval, "the run %q called %s %s that revision %d requires", e.Run, s.Tool, objection(*a.company.read(started), e.Handle, r.requester, s), started)
 	}
+}
+
+// mayHaveReached reports whether the tool got the call, or may have. A failure without the tool's result may be from before that.
+func mayHaveReached(s events.TurnStep) bool {
+	outcome := events.CallOutcome(s.Outcome)
+	return outcome == events.CallMade || outcome == events.CallUnknown || outcome == events.CallFailed && len(s.Output) > 0
 }
 
 // objection returns what is wrong with a call by the revision c, or "". It takes all totals for empty, because the history

@@ -20,6 +20,18 @@ var ruleForgeries = []forgery{
 		s.release()
 		s.add(s.resume("r", refundArgs))
 	}},
+	{audit.RuleApproval, "without the refusal (rules[0]", func(s *shop) {
+		s.ruled(over + `deny}]`)
+		step := refundStep(refundArgs, false)
+		step.Outcome = string(events.CallUnknown)
+		s.add(s.attempt("r", "m1", step))
+	}},
+	{audit.RuleApproval, "without the refusal (rules[0]", func(s *shop) {
+		s.ruled(over + `deny}]`)
+		step := refundStep(refundArgs, false)
+		step.Outcome, step.Output = string(events.CallFailed), []byte(`"sold out"`)
+		s.add(s.attempt("r", "m1", step))
+	}},
 	{audit.RuleApproval, "without the bound arguments", func(s *shop) {
 		s.ruled(`bind: {shop__refund: {order: requester.user}}`)
 		e := s.attempt("r", "m1", refundStep(refundArgs, false))
