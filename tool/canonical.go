@@ -3,7 +3,6 @@ package tool
 import (
 	"bytes"
 	"encoding/json"
-	"strconv"
 
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
@@ -41,11 +40,10 @@ func canonicalNumbers(value any) any {
 			v[i] = canonicalNumbers(v[i])
 		}
 	case json.Number:
-		exact := plainjson.Scientific(v.String())
-		if f, err := v.Float64(); err == nil && plainjson.Scientific(strconv.FormatFloat(f, 'e', -1, 64)) == exact {
+		if f, exact := plainjson.Float(v); exact {
 			return f
 		}
-		return json.Number(exact)
+		return json.Number(plainjson.Scientific(v.String()))
 	}
 	return value
 }

@@ -2,7 +2,6 @@ package expr
 
 import (
 	"encoding/json"
-	"strconv"
 	"strings"
 	"unicode"
 
@@ -46,8 +45,8 @@ func valueOf(v any) ref.Val {
 // numberOf makes every number a double, as CEL does with JSON, so that 50 and 50.0 are the same. One that would have to be
 // rounded is an error, because the tool may read it exactly.
 func numberOf(n json.Number) ref.Val {
-	f, err := n.Float64()
-	if err != nil || plainjson.Scientific(strconv.FormatFloat(f, 'e', -1, 64)) != plainjson.Scientific(n.String()) {
+	f, exact := plainjson.Float(n)
+	if !exact {
 		return types.NewErr("the number %.30s has too many digits", n.String())
 	}
 	return types.Double(f)

@@ -71,7 +71,7 @@ func checkFor(e ast.Expr) (typeCheck, bool) {
 func adaptLiterals(tree *ast.AST) {
 	factory, nextID := ast.NewExprFactory(), ast.MaxID(tree)
 	ast.PostOrderVisit(tree.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
-		operator, operands := e.AsCall().FunctionName(), e.AsCall().Args()
+		operator, operands := e.AsCall().FunctionName(), values(e.AsCall())
 		if len(operands) != 2 {
 			return
 		}
@@ -94,7 +94,15 @@ func adaptLiterals(tree *ast.AST) {
 	}))
 }
 
-var arithmetic = []string{operators.Add, operators.Subtract, operators.Multiply, operators.Divide, operators.Negate}
+// values returns the operands that a call's result is made from: of has(args.tip) ? args.tip : 0, the last two.
+func values(call ast.CallExpr) []ast.Expr {
+	if call.FunctionName() == operators.Conditional {
+		return call.Args()[1:]
+	}
+	return call.Args()
+}
+
+var arithmetic = []string{operators.Add, operators.Subtract, operators.Multiply, operators.Divide, operators.Negate, operators.Conditional}
 
 var orderings = []string{operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals}
 
@@ -123,7 +131,7 @@ func isArgument(e ast.Expr) bool {
 		return e.AsIdent()[0] != '@'
 	case ast.CallKind:
 		call := e.AsCall()
-		return call.FunctionName() == operators.Index || slices.Contains(arithmetic, call.FunctionName()) && slices.ContainsFunc(call.Args(), isArgument)
+		return call.FunctionName() == operators.Index || slices.Contains(arithmetic, call.FunctionName()) && slices.ContainsFunc(values(call), isArgument)
 	default:
 		return false
 	}

@@ -1,9 +1,16 @@
 package plainjson
 
 import (
+	"encoding/json"
 	"strconv"
 	"strings"
 )
+
+// Float returns a JSON number as a float64, and reports whether that is written with the same digits.
+func Float(n json.Number) (_ float64, exact bool) {
+	f, err := n.Float64()
+	return f, err == nil && Scientific(strconv.FormatFloat(f, 'e', -1, 64)) == Scientific(n.String())
+}
 
 // Scientific rewrites a JSON number as its significant digits and an exponent. Unlike math/big, it does not expand
 // 1e999999.
