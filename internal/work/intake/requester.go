@@ -21,8 +21,12 @@ func verified(who identity.Principal, mail events.Mail) events.Requester {
 		return events.Requester{}
 	}
 	_, named, _ := strings.Cut(mail.Sender, "/") // what follows the token's namespace
-	// Other platforms stay in the user's id, since two of them may both have a user 42.
-	user := strings.TrimPrefix(named, ChatSender)
+	// Other platforms stay in the user's id, since two of them may both have a user 42. So does this one, if the id
+	// could pass for another platform's.
+	user := named
+	if id := strings.TrimPrefix(named, ChatSender); !strings.Contains(id, ":") {
+		user = id
+	}
 	if user == "" {
 		return events.Requester{}
 	}
