@@ -52,6 +52,8 @@ func WrapFor(c Confinement, path string, command []string, user *User) (wrapped 
 	return c.wrap(path, command, user, nil)
 }
 
+var SocketFiles = socketFiles
+
 type Cgroup = cgroup
 
 var (

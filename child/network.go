@@ -22,8 +22,8 @@ import (
 type Network struct {
 	// Listen are IPv4 loopback addresses inside the namespace, with ports from 1024 up.
 	Listen []netip.AddrPort
-	// Serve gets a listener for each, in order, on a goroutine of the Child. stop is closed when the program is told
-	// to end, or has ended. Then Serve must close its connections and return.
+	// Serve gets a listener for each, in order, on a goroutine of the Child. stop is closed when the program has
+	// ended, or is about to be terminated. Then Serve must close its connections and return.
 	Serve func(stop <-chan struct{}, listeners []net.Listener)
 }
 

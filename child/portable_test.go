@@ -12,11 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/child"
 )
 
-func TestMain(m *testing.M) {
-	child.KeepIfAsked()
-	m.Run()
-}
-
 // TestPortableEndsOrphans: however a program ends, an orphan of it that ignores SIGTERM and has a process group of its
 // own ends too, although no subreaper has adopted it.
 func TestPortableEndsOrphans(t *testing.T) {

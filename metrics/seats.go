@@ -48,7 +48,7 @@ func newSeats(r prometheus.Registerer) *seats {
 				"How often a turn was refused to start, each time it was asked.", "reason",
 				seat.DeniedNotHeld, seat.DeniedStale),
 			seat.GateFence: counters(r, "tenure_fence_trips_total",
-				"How often a turn was told at a fence to do nothing more.", "reason",
+				"How often a turn, or a program's connection, was told at a fence to do nothing more.", "reason",
 				seat.DeniedNotHeld, seat.DeniedStopped),
 		},
 		counts: newCounts(),

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/internal/support/egress"
@@ -86,8 +87,11 @@ func (r *rig) happened() string {
 	return all
 }
 
-func (r *rig) resolve(_ context.Context, _, name string) (addrs []netip.Addr, _ error) {
+func (r *rig) resolve(ctx context.Context, _, name string) (addrs []netip.Addr, _ error) {
 	r.note("resolve", name)
+	if strings.HasPrefix(name, "dropped.") {
+		<-ctx.Done()
+	}
 	for text := range strings.FieldsSeq(names[name]) {
 		addrs = append(addrs, netip.MustParseAddr(text))
 	}
@@ -246,6 +250,16 @@ func TestProxyUsesTheNodesOwn(t *testing.T) {
 	})
 	withRig(t, "socks5://me:hunter2@proxy.example:8000", func(t *testing.T, r *rig) {
 		r.expect(t, []exchange{{"CONNECT x.b.example:443", 502, ""}})
+	})
+}
+
+func TestDroppedQueriesDelayTheNodesProxyLittle(t *testing.T) {
+	withRig(t, "http://proxy.example:8000", func(t *testing.T, r *rig) {
+		began, conn := time.Now(), r.inside[0].dial()
+		defer conn.Close()
+		if status, _ := ask(conn, "CONNECT dropped.b.example:443"); status != http.StatusOK || time.Since(began) != 2*time.Second {
+			t.Errorf("status %d after %v", status, time.Since(began))
+		}
 	})
 }
 

@@ -18,7 +18,9 @@ import (
 
 const (
 	resolveFor = 10 * time.Second
-	connectFor = 30 * time.Second
+	// resolveBehindFor replaces it behind the node's own proxy, where a firewall may drop every query.
+	resolveBehindFor = 2 * time.Second
+	connectFor       = 30 * time.Second
 	// nextAfter is how long an address may take to answer if there is another to try.
 	nextAfter = 3 * time.Second
 )
@@ -91,7 +93,11 @@ func (p *Proxy) check(ctx context.Context, scheme, target string) (route, error)
 	if err != nil || via != nil && defaultPorts[via.Scheme] == 0 {
 		return route{}, errors.New("the node's own proxy is not an http or https URL") // err may quote its password
 	}
-	addresses, err := p.addresses(ctx, t)
+	limit := resolveFor
+	if via != nil {
+		limit = resolveBehindFor
+	}
+	addresses, err := p.addresses(ctx, t, limit)
 	// Behind a proxy, a node often cannot resolve public names. That proxy resolves the name in any case.
 	if via != nil && (err == nil || errors.As(err, new(*net.DNSError))) {
 		port := cmp.Or(via.Port(), fmt.Sprint(defaultPorts[via.Scheme]))
@@ -101,10 +107,10 @@ func (p *Proxy) check(ctx context.Context, scheme, target string) (route, error)
 }
 
 // addresses resolves an allowed target, and returns the addresses that may be dialled: at least one, or an error.
-func (p *Proxy) addresses(ctx context.Context, t hostlist.Target) (addresses []string, err error) {
+func (p *Proxy) addresses(ctx context.Context, t hostlist.Target, limit time.Duration) (addresses []string, err error) {
 	addrs := t.Addrs()
 	if addrs == nil {
-		ctx, cancel := context.WithTimeout(ctx, resolveFor)
+		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		if addrs, err = p.resolve(ctx, "ip", t.Name); err != nil {
 			return nil, err

@@ -1,0 +1,77 @@
+package child_test
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/child"
+)
+
+func TestProgramReachesOnlyWhatIsServed(t *testing.T) {
+	if err := child.CanIsolateNetwork(); err != nil {
+		t.Skip(err)
+	}
+	outside, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer outside.Close()
+	stopped := make(chan struct{})
+	network := &child.Network{Listen: []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:1080")}, Serve: func(stop <-chan struct{}, inside []net.Listener) {
+		go func() {
+			if conn, err := inside[0].Accept(); err == nil {
+				io.WriteString(conn, "served\n")
+				conn.Close()
+			}
+		}()
+		<-stop
+		close(stopped)
+	}}
+	script := fmt.Sprintf(`: </dev/tcp/127.0.0.1/%d && echo reached; cat </dev/tcp/127.0.0.1/1080; sleep 600`, outside.Addr().(*net.TCPAddr).Port)
+	mark := child.Mark{DataDir: strings.ReplaceAll(t.TempDir(), "/", "-"), Incarnation: "n:1"}
+	c, err := child.Program{Command: []string{"bash", "-c", script}, Confined: &child.Confinement{}, Network: network, Of: "seat", Mark: mark}.Start()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if said := strings.TrimSpace(string(<-c.Lines)); said != "served" {
+		t.Errorf("the program says %q", said)
+	}
+	if err := c.End(t.Context(), child.Farewell{}); err != nil {
+		t.Error(err)
+	}
+	select {
+	case <-stopped:
+	default:
+		t.Error("it is still served after its end")
+	}
+}
+
+func TestNetworkNeedsConfinement(t *testing.T) {
+	p := child.Program{Command: []string{"true"}, Network: &child.Network{}}
+	if _, err := p.Start(); err == nil || p.Check() == nil {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestSocketsAreHiddenExceptInOwnFolders(t *testing.T) {
+	if err := child.CanIsolateNetwork(); err != nil {
+		t.Skip(err)
+	}
+	dir, _ := filepath.EvalSymlinks(t.TempDir())
+	l, err := net.Listen("unix", filepath.Join(dir, "s"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	for own, want := range map[string]bool{dir: false, t.TempDir(): true} {
+		if hidden, err := child.SocketFiles([]string{own}); err != nil || slices.Contains(hidden, l.Addr().String()) != want {
+			t.Errorf("beside %s it hides %q, %v", own, hidden, err)
+		}
+	}
+}
