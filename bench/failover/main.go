@@ -106,7 +106,7 @@ func run(ctx context.Context) error {
 		fmt.Fprint(os.Stdout, measure.Text(figures))
 		report.Add(figures...)
 	}
-	if *out != "" && *ttl == usualTTL {
+	if *out != "" && *ttl == usualTTL && ctx.Err() == nil && slices.Contains(errs, nil) { // else the figures before stay
 		errs = append(errs, report.Save(*out))
 	}
 	if err := errors.Join(errs...); err != nil {
