@@ -2,7 +2,6 @@ package company
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
@@ -50,8 +49,7 @@ func (r *Role) readApprovalTitles(fields strictyaml.Map) {
 	}
 	tools, places, _ := n.Entries(MaxArgs)
 	for i, tool := range tools {
-		leftOut := slices.ContainsFunc(r.Servers, func(s ToolServer) bool { return s.leavesOut(tool) })
-		if leftOut || impossibleTool(tool) || !r.mayHaveTool(tool) {
+		if impossibleTool(tool) || r.LacksServerTool(tool) {
 			places[i].Warn(strictyaml.Quote(tool)+" can match no tool, so its title is never shown", "write send, SERVER__TOOL or SERVER__* with one of the role's tools")
 		}
 		r.ApprovalTitles = append(r.ApprovalTitles, ApprovalTitle{tool, readApprovalTitle(places[i])})

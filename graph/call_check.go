@@ -53,7 +53,7 @@ func questionOf(handle, name, arguments string, who *model.RequesterInput) (q jo
 	if !approval.Possible(approval.Entry(name)) {
 		return q, model.Badf("tool", "rules cover only SERVER__TOOL, send, ask, add_task and update_task")
 	}
-	if len(arguments) > job.MaxText || events.ValidData([]byte(arguments)) != nil || !strings.HasPrefix(strings.TrimSpace(arguments), "{") {
+	if !job.ValidArgs(strings.TrimSpace(arguments)) {
 		return q, model.Badf("arguments", `write a JSON object of at most %d bytes, such as {"amount": 50}`, job.MaxText)
 	}
 	if who == nil {

@@ -149,7 +149,7 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 		return j, false, refusal.New(refusal.AlreadyDecided, "%s has already denied %s", j.By, j.ID())
 	case j.Kind != events.JobApproval || j.State != events.JobWaiting:
 		return j, false, wrongState(j, "it does not wait for an approval")
-	case d.Verb == Change && (len(d.Text) > MaxText || !strings.HasPrefix(d.Text, "{") || events.ValidData([]byte(d.Text)) != nil):
+	case d.Verb == Change && !ValidArgs(d.Text):
 		return j, false, refusal.New(refusal.BadArguments, "the arguments must be a JSON object of at most %d bytes", MaxText)
 	}
 	j.By, j.Approved = d.By, d.Verb != Deny
@@ -198,4 +198,9 @@ func AnswerByMail(j Record, m events.Mail, human string, now time.Time) (Record,
 	j.Mail = append(slices.Clip(j.Mail), events.JobMail{EventIDs: []string{m.ID}, Attachments: m.Attachments})
 	j, _, err := answer(j, Decision{Text: data.Text, By: cmp.Or(m.Actor, human)}, now)
 	return j, err
+}
+
+// ValidArgs reports whether text is a JSON object that a job can keep as the arguments of its call.
+func ValidArgs(text string) bool {
+	return len(text) <= MaxText && strings.HasPrefix(text, "{") && events.ValidData([]byte(text)) == nil
 }
