@@ -52,7 +52,7 @@ func WrapFor(c Confinement, path string, command []string, user *User) (wrapped 
 	return c.wrap(path, command, user, nil)
 }
 
-var SocketFiles = socketFiles
+var WrapIn = Confinement.wrap
 
 type Cgroup = cgroup
 

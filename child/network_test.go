@@ -22,7 +22,7 @@ func TestProgramReachesOnlyWhatIsServed(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer outside.Close()
-	stopped := make(chan struct{})
+	started, stoppedFirst := make(chan *child.Child, 1), false
 	network := &child.Network{Listen: []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:1080")}, Serve: func(stop <-chan struct{}, inside []net.Listener) {
 		go func() {
 			if conn, err := inside[0].Accept(); err == nil {
@@ -31,7 +31,11 @@ func TestProgramReachesOnlyWhatIsServed(t *testing.T) {
 			}
 		}()
 		<-stop
-		close(stopped)
+		select {
+		case <-(<-started).Gone:
+		default:
+			stoppedFirst = true
+		}
 	}}
 	script := fmt.Sprintf(`: </dev/tcp/127.0.0.1/%d && echo reached; cat </dev/tcp/127.0.0.1/1080; sleep 600`, outside.Addr().(*net.TCPAddr).Port)
 	mark := child.Mark{DataDir: strings.ReplaceAll(t.TempDir(), "/", "-"), Incarnation: "n:1"}
@@ -39,23 +43,22 @@ func TestProgramReachesOnlyWhatIsServed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	started <- c
 	if said := strings.TrimSpace(string(<-c.Lines)); said != "served" {
 		t.Errorf("the program says %q", said)
 	}
-	if err := c.End(t.Context(), child.Farewell{}); err != nil {
-		t.Error(err)
-	}
-	select {
-	case <-stopped:
-	default:
-		t.Error("it is still served after its end")
+	if err := c.End(t.Context(), child.Farewell{}); err != nil || !stoppedFirst {
+		t.Errorf("it ended with %v; it lost its network before that: %t", err, stoppedFirst)
 	}
 }
 
 func TestNetworkNeedsConfinement(t *testing.T) {
 	p := child.Program{Command: []string{"true"}, Network: &child.Network{}}
-	if _, err := p.Start(); err == nil || p.Check() == nil {
-		t.Errorf("got %v", err)
+	_, err := p.Start()
+	for _, err := range []error{err, p.Check()} {
+		if !strings.Contains(fmt.Sprint(err), "needs `confine") {
+			t.Errorf("got %v", err)
+		}
 	}
 }
 
@@ -70,8 +73,10 @@ func TestSocketsAreHiddenExceptInOwnFolders(t *testing.T) {
 	}
 	defer l.Close()
 	for own, want := range map[string]bool{dir: false, t.TempDir(): true} {
-		if hidden, err := child.SocketFiles([]string{own}); err != nil || slices.Contains(hidden, l.Addr().String()) != want {
-			t.Errorf("beside %s it hides %q, %v", own, hidden, err)
+		// As the program's path, the folder is shown although it is a temporary one. Elsewhere, other tests' programs would meet the socket.
+		_, args, err := child.WrapIn(child.Confinement{Own: []string{own}}, dir, []string{"true"}, nil, &child.Network{})
+		if err != nil || slices.Contains(args, l.Addr().String()) != want {
+			t.Errorf("beside %s it is run with %q, %v", own, args, err)
 		}
 	}
 }
