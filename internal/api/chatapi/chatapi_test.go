@@ -57,6 +57,7 @@ var requests = []struct{ body, headers, want string }{
 	{request(hi, `,"functions":[{}],"function_call":{"name":"f"}`), "", `^tools:`},
 	{request(hi, `,"n":2`), "", `^n:`},
 	{request(hi, `,"user":"a\nb"`), "", `^user: .*control`},
+	{request(hi, `,"user":"`+strings.Repeat("x", 124)+`"`), "", `^user: 124 bytes`},
 	{request(hi, `,"response_format":{"type":"json_object"}`), "", `^response_format:`},
 	{request(hi, `,"stream":"yes"`), "", `^stream: a JSON string`},
 	{request(hi+`,{"role":"assistant","content":"Well"}`, ""), "", `has an answer already`},

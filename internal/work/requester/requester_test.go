@@ -3,6 +3,7 @@ package requester_test
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
@@ -23,6 +24,9 @@ func TestOf(t *testing.T) {
 		"a schedule":             {events.Mail{Source: node, ID: events.ScheduleMailID("daily", "1")}, "", "", "schedule"},
 		"a token names a chat":   {events.Mail{Source: node, Actor: "ops", Conversation: "web:s:user:1"}, "", "ops", "api"},
 		"a NATS sender":          {events.Mail{Source: "/shop"}, "", "/shop", "api"},
+		"an unknown scheme":      {events.Mail{Source: "/shop", Conversation: "order:1"}, "", "/shop", "api"},
+		"a channel's bare name":  {events.Mail{Source: "/shop", Conversation: "web"}, "", "/shop", "api"},
+		"a chain with a sender":  {events.Mail{Source: node, Sender: "kim"}, "c", "kim", "api"},
 		"a task":                 {events.Mail{Source: node, ID: "t1.assigned.1"}, "", "", ""},
 		"mail from its turn":     {events.Mail{Source: "billing", Conversation: "slack:C1"}, "c", "", ""},
 		"an answer to its turn":  {events.Mail{Source: "billing", Questions: events.Questions{Asked: 1}}, "", "", ""},
@@ -61,9 +65,37 @@ func TestAProofHoldsForOneMail(t *testing.T) {
 			t.Errorf("the proof does not survive the header %s of a replay", header)
 		}
 	}
+	moved := proved
+	if moved.Subject = "other.agent.support.inbox"; !requester.Proved(key, moved) {
+		t.Error("the proof depends on the fleet's prefix")
+	}
 	seat, text := proved, proved
 	seat.Subject, text.Data = "acme.agent.billing.inbox", []byte(`"refund"`)
 	if requester.Proved(key, seat) || requester.Proved(key, text) || requester.Proved([]byte("another"), proved) {
 		t.Error("the proof holds for another seat, text or fleet")
+	}
+}
+
+func TestAMalformedClaimNamesNobody(t *testing.T) {
+	for name, c := range map[string]struct {
+		header string
+		found  bool
+	}{
+		"a claim":       {`{"sender":"kim","user":"42"}`, true},
+		"no header":     {"", false},
+		"a wrong type":  {`{"sender":"kim","user":42}`, false},
+		"a long header": {`{"user":"` + strings.Repeat("x", 8<<10) + `"}`, false},
+		"a long sender": {`{"sender":"` + strings.Repeat("x", events.MaxMailText+1) + `"}`, false},
+	} {
+		if got, found := requester.Claimed(events.Header{requester.Header: {c.header}}); found != c.found || found == (got == events.Requester{}) {
+			t.Errorf("%s: got %.80v, %t", name, got, found)
+		}
+	}
+}
+
+func TestAnUnverifiedRequesterHasNoUserOrIssuer(t *testing.T) {
+	got := requester.Unverified(events.Requester{Sender: "kim", Channel: "web", User: "42", Issuer: "web:support"})
+	if got != (events.Requester{Sender: "kim", Channel: "web"}) {
+		t.Errorf("got %+v", got)
 	}
 }
