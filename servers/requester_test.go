@@ -5,10 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"go.opentelemetry.io/otel/propagation"
-
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
+	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/servers"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -40,7 +39,7 @@ func TestATracedCallKeepsItsRequester(t *testing.T) {
 	}})
 	b := upWith(t, servers.Spec{Name: "shop", URL: s.URL, PassRequester: true})
 	kit, _ := tool.NewKit(tool.Run{ID: "run"}, b.Tools("writer"))
-	ctx := propagation.TraceContext{}.Extract(t.Context(), propagation.MapCarrier{"traceparent": "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"})
+	ctx, _ := tracing.Tracer{}.StartAttempt(t.Context(), tracing.Attempt{Parent: "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"})
 	const want = "{io.github.seat-tenure/requester:{},traceparent:00-4bf92f35"
 	if got, err := kit.Call(ctx, "shop__pay", []byte(`{}`)); err != nil || !strings.Contains(string(got), want) {
 		t.Errorf("got the _meta %s, %v; want %s", got, err, want)
