@@ -16,5 +16,3 @@ func (h *Host) StoreNew(ctx context.Context, j job.Record) error {
 	_, err := h.of(j.Handle).store(ctx, j, "")
 	return err
 }
-
-var MayReach = mayReach

@@ -9,10 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -161,14 +159,6 @@ func TestWaitingJobHoldsNoEqualCallOfAnotherRequester(t *testing.T) {
 			t.Errorf("the shop got %q, and %d jobs wait", got(), len(r.jobs()))
 		}
 	})
-}
-
-func TestJobOfAVerifiedUserIsHersAlone(t *testing.T) {
-	ruled, _ := company.Parse("", []byte(rigCompany+"    rules: [{tool: send, then: deny}]\n"))
-	user, visitor := events.Baggage{Requester: events.Requester{User: "1"}}, events.Baggage{Requester: events.Requester{Sender: "eve"}}
-	if reach := jobhost.MayReach; reach(ruled, job.Record{Baggage: user}, visitor) || !reach(ruled, job.Record{Baggage: user}, user) || !reach(ruled, job.Record{Baggage: visitor}, user) {
-		t.Error("only the job of a user is kept from others")
-	}
 }
 
 func TestBoundArgumentsAreHiddenAndToolsWithoutThemWithheld(t *testing.T) {

@@ -19,6 +19,7 @@ func TestOnlyASendTokenOrAChannelVouchesForAUser(t *testing.T) {
 	}{
 		"a user of a send token":  {shop, "chat:42", ofShop("chat:42", "42")},
 		"another platform":        {shop, "sms:42", ofShop("sms:42", "sms:42")},
+		"an id like that one":     {shop, "chat:sms:42", ofShop("chat:sms:42", "chat:sms:42")},
 		"another token's user":    {shop, "token:crm/chat:42", ofShop("token:crm/chat:42", "token:crm/chat:42")},
 		"a send token's own mail": {who: shop},
 		"a platform without user": {who: shop, sender: "chat:"},
