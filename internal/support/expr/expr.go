@@ -102,7 +102,7 @@ func checkRequester(root ast.Expr) (err error) {
 var (
 	errNoBool    = errors.New("its result is not true or false")
 	errNoNumber  = errors.New("its result is not a number")
-	errWrongType = errors.New("an argument has another type than the rule needs, such as a string for a number")
+	errWrongType = errors.New("a value has another type than the rule needs, such as a string for a number")
 )
 
 // CheckBool returns why Bool would fail for every input, or nil.

@@ -3,6 +3,7 @@ package expr
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
@@ -78,12 +79,13 @@ func adaptLiterals(tree *ast.AST) {
 		for i, operand := range operands {
 			other := operands[1-i]
 			check, known := checkFor(other)
-			whole, isWhole := other.AsLiteral().(types.Int)
 			compares := operator == operators.Equals || operator == operators.NotEquals
 			switch {
 			case !isArgument(operand):
-			case isWhole && slices.Contains(arithmetic, operator):
-				other.SetKindCase(factory.NewLiteral(other.ID(), types.Double(whole)))
+			case slices.Contains(arithmetic, operator):
+				for _, whole := range wholes(other) {
+					whole.SetKindCase(factory.NewLiteral(whole.ID(), types.Double(whole.AsLiteral().(types.Int))))
+				}
 			case known && (compares && other.Kind() != ast.ListKind || operator == operators.In && i == 0):
 				inner := factory.NewUnspecifiedExpr(nextID)
 				nextID++
@@ -102,6 +104,19 @@ func values(call ast.CallExpr) []ast.Expr {
 	return call.Args()
 }
 
+// wholes returns the written whole numbers of which e is one, as of args.express ? 2 : 1. It is nil if e can be anything else.
+func wholes(e ast.Expr) []ast.Expr {
+	if _, is := e.AsLiteral().(types.Int); is {
+		return []ast.Expr{e}
+	}
+	if call := e.AsCall(); call.FunctionName() == operators.Conditional {
+		if a, b := wholes(values(call)[0]), wholes(values(call)[1]); a != nil && b != nil {
+			return append(a, b...)
+		}
+	}
+	return nil
+}
+
 var arithmetic = []string{operators.Add, operators.Subtract, operators.Multiply, operators.Divide, operators.Negate, operators.Conditional}
 
 var orderings = []string{operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals}
@@ -114,7 +129,7 @@ func checkOrderings(root ast.Expr) (err error) {
 		}
 		for _, operand := range e.AsCall().Args() {
 			text, _ := operand.AsLiteral().(types.String)
-			if _, isNumber := units.Amount(string(text)); isNumber {
+			if _, isNumber := units.Amount(strings.TrimLeft(string(text), "+-")); isNumber {
 				err = fmt.Errorf("%q would be compared letter by letter, so write it without quotes, and double(args.NAME) for an argument that is a string", string(text))
 			}
 		}
