@@ -32,6 +32,16 @@ var ruleForgeries = []forgery{
 		step.Outcome, step.Output = string(events.CallFailed), []byte(`"sold out"`)
 		s.add(s.attempt("r", "m1", step))
 	}},
+	{audit.RuleApproval, "without the refusal (rules[0]", func(s *shop) {
+		s.ruled(`title: free`)
+		step := refundStep(refundArgs, false)
+		step.Outcome, step.Output = string(events.CallFailed), []byte(`"sold out"`)
+		s.add(s.attempt("r", "m1", step))
+		s.ruled(over + `deny}]`)
+		again := s.attempt("r2", "m1", step)
+		again.Attempt = 2
+		s.add(again)
+	}},
 	{audit.RuleApproval, "without the bound arguments", func(s *shop) {
 		s.ruled(`bind: {shop__refund: {order: requester.user}}`)
 		e := s.attempt("r", "m1", refundStep(refundArgs, false))
