@@ -26,15 +26,13 @@ func (c *Child) End(ctx context.Context, how Farewell) error {
 func (c *Child) endNow(ctx context.Context, how Farewell) error {
 	defer c.run.expected.Store(false)
 	defer c.disconnect()
-	if !how.Polite { // it may have lost its seat, so its last seconds get no network
-		c.disconnect()
-	}
 	close(c.quit)
 	c.closeStdin(how)
 	c.exit = ExitStatus{Code: -1}
 	if how.Polite && c.awaitExit(ctx) {
 		c.exit.Own = true
 	} else {
+		c.disconnect() // it may have lost its seat, so its last seconds get no network
 		what := byte(orderTerminate)
 		if how.Soon {
 			what = orderStop
