@@ -46,14 +46,14 @@ func (q queryResolver) CheckCall(ctx context.Context, handle, name, arguments st
 
 // questionOf checks the arguments of checkCall. A user without an issuer is one of the seat's own web chat.
 func questionOf(handle, name, arguments string, who *model.RequesterInput) (q jobrules.Question, _ error) {
-	q = jobrules.Question{Handle: handle, Tool: name, Args: arguments}
+	q = jobrules.Question{Handle: handle, Tool: name, Args: strings.TrimSpace(arguments)}
 	if err := line("tool", name, maxText); err != nil {
 		return q, err
 	}
 	if !approval.Possible(approval.Entry(name)) {
 		return q, model.Badf("tool", "rules cover only SERVER__TOOL, send, ask, add_task and update_task")
 	}
-	if !job.ValidArgs(strings.TrimSpace(arguments)) {
+	if !job.ValidArgs(q.Args) {
 		return q, model.Badf("arguments", `write a JSON object of at most %d bytes, such as {"amount": 50}`, job.MaxText)
 	}
 	if who == nil {
