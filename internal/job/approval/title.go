@@ -22,9 +22,9 @@ var (
 	// word matches the strings that need no quotes, because they cannot pass for several words of the title.
 	word = regexp.MustCompile(`^[\pL\pM\pN\p{Sc}#@._/+-]+$`)
 	// link matches what mail programs let the reader click.
-	link = regexp.MustCompile(`(?i)://|www\.|\w\.[a-z]{2,}/|\d\.\d+\.\d+\.\d`)
-	// domain matches the dots that can make a host's name or an e-mail address a link. Those must stay readable.
-	domain = regexp.MustCompile(`\.(\pL[\pL\pM])`)
+	link = regexp.MustCompile(`(?i)://|www\.|\w\.[a-z]{2,}/`)
+	// host matches what they may also link, but the reader needs: a host's name or address, or an e-mail address.
+	host = regexp.MustCompile(`\.\pL[\pL\pM]|\d\.\d+\.\d+\.\d`)
 )
 
 // Title returns the role's title for j, whose arguments are args, or "" if it has none. It is one line in which every
@@ -52,8 +52,10 @@ func titleValue(value json.RawMessage, path []string) string {
 		return "?"
 	case link.MatchString(shown + " " + text): // in an e-mail it would come before our own link
 		return "(a link)"
+	case host.MatchString(shown):
+		shown = strings.ReplaceAll(shown, ".", "[.]")
 	}
-	return shorten.FitRunes(domain.ReplaceAllString(visible.Escape(shown, visible.Misleads), "[.]$1"), maxTitleValue)
+	return shorten.FitRunes(visible.Escape(shown, visible.Misleads), maxTitleValue)
 }
 
 // member returns nil if the object lacks the name, or also has it in another spelling, which the tool might read instead.

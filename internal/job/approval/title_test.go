@@ -27,7 +27,7 @@ roles: [{handle: dev, runner: {exec: [a]}, approval_titles: {send: "Pay {eur} fo
 		order(`"{eur}"`):                           `Pay 5 for "{eur}"`,
 		order(`"see https:\/\/evil.example"`):      "Pay 5 for (a link)",
 		order(`"evil.example/decide"`):             "Pay 5 for (a link)",
-		order(`"192.0.2.1"`):                       "Pay 5 for (a link)",
+		order(`"192.0.2.1"`):                       "Pay 5 for 192[.]0[.]2[.]1",
 		order(`"pay.evil.example"`):                "Pay 5 for pay[.]evil[.]example",
 		order(`"ada@bücher.рф"`):                   "Pay 5 for ada@bücher[.]рф",
 		order(`"28.12.2026"`):                      "Pay 5 for 28.12.2026",
