@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -29,6 +30,25 @@ type looker struct{}
 func (looker) Run(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
 	value, err := calls.Call(ctx, "1", "seat_status", json.RawMessage(`{"seat":"store"}`))
 	return turn.Reply{JSON: value}, err
+}
+
+func TestReportedLiveness(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		judged         events.Liveness
+		here, answered bool
+		want           events.Liveness
+	}{
+		"a renewal that is newer than the log clock": {events.LivenessUnknown, true, true, events.Live},
+		"the same while the leader is silent":        {events.LivenessUnknown, true, false, events.LivenessUnknown},
+		"an old renewal":                             {events.Lapsed, true, true, events.Lapsed},
+		"the same on a node that is cut off":         {events.Lapsed, false, false, events.LivenessUnknown},
+		"a recent renewal":                           {events.Live, false, false, events.Live},
+	} {
+		if got := process.ReportedLiveness(c.judged, c.here, c.answered); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
 }
 
 // TestSeatStatusOfADeadHolder: agents are not told that a node holds a seat when that node has died.

@@ -29,6 +29,8 @@ import (
 // NotServed returns the reason that /ready gives for a copy that cannot answer.
 func NotServed(c projections.Copy) string { return notServed(c) }
 
+var ReportedLiveness = reportedLiveness
+
 // Booted is a running node and the machine it stands on: tests of whole nodes look at its
 // parts, where a user has a process and its API.
 type Booted struct {
