@@ -205,11 +205,24 @@ func (p *Plan) disarm(m events.Message, add func(events.Message) error) error {
 	j, _ := decode[events.JobRecorded](p.file.subjects, m)
 	switch {
 	case j.State == events.JobWaiting:
-		j.Why = fmt.Sprintf("restored from a backup of %s: the call may have been made since; check before you approve it", p.TakenAt.Format(time.RFC3339))
+		j.Why = warnOfRestore(j.Why, p.TakenAt)
 	case j.Approved && j.State != events.JobEnded:
 		j.Spent = true
 	default:
 		return add(m)
 	}
 	return rewrite(p.file.subjects, m, j, add)
+}
+
+// warnOfRestore adds to the warning of a waiting approval that it was restored. The warning of an earlier restore
+// stays as it is, since it names the earlier time.
+func warnOfRestore(warning string, taken time.Time) string {
+	const restored = "restored from a backup of "
+	if strings.Contains(warning, restored) {
+		return warning
+	}
+	if warning != "" {
+		warning += "; also, it was "
+	}
+	return warning + restored + taken.Format(time.RFC3339) + ": the call may have been made since; check before you approve it"
 }
