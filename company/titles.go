@@ -67,6 +67,9 @@ func readApprovalTitle(n strictyaml.Place) string {
 		n.Refuse(strictyaml.Quote(text)+" has a brace that is no placeholder", "write only an argument's name between braces, as in {amount} or {order.id}")
 	default:
 		line(n, text, maxApprovalTitle)
+		if strings.Contains(text, "{args.") {
+			n.Warn(strictyaml.Quote(text)+" shows ? unless the tool has an argument named args", "write {amount} for the argument amount; only rules write args.amount")
+		}
 	}
 	return text
 }

@@ -33,6 +33,15 @@ func TestATitleThatCanMatchNoToolIsWarnedOf(t *testing.T) {
 	}
 }
 
+func TestATitleThatNamesArgumentsAsRulesDoIsWarnedOf(t *testing.T) {
+	for title, warned := range map[string]bool{"Refund {args.amount}": true, "Refund {amount}": false, "Run with {args}": false} {
+		got := company.Warnings("company.yaml", devDocument(withShop+`approval_titles: {shop__refund: "`+title+`"}`))
+		if strings.Contains(fmt.Sprint(got), "an argument named args") != warned {
+			t.Errorf("%s: got %v", title, got)
+		}
+	}
+}
+
 func TestTheMostExactApprovalTitleWins(t *testing.T) {
 	c, err := parseDev(withShop + `approval_titles: {"shop__re*": pattern, "shop__refund*": longer, "shop__*": any, shop__refund: own}`)
 	if err != nil {
