@@ -10790,7 +10790,7 @@ type JobMark {
 
 "What a mark on a job is about."
 enum JobMarkKind {
-  "Another job has made the same call, or may have."
+  "The same call has been made, or may have been: by another job, by this job's own work, or after the backup that it was restored from."
   SAME_CALL_MADE
   "Another job waits with the same call."
   SAME_CALL_WAITS

@@ -2156,7 +2156,7 @@ func (e JobKind) MarshalJSON() ([]byte, error) {
 type JobMarkKind string
 
 const (
-	// Another job has made the same call, or may have.
+	// The same call has been made, or may have been: by another job, by this job's own work, or after the backup that it was restored from.
 	JobMarkKindSameCallMade JobMarkKind = "SAME_CALL_MADE"
 	// Another job waits with the same call.
 	JobMarkKindSameCallWaits JobMarkKind = "SAME_CALL_WAITS"

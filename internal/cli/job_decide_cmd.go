@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,7 +96,8 @@ func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args, set
 		return err
 	}
 	if cmd.Name() == "approve" || cmd.Name() == "answer" {
-		if j.Why != nil && j.State == model.JobStateWaiting {
+		marked := func(m *model.JobMark) bool { return m.Text == *j.Why } // an older node has no mark for it
+		if j.Why != nil && j.State == model.JobStateWaiting && !slices.ContainsFunc(j.Marks, marked) {
 			cl.Warn(plain.Line(*j.Why))
 		}
 		for _, m := range j.Marks {

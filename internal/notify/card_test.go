@@ -182,13 +182,15 @@ func (o oneJob) service(t *testing.T) (*notify.Service, links.Token) {
 
 func TestPageGivesTheTimesOfMarksInTheCompanysZone(t *testing.T) {
 	at := time.Date(2026, 3, 2, 9, 30, 0, 0, time.UTC)
-	s, token := oneJob{
-		view: disguised(), why: approval.TriedBefore(at.Add(-time.Hour), events.CallMade),
-		marks: []outcome.Mark{{Text: "newer mail, at 2026-03-02T09:30:00Z: beware", At: at}, {Text: "the server has changed"}},
-	}.service(t)
-	w := httptest.NewRecorder()
-	s.Pages().ServeHTTP(w, httptest.NewRequest(http.MethodGet, links.Path+string(token), nil))
-	for _, want := range []string{"the same call at Mon 2 Mar 17:30 JST, with", "newer mail, at Mon 2 Mar 18:30 JST: beware", "the server has changed"} {
+	for want, fleet := range map[string]oneJob{
+		"newer mail, at Mon 2 Mar 18:30 JST: beware": {marks: []outcome.Mark{{Text: "newer mail, at 2026-03-02T09:30:00Z: beware", At: at}}},
+		"the server has changed":                     {marks: []outcome.Mark{{Text: "the server has changed"}}},
+		"the same call at Mon 2 Mar 17:30 JST, with": {why: approval.TriedBefore(at.Add(-time.Hour), events.CallMade), unmarked: events.ErrUnavailable},
+	} {
+		fleet.view = disguised()
+		s, token := fleet.service(t)
+		w := httptest.NewRecorder()
+		s.Pages().ServeHTTP(w, httptest.NewRequest(http.MethodGet, links.Path+string(token), nil))
 		if !strings.Contains(w.Body.String(), want) {
 			t.Errorf("the page lacks %q", want)
 		}

@@ -194,12 +194,12 @@ func requesterOf(c company.Company, j job.Record) string {
 
 // marksOf returns the warnings about a job that waits. If they cannot be read, it warns of that.
 func marksOf(ctx context.Context, explainer Explainer, j job.Record) (all []outcome.Mark) {
-	if j.Why != "" && j.Kind == events.JobApproval {
+	marks, err := explainer.Marks(ctx, j)
+	if err == nil {
+		return marks
+	}
+	if j.Why != "" && j.Kind == events.JobApproval { // the one mark that the job itself keeps
 		all = append(all, outcome.Mark{Text: j.Why, At: approval.TimeTried(j.Why)})
 	}
-	marks, err := explainer.Marks(ctx, j)
-	if err != nil {
-		return append(all, outcome.Mark{Text: "repeats and newer mail could not be looked for"})
-	}
-	return append(all, marks...)
+	return append(all, outcome.Mark{Text: "repeats and newer mail could not be looked for"})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
@@ -110,6 +111,21 @@ func TestMarks(t *testing.T) {
 	}
 	if _, err := readerOf(jobs{err: events.ErrUnavailable}, ledger{}).MarkTexts(t.Context(), []job.Record{j}); !errors.Is(err, events.ErrUnavailable) {
 		t.Errorf("without the list of jobs: %v", err)
+	}
+}
+
+func TestTheWarningOfAWaitingApprovalIsAMark(t *testing.T) {
+	tried := approvalOf("new")
+	tried.Why = approval.TriedBefore(requested, events.CallUnknown)
+	denied := tried
+	denied.State, denied.Outcome, denied.Why = events.JobReady, events.JobDenied, "too much"
+	r := readerOf(jobs{all: []job.Record{tried}}, ledger{})
+	want := []outcome.Mark{{Kind: outcome.SameCallMade, Text: tried.Why, At: requested}}
+	if got, err := r.Marks(t.Context(), tried); err != nil || !slices.Equal(got, want) {
+		t.Errorf("while it waits: got %+v, %v", got, err)
+	}
+	if got, err := r.Marks(t.Context(), denied); err != nil || got != nil {
+		t.Errorf("once it is denied: got %+v, %v", got, err)
 	}
 }
 

@@ -94,7 +94,7 @@ func (r *Reader) MarkTexts(ctx context.Context, jobs []job.Record) ([][]string, 
 	return texts, nil
 }
 
-// Marks returns what whoever decides j should know. Nothing of it is stored, so it cannot be out of date.
+// Marks returns what whoever decides j should know. They are worked out each time, so they cannot be out of date.
 func (r *Reader) Marks(ctx context.Context, j job.Record) (marks []outcome.Mark, err error) {
 	if !job.Summarize(j, "").Waits() { // an approved call that is not made yet can still be cancelled
 		return nil, nil
@@ -102,6 +102,9 @@ func (r *Reader) Marks(ctx context.Context, j job.Record) (marks []outcome.Mark,
 	if j.Kind == events.JobApproval {
 		if marks, err = r.callMarks(ctx, j); err != nil {
 			return nil, err
+		}
+		if j.State == events.JobWaiting && j.Why != "" { // its own work has tried the call, or the job was restored
+			marks = slices.Insert(marks, 0, outcome.Mark{Kind: outcome.SameCallMade, Text: j.Why, At: approval.TimeTried(j.Why)})
 		}
 	}
 	if approval.ServerChanged(r.Company, j) {

@@ -108,7 +108,7 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
       {job.argumentsText && <Fact label={job.requestedArgumentsText ? 'Changed to' : 'Arguments'}><Arguments json={job.argumentsText} /></Fact>}
       {job.question && <Fact label="Question"><p class="verbatim">{job.question}</p></Fact>}
       {job.answer && <Fact label="Answer"><p class="verbatim">{job.answer}</p></Fact>}
-      {job.why && <Fact label="Why"><p class="verbatim">{job.why}</p></Fact>}
+      {job.why && !job.marks?.some((mark) => mark.text === job.why) && <Fact label="Why"><p class="verbatim">{job.why}</p></Fact>}
       {running && <Log id={job.id} live />}
       {job.kind === 'SANDBOX' && !running && <More title="Log">{() => <Log id={job.id} />}</More>}
       {(job.exitCode !== null || job.outcome === 'MADE') && <More title="Result">{() => <Result id={job.id} />}</More>}
