@@ -27,12 +27,15 @@ func (c *Child) endNow(ctx context.Context, how Farewell) error {
 	defer c.run.expected.Store(false)
 	defer c.disconnect()
 	close(c.quit)
+	if !how.Polite {
+		c.disconnect() // it may have lost its seat, so it gets no network for what it does when its input ends
+	}
 	c.closeStdin(how)
 	c.exit = ExitStatus{Code: -1}
 	if how.Polite && c.awaitExit(ctx) {
 		c.exit.Own = true
 	} else {
-		c.disconnect() // it may have lost its seat, so its last seconds get no network
+		c.disconnect() // also if it has outstayed a polite farewell
 		what := byte(orderTerminate)
 		if how.Soon {
 			what = orderStop

@@ -1,6 +1,7 @@
 package child_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -17,6 +18,12 @@ func TestProgramReachesOnlyWhatIsServed(t *testing.T) {
 	if err := child.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
+	t.Run("ended at once", func(t *testing.T) { reachAndEnd(t, child.Farewell{}) })
+	t.Run("outstays a polite farewell", func(t *testing.T) { reachAndEnd(t, child.Farewell{Polite: true}) })
+}
+
+func reachAndEnd(t *testing.T, how child.Farewell) {
+	t.Helper()
 	outside, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -47,7 +54,9 @@ func TestProgramReachesOnlyWhatIsServed(t *testing.T) {
 	if said := strings.TrimSpace(string(<-c.Lines)); said != "served" {
 		t.Errorf("the program says %q", said)
 	}
-	if err := c.End(t.Context(), child.Farewell{}); err != nil || !stoppedFirst {
+	impatient, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := c.End(impatient, how); err != nil || !stoppedFirst {
 		t.Errorf("it ended with %v; it lost its network before that: %t", err, stoppedFirst)
 	}
 }
