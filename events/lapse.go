@@ -5,7 +5,7 @@ import "time"
 // A lease lapses when its newest event has been behind the log for LapsesAfter, by the log clock of the
 // node that asks (L6). Wall clocks and the broker's timestamps do not count. When the log clock does
 // not cover the event, the lease is neither live nor lapsed: a node that wants the lease treats it as
-// live, and the API shows it as unknown.
+// live, and the API shows it as unknown, unless the event came after a recent answer of the log's leader.
 
 // Liveness says whether a lease that was not released is still good.
 type Liveness int

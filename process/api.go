@@ -121,14 +121,15 @@ func (a answers) Liveness(owner events.Incarnation) events.Liveness {
 		return events.LivenessUnknown
 	}
 	age, known := a.n.logClock.UnseenFor(last)
-	return reportedLiveness(events.Judge(a.n.Store.LeaseTTL(), age, known), here, a.n.answered())
+	ttl := a.n.Store.LeaseTTL()
+	return reportedLiveness(events.Judge(ttl, age, known), here, a.n.logClock.Silence() < ttl/2)
 }
 
 // reportedLiveness is what a node says of a presence that its log clock has judged. here: the node has its own
-// presence. answered: the log's leader has just told it where the log ends.
+// presence. answered: the log's leader has told it where the log ends, well within a lease's TTL.
 func reportedLiveness(judged events.Liveness, here, answered bool) events.Liveness {
 	switch {
-	case judged == events.LivenessUnknown && answered: // a pass has read a renewal that came after that answer
+	case judged == events.LivenessUnknown && here && answered: // a pass has read a renewal that came after that answer
 		return events.Live
 	case judged == events.Lapsed && !here: // this node is cut off, and hears of no renewal (L8)
 		return events.LivenessUnknown
