@@ -10790,7 +10790,7 @@ type JobMark {
 
 "What a mark on a job is about."
 enum JobMarkKind {
-  "The same call has been made, or may have been: by another job, by this job's own work, or after the backup that it was restored from."
+  "The same call may already have been made: another approval on any seat has made it, this work tried it before it had to ask, or the job was restored from a backup."
   SAME_CALL_MADE
   "Another job waits with the same call."
   SAME_CALL_WAITS

@@ -2156,7 +2156,7 @@ func (e JobKind) MarshalJSON() ([]byte, error) {
 type JobMarkKind string
 
 const (
-	// The same call has been made, or may have been: by another job, by this job's own work, or after the backup that it was restored from.
+	// The same call may already have been made: another approval on any seat has made it, this work tried it before it had to ask, or the job was restored from a backup.
 	JobMarkKindSameCallMade JobMarkKind = "SAME_CALL_MADE"
 	// Another job waits with the same call.
 	JobMarkKindSameCallWaits JobMarkKind = "SAME_CALL_WAITS"

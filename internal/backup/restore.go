@@ -218,11 +218,11 @@ func (p *Plan) disarm(m events.Message, add func(events.Message) error) error {
 // stays as it is, since it names the earlier time.
 func warnOfRestore(warning string, taken time.Time) string {
 	const restored = "restored from a backup of "
-	if strings.Contains(warning, restored) {
+	switch {
+	case warning == "":
+		return restored + taken.Format(time.RFC3339) + ": the call may have been made since; check before you approve it"
+	case strings.Contains(warning, restored):
 		return warning
 	}
-	if warning != "" {
-		warning += "; also, it was "
-	}
-	return warning + restored + taken.Format(time.RFC3339) + ": the call may have been made since; check before you approve it"
+	return warning + "; also " + restored + taken.Format(time.RFC3339)
 }

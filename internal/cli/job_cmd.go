@@ -69,6 +69,10 @@ func (j apiJob) subject() string {
 	return *cmp.Or(j.Brief, j.Question, new(none))
 }
 
+func (j apiJob) hasMark(text string) bool {
+	return slices.ContainsFunc(j.Marks, func(m *model.JobMark) bool { return m.Text == text })
+}
+
 // flags names the kinds of the job's marks, to stand before its subject in a list.
 func (j apiJob) flags() string {
 	var kinds []string
@@ -199,6 +203,9 @@ func (o output) job(j apiJob) error {
 		var text string // stays empty for null
 		if json.Unmarshal(fields[name], &text) != nil {
 			text = string(fields[name])
+		}
+		if name == "why" && j.hasMark(text) {
+			continue
 		}
 		add(strings.TrimSuffix(name, "ArgumentsText"), text) // "requested" keeps the column narrow
 	}

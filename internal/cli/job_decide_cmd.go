@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -96,8 +95,7 @@ func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args, set
 		return err
 	}
 	if cmd.Name() == "approve" || cmd.Name() == "answer" {
-		marked := func(m *model.JobMark) bool { return m.Text == *j.Why } // an older node has no mark for it
-		if j.Why != nil && j.State == model.JobStateWaiting && !slices.ContainsFunc(j.Marks, marked) {
+		if j.Why != nil && j.State == model.JobStateWaiting && !j.hasMark(*j.Why) { // an older node has no mark for it
 			cl.Warn(plain.Line(*j.Why))
 		}
 		for _, m := range j.Marks {
