@@ -1,0 +1,67 @@
+package operate_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/clock"
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/operate"
+	"github.com/seat-tenure/tenure/seat/seattest"
+)
+
+// waitingApproval is a fleet's only job. It counts the decisions that reach its holder.
+type waitingApproval struct{ decided int }
+
+func (*waitingApproval) Get(context.Context, string, string) (job.Record, error) {
+	return job.Record{Handle: "dev", Kind: events.JobApproval, State: events.JobWaiting, Tool: "shop__refund", Args: job.Text(`{"eur":120}`)}, nil
+}
+
+func (w *waitingApproval) Decide(context.Context, string, uint64, job.Decision) (uint64, error) {
+	w.decided++
+	return 1, nil
+}
+
+func TestOnlyAChangedCallNeedsLevelFour(t *testing.T) {
+	for _, c := range []struct {
+		verb    job.Verb
+		raised  bool
+		want    string
+		decided int
+	}{
+		{job.Change, false, "changing the arguments of a call", 0},
+		{job.Change, true, "call shop__refund once with the changed arguments", 1},
+		{job.Approve, false, "call shop__refund once, then", 1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f, jobs := seattest.New(t, time.Minute), &waitingApproval{}
+			f.Seats("dev")
+			if c.raised {
+				leveltest.Raise(t, f.Conn)
+			}
+			self := f.Boot("a")
+			shell := commands.New(seattest.NewLog(f.Conn), f.Conn.Subjects(), self)
+			old := func(uint64) (time.Duration, bool) { return time.Hour, true }
+			if _, err := shell.Claim(t.Context(), events.SeatLease("dev"), commands.Claim{TTL: time.Minute, Protocol: 4}, old); err != nil {
+				t.Fatal(err)
+			}
+			o := operate.Operator{Deps: operate.Deps{
+				Self: self, Store: f.Conn, Shell: shell, Jobs: jobs, Now: clock.FromTime, Log: new(seattest.Records).Logger(),
+				Company: func() (company.Company, bool) { return company.Company{}, true },
+			}}
+			done, err := o.Operate(t.Context(), graph.Act{Actor: "ann"}, graph.DecideJob{ID: "job-1", Verb: string(c.verb), Text: `{"eur":50}`})
+			if got := fmt.Sprint(done.Would, err); !strings.Contains(got, c.want) || jobs.decided != c.decided {
+				t.Errorf("%+v: got %s, after %d decisions", c, got, jobs.decided)
+			}
+		})
+	}
+}

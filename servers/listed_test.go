@@ -1,0 +1,30 @@
+package servers_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
+	"github.com/seat-tenure/tenure/tool"
+)
+
+func TestListedHasTheNextTurnsToolsAndReplacesNoServer(t *testing.T) {
+	t.Parallel()
+	b := upWith(t, bankAt(mcptest.New(t, nil)))
+	lists := func(name string) bool {
+		return slices.ContainsFunc(b.Listed("writer"), func(t tool.Tool) bool { return t.Name == name })
+	}
+	if !lists("bank__pay") || b.Listed("elsewhere") != nil {
+		t.Errorf("it lists %d tools, and %d of a seat that is not here", len(b.Listed("writer")), len(b.Listed("elsewhere")))
+	}
+	kit := b.turn()
+	b.desire(bankAt(mcptest.New(t, mcptest.Handlers{"tools/list": replies(mcptest.Tools("new"))})))
+	b.Applied()
+	b.Settled()
+	if lists("bank__pay") || !lists("bank__new") {
+		t.Error("it does not list the tools of the new revision")
+	}
+	if _, err := kit.Call(t.Context(), "bank__pay", nil); err != nil {
+		t.Errorf("the turn under way: %v", err)
+	}
+}
