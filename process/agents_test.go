@@ -42,9 +42,9 @@ func TestReportedLiveness(t *testing.T) {
 		"a renewal that is newer than the log clock": {events.LivenessUnknown, true, true, events.Live},
 		"the same while the leader is silent":        {events.LivenessUnknown, true, false, events.LivenessUnknown},
 		"the same on a node without its presence":    {events.LivenessUnknown, false, true, events.LivenessUnknown},
-		"an old renewal":                             {events.Lapsed, true, true, events.Lapsed},
-		"the same on a node that is cut off":         {events.Lapsed, false, false, events.LivenessUnknown},
-		"a recent renewal":                           {events.Live, false, false, events.Live},
+		"an old renewal":                     {events.Lapsed, true, true, events.Lapsed},
+		"the same on a node that is cut off": {events.Lapsed, false, false, events.LivenessUnknown},
+		"a recent renewal":                   {events.Live, false, false, events.Live},
 	} {
 		if got := process.ReportedLiveness(c.judged, c.here, c.answered); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
