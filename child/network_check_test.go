@@ -56,9 +56,9 @@ func TestNetworkNeedsABinaryThatTheUserCanRun(t *testing.T) {
 	self := os.Getenv(inCopy)
 	if self == "" {
 		withoutNetworkNamespaces(t)
-		cmd := exec.CommandContext(t.Context(), copyOfThisBinary(t), "-test.run=^"+t.Name()+"$")
+		cmd := exec.CommandContext(t.Context(), copyOfThisBinary(t), "-test.v", "-test.run=^"+t.Name()+"$")
 		cmd.Env = append(os.Environ(), inCopy+"="+cmd.Path)
-		if out, err := cmd.CombinedOutput(); err != nil {
+		if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "--- PASS") {
 			t.Errorf("%v: %s", err, out)
 		}
 		return

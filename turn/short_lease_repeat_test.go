@@ -43,9 +43,11 @@ func TestAReplyThatTheLedgerMissedRunsAgainOnlyIfThatIsSafe(t *testing.T) {
 				d.conn.Faults.Refuse(events.StreamWork, ">", 1000, events.ErrUnavailable)
 				send(t, f, "e1")
 				f.Advance(time.Second)
+				synctest.Wait()
 				d.detach(false)
 				sit(t, f, a, func(w *turn.Worker) { w.Agents, w.Memory, w.Tools = leased{a, c.ttl}, memory, memory.tools })
 				f.Advance(10 * time.Minute)
+				synctest.Wait()
 				if len(runs) != c.runs || len(parked(f)) > 0 {
 					t.Errorf("it ran %d times, and %d mails are set aside:\n%s", len(runs), len(parked(f)), d.log)
 				}

@@ -45,7 +45,7 @@ func TestAChangeKeepsToBindingsAndTotals(t *testing.T) {
 	})
 }
 
-// No turn is needed to find the mistake.
+// The rig has no tools of the shop, so each entry matches none, as a misspelt one would. No turn is needed to find that.
 func TestASeatWithAMisspeltEntryDoesNotComeUp(t *testing.T) {
 	for _, keys := range []string{refundTiers, boundSender} {
 		withRig(t, 15*time.Second, func(r *rig) {
