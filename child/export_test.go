@@ -54,6 +54,11 @@ func WrapFor(c Confinement, path string, command []string, user *User) (wrapped 
 
 var WrapIn = Confinement.wrap
 
+var StartNetwork = (*Network).start
+
+// Hushed is closed when the program's input ends.
+func (c *Child) Hushed() <-chan struct{} { return c.hushed }
+
 type Cgroup = cgroup
 
 var (

@@ -40,7 +40,7 @@ func TestNetworkNeedsANamespace(t *testing.T) {
 func TestAProgramWithANetworkDoesNotSeeTheResolver(t *testing.T) {
 	withoutNetworkNamespaces(t)
 	if run, err := filepath.EvalSymlinks("/run"); err != nil || run != "/run" {
-		t.Skip("/run is no folder here")
+		t.Skip("/run is missing or is a link")
 	}
 	for network, want := range map[*child.Network]bool{nil: true, {}: false} {
 		_, args, err := child.WrapIn(child.Confinement{}, "/bin/sh", []string{"sh"}, nil, network)

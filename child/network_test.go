@@ -38,8 +38,13 @@ func reachAndEnd(t *testing.T, how child.Farewell) {
 			}
 		}()
 		<-stop
+		c := <-started
+		late := c.Hushed()
+		if how.Polite { // it may use its network until its time is up
+			late = c.Gone
+		}
 		select {
-		case <-(<-started).Gone:
+		case <-late:
 		default:
 			stoppedFirst = true
 		}
@@ -57,8 +62,22 @@ func reachAndEnd(t *testing.T, how child.Farewell) {
 	impatient, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := c.End(impatient, how); err != nil || !stoppedFirst {
-		t.Errorf("it ended with %v; it lost its network before that: %t", err, stoppedFirst)
+		t.Errorf("it ended with %v; it lost its network in time: %t", err, stoppedFirst)
 	}
+}
+
+func TestANetworkWithoutItsListenersIsNotServed(t *testing.T) {
+	files, stop, err := child.StartNetwork(&child.Network{
+		Listen: []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:1080")},
+		Serve:  func(_ <-chan struct{}, got []net.Listener) { t.Errorf("it is served with %d listeners", len(got)) },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range files {
+		f.Close()
+	}
+	stop()
 }
 
 func TestNetworkNeedsConfinement(t *testing.T) {

@@ -125,8 +125,8 @@ func (a answers) Liveness(owner events.Incarnation) events.Liveness {
 	return reportedLiveness(events.Judge(ttl, age, known), here, a.n.logClock.Silence() < ttl/2)
 }
 
-// reportedLiveness is what a node says of a presence that its log clock has judged. here: the node has its own
-// presence. answered: the log's leader has told it where the log ends, well within a lease's TTL.
+// reportedLiveness turns the log clock's verdict on a presence into what the API reports. here is true if this node
+// has its own presence, and answered if the log's leader has reported the end of the log well within a lease's TTL.
 func reportedLiveness(judged events.Liveness, here, answered bool) events.Liveness {
 	switch {
 	case judged == events.LivenessUnknown && here && answered: // a pass has read a renewal that came after that answer

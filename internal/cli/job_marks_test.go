@@ -10,6 +10,20 @@ import (
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
+func TestJobShowPrintsAWarningOnce(t *testing.T) {
+	t.Parallel()
+	for _, marks := range []string{`[]`, `[{"kind":"SAME_CALL_MADE","text":"it was tried"}]`} {
+		var j apiJob
+		if err := j.UnmarshalJSON([]byte(`{"why":"it was tried","marks":` + marks + `}`)); err != nil {
+			t.Fatal(err)
+		}
+		var shown strings.Builder
+		if err := (output{format: formatText, w: &shown}).job(j); err != nil || strings.Count(shown.String(), "it was tried") != 1 {
+			t.Errorf("with the marks %s: got %v and\n%s", marks, err, &shown)
+		}
+	}
+}
+
 // TestJobMarks: whoever decides sees what has happened since the request, and the revision in force counts.
 func TestJobMarks(t *testing.T) {
 	t.Parallel()

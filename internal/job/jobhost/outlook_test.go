@@ -44,7 +44,7 @@ func newBareHost(t *testing.T, keys string) *bareHost {
 	return h
 }
 
-// up goes by an empty revision, for which no tools need be listed.
+// up starts the seat with an empty revision, so that it needs no list of tools.
 func (h *bareHost) up() {
 	defer func(c company.Company) { h.c = c }(h.c)
 	h.remove()

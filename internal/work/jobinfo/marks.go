@@ -94,7 +94,7 @@ func (r *Reader) MarkTexts(ctx context.Context, jobs []job.Record) ([][]string, 
 	return texts, nil
 }
 
-// Marks returns what whoever decides j should know. They are worked out each time, so they cannot be out of date.
+// Marks returns the warnings for the person who decides j. They are computed on each call, so they are never stale.
 func (r *Reader) Marks(ctx context.Context, j job.Record) (marks []outcome.Mark, err error) {
 	if !job.Summarize(j, "").Waits() { // an approved call that is not made yet can still be cancelled
 		return nil, nil
