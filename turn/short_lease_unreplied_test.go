@@ -1,0 +1,96 @@
+package turn_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/work/steps"
+	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// Only a reply is worth another run. This one would undo the person's decision.
+func TestAStoppedTurnThatTheLedgerMissedDoesNotRunAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, a, runs := fleetOf(t), &agent{}, make(chan struct{}, 9)
+		a.set(func(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
+			runs <- struct{}{}
+			<-ctx.Done()
+			return turn.Reply{}, context.Cause(ctx)
+		})
+		short := func(w *turn.Worker) { w.Agents = leased{a, shortTTL} }
+		d := sit(t, f, a, short)
+		sayIn(t, f, "ines", "order")
+		synctest.Wait()
+		d.conn.Faults.Refuse(events.StreamWork, ">", 1000, events.ErrUnavailable)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		_, _ = d.inboxes.StopConversation(ctx, "dev", d.tenure.Epoch, "ines") // it may wait for the ledger
+		synctest.Wait()
+		d.detach(false)
+		sit(t, f, a, short)
+		f.Advance(time.Minute)
+		synctest.Wait()
+		if len(runs) != 1 || len(parked(f)) > 0 {
+			t.Errorf("it ran %d times, and %d mails are set aside:\n%s", len(runs), len(parked(f)), d.log)
+		}
+	})
+}
+
+// keepingSteps has a worker record its turns.
+func keepingSteps(t *testing.T, f *seattest.Fleet) func(*turn.Worker) {
+	t.Helper()
+	leveltest.Raise(t, f.Conn)
+	reader := steps.Reader{Stream: f.Conn.Stream(events.StreamTurns), Subjects: f.Subjects, Keep: func() time.Duration { return time.Hour }}
+	return func(w *turn.Worker) {
+		w.Records = &turn.Records{Writer: steps.NewWriter(f.Op, w.Log), Reader: reader, Revision: func() (uint64, bool) { return 1, true }}
+		go w.Records.Writer.Run(t.Context())
+	}
+}
+
+// keptSteps returns the recorded steps of all turns.
+func keptSteps(f *seattest.Fleet) (all []events.TurnStep) {
+	f.Advance(time.Minute)
+	synctest.Wait()
+	for _, rec := range f.History(events.StreamTurns) {
+		e, _ := rec.Event.(events.TurnRecorded)
+		all = append(all, e.Steps...)
+	}
+	return all
+}
+
+// The next holder goes on from the steps, and is to make that call.
+func TestACallThatAMoveKeptFromBeginningIsNoStep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, s := fleetOf(t), &stuckCall{at: "begin"}
+		s.resumes.Store(true)
+		d := sit(t, f, &agent{}, keepingSteps(t, f), func(w *turn.Worker) { w.Agents, w.Memory, w.Tools = s, s, s.tools })
+		sayIn(t, f, "ines", "order")
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), 2*shortTTL)
+		defer cancel()
+		_ = d.inboxes.Quiesce(ctx, "dev", "move") // the first call hangs
+		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := (*s.calls.Load()).Call(ctx, "2", "shop__pay", json.RawMessage(`{}`)); !errors.Is(err, turn.ErrFenced) {
+			t.Fatalf("a second call: %v", err)
+		}
+		d.detach(false)
+		var calls []string
+		for _, step := range keptSteps(f) {
+			if step.Kind == events.StepCall {
+				calls = append(calls, step.CallID)
+			}
+		}
+		if !slices.Equal(calls, []string{"1"}) {
+			t.Errorf("the record has the calls %q", calls)
+		}
+	})
+}
