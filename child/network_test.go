@@ -29,7 +29,7 @@ func reachAndEnd(t *testing.T, how child.Farewell) {
 		t.Fatal(err)
 	}
 	defer outside.Close()
-	started, stoppedFirst := make(chan *child.Child, 1), false
+	started, stoppedInTime := make(chan *child.Child, 1), false
 	network := &child.Network{Listen: []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:1080")}, Serve: func(stop <-chan struct{}, inside []net.Listener) {
 		go func() {
 			if conn, err := inside[0].Accept(); err == nil {
@@ -46,7 +46,7 @@ func reachAndEnd(t *testing.T, how child.Farewell) {
 		select {
 		case <-late:
 		default:
-			stoppedFirst = true
+			stoppedInTime = true
 		}
 	}}
 	script := fmt.Sprintf(`: </dev/tcp/127.0.0.1/%d && echo reached; cat </dev/tcp/127.0.0.1/1080; sleep 600`, outside.Addr().(*net.TCPAddr).Port)
@@ -61,8 +61,8 @@ func reachAndEnd(t *testing.T, how child.Farewell) {
 	}
 	impatient, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := c.End(impatient, how); err != nil || !stoppedFirst {
-		t.Errorf("it ended with %v; it lost its network in time: %t", err, stoppedFirst)
+	if err := c.End(impatient, how); err != nil || !stoppedInTime {
+		t.Errorf("it ended with %v; it lost its network in time: %t", err, stoppedInTime)
 	}
 }
 

@@ -25,6 +25,9 @@ func TestTooComplex(t *testing.T) {
 		"replies":           "{ " + repeated(`c%d: completion(handle: "ada", eventId: "e") { reply } `, 101) + "}",
 		"writes":            "mutation { " + repeated(`m%d: sendMessage(handle: "ada", type: "note", data: 1) { id } `, 21) + "}",
 		"log reads":         "{ " + repeated("a%d: seats(first: 500) { edges { node { expiresAt } } } ", 17) + "}",
+		"checks":            "{ " + repeated(`c%d: checkCall(handle: "ada", tool: "send", arguments: "{}") { verdict } `, 21) + "}",
+		"withheld tools":    "{ " + repeated("a%d: seats(first: 500) { edges { node { withheldTools { tool } } } } ", 10) + "}",
+		"changes":           "mutation { " + repeated(`m%d: approveChangedJob(id: "j", changes: "{}") { __typename } `, 21) + "}",
 		"tokens":            "{ " + repeated("a%d: asOf { copy } ", 1000) + "}",
 		"depth":             deep,
 		// Each fragment stands for two of the next: 2 to the power of 60 fields.

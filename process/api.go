@@ -126,7 +126,7 @@ func (a answers) Liveness(owner events.Incarnation) events.Liveness {
 }
 
 // reportedLiveness turns the log clock's verdict on a presence into what the API reports. here is true if this node
-// has its own presence, and answered if the log's leader has reported the end of the log well within a lease's TTL.
+// has its own presence. answered is true if the log's leader has reported the log's end well within a lease's TTL.
 func reportedLiveness(judged events.Liveness, here, answered bool) events.Liveness {
 	switch {
 	case judged == events.LivenessUnknown && here && answered: // a pass has read a renewal that came after that answer

@@ -16,12 +16,11 @@ import (
 	"github.com/seat-tenure/tenure/turn"
 )
 
-// Only a reply is worth another run. This one would undo the person's decision.
+// A turn that a person stopped must not run again, even if the ledger missed the stop.
 func TestAStoppedTurnThatTheLedgerMissedDoesNotRunAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, runs := fleetOf(t), &agent{}, make(chan struct{}, 9)
+		f, a := fleetOf(t), &agent{}
 		a.set(func(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
-			runs <- struct{}{}
 			<-ctx.Done()
 			return turn.Reply{}, context.Cause(ctx)
 		})
@@ -35,11 +34,14 @@ func TestAStoppedTurnThatTheLedgerMissedDoesNotRunAgain(t *testing.T) {
 		_, _ = d.inboxes.StopConversation(ctx, "dev", d.tenure.Epoch, "ines") // it may wait for the ledger
 		synctest.Wait()
 		d.detach(false)
+		if _, recorded := completed(t, f, "order"); recorded {
+			t.Fatal("the ledger has the stop, so this tests nothing")
+		}
 		sit(t, f, a, short)
 		f.Advance(time.Minute)
 		synctest.Wait()
-		if len(runs) != 1 || len(parked(f)) > 0 {
-			t.Errorf("it ran %d times, and %d mails are set aside:\n%s", len(runs), len(parked(f)), d.log)
+		if len(a.ids()) != 1 || len(parked(f)) > 0 {
+			t.Errorf("it ran %d times, and %d mails are set aside:\n%s", len(a.ids()), len(parked(f)), d.log)
 		}
 	})
 }
@@ -66,7 +68,7 @@ func keptSteps(f *seattest.Fleet) (all []events.TurnStep) {
 	return all
 }
 
-// The next holder goes on from the steps, and is to make that call.
+// The next holder resumes from the steps, so a call that never began must not be among them.
 func TestACallThatAMoveKeptFromBeginningIsNoStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, s := fleetOf(t), &stuckCall{at: "begin"}
