@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
 // Kind says who fills a role.
@@ -96,6 +97,12 @@ type Role struct {
 	Deputies []string
 	// RemindAfter and DecideWithin count from when a job begins to wait for a person; 0 for never.
 	RemindAfter, DecideWithin time.Duration
+	// EscalateTo is the human role to which the agent and its customers can hand a conversation; "" for nobody.
+	EscalateTo string
+	// EscalateWithin is 0 unless the file sets it; see EscalateWithinOrDefault.
+	EscalateWithin time.Duration
+	// Texts are the fixed texts that the seat's customers read, in the role's language.
+	Texts texts.Set
 	// Schedules and Slack bring the seat work. Slack is nil if it has no app.
 	Schedules []Schedule
 	Slack     *SlackApp

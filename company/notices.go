@@ -66,6 +66,7 @@ func (c *Company) readNotices(root strictyaml.Place) {
 		return
 	}
 	c.readSender(maps.Collect(settings.Children()))
+	seats := map[*Role]keys{}
 	i := 0
 	for _, n := range roles.Children() {
 		if i == len(c.Roles) {
@@ -79,7 +80,11 @@ func (c *Company) readNotices(root strictyaml.Place) {
 			fields.refuse("is only for humans", "notify")
 			c.readDeputies(role, fields)
 			c.readDeadlines(role, fields)
+			seats[role] = fields
 		}
+	}
+	for seat, fields := range seats { // the report sorts its problems
+		c.readEscalation(seat, fields)
 	}
 }
 

@@ -165,6 +165,10 @@ var notForHumans = [...]struct{ field, why, fix string }{
 	{"bind", "a human calls no tools", "remove bind"},
 	{"issuers", "a human calls no tools", "remove issuers"},
 	{"approval_titles", "a human calls no tools", "remove approval_titles"},
+	{"escalate_to", "only an agent hands conversations to a person", "move escalate_to into the agent's role"},
+	{"escalate_within", "only an agent hands conversations to a person", "move escalate_within into the agent's role"},
+	{"language", "only an agent sends fixed texts to customers", "move language into the agent's role"},
+	{"texts", "only an agent sends fixed texts to customers", "move texts into the agent's role"},
 	{"when_broken", "a human has no turns", "remove when_broken"},
 	{"concurrency", "a human has no turns", "remove concurrency"},
 	{"budget", "a human has no turns", "remove budget"},
@@ -175,7 +179,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
 	fields, ok := n.FieldsOr(misplaced("multiplex", "into runner"), "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "network", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl",
-		"rules", "bind", "issuers", "approval_titles",
+		"rules", "bind", "issuers", "approval_titles", "escalate_to", "escalate_within", "language", "texts",
 	)
 	if !ok {
 		return role
@@ -224,6 +228,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	role.warnOfShortLease(fields)
 	role.readSpending(fields)
 	role.readWeb(fields)
+	role.readTexts(fields)
 	role.readAllowance(fields)
 	warnOfDottedDollars(fields)
 	readTriggersOf(&role, fields)

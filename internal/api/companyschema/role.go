@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
 func role() node {
@@ -14,7 +15,7 @@ func role() node {
 		"title":  text.with("maxLength", company.MaxTitle).doc("What people call the role."),
 		"kind":   enum(string(company.Agent), string(company.Human)).byDefault(company.Agent).doc("An agent holds a seat; a human does not."),
 	}
-	for _, more := range []keys{humanKeys(), seatKeys(), programKeys(), jobKeys(), ruleKeys(), channelKeys()} {
+	for _, more := range []keys{humanKeys(), seatKeys(), programKeys(), jobKeys(), ruleKeys(), channelKeys(), customerKeys()} {
 		maps.Copy(all, more)
 	}
 	human := node{"properties": keys{"kind": enum(string(company.Human))}, "required": []string{"kind"}}
@@ -112,6 +113,17 @@ func jobKeys() keys {
 			"keep":       duration.doc("How long the sandbox is kept while its question is open: by default 30m, or 168h if local."),
 			"lost_after": duration.byDefault("15m").doc("How long a sandbox may be unreachable before it counts as lost."),
 		}, "command").doc("Gives the agent the tool run_sandbox."),
+	}
+}
+
+func customerKeys() keys {
+	wording := typed("string", "object").matching(`\S`, "Write the text, or remove the key.").with("additionalProperties", text)
+	own := mapOf(wording).with("propertyNames", node{"enum": texts.Keys()})
+	return keys{
+		"escalate_to":     handle.doc("The human role to which the agent and its customers can hand a conversation."),
+		"escalate_within": duration.byDefault("1h").doc("After how long without a person's reply an escalated conversation returns to the agent: 1s to 7d."),
+		"language":        text.with("examples", texts.Languages()).byDefault(texts.English).doc("The language of the fixed texts that customers read."),
+		"texts":           own.doc("The role's own wording of fixed texts: one text in its language, or a map from languages to texts."),
 	}
 }
 
