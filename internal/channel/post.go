@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
 // MaxSubject is how many bytes of a report's first line become its subject. Writers shorten that line themselves, because
@@ -25,29 +26,6 @@ const (
 	KindTooMany  = "too_many"  // the message was refused
 )
 
-// Notice returns the fixed text of a kind of post, "" if it has none. Strangers read these, so they give no details.
-func Notice(kind string) string {
-	switch kind {
-	case KindApology:
-		return "Sorry, I could not finish this."
-	case KindNotice:
-		return "I am waiting for a person before I can continue."
-	case KindDelayed:
-		return "I cannot work on this right now. I have your message, and will answer it later."
-	case KindTooLarge:
-		return "Sorry, this is too large for me to read. Please send something smaller."
-	case KindTooMany:
-		return "Sorry, I cannot take more messages right now. Please try again later."
-	}
-	return ""
-}
-
-// overAllowance is the apology for mail that was parked because its party had used up an allowance.
-const overAllowance = "Sorry, I have reached a limit and cannot answer this now. Your message has been kept for our team."
-
-// afterErasure is the apology for a job that was cancelled because another of its customers was erased.
-const afterErasure = "Sorry, I could not finish this. Some of it may already have been done, so please check before you ask again."
-
 // A Post is one message. Seat, Kind, ID and Part identify it.
 type Post struct {
 	Seat string
@@ -55,8 +33,10 @@ type Post struct {
 	ID   string // of the waking mail, or of the notice
 	Part int    // from 0; set by the outbox for a Splitter
 	To   string // the reply address, with its scheme
-	Text string // the agent's words in Markdown, or the Notice of Kind
+	Text string // the agent's words in Markdown, or the words of Notice
 	Card *Card  // of a direct post, for a channel with buttons
+	// Notice is the fixed text of a post without Text; by default that of Kind. The router words it in the role's language.
+	Notice texts.Key
 
 	Role         company.Role         // the seat's when this node began; a removed seat has its last
 	For          string               // the id of the mail that named a callback as To

@@ -1,7 +1,6 @@
 package channel
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,8 +9,6 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget/allowance"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -103,12 +100,6 @@ func (r *Router) Deliver(ctx context.Context, d turn.Delivery) (again time.Time,
 				"do", `have the agent reply with a string or {"text": "…"}; the completion has its reply`)
 		}
 	}
-	if p.Kind == KindApology && strings.HasPrefix(d.Completion.Why, allowance.Prefix) {
-		p.Text = overAllowance
-	}
-	if p.Kind == KindApology && strings.HasPrefix(d.Completion.Why, job.WhyShared) {
-		p.Text = afterErasure
-	}
 	if _, madeUp := events.JobKey(d.Conversation); !madeUp {
 		p.Conversation = d.Conversation
 	}
@@ -187,13 +178,16 @@ func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
 			return nil, true
 		}
 	}
-	p.Text = cmp.Or(p.Text, Notice(p.Kind))
+	p.Notice = p.notice()
 	ends := p.Kind == KindReply || p.Kind == KindApology
-	if machine := c.Traits().Machine; machine && !ends || !machine && p.Text == "" {
+	if machine := c.Traits().Machine; machine && !ends || !machine && p.Text == "" && p.Notice == "" {
 		return nil, true
 	}
 	if p.Role, known = r.Role(ctx, p.Seat); !known || c.Audience(p.Role, p.To) == "" {
 		return nil, known
+	}
+	if p.Notice != "" {
+		p.Text = p.Role.Texts.Get(p.Notice)
 	}
 	return c, true
 }

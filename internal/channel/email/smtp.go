@@ -15,13 +15,13 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/email/markdown"
 	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
 const (
 	sendTimeout = 30 * time.Second
 	quitTimeout = time.Second
 	asEmail     = ", as an e-mail in which Markdown is rendered, but no HTML or images"
-	limits      = "A message may have 10 files of 20 MiB each, 64 MiB in all, and 256 KiB of text."
 )
 
 // Mailer is the channel of addresses that begin with mailto:.
@@ -81,7 +81,7 @@ func (m *Mailer) Send(ctx context.Context, p channel.Post) (string, error) {
 		return "", channel.Permanent(channel.NotSent(errors.New("the seat or the recipient has no address any more")))
 	}
 	if p.Kind == channel.KindTooLarge {
-		text.plain += "\n\n" + limits
+		text.plain += "\n\n" + p.Role.Texts.Get(texts.EmailLimits)
 	}
 	raw, id, err := compose(account, r, p.Key(), text, p.Since)
 	if err != nil {

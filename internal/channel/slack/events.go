@@ -46,7 +46,7 @@ func (e *Events) Route(c company.Company, handle string) (hook.Route, bool) {
 	return hook.Route{
 		Label: "slack:" + handle, Secret: role.Slack.SigningSecret, MaxBody: hook.MaxBody, Timeout: eventTimeout, Verify: verify,
 		// A retry is an event like any other: the first delivery may never have been stored.
-		Parse: func(_ http.Header, body []byte) (hook.Accepted, error) { return e.parse(handle, role.Slack, body) },
+		Parse: func(_ http.Header, body []byte) (hook.Accepted, error) { return e.parse(role, body) },
 	}, true
 }
 
@@ -75,7 +75,8 @@ type mailData struct {
 
 var userPattern = regexp.MustCompile(`^\w{1,64}$`)
 
-func (e *Events) parse(handle string, app *company.SlackApp, body []byte) (hook.Accepted, error) {
+func (e *Events) parse(role company.Role, body []byte) (hook.Accepted, error) {
+	handle, app := role.Handle, role.Slack
 	if payload, ok := interaction(body); ok {
 		return e.press(handle, payload)
 	}
@@ -107,7 +108,7 @@ func (e *Events) parse(handle string, app *company.SlackApp, body []byte) (hook.
 		accepted = hook.Ignored()
 		accepted.Before = func(ctx context.Context) error { e.refuse(ctx, m, ""); return nil }
 	} else if files := event.list("files"); len(files) > 0 {
-		accepted.Before = func(ctx context.Context) error { return e.attach(ctx, app.Token, m, files) }
+		accepted.Before = func(ctx context.Context) error { return e.attach(ctx, role, m, files) }
 	}
 	return accepted, nil
 }

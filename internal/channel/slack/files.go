@@ -13,7 +13,9 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 	"github.com/seat-tenure/tenure/internal/work/attach"
 )
 
@@ -41,28 +43,38 @@ type FileStore interface {
 
 // attach adds a message's files to its mail. One that Slack does not give is listed as left out, and the sender is
 // told. An error means that the mail must not be stored.
-func (e *Events) attach(ctx context.Context, tokenName string, m *events.Mail, files []object) error {
+func (e *Events) attach(ctx context.Context, role company.Role, m *events.Mail, files []object) error {
 	ctx, cancel := context.WithTimeout(ctx, attachTimeout)
 	defer cancel()
-	listed, err, _ := e.fetching.Do(m.Handle+" "+m.ID, func() (any, error) { return e.fetch(ctx, tokenName, *m, files) })
+	listed, err, _ := e.fetching.Do(m.Handle+" "+m.ID, func() (any, error) { return e.fetch(ctx, role.Slack.Token, *m, files) })
 	if err != nil {
 		return err
 	}
 	m.Attachments = listed.([]events.Attachment)
+	if text := unreadFiles(role.Texts, m.Attachments); text != "" {
+		e.refuse(ctx, m, text)
+	}
+	return nil
+}
+
+// toldReasons are those that a sender can do something about. The details of the others are for operators.
+var toldReasons = map[string]texts.Key{
+	attach.TooLarge: texts.ReasonTooLarge, attach.TooMany: texts.ReasonTooMany, notInSlack: texts.ReasonNotInSlack,
+}
+
+// unreadFiles tells a sender why files were left out; "" if none was.
+func unreadFiles(words texts.Set, files []events.Attachment) string {
 	var reasons []string
-	for _, a := range m.Attachments {
-		why := a.LeftOut
-		if !slices.Contains([]string{"", attach.TooLarge, attach.TooMany, notInSlack}, why) {
-			why = "I cannot get files right now" // the details are for operators
-		}
-		if why != "" && !slices.Contains(reasons, why) {
+	for _, a := range files {
+		why := words.Get(cmp.Or(toldReasons[a.LeftOut], texts.ReasonUnavailable))
+		if a.LeftOut != "" && !slices.Contains(reasons, why) {
 			reasons = append(reasons, why)
 		}
 	}
-	if len(reasons) > 0 {
-		e.refuse(ctx, m, "Sorry, I could not read every file: "+strings.Join(reasons, "; ")+".")
+	if len(reasons) == 0 {
+		return ""
 	}
-	return nil
+	return words.Get(texts.FilesUnread, "reasons", strings.Join(reasons, "; "))
 }
 
 func (e *Events) fetch(ctx context.Context, tokenName string, m events.Mail, files []object) ([]events.Attachment, error) {

@@ -160,7 +160,7 @@ func (s *socket) receive(ctx context.Context, conn *websocket.Conn, e envelope) 
 	var err error
 	switch e.Type {
 	case "events_api":
-		accepted, err = s.Events.parse(s.seat, role.Slack, e.Payload)
+		accepted, err = s.Events.parse(role, e.Payload)
 	case "interactive":
 		accepted, err = s.Events.press(s.seat, e.Payload)
 	}
