@@ -16,6 +16,7 @@ type duties struct {
 	parked   map[[2]string]aggregates.ParkedMail
 	retiring map[string]bool // mailboxes that are being deleted
 	erasures map[string]bool // whether each has been completed
+	blocks   map[string]bool // whether each sender is blocked, by digest
 	pass     uint64          // of the object collector
 }
 
@@ -118,4 +119,12 @@ func (a *Auditor) erasing(rec events.Recorded, id string) {
 		a.violation(nobody, RuleErasure, "the erasure %s was never requested", id)
 	}
 	a.duties.erasures[id] = completed || completes
+}
+
+// blockChanged judges an event of a block, which drops mail: the two events of a sender alternate, and a block comes first.
+func (a *Auditor) blockChanged(rec events.Recorded, digest string, blocked bool) {
+	if a.duties.blocks[digest] == blocked && a.unread == 0 {
+		a.violation(nobody, RuleBlock, "a %s of %s does not change whether the sender is blocked", events.Name(rec.Event), digest)
+	}
+	a.duties.blocks[digest] = blocked
 }

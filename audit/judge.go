@@ -58,6 +58,10 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 		a.erasing(rec, e.ID)
 	case events.ErasureCompleted:
 		a.erasing(rec, e.ID)
+	case events.SenderBlocked:
+		a.blockChanged(rec, e.Digest, true)
+	case events.SenderUnblocked:
+		a.blockChanged(rec, e.Digest, false)
 	case events.EstateAnchored:
 		a.anchored(e)
 	case events.ObjectsCollected:

@@ -44,6 +44,7 @@ const (
 	RuleSteps      Rule = "steps"      // a turn's steps come from no tenure, or contradict each other
 	RuleApproval   Rule = "approval"   // a call lacks its one decision by somebody who was entitled
 	RuleErasure    Rule = "erasure"    // an erasure went on without its request, or after its end
+	RuleBlock      Rule = "block"      // a sender was blocked twice, or unblocked without a block
 )
 
 // Rules of notes: what a reader should know and what breaks no rule.

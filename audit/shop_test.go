@@ -178,3 +178,8 @@ func replyStep(step string) events.ReplyBody {
 var parkedBody = events.ParkedBody{Handle: "dev", Key: "k", DeadSeq: 1, By: "ops", Reason: "why"}
 
 var erasureRequest = events.ErasureRequested{ID: "e1", Kind: events.EraseSender, Subject: "digest", By: "ops", Reason: "she asked"}
+
+var (
+	senderBlocked   = events.SenderBlocked{Digest: events.RowKey("keyed"), By: "ops"}
+	senderUnblocked = events.SenderUnblocked{Digest: events.RowKey("keyed"), By: "ops"}
+)

@@ -137,6 +137,7 @@ func makeExamples() map[string]example {
 	addEmail(all)
 	addNotices(all)
 	addErasure(all)
+	addBlocks(all)
 	addBackups(all)
 	addRetirements(all)
 	for _, l := range []events.Lease{events.SeatLease("dev-2"), events.NodeLease("node-1"), {Kind: events.KindWorker, ID: "retention"}} {

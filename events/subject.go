@@ -184,7 +184,7 @@ func (s Subjects) TenureCheck(l Lease, claimed uint64) *Check {
 // but renewals and the records of schedules and of e-mail, which carry nothing that views keep.
 func (s Subjects) FleetEdges() []string {
 	f := s.prefix + ".fleet."
-	return []string{f + "lease.*.*.tenure", f + "host.*", f + "mailbox.*", f + "saga.*.*", f + "parked.*.*", f + "run.*", f + "integration.*", f + "estate.anchor", f + "erasure.*", f + "company", f + "log"}
+	return []string{f + "lease.*.*.tenure", f + "host.*", f + "mailbox.*", f + "saga.*.*", f + "parked.*.*", f + "run.*", f + "integration.*", f + "estate.anchor", f + "erasure.*", f + "block.*", f + "company", f + "log"}
 }
 
 // Families covers both subjects of every lease of one kind.

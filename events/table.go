@@ -54,6 +54,8 @@ var table = []row{
 	{"erasure-requested", 1, StreamFleet, atErasure, ErasureRequested{}},
 	{"erasure-found", 1, StreamFleet, atErasure, ErasureFound{}},
 	{"erasure-completed", 1, StreamFleet, atErasure, ErasureCompleted{}},
+	{"sender-blocked", 1, StreamFleet, atBlock, SenderBlocked{}},
+	{"sender-unblocked", 1, StreamFleet, atBlock, SenderUnblocked{}},
 
 	{"handoff-requested", 1, StreamFleet, atHandoff, HandoffRequested{}},
 	{"handoff-warmed", 1, StreamFleet, atHandoff, HandoffWarmed{}},

@@ -51,6 +51,7 @@ type Deps struct {
 	Posts       postReader    // may be nil
 	Previews    previewSource // nil in a replay
 	Eraser      eraser        // nil in a replay
+	Blocks      blockList     // nil in a replay
 
 	// Duties lists the fleet's duties; nil if no node runs.
 	Duties func(context.Context) ([]*model.Duty, error)

@@ -20,11 +20,15 @@ type previewSource interface {
 
 // Intake returns the way in that the API uses, for a node's other adapters.
 func Intake(d Deps) *intake.Intake {
-	return &intake.Intake{
+	in := &intake.Intake{
 		Self: d.Self, Subjects: d.Subjects, Company: d.Company, Mail: d.Mail, Completions: d.Completions, Events: d.Events,
 		Jobs: d.Jobs, Previews: d.Previews, Resent: d.maybeResent,
 		View: func(ctx context.Context, fn func(projections.Reader) error) error { return d.Views.View(ctx, fn) },
 	}
+	if d.Blocks != nil {
+		in.Blocked = d.Blocks.Has
+	}
+	return in
 }
 
 // intakeError returns what callers are shown of an error of package intake. It returns other errors as they are.
@@ -42,6 +46,9 @@ func intakeError(err error) error {
 	}
 	if e, ok := errors.AsType[*intake.TooLongError](err); ok {
 		return &model.Error{Code: model.TooComplex, Message: e.Error()}
+	}
+	if errors.Is(err, intake.ErrBlocked) {
+		return refused(refusedBlocked, err.Error(), nil)
 	}
 	if errors.Is(err, intake.ErrForbidden) {
 		return &model.Error{Code: model.Forbidden, Message: err.Error()}

@@ -40,7 +40,7 @@ var rootRules = map[string][]rule{
 			pausedTurn memory memoryRow recall conversation conversations recurringWork usageByDay calls`},
 		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers companyRevisions
 			explainPlacement explainTurn topUsage memoryOverview sharedSkills task tasks page file paths search estate retention erasure erasures
-			checkCall`},
+			checkCall senderBlock senderBlocks`},
 	},
 	"Subscription": {
 		{filtered, RoleSend, "previews"},
@@ -53,7 +53,7 @@ var rootRules = map[string][]rule{
 		{ofSeat, 0, `runSchedule moveSeat releaseSeat fenceSeat pauseSeat resumeSeat stopConversation replayParked dropParked
 			dropWaiting forgetMemory pinSkill teachSkill restoreSkill`},
 		{ofCompany, 0, `drainNode cordonNode uncordonNode evictNode readmitNode removeLogServer upgradeFleet reanchor applyCompany
-			runIntegration retireMailbox draftSkill addTask updateTask claimTask writePage deleteRecord erase`},
+			runIntegration retireMailbox draftSkill addTask updateTask claimTask writePage deleteRecord erase blockSender unblockSender`},
 	},
 }
 

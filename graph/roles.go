@@ -82,6 +82,9 @@ var needs = map[string]TokenRole{
 	"approveChangedJob": RoleOperate,
 	"removeLogServer":   RoleAdmin,
 	"stopConversation":  RoleOperate,
+
+	"blockSender":   RoleOperate,
+	"unblockSender": RoleOperate,
 }
 
 // Needs returns the role that a mutation asks for. decided is false for a mutation that

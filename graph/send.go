@@ -23,6 +23,7 @@ import (
 const (
 	refusedUnknownSeat = "unknown_seat"
 	refusedHumanSeat   = "human_seat"
+	refusedBlocked     = "sender_blocked"
 )
 
 // SendMessage stores the mail and, when asked to, waits for the work. Once

@@ -16,6 +16,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	posture, postureModule := n.wirePosture()
 	backups, backupsModule := n.wireBackups()
 	allowances, allowancesModule := n.wireAllowances()
+	blocks, blocksModule := n.wireBlocks()
 	meter, budgetModule := n.wireBudget(allowances)
 	providers, providersModule := n.wireProviders(secrets)
 	transcripts, transcriptsModule := n.wireTranscripts()
@@ -41,15 +42,15 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireBriefing(channels),
 		n.wireLevel(), postureModule, n.wireTokens(), n.wireLogServers(),
 		backupsModule, n.wireMasking(), n.wireRetention(),
-		allowancesModule, n.wireRequesters(),
+		allowancesModule, blocksModule, n.wireRequesters(),
 		n.wireHooks(secrets, posture),
 		providersModule, transcriptsModule, n.wireTracing(), previewsModule,
 		n.wirePreflight(), serversModule, sandboxesModule,
 		channelsModule,
-		n.wireSlack(slack, channels, files, notices, posture),
+		n.wireSlack(slack, channels, files, notices, posture, blocks),
 		n.wireCallbacks(secrets, channels),
 		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture),
-		n.wireEmail(secrets, channels, files, allowances),
+		n.wireEmail(secrets, channels, files, allowances, blocks),
 		budgetModule, memoryModule, recordsModule,
 		jobsModule, noticesModule, attachmentsModule,
 		n.wireLearning(memories, jobs),

@@ -34,7 +34,7 @@ func (n *Node) wireErasure(
 	here := erasing{n, &webchat.Store{Broker: n.Store}, channels.Outbox, notices, memories, jobs, steps, transcripts, sessions}
 	e := eraser.New(eraser.Deps{
 		Store: n.Store, Shell: n.shell, Self: n.self, Bus: n.bus, Views: n.Views, Files: here, Fleet: here, Here: here, Log: n.Log,
-		Key: &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: "erasure-key", Gate: n.gate.Pass}},
+		Key: n.erasureKey(),
 	})
 	channels.Erased = e.HasChain
 	channels.MailErased = func(seat, id string) (erased bool, _ error) {
@@ -49,6 +49,11 @@ func (n *Node) wireErasure(
 		loops: []task{e.Run}, worker: workerHooks{erasures: e}, awaitStart: e.Start, peers: []func(){e.Serve},
 		api: func(d *graph.Deps) { d.Eraser = e },
 	}
+}
+
+// erasureKey returns the key under which the event log names customers.
+func (n *Node) erasureKey() *fleetstate.Key {
+	return &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: "erasure-key", Gate: n.gate.Pass}}
 }
 
 // erasing is the node as an erasure sees it.

@@ -7,6 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/slack"
+	"github.com/seat-tenure/tenure/internal/erasure/blocklist"
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/internal/notify"
 	"github.com/seat-tenure/tenure/internal/work/attach"
@@ -25,9 +26,11 @@ func (n *Node) slackAPI(secrets secretReader) *slack.WebAPI {
 func directMessages(api *slack.WebAPI) notify.Editor { return slack.Direct{API: api} }
 
 // wireSlack receives Slack's events, shows turns their threads, and posts their replies.
-func (n *Node) wireSlack(api *slack.WebAPI, channels *channel.Router, files *attach.Store, notices *notify.Service, posture *posture.Monitor) module {
+func (n *Node) wireSlack(
+	api *slack.WebAPI, channels *channel.Router, files *attach.Store, notices *notify.Service, posture *posture.Monitor, blocks *blocklist.List,
+) module {
 	connector := slack.NewConnector(api, n.roster.Current, n.Log)
-	incoming := &slack.Events{API: api, Files: files, Notify: channels.Notify, Pressed: notices.Press}
+	incoming := &slack.Events{API: api, Files: files, Notify: channels.Notify, Pressed: notices.Press, Blocked: blocks.Has}
 	sockets := &slack.Sockets{
 		Events: incoming, Self: n.self, Company: n.roster.Current, Nodes: n.unlapsedNodes, Send: n.shell.Send, Log: n.Log,
 		Held:  func() []string { return n.host.Held() },

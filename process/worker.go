@@ -34,6 +34,7 @@ type workerHooks struct {
 	files    turn.FileReader
 	refresh  turn.RefreshFunc
 	erasures turn.Erasures
+	blocked  func(ctx context.Context, sender string) (bool, error)
 
 	requesters *turn.Requesters
 	// reflecting says who runs a seat's reflections. They get a worker of their own, see assembleSeats.
@@ -116,5 +117,8 @@ func (h workerHooks) addTo(w *turn.Worker) {
 	}
 	if h.erasures != nil {
 		w.Erasures = h.erasures
+	}
+	if h.blocked != nil {
+		w.Blocked = h.blocked
 	}
 }

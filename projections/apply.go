@@ -89,6 +89,10 @@ func applyFleetEvent(rows Rows, r events.Recorded) error {
 		return nil // read from the log
 	case events.ErasureRequested, events.ErasureFound, events.ErasureCompleted:
 		return erase(rows, r)
+	case events.SenderBlocked:
+		return block(rows, r, e)
+	case events.SenderUnblocked:
+		return rows.Delete(keyBlocks + e.Digest)
 	case events.TriggerSkipped:
 		return skip(rows, r, e)
 	case events.EstateAnchored, events.ObjectsCollected, events.IntegrationJudged:

@@ -113,6 +113,8 @@ type Worker struct {
 	Records *Records
 	// Erasures, if not nil, keeps the work of erased customers from running.
 	Erasures Erasures
+	// Blocked, if not nil, reports whether a sender's mail is to be dropped.
+	Blocked func(ctx context.Context, sender string) (bool, error)
 	// Jobs, if not nil, lets turns suspend, and has the seats' control mail served.
 	Jobs Jobs
 	// Ready, if not nil, is asked before each attempt and launch. After an error the seat starts nothing: until the
@@ -199,6 +201,9 @@ func (w *Worker) handle(ctx context.Context, in *mailbox, b batch) disposition {
 	todo, v := w.skipErased(ctx, in, all, slices.Concat(b.seen, b.seqs()))
 	if v == proceed {
 		todo, v = w.skipCompleted(ctx, in, todo, b.seen)
+	}
+	if v == proceed {
+		todo, v = w.skipBlocked(ctx, in, todo, b.seen)
 	}
 	if v != proceed {
 		return v

@@ -723,6 +723,7 @@ type ComplexityRoot struct {
 		ApplyCompany      func(childComplexity int, document string, expectedRevision *int, dryRun *bool, reason string) int
 		ApproveChangedJob func(childComplexity int, id string, changes string, reason *string, dryRun *bool) int
 		ApproveJob        func(childComplexity int, id string, reason *string, dryRun *bool) int
+		BlockSender       func(childComplexity int, id string) int
 		CancelJob         func(childComplexity int, id string, reason *string, dryRun *bool) int
 		ClaimTask         func(childComplexity int, as string, id *string, label *string, op *string) int
 		CordonNode        func(childComplexity int, id string, dryRun *bool, reason string) int
@@ -753,6 +754,7 @@ type ComplexityRoot struct {
 		SendMessage       func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration, replyTo *string) int
 		StopConversation  func(childComplexity int, handle string, conversation string, dryRun *bool, reason string) int
 		TeachSkill        func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
+		UnblockSender     func(childComplexity int, id string) int
 		UncordonNode      func(childComplexity int, id string, dryRun *bool, reason string) int
 		UpdateTask        func(childComplexity int, id string, state *string, owner *string, priority *int, labels []string, title *string, text *string, note *string, version *int, op *string) int
 		UpgradeFleet      func(childComplexity int, dryRun *bool, reason *string) int
@@ -956,6 +958,8 @@ type ComplexityRoot struct {
 		Search            func(childComplexity int, query string, kind *string, limit *int) int
 		Seat              func(childComplexity int, handle string) int
 		Seats             func(childComplexity int, filter *model.SeatFilter, first *int, after *string) int
+		SenderBlock       func(childComplexity int, id string) int
+		SenderBlocks      func(childComplexity int) int
 		SharedSkills      func(childComplexity int, first *int) int
 		Task              func(childComplexity int, id string) int
 		Tasks             func(childComplexity int, state *string, owner *string, label *string, ready *bool, first *int, after *string) int
@@ -1124,6 +1128,13 @@ type ComplexityRoot struct {
 		Completion   func(childComplexity int) int
 		ID           func(childComplexity int) int
 		MailSequence func(childComplexity int) int
+	}
+
+	SenderBlock struct {
+		At      func(childComplexity int) int
+		Blocked func(childComplexity int) int
+		By      func(childComplexity int) int
+		Digest  func(childComplexity int) int
 	}
 
 	SharedRow struct {
@@ -1411,6 +1422,8 @@ type MutationResolver interface {
 	DropWaiting(ctx context.Context, handle string, positions []model.Position, dryRun *bool, reason string) (model.OperationResult, error)
 	ForgetMemory(ctx context.Context, handle string, id string, dryRun *bool, reason string) (model.OperationResult, error)
 	Erase(ctx context.Context, sender *string, conversation *string, dryRun *bool, reason string) (*model.Erasure, error)
+	BlockSender(ctx context.Context, id string) (*model.SenderBlock, error)
+	UnblockSender(ctx context.Context, id string) (*model.SenderBlock, error)
 	PinSkill(ctx context.Context, handle string, name string, pinned *bool, dryRun *bool, reason string) (model.OperationResult, error)
 	AnswerJob(ctx context.Context, id string, text string, launch *int, reason *string, dryRun *bool) (model.OperationResult, error)
 	ApproveJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error)
@@ -1468,6 +1481,8 @@ type QueryResolver interface {
 	Integrations(ctx context.Context) ([]*model.Integration, error)
 	Erasure(ctx context.Context, id string) (*model.Erasure, error)
 	Erasures(ctx context.Context, first *int, after *string) (*model.ErasureConnection, error)
+	SenderBlock(ctx context.Context, id string) (*model.SenderBlock, error)
+	SenderBlocks(ctx context.Context) ([]*model.SenderBlock, error)
 	Duties(ctx context.Context) ([]*model.Duty, error)
 	LogServers(ctx context.Context) ([]*model.LogServer, error)
 	CompanyRevisions(ctx context.Context, first *int, after *string) (*model.CompanyRevisionConnection, error)
@@ -4342,6 +4357,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.ApproveJob(childComplexity, args["id"].(string), args["reason"].(*string), args["dryRun"].(*bool)), true
+	case "Mutation.blockSender":
+		if e.ComplexityRoot.Mutation.BlockSender == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_blockSender_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.BlockSender(childComplexity, args["id"].(string)), true
 	case "Mutation.cancelJob":
 		if e.ComplexityRoot.Mutation.CancelJob == nil {
 			break
@@ -4672,6 +4698,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.TeachSkill(childComplexity, args["handle"].(string), args["name"].(string), args["summary"].(*string), args["body"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.unblockSender":
+		if e.ComplexityRoot.Mutation.UnblockSender == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_unblockSender_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.UnblockSender(childComplexity, args["id"].(string)), true
 	case "Mutation.uncordonNode":
 		if e.ComplexityRoot.Mutation.UncordonNode == nil {
 			break
@@ -5810,6 +5847,23 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Seats(childComplexity, args["filter"].(*model.SeatFilter), args["first"].(*int), args["after"].(*string)), true
+	case "Query.senderBlock":
+		if e.ComplexityRoot.Query.SenderBlock == nil {
+			break
+		}
+
+		args, err := ec.field_Query_senderBlock_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.SenderBlock(childComplexity, args["id"].(string)), true
+	case "Query.senderBlocks":
+		if e.ComplexityRoot.Query.SenderBlocks == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Query.SenderBlocks(childComplexity), true
 	case "Query.sharedSkills":
 		if e.ComplexityRoot.Query.SharedSkills == nil {
 			break
@@ -6533,6 +6587,31 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.SendResult.MailSequence(childComplexity), true
+
+	case "SenderBlock.at":
+		if e.ComplexityRoot.SenderBlock.At == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SenderBlock.At(childComplexity), true
+	case "SenderBlock.blocked":
+		if e.ComplexityRoot.SenderBlock.Blocked == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SenderBlock.Blocked(childComplexity), true
+	case "SenderBlock.by":
+		if e.ComplexityRoot.SenderBlock.By == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SenderBlock.By(childComplexity), true
+	case "SenderBlock.digest":
+		if e.ComplexityRoot.SenderBlock.Digest == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SenderBlock.Digest(childComplexity), true
 
 	case "SharedRow.handle":
 		if e.ComplexityRoot.SharedRow.Handle == nil {
@@ -7879,6 +7958,13 @@ type Query {
     "Cursor of the last one read."
     after: String
   ): ErasureConnection!
+  "Whether a sender is blocked. A replay knows senders only by their digests."
+  senderBlock(
+    "The sender as mail names her, such as email:ada@example.org, or the digest of a block."
+    id: String!
+  ): SenderBlock!
+  "The blocked senders, newest first."
+  senderBlocks: [SenderBlock!]!
   "The fleet's duties, by name. Their leases are read from the log's leader, and their holders have two seconds to answer."
   duties: [Duty!]
   "The embedded servers of the event log, by id. It needs no quorum. Refused with NOT_EMBEDDED by a node that hosts none."
@@ -8210,6 +8296,18 @@ type Event {
   reason: String
   "What it says; null when that takes more than 16 KiB."
   data: JSON
+}
+
+"Whether a sender's mail is dropped. It names the sender only by a keyed digest."
+type SenderBlock {
+  "A keyed digest of the sender. Empty below feature level 4, where nobody is blocked."
+  digest: String!
+  "Her mail is dropped."
+  blocked: Boolean!
+  "Who blocked her; null if she is not blocked."
+  by: String
+  "When; null if she is not blocked."
+  at: Time
 }
 
 "The receipt of an erasure. It names the customer only by a keyed digest."
@@ -8545,6 +8643,16 @@ type Mutation {
     "The reason, which the log keeps for good: 1 to 500 bytes without line breaks. It must not name the customer."
     reason: String!
   ): Erasure!
+  "Has a sender's mail dropped at all seats, also what waits already. It needs feature level 4, and is safe to repeat. At most 5000 senders can be blocked."
+  blockSender(
+    "The sender as mail names her, such as email:ada@example.org, or the digest of a block."
+    id: String!
+  ): SenderBlock!
+  "Ends a block. Mail that was dropped does not come back. It is safe to repeat."
+  unblockSender(
+    "The sender as mail names her, such as email:ada@example.org, or the digest of a block."
+    id: String!
+  ): SenderBlock!
   "Keeps a seat's skill from being archived while it is not used."
   pinSkill(
     "Handle of the seat."
@@ -12961,6 +13069,20 @@ func (ec *executionContext) childFields_SendResult(ctx context.Context, field gr
 	return nil, fmt.Errorf("no field named %q was found under type SendResult", field.Name)
 }
 
+func (ec *executionContext) childFields_SenderBlock(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "digest":
+		return ec.fieldContext_SenderBlock_digest(ctx, field)
+	case "blocked":
+		return ec.fieldContext_SenderBlock_blocked(ctx, field)
+	case "by":
+		return ec.fieldContext_SenderBlock_by(ctx, field)
+	case "at":
+		return ec.fieldContext_SenderBlock_at(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type SenderBlock", field.Name)
+}
+
 func (ec *executionContext) childFields_SharedRow(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "handle":
@@ -13762,6 +13884,20 @@ func (ec *executionContext) field_Mutation_approveJob_args(ctx context.Context, 
 		return nil, err
 	}
 	args["dryRun"] = arg2
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_blockSender_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg0
 	return args, nil
 }
 
@@ -14838,6 +14974,20 @@ func (ec *executionContext) field_Mutation_teachSkill_args(ctx context.Context, 
 		return nil, err
 	}
 	args["reason"] = arg5
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_unblockSender_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg0
 	return args, nil
 }
 
@@ -16154,6 +16304,20 @@ func (ec *executionContext) field_Query_seats_args(ctx context.Context, rawArgs 
 		return nil, err
 	}
 	args["after"] = arg2
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_senderBlock_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg0
 	return args, nil
 }
 
@@ -28424,6 +28588,94 @@ func (ec *executionContext) fieldContext_Mutation_erase(ctx context.Context, fie
 	return fc, nil
 }
 
+func (ec *executionContext) _Mutation_blockSender(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_blockSender(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().BlockSender(ctx, fc.Args["id"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.SenderBlock) graphql.Marshaler {
+			return ec.marshalNSenderBlock2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSenderBlock(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_blockSender(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_SenderBlock(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_blockSender_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_unblockSender(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_unblockSender(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().UnblockSender(ctx, fc.Args["id"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.SenderBlock) graphql.Marshaler {
+			return ec.marshalNSenderBlock2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSenderBlock(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_unblockSender(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_SenderBlock(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_unblockSender_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Mutation_pinSkill(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -32892,6 +33144,82 @@ func (ec *executionContext) fieldContext_Query_erasures(ctx context.Context, fie
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_senderBlock(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_senderBlock(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().SenderBlock(ctx, fc.Args["id"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.SenderBlock) graphql.Marshaler {
+			return ec.marshalNSenderBlock2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSenderBlock(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_senderBlock(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_SenderBlock(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_senderBlock_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_senderBlocks(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_senderBlocks(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Query().SenderBlocks(ctx)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.SenderBlock) graphql.Marshaler {
+			return ec.marshalNSenderBlock2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSenderBlockᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_senderBlocks(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_SenderBlock(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_duties(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -36624,6 +36952,98 @@ func (ec *executionContext) fieldContext_SendResult_completion(_ context.Context
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _SenderBlock_digest(ctx context.Context, field graphql.CollectedField, obj *model.SenderBlock) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SenderBlock_digest(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Digest, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_SenderBlock_digest(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SenderBlock", field, false, false, "String")
+}
+
+func (ec *executionContext) _SenderBlock_blocked(ctx context.Context, field graphql.CollectedField, obj *model.SenderBlock) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SenderBlock_blocked(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Blocked, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_SenderBlock_blocked(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SenderBlock", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _SenderBlock_by(ctx context.Context, field graphql.CollectedField, obj *model.SenderBlock) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SenderBlock_by(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.By, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_SenderBlock_by(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SenderBlock", field, false, false, "String")
+}
+
+func (ec *executionContext) _SenderBlock_at(ctx context.Context, field graphql.CollectedField, obj *model.SenderBlock) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SenderBlock_at(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.At, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_SenderBlock_at(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SenderBlock", field, false, false, "Time")
 }
 
 func (ec *executionContext) _SharedRow_handle(ctx context.Context, field graphql.CollectedField, obj *model.SharedRow) (ret graphql.Marshaler) {
@@ -46554,6 +46974,20 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "blockSender":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_blockSender(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "unblockSender":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_unblockSender(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		case "pinSkill":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_pinSkill(ctx, field)
@@ -47865,6 +48299,18 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_erasures(ctx, field)
 				})
+		case "senderBlock":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_senderBlock(ctx, field)
+				})
+		case "senderBlocks":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_senderBlocks(ctx, field)
+				})
 		case "duties":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
 				true, false,
@@ -49099,6 +49545,54 @@ func (ec *executionContext) _SendResult(ctx context.Context, sel ast.SelectionSe
 			}
 		case "completion":
 			out.Values[i] = ec._SendResult_completion(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var senderBlockImplementors = []string{"SenderBlock"}
+
+func (ec *executionContext) _SenderBlock(ctx context.Context, sel ast.SelectionSet, obj *model.SenderBlock) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, senderBlockImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("SenderBlock")
+		case "digest":
+			out.Values[i] = ec._SenderBlock_digest(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "blocked":
+			out.Values[i] = ec._SenderBlock_blocked(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "by":
+			out.Values[i] = ec._SenderBlock_by(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "at":
+			out.Values[i] = ec._SenderBlock_at(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
@@ -52683,6 +53177,30 @@ func (ec *executionContext) marshalNSendResult2ᚖgithubᚗcomᚋseatᚑtenure�
 		return graphql.Null
 	}
 	return ec._SendResult(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNSenderBlock2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSenderBlockᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.SenderBlock) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNSenderBlock2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSenderBlock(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNSenderBlock2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSenderBlock(ctx context.Context, sel ast.SelectionSet, v *model.SenderBlock) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "SenderBlock!")
+		return graphql.Null
+	}
+	return ec._SenderBlock(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNSharedRow2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSharedRowᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.SharedRow) graphql.Marshaler {

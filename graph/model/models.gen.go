@@ -1392,6 +1392,18 @@ type SendResult struct {
 	Completion *Completion `json:"completion,omitempty"`
 }
 
+// Whether a sender's mail is dropped. It names the sender only by a keyed digest.
+type SenderBlock struct {
+	// A keyed digest of the sender. Empty below feature level 4, where nobody is blocked.
+	Digest string `json:"digest"`
+	// Her mail is dropped.
+	Blocked bool `json:"blocked"`
+	// Who blocked her; null if she is not blocked.
+	By *string `json:"by,omitempty"`
+	// When; null if she is not blocked.
+	At *time.Time `json:"at,omitempty"`
+}
+
 // A row of a seat's memory.
 type SharedRow struct {
 	// The seat.

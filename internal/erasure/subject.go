@@ -22,6 +22,13 @@ func (k Key) Digest(kind events.ErasureKind, name string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
+// Blocked returns what stands for a blocked sender. It differs from her Digest, because whoever may ask whether she is
+// blocked must not learn from it whether she was erased.
+func (k Key) Blocked(sender string) string { return k.Digest("block", canonical(sender)) }
+
+// IsDigest reports whether a text has the form of a digest.
+func IsDigest(s string) bool { return len(s) == 32 && strings.Trim(s, "0123456789abcdef") == "" }
+
 // work returns the token of a seat's row, job or turn. The key of a row may be the plain digest of a name.
 func (k Key) work(seat, key string) string { return k.Digest("work", seat+"/"+key) }
 

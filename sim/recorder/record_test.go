@@ -45,7 +45,7 @@ func TestRecordTheShop(t *testing.T) {
 		defer close(f.recorded)
 		f.start(nodeIDs...)
 		f.apply("we open", intern, temp)
-		for _, act := range []func(){f.refundThroughAKill, f.serveCustomers, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.leaveWorkOpen} {
+		for _, act := range []func(){f.refundThroughAKill, f.serveCustomers, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.blockSpammers, f.leaveWorkOpen} {
 			act()
 		}
 		asked := f.other(nil)
@@ -327,6 +327,14 @@ func (f *fleet) erase() {
 		f.t.Fatalf("erase: %s %v", answer, err)
 	}
 	completed()
+}
+
+// blockSpammers leaves one sender blocked, and one unblocked again.
+func (f *fleet) blockSpammers() {
+	answer, err := f.other(nil).ask("ops", `mutation {a: blockSender(id: "site:spam") {digest} b: blockSender(id: "site:ida") {digest} unblockSender(id: "site:ida") {digest}}`)
+	if err != nil || strings.Contains(string(answer), `"errors"`) {
+		f.t.Fatalf("block: %s %v", answer, err)
+	}
 }
 
 // leaveWorkOpen leaves what an export has only while it lasts: cursors in each state, calls under way, a job that waits.

@@ -15,6 +15,7 @@ const (
 	skipOwn       = "own"
 	skipNoSender  = "no_sender"
 	skipStranger  = "not_allowed"
+	skipBlocked   = "blocked"
 	skipTooMany   = "too_many"
 	skipTooLarge  = "too_large"
 )

@@ -225,7 +225,11 @@ func (r *reader) take(ctx context.Context, uid uint32) (acted bool, err error) {
 		now = time.Unix(m.arrived, 0)
 	}
 	sender := senderKey(h.From)
-	switch why, sent := unwanted(r.account, h), r.at.counted(sender, now); {
+	why, err := r.whySkip(ctx, h)
+	if err != nil {
+		return false, err
+	}
+	switch sent := r.at.counted(sender, now); {
 	case uid <= r.at.Backlog:
 	case r.at.predates(m.listed, h): // its date will tell that again, so it needs no stamp
 		r.skipped(uid, h, skipOld)
@@ -252,6 +256,22 @@ func (r *reader) take(ctx context.Context, uid uint32) (acted bool, err error) {
 	}
 	r.at.remember(h.stamp(), arrived)
 	return acted, nil
+}
+
+// whySkip returns why a message gets no answer of any kind and is not counted, or "".
+func (r *reader) whySkip(ctx context.Context, h Heading) (string, error) {
+	if why := unwanted(r.account, h); why != "" || r.Blocked == nil {
+		return why, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, logTimeout)
+	defer cancel()
+	switch blocked, err := r.Blocked(ctx, senderPrefix+h.From); {
+	case err != nil:
+		return "", storeError{err}
+	case blocked:
+		return skipBlocked, nil
+	}
+	return "", nil
 }
 
 // accept stores a message as mail, parks it, or tells its sender that it is too large.

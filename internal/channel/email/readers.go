@@ -45,9 +45,11 @@ type Readers struct {
 	Files   FileStore
 	Notices Notifier
 	// Party, if not nil, names the party of a sender.
-	Party  func(ctx context.Context, kind allowance.Kind, seat, name string) (allowance.Party, error)
-	Source string // of the mail
-	Log    *slog.Logger
+	Party func(ctx context.Context, kind allowance.Kind, seat, name string) (allowance.Party, error)
+	// Blocked, if not nil, reports whether a sender's mail is to be dropped.
+	Blocked func(ctx context.Context, sender string) (bool, error)
+	Source  string // of the mail
+	Log     *slog.Logger
 
 	mu    sync.Mutex // guards what follows
 	seats map[string]*reading

@@ -31,6 +31,8 @@ type Events struct {
 	Notify func(context.Context, channel.Post)
 	// Pressed, if not nil, carries out what a person did with a card.
 	Pressed func(context.Context, channel.Press) error
+	// Blocked, if not nil, reports whether a sender's mail is to be dropped.
+	Blocked func(ctx context.Context, sender string) (bool, error)
 
 	fetching  singleflight.Group // by seat and mail id: Slack repeats an event whose files take long
 	once      sync.Once
@@ -94,6 +96,8 @@ func (e *Events) parse(role company.Role, body []byte) (hook.Accepted, error) {
 		return hook.Ignored(), nil
 	case !message.isMessage() || !thread.isMessage() || !userPattern.MatchString(user):
 		return hook.Accepted{}, errors.New("the event's user, channel, ts or thread_ts is malformed")
+	case e.blocked("slack:" + user):
+		return hook.Ignored(), nil
 	}
 	data := hook.Marshal(mailData{words(event), in, message.TS, thread.TS})
 	if thread == message && message.isDirect() { // people write direct messages one below the other
@@ -111,6 +115,18 @@ func (e *Events) parse(role company.Role, body []byte) (hook.Accepted, error) {
 		accepted.Before = func(ctx context.Context) error { return e.attach(ctx, role, m, files) }
 	}
 	return accepted, nil
+}
+
+// blocked reports whether a sender is known to be blocked. If that cannot be told before Slack stops waiting, the mail
+// is stored, and the seat's holder decides.
+func (e *Events) blocked(sender string) bool {
+	if e.Blocked == nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), eventTimeout/4)
+	defer cancel()
+	blocked, _ := e.Blocked(ctx, sender)
+	return blocked
 }
 
 // refuse tells the sender that its message, or some of it, was not read.

@@ -5,6 +5,7 @@ var Refused = map[string]string{
 	"Query.waitingMail": "an export does not have the mail that waited",
 	"Query.checkCall":   "only running nodes know a seat's tools and totals",
 	"Query.logServers":  "the broker's servers are no events",
+	"Query.senderBlock": "an export does not have the key that names senders",
 }
 
 // Unknown lists the fields that a replay answers with null or UNKNOWN, or otherwise than a node, each with its reason.

@@ -59,6 +59,8 @@ type Intake struct {
 	View Viewer
 	// Resent reports whether the sender may have sent parked mail again under its id. Then that copy decides.
 	Resent func(context.Context, projections.Parked) bool
+	// Blocked, if not nil, reports whether a sender's mail is to be dropped.
+	Blocked func(ctx context.Context, sender string) (bool, error)
 	// Previews may be nil.
 	Previews interface {
 		Open(key live.Key, shown bool) *live.Reader
@@ -67,6 +69,9 @@ type Intake struct {
 
 // ErrForbidden means that the principal may not send or read that mail. Errors that match it say why.
 var ErrForbidden = errors.New("the caller may not send or read this mail")
+
+// ErrBlocked refuses the mail of a blocked sender.
+var ErrBlocked = errors.New("the sender is blocked, so the mail was dropped; `tenure sender unblock` ends that")
 
 // InvalidError says what is wrong with one field of a mail.
 type InvalidError struct{ Field, Problem string }
@@ -126,7 +131,7 @@ func (in *Intake) Party(who identity.Principal, mail events.Mail) string {
 	return mail.Baggage.Party
 }
 
-// Check returns why Submit would refuse the mail: ErrForbidden, *InvalidError or *NoSeatError.
+// Check returns why Submit would refuse the mail: ErrForbidden, ErrBlocked, *InvalidError or *NoSeatError.
 func (in *Intake) Check(ctx context.Context, who identity.Principal, mail events.Mail) error {
 	if err := permit(who, mail); err != nil {
 		return err
@@ -134,7 +139,23 @@ func (in *Intake) Check(ctx context.Context, who identity.Principal, mail events
 	if err := Validate(Own(who, mail)); err != nil {
 		return err
 	}
-	return in.Addressed(ctx, who, mail.Handle)
+	if err := in.Addressed(ctx, who, mail.Handle); err != nil {
+		return err
+	}
+	return in.refuseBlocked(ctx, who, Own(who, mail))
+}
+
+// refuseBlocked returns ErrBlocked if the mail's author, as conversations show her, is blocked.
+func (in *Intake) refuseBlocked(ctx context.Context, who identity.Principal, mail events.Mail) error {
+	if in.Blocked == nil {
+		return nil
+	}
+	mail.Actor = who.ID
+	blocked, err := in.Blocked(ctx, mail.Author())
+	if blocked {
+		return ErrBlocked
+	}
+	return err
 }
 
 // Validate checks the fields of a mail that its caller chooses.
