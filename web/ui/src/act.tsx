@@ -1,7 +1,7 @@
 // What a person can do from the page. One dialog says what it would do, asks why, and does it.
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { ask } from './api'
 import { pause, turned } from './fleet'
 import { may } from './rights'
@@ -25,6 +25,15 @@ const chosen = signal<Act | null>(null)
 /** The action that the node has just accepted. */
 export const accepted = signal<Act | null>(null)
 addEventListener('hashchange', () => (accepted.value = null))
+
+/** useLeaving calls close when the screen changes. A dialog that is busy stays, because it has yet to say how that went. */
+export function useLeaving(busy: boolean, close: () => void): void {
+  useLayoutEffect(() => {
+    if (busy) return
+    addEventListener('hashchange', close)
+    return () => removeEventListener('hashchange', close)
+  }, [busy])
+}
 
 /** Button is there only for those who may use it. */
 export function Button({ act, quiet, off }: { act: Act; quiet?: boolean; off?: boolean }) {
@@ -68,6 +77,7 @@ function Form({ act }: { act: Act }) {
   const [failed, fail] = useState('')
   const [busy, work] = useState(false)
   const close = () => { if (chosen.value === act) chosen.value = null }
+  useLeaving(busy, close)
   useEffect(() => {
     box.current!.showModal()
     box.current!.scrollTop = 0 // focusing the reason scrolls past long details

@@ -85,12 +85,18 @@ export function fieldsOf(json: string): Field[] {
   })
 }
 
-export function isValid({ isString, text }: Field): boolean {
+export function isValid({ isString, text }: Pick<Field, 'isString' | 'text'>): boolean {
   try {
     return isString || JSON.parse(text) !== undefined
   } catch {
     return false
   }
+}
+
+/** inWords writes arguments in one line, as "order: A-23". What is no object, or was shortened, stays as it is. */
+export function inWords(json: string): string {
+  const fields = isValid({ isString: false, text: json }) ? fieldsOf(json) : []
+  return fields.length || json === '{}' ? fields.map((f) => `${f.name}: ${f.text}`).join(', ') : json
 }
 
 /** objectOf writes valid fields as a JSON object, with their numbers as they were typed. */

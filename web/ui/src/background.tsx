@@ -3,10 +3,12 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { gql } from './api'
+import { inWords } from './arguments'
 import { Badge } from './badge'
-import { Unseen } from './list'
+import { nameOf } from './customer'
+import { More, Unseen } from './list'
 import type { Job, JobLookup } from './schema'
-import { count } from './words'
+import { count, toolName } from './words'
 
 const query = gql`query($id: ID!) {
   job(id: $id) { background { sender senderName message reason earlierLookups lookups { tool arguments result failed cut withheld } } }
@@ -28,7 +30,7 @@ export function Background({ job, withMessage }: { job: Job; withMessage?: boole
       {withMessage && (
         <Fact label="Message">
           <div class="quoted">
-            {(b.sender || b.senderName) && <p class="meta">{b.sender && <bdi class="handle">{b.sender}</bdi>}{b.senderName && <span>“<bdi>{b.senderName}</bdi>”</span>}</p>}
+            {(b.sender || b.senderName) && <p class="meta"><bdi class="handle">{nameOf(b.sender, b.senderName)}</bdi>{b.senderName && <bdi>{nameOf(b.sender)}</bdi>}</p>}
             {b.message ? <p class="verbatim prose" dir="auto" tabIndex={0}>{b.message}</p> : <p class="soft">No text of it is kept.</p>}
           </div>
         </Fact>
@@ -46,13 +48,14 @@ export function Background({ job, withMessage }: { job: Job; withMessage?: boole
 const isOutside = (l: JobLookup): boolean => l.tool === 'ask' || l.tool.includes('__')
 
 function Lookup({ lookup: l, open }: { lookup: JobLookup; open: boolean }): JSX.Element {
-  const name = <><code>{l.tool}</code> {l.failed && <><Badge status={['bad', 'failed']} /> </>}</>
+  const name = <><b>{toolName(l.tool)}</b> {l.failed && <><Badge status={['bad', 'failed']} /> </>}</>
   if (l.withheld) return <p class="lookup">{name}<span class="soft">not shown here</span></p>
   return (
     <details class="lookup" open={open}>
-      <summary>{name}<bdi>{l.arguments}</bdi></summary>
+      <summary>{name}<bdi>{inWords(l.arguments ?? '')}</bdi></summary>
       <p class="verbatim prose" dir="auto" tabIndex={0}>{l.result ?? 'It returned nothing.'}</p>
       {l.cut && <p class="meta">Shortened</p>}
+      <More title="Exact call">{() => <p class="verbatim"><code>{l.tool} {l.arguments}</code></p>}</More>
     </details>
   )
 }

@@ -13,5 +13,5 @@ export const SeatLink = ({ handle }: { handle: string }): JSX.Element =>
 
 /** ThreadLink names the seat too, because a chain without a completed turn is found only in that seat's inbox. */
 export function ThreadLink({ chain, handle }: { chain?: string | null; handle: string }): ComponentChildren {
-  return chain && mayOpen('thread') && <a class="link" href={link('thread', { chain, handle })}>Thread</a>
+  return chain && mayOpen('thread') && <a class="link" href={link('thread', { chain, handle })}>What it led to</a>
 }

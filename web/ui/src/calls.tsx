@@ -1,5 +1,6 @@
 import { useAnswer } from './answer'
 import { gql } from './api'
+import { inWords } from './arguments'
 import { Entry, List, More, said, Unseen } from './list'
 import { link, note, place } from './place'
 import { mayOpen } from './rights'
@@ -41,15 +42,16 @@ export function Calls({ handle }: { handle: string }) {
 function OneCall({ c, handle }: { c: Call; handle: string }) {
   return (
     <Entry what={<><CallName call={c} /> <span class={ill(c.outcome) ? 'warn' : 'soft'}>{outcomes[c.outcome]}</span></>}
-      about={<>{c.began ? clock(c.began) : 'when is not known'}{c.began && c.ended && `, took ${took(Date.parse(c.ended) - Date.parse(c.began))}`}, epoch {c.epoch}{c.node && `, its effects stay on ${c.node}`}</>}>
-      {c.arguments !== null && <p class="clip soft">{JSON.stringify(c.arguments)}</p>}
+      about={<>{c.began ? clock(c.began) : 'when is not known'}{c.began && c.ended && `, took ${took(Date.parse(c.ended) - Date.parse(c.began))}`}{c.node && `, its effects stay on ${c.node}`}</>}>
+      {c.arguments !== null && <p class="clip soft">{inWords(JSON.stringify(c.arguments))}</p>}
       {c.why && <p class={ill(c.outcome) ? 'warn' : ''}>{c.why}</p>}
       <More title="Arguments and result">
         {() => (
           <>
             <pre aria-label="Arguments">{c.arguments === null ? 'The arguments are not kept.' : JSON.stringify(c.arguments, null, 2)}</pre>
             <pre aria-label="Result">{c.result === null ? 'No result is kept.' : said(c.result)}</pre>
-            {mayOpen('mail') && c.eventIds.map((id) => <p><a class="link" href={link('mail', { to: handle, id })}>The mail that it was made for</a></p>)}
+            <p class="soft">Made in epoch {c.epoch} of the seat.</p>
+            {mayOpen('mail') && c.eventIds.map((id) => <p><a class="link" href={link('mail', { to: handle, id })}>The message that it was made for</a></p>)}
           </>
         )}
       </More>

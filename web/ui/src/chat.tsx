@@ -2,6 +2,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { gql } from './api'
+import { isSender, nameOf } from './customer'
 import { param } from './filters'
 import { List, Unseen } from './list'
 import { nodesOf, type Page } from './pages'
@@ -32,7 +33,7 @@ export function Chat({ handle }: { handle: string }): JSX.Element {
             <li key={c.key}>
               <a href={link('seat', { handle, conversation: c.key })} aria-current={c.key === conversation}>
                 <span class="ellipsis" title={c.key}>{titleOf(c)}</span>
-                <small class="ellipsis">{[c.ended && clock(c.ended, {}), ...c.people].filter(Boolean).join(', ')}</small>
+                <small class="ellipsis">{[c.ended && clock(c.ended, {}), ...c.people.map((sender) => nameOf(sender))].filter(Boolean).join(', ')}</small>
               </a>
             </li>
           )}
@@ -44,7 +45,7 @@ export function Chat({ handle }: { handle: string }): JSX.Element {
 
 /** titleOf prefers the latest message to a key that was generated. */
 function titleOf({ key, asked }: Conversation): string {
-  if (!/^(console-[\da-f]{8}|(job-)?[\da-f]{32,})$/.test(key)) return key
+  if (!/^(console-[\da-f]{8}|(job-)?[\da-f]{32,})$/.test(key)) return nameOf(key)
   return isJobResult(asked) ? 'Result of a job' : excerpt(asked.replace(/^question: /, '')).trim() || key
 }
 
@@ -54,9 +55,10 @@ function Messages({ handle, conversation }: Props): JSX.Element {
   const { got, why, turns, earlier, again } = useTurns({ handle, conversation, first: 20 })
   const open = useAnswer<{ waitingMail?: Page<WaitingMail> | null; parkedMail: Page<ParkedMail> }>(inbox, { handle }, 1500)
   const here = (m: { conversation: string | null }): boolean => !param('before') && (!conversation || m.conversation === conversation)
+  const withCustomer = !!conversation && turns.some((t) => t.from.some(isSender))
   const items = [
     ...inOrder([
-      ...turns.map((t): Timed => [t.completion.at, <TurnView key={t.position} turn={t} />]),
+      ...turns.map((t): Timed => [t.completion.at, <TurnView key={t.position} turn={t} withCustomer={withCustomer} />]),
       ...nodesOf(open.got?.parkedMail).filter(here).map((m): Timed => [m.at, <ParkedNote key={`parked ${m.position}`} mail={m} />]),
     ]),
     ...nodesOf(open.got?.waitingMail).filter((m) => here(m) && isOpen(m, handle, turns)).map((m) => <OpenMail key={`open ${m.position}`} mail={m} handle={handle} />),
@@ -98,6 +100,7 @@ function Composer({ handle, conversation, sent }: Props & { sent: () => void }):
   }
   return (
     <form class="composer" onSubmit={submit}>
+      <p class="mark"><b>Its tools are live:</b> a refund that you ask for here is really made. You write to the agent, not to a customer.</p>
       <textarea aria-label={`Message to ${handle}`} placeholder={conversation ? `Write to ${handle}` : `Start a conversation with ${handle}`} rows={2} readOnly={busy}
         value={text} onInput={(e) => setText(e.currentTarget.value)} onKeyDown={(e) => { if (e.key === 'Enter' && !e.shiftKey && !e.isComposing) void submit(e) }} />
       <button class="do" disabled={busy || !text.trim()}>Send</button>

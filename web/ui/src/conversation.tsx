@@ -5,7 +5,7 @@ import { Button } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge, SeatLink } from './badge'
-import { Avatar, channels, states, titleOf } from './customer'
+import { Avatar, channels, isSender, nameOf, states, titleOf } from './customer'
 import type { Erasable } from './erase'
 import { param } from './filters'
 import { ended } from './fleet'
@@ -84,14 +84,15 @@ export function Conversation({ which, back, erase }: Props): JSX.Element {
 function Heading({ c, erase }: { c: ConversationStatus; erase: Props['erase'] }): JSX.Element {
   const { handle, conversation, customer } = c
   const name = titleOf(c)
-  const sender = customer?.includes(':') ? customer : null // else a seat or a token
+  const sender = isSender(customer) ? customer : null
+  const address = nameOf(sender ?? conversation)
   const runs = conversation && c.unanswered.some((m) => m.state === 'WORKING')
   return (
     <>
       <Avatar name={name} />
       <div class="whose">
         <div><h2 class="ellipsis"><bdi>{name}</bdi></h2><Badge status={states[c.state]} /></div>
-        <p class="meta"><span>{channels[c.channel] ?? c.channel} with <SeatLink handle={handle} /></span><bdi class="ellipsis">{sender ?? conversation}</bdi></p>
+        <p class="meta"><span>{channels[c.channel] ?? c.channel} with <SeatLink handle={handle} /></span>{address !== name && <bdi class="ellipsis">{address}</bdi>}</p>
       </div>
       <div class="acts">
         {runs && <Button act={{ name: 'Stop', on: `the turn for ${name}`, mutation: 'stopConversation', args: { handle, conversation } }} />}
@@ -125,18 +126,20 @@ const maxUnanswered = 50 // that are shown
 function Log({ c, turns, earlier }: { c: ConversationStatus } & Omit<Shown, 'c'>): JSX.Element {
   const { handle, job } = c
   const log = useSteady()
+  const withCustomer = isSender(c.customer) || turns.some((t) => t.from.some(isSender))
   const latest = !param('before')
   const open = latest ? c.unanswered.filter((m) => !turns.some((t) => t.completion.eventIds.includes(m.id))) : []
   const running = open.filter((m) => m.state === 'WORKING')
   const waiting = open.filter((m) => !m.parked && m.state !== 'WORKING')
-  const item = (m: Message): JSX.Element => <Unanswered key={`${m.id} ${m.parked}`} message={m} handle={handle} />
+  const item = (m: Message): JSX.Element => <Unanswered key={`${m.id} ${m.parked}`} message={m} handle={handle} withCustomer={withCustomer} />
   return (
     <div ref={log} class="scroller" role="log" aria-label="Messages" tabIndex={0}>
       <div>
+        <Ids c={c} />
         <TurnPager earlier={earlier} />
         <ol class="turns">
           {inOrder([
-            ...turns.map((t): Timed => [t.completion.at, <TurnView key={t.position} turn={t} />]),
+            ...turns.map((t): Timed => [t.completion.at, <TurnView key={t.position} turn={t} withCustomer={withCustomer} />]),
             ...open.filter((m) => m.parked).map((m): Timed => [m.at, item(m)]),
           ])}
           {latest && job && !turns.some((t) => jobOf(t) === job) && <li class="turn"><div class="message"><JobById id={job} /></div></li>}
@@ -152,20 +155,26 @@ function Log({ c, turns, earlier }: { c: ConversationStatus } & Omit<Shown, 'c'>
   )
 }
 
+/** Ids has what commands and the API call this conversation. */
+function Ids({ c }: { c: ConversationStatus }): JSX.Element {
+  const ids = Object.entries({ Seat: c.handle, Customer: c.customer, Conversation: c.conversation, Message: c.eventId }).filter(([, id]) => id)
+  return <More title="Technical details">{() => <dl class="fields">{ids.map(([name, id]) => <div><dt>{name}</dt><dd class="verbatim"><code>{id}</code></dd></div>)}</dl>}</More>
+}
+
 function BudgetWait({ handle }: { handle: string }): ComponentChildren {
   const why = useAnswer<{ seat: Pick<Seat, 'budgetWait'> | null }>(budget, { handle }, 3000).got?.seat?.budgetWait
   return why && <p class="warn">It waits: {why}.</p>
 }
 
-function Unanswered({ message: m, handle }: { message: Message; handle: string }): ComponentChildren {
+function Unanswered({ message: m, handle, withCustomer }: { message: Message; handle: string; withCustomer: boolean }): ComponentChildren {
   const progress = m.parked ? undefined : progressOf(m.state === 'WORKING' ? 'RUNNING' : m.state === 'FAILED' ? 'FAILED' : 'READ', handle)
   return (
     <li class="turn">
-      <MessageView message={m} status={progress?.[0] === 'good' ? undefined : progress} />
+      <MessageView message={m} status={progress?.[0] === 'good' ? undefined : progress} withCustomer={withCustomer} />
       {m.why && m.state === 'FAILED' && (
         <div class="message">
           <p class="meta">
-            <SeatLink handle={handle} /><Badge status={['bad', m.parked ? 'parked' : 'failed']} />
+            <SeatLink handle={handle} /><Badge status={['bad', m.parked ? 'set aside' : 'failed']} />
             {m.parked && <Button quiet act={{ name: 'Replay', on: 'this message', mutation: 'replayParked', args: { handle, positions: [m.parked] } }} />}
           </p>
           <p class="verbatim">{m.why}</p>

@@ -88,7 +88,7 @@ function Listing({ filter, now }: ListingProps): JSX.Element {
           <p class="nothing" role="status">{cursors.length > 1 ? 'There are no more.' : narrowed ? 'No conversation matches.' : 'No conversations yet.'} They are kept for seven days.</p>
         )}
         <ul>{nodesOf(page).map((c) => <Row key={`${c.handle} ${c.conversation} ${c.eventId}`} c={c} now={now} />)}</ul>
-        {page && !page.openKnown && !ended.value && <p class="warn">More mail waits or is parked than this list reads, so some conversations are missing or seem done.</p>}
+        {page && !page.openKnown && !ended.value && <p class="warn">More messages wait or are set aside than this list reads, so some conversations are missing or seem done.</p>}
         {page && !searching && (next || cursors.length > 1) && (
           <div class="pager">
             <button disabled={cursors.length === 1} onClick={() => go(cursors.slice(0, -1))}>Newer</button>

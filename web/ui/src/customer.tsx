@@ -10,13 +10,16 @@ export const states: Record<ConversationState, Status> = {
   STOPPED: ['plain', 'Stopped'], DONE: ['plain', 'Done'],
 }
 
-/** nameOf returns what to call a sender. A search finds each of its words. */
-export function nameOf(sender: string | null, name: string | null): string {
+/** nameOf returns what to call a sender, or the conversation that has her id as its key. A search finds each of its words. */
+export function nameOf(sender: string | null, name?: string | null): string {
   const [, kind, id] = sender?.match(/^web:[^:]+:(visitor|user):(.+)$/) ?? []
   return name || (kind ? (kind === 'user' ? `User ${id}` : `Visitor ${id.slice(0, 6)}`) : sender?.replace(/^email:/, '') ?? '')
 }
 
-export const titleOf = (c: ConversationStatus): string => nameOf(c.customer, c.customerName) || (c.conversation ?? c.eventId!)
+export const titleOf = (c: ConversationStatus): string => nameOf(c.customer, c.customerName) || nameOf(c.conversation) || c.eventId!
+
+/** isSender tells somebody outside from a seat or an API token, whose names have no colon. */
+export const isSender = (from: string | null): from is string => !!from?.includes(':')
 
 export function Avatar({ name }: { name: string }): JSX.Element {
   const initials = (name.replace(/@.*/, '').match(/(?<![\p{L}\p{M}\d])\p{L}/gu) ?? ['#']).slice(0, 2).join('').toUpperCase()

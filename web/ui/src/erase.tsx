@@ -1,6 +1,7 @@
 // Erasing a customer: what it would erase, the reason, and the receipt.
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { useLeaving } from './act'
 import { useAnswer } from './answer'
 import { ask, gql } from './api'
 import { More, Unseen } from './list'
@@ -15,6 +16,12 @@ const progress = gql`query($id: ID!) { erasure(id: $id) { ${receipt} } }`
 
 const patience = 40_000 // milliseconds; the node answers after about 20 seconds
 
+/** places has the owner's words for where the node names its own parts. */
+const places: Record<string, string> = {
+  memory: 'things that agents remember', records: 'records of what agents read and did', attachments: 'messages with files', waiting: 'messages that wait',
+  parked: 'messages that were set aside', jobs: 'approvals, questions and jobs', completions: 'replies of agents, which are hidden',
+}
+
 /** Erasable has a sender, a conversation, or both. */
 export interface Erasable { name: string; sender: string | null; conversation: string | null }
 
@@ -23,6 +30,7 @@ export function EraseDialog({ of, close }: { of: Erasable; close: (erased: boole
   const [begun, setBegun] = useState<Erasure | null>(null)
   const [busy, setBusy] = useState(false)
   useEffect(() => box.current!.showModal(), [])
+  useLeaving(busy || !!begun, () => close(false))
   return (
     <dialog ref={box} class="erase" aria-labelledby="erase-title" onClose={() => (busy ? box.current?.showModal() : close(!!begun))}>
       {begun ? <Receipt begun={begun} close={() => close(true)} /> : <Request of={of} busy={busy} setBusy={setBusy} began={setBegun} cancel={() => close(false)} />}
@@ -73,7 +81,7 @@ function Found({ erasure: { found, seats }, lead }: { erasure: Erasure; lead: st
   return (
     <>
       <p>{lead}, on {seats.join(', ')}:</p>
-      <table class="found"><tbody>{found.map((f) => <tr><td>{f.what}</td><td>{f.count.toLocaleString('en')}</td></tr>)}</tbody></table>
+      <table class="found"><tbody>{found.map((f) => <tr><td>{places[f.place] ?? f.what}</td><td>{f.count.toLocaleString('en')}</td></tr>)}</tbody></table>
     </>
   )
 }

@@ -8,7 +8,7 @@ import { caller, ended, seats } from './fleet'
 import { Needs } from './fleet-screen'
 import { JobList, JobSummary } from './job'
 import { List, said, Unseen } from './list'
-import { activityOf, DayChart, Figures } from './load'
+import { activityOf, DayChart, Figures, type ForPeople, useForPeople } from './load'
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
 import { may, mayOpen, wholeCompany } from './rights'
@@ -35,6 +35,7 @@ const schedules = gql`query { nextSchedules(first: 5) { handle name next lastOut
 
 export function HomeScreen({ now }: { now: number }): JSX.Element {
   const all = wholeCompany()
+  const people = useForPeople()
   const waiting = may('DECIDE') ? 'Waiting for you' : 'Waiting for a person'
   return (
     <div class="sheet wide">
@@ -44,7 +45,7 @@ export function HomeScreen({ now }: { now: number }): JSX.Element {
           <div><h2>{waiting}</h2><JobList title={waiting} none="No approval or question is waiting." states={['WAITING', 'STUCK']} first={5} /></div>
           {all && <LatestTurns />}
         </div>
-        <div class="stack">{all && !ended.value && <Now />}<Seats />{all && <><Spending /><Schedules now={now} /></>}</div>
+        <div class="stack">{all && !ended.value && <Now people={people} now={now} />}<Seats people={people} now={now} />{all && <><Spending /><Schedules now={now} /></>}</div>
       </div>
     </div>
   )
@@ -56,9 +57,11 @@ export function Panel({ title, got, why, more, children }: PanelProps): JSX.Elem
   return <section aria-label={title}><div class="heading"><h2>{title}</h2>{more}</div><Unseen why={why} old={!!got} />{got ? children : !why && <p class="soft">Loading</p>}</section>
 }
 
-function Now(): JSX.Element {
+interface Waits { people: ForPeople; now: number }
+
+function Now(waits: Waits): JSX.Element {
   const { got, why } = useAnswer<{ fleet: Pick<Fleet, 'load'> }>(allLoad, {}, 1500)
-  return <Panel title="Conversations now" got={got} why={why}><div class="card big"><Figures load={why ? null : got?.fleet.load ?? null} /></div></Panel>
+  return <Panel title="Conversations now" got={got} why={why}><div class="card big"><Figures load={why ? null : got?.fleet.load ?? null} {...waits} /></div></Panel>
 }
 
 function summaryOf(t: Turn): ComponentChildren {
@@ -102,7 +105,7 @@ export function useOpenJobs(handle?: string): Page<Job> | undefined {
   return why ? undefined : got?.jobs
 }
 
-function Seats(): JSX.Element {
+function Seats(waits: Waits): JSX.Element {
   const jobs = useOpenJobs()
   const prefix = param('find')
   return (
@@ -115,7 +118,7 @@ function Seats(): JSX.Element {
             <li key={seat.handle} class="entry busy">
               <header><SeatLink handle={seat.handle} /><span class="soft ellipsis">{seat.title}</span><Badge status={activityOf(seat, jobs)} /></header>
               {trouble && <p class="warn ellipsis" title={trouble}>{trouble}</p>}
-              {ended.value ? <span /> : <Figures load={seat.load} handle={seat.handle} />}
+              {ended.value ? <span /> : <Figures brief load={seat.load} handle={seat.handle} {...waits} />}
               <DayChart hours={seat.turnsByHour} />
             </li>
           )

@@ -11,7 +11,7 @@ import { List, More, Unseen } from './list'
 import { link } from './place'
 import { may, mayOpen } from './rights'
 import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema'
-import { clock, excerpt, took } from './words'
+import { clock, excerpt, took, toolName } from './words'
 
 const fields = `id handle kind state outcome end why to by brief question answer title tool argumentsText requestedArgumentsText rule requester { channel user issuer } exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }`
 const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
@@ -54,10 +54,12 @@ export function JobById({ id }: { id: string }): JSX.Element {
   )
 }
 
+const titleOf = (job: Job): string => job.title || toolName(job.tool ?? '')
+
 /** JobSummary says in one line why a turn suspended. */
 export function JobSummary({ id }: { id: string }): JSX.Element {
   const job = useAnswer<{ job: Job | null }>(about, { id }).got?.job
-  const summary = job && { APPROVAL: job.title ? `Asked for approval: ${job.title}` : `Asked for approval to call ${job.tool}`, QUESTION: `Asked ${job.to}: ${job.question}`, SANDBOX: `Started a job: ${job.brief}` }[job.kind]
+  const summary = job && { APPROVAL: `Asked for approval: ${titleOf(job)}`, QUESTION: `Asked ${job.to}: ${job.question}`, SANDBOX: `Started a job: ${job.brief}` }[job.kind]
   return <bdi>{excerpt(summary ?? 'Started a job')}</bdi>
 }
 
@@ -92,7 +94,7 @@ function conversationOf({ id, handle, conversation, eventIds: [mail] }: Job): st
 /** JobCard shows what a person decides on as written: Markdown can hide text, as in the title of a link. */
 function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; standalone?: boolean }): JSX.Element {
   const asks = job.state === 'WAITING' ? 'asks' : 'asked'
-  const call = job.title ? <>{asks}: <b class="wraps"><bdi>{job.title}</bdi></b></> : <>{asks} to call <code>{job.tool}</code></>
+  const call = <>{asks}{!job.title && ' for approval'}: <b class="wraps"><bdi>{titleOf(job)}</bdi></b></>
   const what = { APPROVAL: call, QUESTION: `${asks} a question`, SANDBOX: 'started a sandbox job' }[job.kind]
   const running = job.state === 'RUNNING'
   return (
@@ -101,11 +103,11 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
       <Marks job={job} />
       {job.state === 'WAITING' && job.kind !== 'SANDBOX' && <Background job={job} withMessage={standalone} />}
       {job.brief && <p class="verbatim">{job.brief}</p>}
-      {job.kind === 'APPROVAL' && job.requester && <Fact label="Requester"><Who requester={job.requester} /></Fact>}
+      {job.kind === 'APPROVAL' && job.requester && <Fact label="Customer"><Who requester={job.requester} /></Fact>}
       {job.rule && <Fact label="Rule"><p class="verbatim">{job.rule}</p></Fact>}
-      {job.title && <Fact label="Tool"><code>{job.tool}</code></Fact>}
+      {job.tool && <Fact label="Tool"><code>{job.tool}</code></Fact>}
       {job.requestedArgumentsText && <Fact label="Asked for"><Arguments json={job.requestedArgumentsText} /></Fact>}
-      {job.argumentsText && <Fact label={job.requestedArgumentsText ? 'Changed to' : 'Arguments'}><Arguments json={job.argumentsText} /></Fact>}
+      {job.argumentsText && <Fact label={job.requestedArgumentsText ? 'Changed to' : 'Details'}><Arguments json={job.argumentsText} /></Fact>}
       {job.question && <Fact label="Question"><p class="verbatim">{job.question}</p></Fact>}
       {job.answer && <Fact label="Answer"><p class="verbatim">{job.answer}</p></Fact>}
       {job.why && !job.marks?.some((mark) => mark.text === job.why) && <Fact label="Why"><p class="verbatim">{job.why}</p></Fact>}
@@ -149,7 +151,7 @@ function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; 
   const answers = job.state === 'WAITING' && !approves
   const mine = job.mayDecide && may('DECIDE')
   const act = (name: string, mutation: string, more?: Partial<Act>): Act => ({
-    name, mutation, on: approves ? `${job.tool} for ${job.handle}` : `of ${job.handle}`, args: { id: job.id }, optionalReason: true, done: refresh,
+    name, mutation, on: approves ? `${toolName(job.tool ?? '')} for ${job.handle}` : `of ${job.handle}`, args: { id: job.id }, optionalReason: true, done: refresh,
     needs: ['cancelJob', 'retryJob'].includes(mutation) ? 'OPERATE' : 'DECIDE',
     details: <>{job.title && <p class="verbatim">{job.title}</p>}{job.argumentsText && <Arguments json={job.argumentsText} />}<Marks job={job} /></>, ...more,
   })

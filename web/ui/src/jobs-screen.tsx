@@ -9,8 +9,9 @@ const states: Record<keyof typeof groups, JobState[] | undefined> = { all: undef
 export function JobsScreen(): JSX.Element {
   return (
     <div class="sheet">
-      <div class="toolbar"><h2>Jobs</h2><Choice name="state" label="State" options={groups} /><Filter name="handle" label="Seat" /></div>
-      <JobList title="Jobs" none="No jobs match. A job is a command in a sandbox, a question to a person, or a call that needs approval." first={15} states={states[chosen('state', groups)]} handle={param('handle')} />
+      <div class="toolbar"><h2>Approvals and jobs</h2><Choice name="state" label="State" options={groups} /><Filter name="handle" label="Seat" /></div>
+      <p class="explains">Calls that need a person’s approval, questions to a person, and commands that run in a sandbox.</p>
+      <JobList title="Jobs" none="Nothing matches." first={15} states={states[chosen('state', groups)]} handle={param('handle')} />
     </div>
   )
 }

@@ -1,25 +1,46 @@
 // What seats are working on now, and what they did in the last day.
 import type { JSX } from 'preact'
+import { useAnswer } from './answer'
+import { gql } from './api'
 import type { Status } from './badge'
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
-import type { HourTurns, Job, Load, Seat, SeatState } from './schema'
+import type { ConversationStatus, HourTurns, Job, Load, Seat, SeatState } from './schema'
 import { clock, count, seconds, span } from './words'
 
-/** figuresOf returns null for what is not known. */
-function figuresOf(load: Load | null): Record<'running' | 'queued' | 'wait', string | null> {
-  if (!load) return { running: null, queued: null, wait: null }
-  const { waitingConversations: queued, moreWaiting: more, oldestWait } = load
+const waitingForPeople = gql`query($handle: ID) {
+  findConversations(handle: $handle, state: WAITING, first: 100) { edges { node { handle at } } pageInfo { hasNextPage } }
+}`
+
+/** ForPeople has the conversations that wait for a person, which a seat's load leaves out. It is undefined if they are not known. */
+export type ForPeople = Page<ConversationStatus> | undefined
+
+export function useForPeople(handle?: string): ForPeople {
+  const { got, why } = useAnswer<{ findConversations: Page<ConversationStatus> }>(waitingForPeople, { handle }, 3000)
+  return why ? undefined : got?.findConversations
+}
+
+interface FiguresProps { load: Load | null; people: ForPeople; now: number; handle?: string }
+
+/** figuresOf returns null for what is not known, and ends with a plus what may be more. */
+function figuresOf({ load, people, now, handle }: FiguresProps): Record<'running' | 'queued' | 'person' | 'wait', string | null> {
+  const atLeast = (n: number | null, more: boolean): string | null => (n === null || (more && !n) ? null : n.toLocaleString('en') + (more ? '+' : ''))
+  const waits = nodesOf(people).filter((c) => !handle || c.handle === handle).map((c) => now - Date.parse(c.at))
+  const morePeople = !people || people.pageInfo.hasNextPage // the list begins with the newest
+  const person = atLeast(waits.length, morePeople)
+  if (!load) return { running: null, queued: null, person, wait: null }
+  const queued = atLeast(load.waitingConversations, load.moreWaiting)
+  if (load.oldestWait) waits.push(1000 * seconds(load.oldestWait))
   return {
-    running: (load.runningTurns + load.heldConversations).toLocaleString('en'),
-    queued: queued === null || (more && !queued) ? null : queued.toLocaleString('en') + (more ? '+' : ''),
-    wait: oldestWait ? span(1000 * seconds(oldestWait)) : queued === 0 && !more ? 'none' : null,
+    running: (load.runningTurns + load.heldConversations).toLocaleString('en'), queued, person,
+    wait: waits.length ? span(Math.max(...waits)) + (morePeople ? '+' : '') : queued === '0' && person === '0' ? 'none' : null,
   }
 }
 
-/** Figures shows the load of one seat, or without a handle that of all. */
-export function Figures({ load, handle }: { load: Load | null; handle?: string }): JSX.Element {
-  const { running, queued, wait } = figuresOf(load)
+/** Figures shows the load of one seat, or without a handle that of all. With brief it fits a row of a list. */
+export function Figures({ brief, ...props }: FiguresProps & { brief?: boolean }): JSX.Element {
+  const { load, handle } = props
+  const { running, queued, person, wait } = figuresOf(props)
   const figure = (label: string, value: string | null, state?: string, unit?: string): JSX.Element => (
     <div>
       <dt>{label}</dt>
@@ -32,7 +53,11 @@ export function Figures({ load, handle }: { load: Load | null; handle?: string }
     </div>
   )
   const room = (load?.concurrency ?? 1) > 1 ? `of ${load!.concurrency}` : undefined
-  return <dl class="load">{figure('Running', running, 'working', room)}{figure('Queued', queued, 'queued')}{figure('Longest wait', wait)}</dl>
+  return (
+    <dl class="load">
+      {figure('Running', running, 'working', room)}{figure('Queued', queued, 'queued')}{!brief && figure('For a person', person, 'waiting')}{figure('Longest wait', wait)}
+    </dl>
+  )
 }
 
 /** DayChart has a bar for each hour. Its scale is its own, so the caption gives the sum. */

@@ -1,6 +1,7 @@
 import { useEffect } from 'preact/hooks'
 import { Button } from './act'
 import { gql } from './api'
+import { nameOf } from './customer'
 import { Entry, List, More, said, Unseen } from './list'
 import { useAnswer } from './answer'
 import { mailSearch, parked, recount } from './needs'
@@ -27,7 +28,7 @@ export function MailScreen({ now }: { now: number }) {
   return (
     <div class="halves">
       <section>
-        <h2>Send a message</h2>
+        <h2>Write to an agent</h2>
         <Send />
         {watch}
       </section>
@@ -47,6 +48,7 @@ function SetAside() {
   return (
     <section>
       <h2>Set aside</h2>
+      <p class="explains">Messages that an agent could not work on. They wait until you replay or drop them.</p>
       <Searched none={some.length === 0} />
       {some.length > 0 && (
         <nav class="parts" aria-label="Seats with mail set aside">
@@ -72,7 +74,7 @@ function Searched({ none }: { none: boolean }) {
       {!ended && !why && <p class="soft" role="status">Searching the mailboxes, {read.toLocaleString('en')} so far</p>}
       {!ended && why && <p class="warn" role="status">Only {count(read, 'mailbox', 'mailboxes')} could be searched: {why}. The page tries again.</p>}
       {ended && <Unseen why={why} old />}
-      {ended && none && !why && <p class="empty">No mail is set aside.</p>}
+      {ended && none && !why && <p class="empty">No message is set aside.</p>}
     </>
   )
 }
@@ -80,15 +82,15 @@ function Searched({ none }: { none: boolean }) {
 export function Parked({ handle, decided = false }: { handle: string; decided?: boolean }) {
   useEffect(() => void recount(handle), [handle])
   return (
-    <List<ParkedMail> title={`Mail of ${handle} that was set aside`} none={`No mail of ${handle} is set aside.`} query={records} variables={{ handle, decided }} every={5000}>
+    <List<ParkedMail> title={`Messages to ${handle} that were set aside`} none={`No message to ${handle} is set aside.`} query={records} variables={{ handle, decided }} every={5000}>
       {(m, again) => {
         const done = () => {
           again()
           void recount(handle)
         }
-        const act = { on: `mail ${m.position} of ${handle}`, args: { handle, positions: [m.position] }, done }
+        const act = { on: `message ${m.position} to ${handle}`, args: { handle, positions: [m.position] }, done }
         return (
-          <Entry key={m.position} what={m.reason} about={<>{clock(m.at)}, {m.type ?? 'of no type'}{m.conversation && `, conversation ${m.conversation}`}, {count(m.attempts, 'turn')}</>}
+          <Entry key={m.position} what={m.reason} about={<>{clock(m.at)}, {m.type ?? 'of no type'}{m.conversation && `, conversation ${nameOf(m.conversation)}`}, {count(m.attempts, 'turn')}</>}
             acts={!m.decided && <>{!m.clipped && <Button quiet act={{ ...act, name: 'Replay', mutation: 'replayParked' }} />}<Button quiet act={{ ...act, name: 'Drop', mutation: 'dropParked' }} /></>}>
             {m.decided && <p>{{ REPLAYED: 'Replayed', REPLAYING: 'Being replayed', DROPPED: 'Dropped' }[m.decided.how]} by {m.decided.by}, {clock(m.decided.at)}: {m.decided.reason}</p>}
             <More title="What it says, and how its turns ended">

@@ -10,11 +10,11 @@ import { EventsScreen } from './events-screen'
 import { asOf, blind, caller, ended, lost, refusal, run, shown, signedIn } from './fleet'
 import { FleetScreen } from './fleet-screen'
 import { HomeScreen } from './home-screen'
-import { WaitingCount } from './job'
 import { JobsScreen } from './jobs-screen'
 import { MailScreen } from './mail-screen'
+import { daily, Navigation, titles } from './menu'
 import { PagesScreen } from './pages-screen'
-import { link, place, type Screen } from './place'
+import { place, type Screen } from './place'
 import { finishSignIn } from './provider'
 import { mayOpen } from './rights'
 import { SeatScreen } from './seat-screen'
@@ -27,39 +27,32 @@ import { clock, span } from './words'
 const now = signal(Date.now())
 setInterval(() => (now.value = Date.now()), 1000)
 
-const screens: Record<Screen, [title: string, screen: ComponentType<{ now: number }>]> = {
-  home: ['Home', HomeScreen], jobs: ['Jobs', JobsScreen], tasks: ['Tasks', TasksScreen], pages: ['Pages', PagesScreen], usage: ['Usage', UsageScreen],
-  fleet: ['Fleet', FleetScreen], timeline: ['Timeline', Timeline], mail: ['Mail', MailScreen], events: ['Events', EventsScreen], company: ['Company', CompanyScreen],
-  conversations: ['Conversations', ConversationsScreen], seat: ['Seat', SeatScreen], thread: ['Thread', ThreadScreen],
+const screens: Record<Screen, ComponentType<{ now: number }>> = {
+  home: HomeScreen, conversations: ConversationsScreen, jobs: JobsScreen, tasks: TasksScreen, pages: PagesScreen, usage: UsageScreen, company: CompanyScreen,
+  fleet: FleetScreen, timeline: Timeline, mail: MailScreen, events: EventsScreen, seat: SeatScreen, thread: ThreadScreen,
 }
-const workMenu: Screen[] = ['home', 'conversations', 'jobs', 'tasks', 'pages', 'usage']
-const fleetMenu: Screen[] = ['fleet', 'timeline', 'mail', 'events', 'company']
 
 // A replay opens on the fleet, which every export has.
 effect(() => {
   if (ended.value && place.peek().screen === 'home') place.value = { ...place.peek(), screen: 'fleet' }
 })
 
-effect(() => { document.title = `${screens[place.value.screen][0]} · Tenure` })
+effect(() => { document.title = `${titles[place.value.screen]} · Tenure` })
 
 function Page() {
   if (!signedIn.value) return <Door />
-  const here = mayOpen(place.value.screen) ? place.value.screen : workMenu.find(mayOpen) ?? 'home'
-  const [title, Shown] = screens[here]
+  const here = mayOpen(place.value.screen) ? place.value.screen : daily.find(mayOpen) ?? 'home'
+  const Shown = screens[here]
   return (
     <>
       <header class="top">
         <a class="name" href="#">Tenure</a>
-        <nav aria-label="Screens">
-          {[workMenu, fleetMenu].map((menu) => menu.filter(mayOpen)).map((menu) => menu.length > 0 && (
-            <div>{menu.map((id) => <a href={link(id)} aria-current={id === here ? 'page' : undefined}>{screens[id][0]}{id === 'home' && id !== here && asOf.value && !lost.value && <WaitingCount />}</a>)}</div>
-          ))}
-        </nav>
+        <Navigation here={here} />
         <Sight />
         <button class="quiet" onClick={async () => { await signOut(); location.reload() }}>Sign out</button>
       </header>
       <main key={here} class={lost.value ? 'old' : ''}>
-        <h1 class="unseen">{title}</h1>
+        <h1 class="unseen">{titles[here]}</h1>
         {asOf.value && (mayOpen(here) ? <Shown now={shown(now.value)} /> : <p class="sheet empty">{caller.value!.name} may only send mail, which needs no console.</p>)}
       </main>
       <Dialog />
@@ -82,7 +75,7 @@ function Sight() {
   if (copy !== 'CURRENT') {
     return <p class="sight gone" role="status">{answeredBy} is {lag ?? 'some'} events behind</p>
   }
-  return <p class="sight" role="status">Live from {answeredBy}</p>
+  return <p class="sight" role="status">Live<span class="roomy"> from {answeredBy}</span></p>
 }
 
 /** codeHere is the code in an address that signs in. */

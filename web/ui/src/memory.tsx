@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge } from './badge'
+import { nameOf } from './customer'
 import { seats } from './fleet'
 import { Entry, List, More, Unseen } from './list'
 import { Markdown } from './markdown'
@@ -44,7 +45,7 @@ export function Memory({ handle }: { handle: string }) {
     <>
       <Filters kind={kind} words={words} />
       {searches && (at || conversation) && <p>A search covers all conversations, as they are now.</p>}
-      {!searches && conversation && <p>Only one conversation: {conversation} <button class="small" onClick={() => note('conversation', null)}>Show all</button></p>}
+      {!searches && conversation && <p>Only one conversation: {nameOf(conversation)} <button class="small" onClick={() => note('conversation', null)}>Show all</button></p>}
       {!searches && at && <p>As it was {at.position ? `at position ${at.position} of its memory` : `on ${new Date(at.time!).toLocaleString()}`} <Now /></p>}
       {id ? <One handle={handle} id={id} at={at} show={show} />
         : words ? <Found handle={handle} words={words} kinds={variables.kinds} show={show} />
@@ -96,13 +97,13 @@ function Found({ handle, words, kinds, show }: { handle: string; words: string; 
 /** origin says where a row comes from, and how far to believe it. */
 function origin(r: MemoryRow): string {
   const wrote = { TURN: 'in a turn', REFLECTION: 'looking back on a turn', LEARNING: 'merged from other entries', PERSON: 'written by a person', IMPORT: 'imported' }[r.source]
-  const trust = { OWN: 'its own experience', TOLD: r.who ? `told by ${r.who}` : 'somebody told it', OUTSIDE: r.who ? `read at ${r.who}` : 'read outside' }[r.trust]
+  const trust = { OWN: 'its own experience', TOLD: r.who ? `told by ${nameOf(r.who)}` : 'somebody told it', OUTSIDE: r.who ? `read at ${r.who}` : 'read outside' }[r.trust]
   return `${trust}, ${wrote}`
 }
 
 function Row({ r, handle, weak }: { r: MemoryRow; handle: string; weak?: boolean }) {
   const c = r.content
-  const tags = [r.scope && `only for ${r.scope.replace(':', ' ')}`, weak && 'weak match']
+  const tags = [r.scope && `only for ${r.scope.replace(/:(.*)/s, (_, id) => ` ${nameOf(id)}`)}`, weak && 'weak match']
   const here = (query: Record<string, string>) => link('seat', { handle, part: 'memory', ...query })
   return (
     <Entry what={<Content r={r} c={c} />} about={<>{r.at && `${clock(r.at)}, `}{origin(r)} {tags.map((tag) => tag && <><Badge status={['plain', tag]} /> </>)}</>}>

@@ -19,6 +19,7 @@ export function PagesScreen(): JSX.Element {
   return (
     <div class="sheet wide">
       <div class="toolbar"><h2>Pages</h2><Filter name="search" label="Search" free /></div>
+      <p class="explains">The documents that people and agents share, such as policies and help texts.</p>
       <Estate><Library /></Estate>
     </div>
   )

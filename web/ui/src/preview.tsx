@@ -8,6 +8,7 @@ import { More } from './list'
 import { Markdown } from './markdown'
 import type { Preview } from './schema'
 import { Steps } from './steps'
+import { toolName } from './words'
 
 const previews = gql`subscription($handle: ID!, $eventId: ID!) { previews(handle: $handle, eventId: $eventId) { kind text tool } }`
 
@@ -42,7 +43,7 @@ export function LiveReply({ handle, eventId }: { handle: string; eventId: string
   }, [handle, eventId])
   return (
     <div class="message live">
-      <p class="meta"><SeatLink handle={handle} /><Badge status={['good', draft.tool ? `calls ${draft.tool}` : draft.text ? 'writing' : 'working']} /></p>
+      <p class="meta"><SeatLink handle={handle} /><Badge status={['good', draft.tool ? `uses ${toolName(draft.tool)}` : draft.text ? 'writing' : 'working']} /></p>
       {draft.text && <div aria-live="off"><Markdown text={draft.text} /></div>}
       <More title="Steps so far">{() => <Steps handle={handle} eventId={eventId} live />}</More>
     </div>

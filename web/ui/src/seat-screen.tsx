@@ -6,6 +6,7 @@ import { Badge } from './badge'
 import { Calls } from './calls'
 import { Chat } from './chat'
 import { tint } from './colour'
+import { nameOf } from './customer'
 import { nodeOf } from './fleet'
 import { useOpenJobs } from './home-screen'
 import { Entry, List, More, said, Unseen } from './list'
@@ -34,7 +35,7 @@ const waiting = gql`query($handle: ID!, $after: String) {
 }`
 type Seen = { seat?: Seat | null; sagas: { edges: { node: Saga }[] } | null }
 
-const parts = { work: 'Work', chat: 'Chat', mail: 'Mail', memory: 'Memory', calls: 'Calls', ownership: 'Ownership' }
+const parts = { work: 'Work', chat: 'Chat', mail: 'Inbox', memory: 'Memory', calls: 'Calls', ownership: 'Ownership' }
 type Part = keyof typeof parts
 
 export function SeatScreen({ now }: { now: number }) {
@@ -166,11 +167,11 @@ function Mail({ handle }: { handle: string }) {
   return (
     <>
       <h3>Waiting</h3>
-      <List<WaitingMail> title="Waiting mail" none="No mail waits." query={waiting} variables={{ handle }} every={3000} about={handle}>
+      <List<WaitingMail> title="Waiting messages" none="No message waits." query={waiting} variables={{ handle }} every={3000} about={handle}>
         {(m, again) => (
           <Entry key={m.position} what={<p class="clip">{m.undecodable ? `It cannot be read: ${m.undecodable}` : said(m.data) || 'It says nothing.'}</p>}
-            about={<>{clock(m.at)}, {states[m.state]}{m.attempts > 0 && `, ${count(m.attempts, 'turn')}`}{m.from && `, from ${m.from}`}{m.conversation && `, conversation ${m.conversation}`}</>}
-            acts={m.state !== 'RUNNING' && <Button quiet act={{ name: 'Drop', on: `mail ${m.position} of ${handle}`, mutation: 'dropWaiting', args: { handle, positions: [m.position] }, done: again }} />}>
+            about={<>{clock(m.at)}, {states[m.state]}{m.attempts > 0 && `, ${count(m.attempts, 'turn')}`}{m.from && `, from ${nameOf(m.from)}`}{m.conversation && m.conversation !== m.from && `, conversation ${nameOf(m.conversation)}`}</>}
+            acts={m.state !== 'RUNNING' && <Button quiet act={{ name: 'Drop', on: `message ${m.position} to ${handle}`, mutation: 'dropWaiting', args: { handle, positions: [m.position] }, done: again }} />}>
             <More title="All of it">{() => <pre>{JSON.stringify(m.data, null, 2)}</pre>}</More>
           </Entry>
         )}

@@ -6,7 +6,7 @@ import { Working } from './calls'
 import { ended } from './fleet'
 import { LatestTurns, Panel } from './home-screen'
 import { JobList } from './job'
-import { DayChart, Figures } from './load'
+import { DayChart, Figures, useForPeople } from './load'
 import { link } from './place'
 import { may, mayOpen } from './rights'
 import type { Seat } from './schema'
@@ -21,13 +21,14 @@ const prompt = gql`query($handle: ID!) { seat(handle: $handle) { prompt } }`
 export function Work({ seat, now }: { seat: Seat; now: number }): JSX.Element {
   const { handle } = seat
   const { got, why } = useAnswer<{ seat: Seat | null }>(work, { handle }, 1500)
+  const people = useForPeople(handle)
   const load = why ? null : got?.seat?.load ?? null
   return (
     <div class="home">
       <div class="stack">
         <Panel title="Conversations now" got={got} why={why} more={<a class="link" href={link('conversations', { seat: handle })}>All conversations</a>}>
           <div class="card stack big">
-            {!ended.value && <Figures load={load} handle={handle} />}
+            {!ended.value && <Figures load={load} handle={handle} people={people} now={now} />}
             {load?.waitsFor && <p class="soft">To run more at once, raise <code>{load.waitsFor}</code>.</p>}
             {load?.channelError && <p class="warn verbatim">{load.channelError}</p>}
             <DayChart hours={got?.seat?.turnsByHour ?? null} axis />

@@ -52,6 +52,9 @@ export function Send() {
   const offered = [...seats.value.values()].filter((s) => s.state !== 'REMOVED' && s.handle.startsWith(to)).slice(0, mostOffered)
   return (
     <form class="send" onSubmit={go}>
+      <p class="explains">
+        The agent gets this and acts on it with its real tools. No customer gets it, or the answer: reply to a customer in <a class="link" href={link('conversations')}>Conversations</a>.
+      </p>
       <fieldset disabled={busy}>
         <label>To <input name="to" list="seats" required autocomplete="off" value={to} onInput={(e) => choose(e.currentTarget.value.trim().toLowerCase())} /></label>
         <datalist id="seats">{offered.map((s) => <option value={s.handle}>{s.title}</option>)}</datalist>

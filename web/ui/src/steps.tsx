@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge, type Tone } from './badge'
-import { Unseen } from './list'
+import { More, Unseen } from './list'
 import type { AttemptRecord, StepUsage, TurnStep } from './schema'
 import { clock, count, dollars, seconds, span } from './words'
 
@@ -75,13 +75,13 @@ function Attempt({ record: { attempt, steps, missingSteps }, running }: { record
         <b>Attempt {attempt.number}</b>
         <Badge status={outcome ? [endings[outcome] ?? 'plain', outcome] : running ? ['good', 'running'] : ['bad', 'did not finish']} />
         <span>{[duration(length), used && count(used.inputTokens + used.outputTokens, 'token'), used?.usd && price(used.usd)].filter(Boolean).join(' · ')}</span>
-        <span>on {attempt.node} in epoch {attempt.epoch}</span>
       </p>
       <div class="step-row scale" aria-hidden="true"><span class="span">{ticks.map((t) => <span style={{ left: `${100 * t / length}%` }}>{t ? duration(t) : '0'}</span>)}</span></div>
       <ol aria-label={`Steps of attempt ${attempt.number}`}>
         {steps.filter((s) => s.kind !== 'started').slice(0, shown).map((s) => <Step key={s.number} step={s} began={began} length={length} />)}
       </ol>
       {steps.length - 1 > shown && <button class="small" onClick={() => show(shown + 5 * atOnce)}>Show more of {count(steps.length, 'step')}</button>}
+      <More title="Where it ran">{() => <p class="soft">On {attempt.node}, in epoch {attempt.epoch} of the seat.</p>}</More>
       {missingSteps > 0 && <p class="warn">{count(missingSteps, 'step was', 'steps were')} lost, or expired.</p>}
     </div>
   )
@@ -126,7 +126,7 @@ function Values({ step }: { step: TurnStep }): JSX.Element {
     u && `${count(u.inputTokens, 'token')} in${u.cachedTokens ? ` (${u.cachedTokens.toLocaleString('en')} cached)` : ''}, ${u.outputTokens.toLocaleString('en')} out`,
     step.cut && 'a long value was shortened', step.redacted && 'a secret was removed',
   ]
-  const values = { [step.tool ? 'Arguments' : 'Mail']: step.input, Rule: step.rule, Text: step.text, [step.tool ? 'Result' : 'Reply']: step.tool ? unwrapped(step.output) : step.output, Error: step.error }
+  const values = { [step.tool ? 'Arguments' : 'Message']: step.input, Rule: step.rule, Text: step.text, [step.tool ? 'Result' : 'Reply']: step.tool ? unwrapped(step.output) : step.output, Error: step.error }
   return (
     <div class="step-values">
       <p class="soft">{facts.filter(Boolean).join(' · ')}</p>

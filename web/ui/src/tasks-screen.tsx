@@ -37,7 +37,7 @@ export function TasksScreen(): JSX.Element {
   const Form = chosen && chosen !== 'new' && forms[chosen.form]
   return (
     <div class={id ? 'sheet' : 'sheet wide'}>
-      {!id && <Filters />}
+      {!id && <><Filters /><p class="explains">The to-do list that people and agents share.</p></>}
       <p class="written soft" role="status" tabIndex={-1} ref={status}>
         {written && <>Saved: <a class="link" href={recordLink('task', written.id)}>{written.title}</a> is {written.state}, and has {written.owner ? `the owner ${written.owner}` : 'no owner'}.</>}
       </p>

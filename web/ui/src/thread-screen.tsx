@@ -52,20 +52,20 @@ export function ThreadScreen(): JSX.Element {
   ])
   return (
     <div class="sheet">
-      <div class="toolbar"><h2>Thread</h2>{turns.length > 0 && <Totals turns={turns} unfinished={unfinished} paged={!!earlier || !!param('before')} />}</div>
+      <div class="toolbar"><h2>What one message led to</h2>{turns.length > 0 && <Totals turns={turns} unfinished={unfinished} paged={!!earlier || !!param('before')} />}</div>
       <Unseen why={why ?? around.why} old={!!got} />
       {!got && !why && <p class="soft">Loading</p>}
       <TurnPager earlier={earlier} />
       {got && around.got && !earlier && open.length === 0 && !turns.some((t) => t.root) && (
-        <p class="calm">{items.length ? 'The first turn of this thread has expired, or did not complete.' : 'This thread has expired, or never existed.'} Turns are kept for seven days.</p>
+        <p class="calm">{items.length ? 'The first turn has expired, or did not complete.' : 'This message has expired, or never existed.'} Turns are kept for seven days.</p>
       )}
-      <ol class="turns thread" aria-label="Thread">{items}{open}</ol>
-      {partial && <p class="warn">Not every inbox could be searched, so more mail of this thread may be waiting.</p>}
+      <ol class="turns thread" aria-label="What it led to">{items}{open}</ol>
+      {partial && <p class="warn">Not every inbox could be searched, so more messages may be waiting.</p>}
     </div>
   )
 }
 
-const endings = { RELEASED: '', LAPSED: ' after its lease lapsed', FENCED: ' after it was fenced' }
+const endings = { RELEASED: '', LAPSED: ' after its node stopped answering', FENCED: ' after a person took it from its node' }
 
 /** moves lists a seat's changes of holder from its first attempt in the thread on. Tenures come newest first. */
 function moves(tenures: Tenure[], turns: Turn[], unfinished: boolean): Timed[] {

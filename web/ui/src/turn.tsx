@@ -5,7 +5,7 @@ import { gql } from './api'
 import { Attachments } from './attachments'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
 import { CallName, outcomes } from './calls'
-import { nameOf } from './customer'
+import { isSender, nameOf } from './customer'
 import { param } from './filters'
 import { seats } from './fleet'
 import { JobById } from './job'
@@ -16,7 +16,7 @@ import { link, note } from './place'
 import { mayOpen } from './rights'
 import type { Message, ParkedMail, Turn, TurnMemory, WaitingMail, WaitingMailState } from './schema'
 import { Steps } from './steps'
-import { clock, count, dollars, took } from './words'
+import { clock, count, dollars, took, toolName } from './words'
 
 const listing = gql`query($handle: ID, $conversation: String, $chain: ID, $first: Int, $after: String) {
   turns(handle: $handle, conversation: $conversation, chain: $chain, first: $first, after: $after) {
@@ -66,12 +66,18 @@ export function statusOf(t: Turn): Status | null {
   return outcome === 'done' ? null : [outcome === 'failed' ? 'bad' : 'plain', outcome]
 }
 
-/** Body shows text as Markdown, and other data as JSON. */
+/** Body shows text as Markdown, and other data by its fields. */
 function Body({ data }: { data: unknown }): JSX.Element {
   if (typeof data === 'string') return <Markdown text={data} />
-  const { text, ...rest } = (data ?? {}) as { text?: unknown }
-  if (typeof text !== 'string') return <pre>{JSON.stringify(data, null, 2)}</pre>
-  return <><Markdown text={text} />{Object.keys(rest).length > 0 && <pre>{JSON.stringify(rest, null, 2)}</pre>}</>
+  if (typeof data !== 'object' || !data || Array.isArray(data)) return <pre>{JSON.stringify(data, null, 2)}</pre>
+  const { text } = data as { text?: unknown }
+  const fields = Object.entries(data).filter(([name]) => name !== 'text' || typeof text !== 'string')
+  return (
+    <>
+      {typeof text === 'string' ? <Markdown text={text} /> : fields.length === 0 && <p class="soft">It has no text.</p>}
+      {fields.length > 0 && <dl class="fields">{fields.map(([name, value]) => <div><dt>{name}</dt><dd class="verbatim">{typeof value === 'string' ? value : JSON.stringify(value, null, 1)}</dd></div>)}</dl>}
+    </>
+  )
 }
 
 /** mailOf returns what a turn's mail said, without the envelope of a question or an answer between seats. */
@@ -92,10 +98,19 @@ function Said({ message: { type, from, data } }: { message: Message }): Componen
   return <>{typeof subject === 'string' && subject && <p class="subject">{subject}</p>}{text && <p class="verbatim">{text}</p>}{typeof quoted === 'string' && <Quoted text={quoted} />}</>
 }
 
-export function MessageView({ message, status }: { message: Message; status?: Status }): JSX.Element {
+/** isAside reports whether an operator or a colleague wrote to the agent. In a customer's conversation, she gets neither that nor the answer. */
+const isAside = (type: string | null, from: string | null): boolean => type === 'task_assigned' && !!from && !isSender(from)
+
+interface MessageProps { message: Message; status?: Status; withCustomer?: boolean }
+
+export function MessageView({ message, status, withCustomer }: MessageProps): JSX.Element {
+  const aside = withCustomer && isAside(message.type, message.from)
   return (
-    <div class="message in">
-      <p class="meta"><bdi class="handle">{nameOf(message.from, message.fromName) || 'Mail'}</bdi><time>{clock(message.at)}</time>{status && <Badge status={status} />}</p>
+    <div class={aside ? 'message aside' : 'message in'}>
+      <p class="meta">
+        <bdi class="handle">{nameOf(message.from, message.fromName) || 'Message'}</bdi><time>{clock(message.at)}</time>{status && <Badge status={status} />}
+        {aside && <Badge status={['waits', 'to the agent, not to the customer']} />}
+      </p>
       <Said message={message} />
       {message.attachments.length > 0 && <Attachments files={message.attachments} />}
     </div>
@@ -106,7 +121,7 @@ function Incoming({ turn }: { turn: Turn }): JSX.Element {
   const { memory, from, completion } = turn
   return (
     <div class="message in">
-      <p class="meta"><bdi class="handle">{from.join(', ') || 'Mail'}</bdi><span>to {completion.handle}</span>{completion.eventIds.length > 1 && <span>{completion.eventIds.length} messages</span>}</p>
+      <p class="meta"><bdi class="handle">{from.map((sender) => nameOf(sender)).join(', ') || 'Message'}</bdi><span>to {completion.handle}</span>{completion.eventIds.length > 1 && <span>{completion.eventIds.length} messages</span>}</p>
       {!memory ? <p class="warn">This message cannot be read until the seat’s holder answers.</p>
         : memory.expired ? <p class="soft">This message has expired, or was forgotten.</p>
         : memory.mail ? <Markdown text={mailOf(turn)} /> : <p class="soft">It has no text.</p>}
@@ -127,31 +142,33 @@ function Tools({ memory: { calls, tools } }: { memory: TurnMemory }): JSX.Elemen
 function stepsTitle({ memory }: Turn): string {
   const calls = memory?.calls ?? []
   const names = [...new Set(calls.map((c) => (c.to ? `${c.tool} to ${c.to}` : c.tool))), ...memory?.tools.filter((name) => !calls.some((c) => c.tool === name)) ?? []]
-  return names.length ? `Steps: ${names.join(', ')}` : 'Steps'
+  return names.length ? `Steps: ${names.map(toolName).join(', ')}` : 'Steps'
 }
 
-function costOf({ began, tokens, usd, completion: c }: Turn, detailed?: boolean): string {
+function costOf({ began, tokens, usd, completion: c }: Turn): string {
   const time = began ? `${took(Math.max(0, Date.parse(c.at) - Date.parse(began)))} ` : ''
-  return [detailed && `${time}on ${c.node}`, tokens !== null && count(tokens, 'token'), detailed && usd !== null && dollars(usd)].filter(Boolean).join(' · ')
+  return [`${time}on ${c.node}`, tokens !== null && count(tokens, 'token'), usd !== null && dollars(usd)].filter(Boolean).join(' · ')
 }
 
 /** TurnView shows what a seat read, did and said. With quiet, the mail is on the page already. */
-export function TurnView({ turn, inThread, quiet }: { turn: Turn; inThread?: boolean; quiet?: boolean }): JSX.Element {
+export function TurnView({ turn, inThread, quiet, withCustomer }: { turn: Turn; inThread?: boolean; quiet?: boolean; withCustomer?: boolean }): JSX.Element {
   const c = turn.completion
+  const aside = withCustomer && turn.from.length > 0 && turn.from.every((from) => isAside(turn.type, from))
   const [job, question, status] = [jobOf(turn), questionOf(turn), statusOf(turn)]
   if (c.erased) return <li class="turn"><p class="retry soft">{clock(c.at)}: the customer of this turn was erased.</p></li>
   return (
     <li class="turn">
-      {turn.type !== 'job_finished' && !quiet && (turn.messages?.map((m) => <MessageView message={m} />) ?? <Incoming turn={turn} />)}
-      {turn.retries.map((r) => <p class="retry warn">{count(r.count, 'attempt')} {r.end === 'failed' ? 'failed' : 'did not finish'} in epoch {r.epoch}{r.why && `: ${r.why}`}</p>)}
-      <div class="message">
+      {turn.type !== 'job_finished' && !quiet && (turn.messages?.map((m) => <MessageView message={m} withCustomer={withCustomer} />) ?? <Incoming turn={turn} />)}
+      {turn.retries.map((r) => <p class="retry warn">{count(r.count, 'attempt')} {r.end === 'failed' ? 'failed' : 'did not finish'}{r.why && `: ${r.why}`}</p>)}
+      <div class={aside ? 'message aside' : 'message'}>
         <p class="meta">
           <span><SeatLink handle={c.handle} />{question && <> asks <bdi>{question.to}</bdi></>}</span>
           {status && <Badge status={status} />}
+          {aside && <Badge status={['waits', 'not sent to the customer']} />}
           <time>{clock(c.at)}</time>
-          {(inThread || turn.tokens !== null) && <span class="cost">{costOf(turn, inThread)}</span>}
+          {inThread && <span class="cost">{costOf(turn)}</span>}
           {!inThread && mayOpen('thread') && <ThreadLink chain={turn.chains[0]} handle={c.handle} />}
-          {inThread && turn.chains[0] !== param('chain') && <span>continues in another <ThreadLink chain={turn.chains[0]} handle={c.handle} /></span>}
+          {inThread && turn.chains[0] !== param('chain') && <span>It also answered another message. <ThreadLink chain={turn.chains[0]} handle={c.handle} /></span>}
         </p>
         {job ? <JobById id={job} /> : question ? <Markdown text={question.text} /> : c.reply !== null ? <Body data={c.reply} />
           : <p class="soft verbatim">{c.why ?? (c.replyBytes && c.replyBytes > 'null'.length ? 'The reply is too long to show here.' : 'It gave no reply.')}</p>}
@@ -177,7 +194,7 @@ export function OpenMail({ mail, handle }: { mail: WaitingMail; handle: string }
   return (
     <li class="turn">
       <div class="message in">
-        <p class="meta"><bdi class="handle">{mail.from ?? 'Mail'}</bdi><span>to {handle}</span><time>{clock(mail.at)}</time><Badge status={progressOf(mail.state, handle)} /></p>
+        <p class="meta"><bdi class="handle">{nameOf(mail.from) || 'Message'}</bdi><span>to {handle}</span><time>{clock(mail.at)}</time><Badge status={progressOf(mail.state, handle)} /></p>
         {mail.data !== undefined && <Body data={mail.data} />}
       </div>
       {mail.lastError.why && <p class="retry warn">Attempt {mail.lastError.attempt} failed: {mail.lastError.why}</p>}
@@ -186,7 +203,7 @@ export function OpenMail({ mail, handle }: { mail: WaitingMail; handle: string }
 }
 
 export function ParkedNote({ mail }: { mail: ParkedMail }): JSX.Element {
-  return <li class="turn"><p class="retry warn">{clock(mail.at)}: a message to {mail.handle} was <a class="link" href={mayOpen('mail') ? link('mail', { handle: mail.handle }) : link('seat', { handle: mail.handle, part: 'mail' })}>parked</a>: {mail.reason}</p></li>
+  return <li class="turn"><p class="retry warn">{clock(mail.at)}: a message to {mail.handle} was <a class="link" href={mayOpen('mail') ? link('mail', { handle: mail.handle }) : link('seat', { handle: mail.handle, part: 'mail' })}>set aside</a>: {mail.reason}</p></li>
 }
 
 export type Timed = [at: string, item: JSX.Element]

@@ -37,10 +37,10 @@ export function Watch({ handle, id, now }: { handle: string; id: string; now: nu
   const read = !!first || !!aside || (!!waits && waits.state !== 'UNREAD')
   const ran = !!first || !!waits?.attempts
   const steps: [string, boolean, string][] = [
-    ['Stored', !!(waits || first || aside), waits ? `at ${clock(waits.at)}, as mail ${waits.position}` : ''],
+    ['Stored', !!(waits || first || aside), waits ? `at ${clock(waits.at)}` : ''],
     ['Read', read, waits?.state === 'HELD' ? 'held behind a run' : ''],
     ['Run', ran, running(handle, waits, first, now)],
-    ['Done', !!done, done ? `${clock(done.at)}${endings[done.outcome] ?? ''}` : first ? 'it waits for a job or a colleague' : ''],
+    ['Agent finished', !!done, done ? `${clock(done.at)}${endings[done.outcome] ?? ''}` : first ? 'it waits for a job or a colleague' : ''],
   ]
   return (
     <section class="watch" aria-label="What comes of the message">

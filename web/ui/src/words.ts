@@ -33,5 +33,8 @@ export const dollars = (n: number): string => (n > 0 && n < 0.005 ? '<$0.01' : n
 /** excerpt is the start of a text for a short summary, without the commonest Markdown. */
 export const excerpt = (text: string): string => text.slice(0, 400).replace(/^#+ /gm, '').replace(/\|[-:| ]*/g, ' ').replace(/(?<!\w)(\*\*|\*|`)(\S.*?)\1/g, '$2')
 
+/** toolName is a tool for people: "get order (shop)" for shop__get_order. */
+export const toolName = (tool: string): string => tool.replace(/^(.+?)__(.+)$/, '$2 ($1)').replaceAll('_', ' ')
+
 /** isJobResult recognises the mail that ends a job, as memory keeps it: one "key: value" a line. */
 export const isJobResult = (text: string): boolean => /^job: job-\w+\nkind: /m.test(text)

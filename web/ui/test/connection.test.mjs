@@ -1,7 +1,7 @@
 // Signing in, and a node that does not answer. These tests mostly wait, so they run beside the others.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { accessible, go, patience, start } from './fleet.mjs'
+import { accessible, choose, go, patience, start } from './fleet.mjs'
 
 let fleet
 
@@ -54,9 +54,9 @@ test('mail that cannot be seen is not taken for none', async () => {
   })
   await page.reload()
   await page.getByText('Still looking for mail that was set aside.').waitFor()
-  await page.getByRole('link', { name: 'Mail', exact: true }).click()
+  await choose(page, 'Inboxes')
   await page.getByText(/^Only 0 mailboxes could be searched/).waitFor()
-  assert.equal(await page.getByText('No mail is set aside').count(), 0)
+  assert.equal(await page.getByText('No message is set aside').count(), 0)
   await page.unrouteAll({ behavior: 'ignoreErrors' }) // closing the page fails a fetch that is under way
   await page.close()
 })
@@ -87,7 +87,7 @@ test('a page without a subscription lists the seats ever less often', async () =
 test('a question that failed is asked again until it is answered', async () => {
   const page = await fleet.open()
   await page.route('**/graphql', (route) => route.request().postData()?.includes('document }') ? route.abort() : route.continue())
-  await page.getByRole('link', { name: 'Company' }).click()
+  await choose(page, 'Company')
   await page.getByText('This cannot be seen now').waitFor()
   await page.unrouteAll()
   await page.getByText('Part of every agent').waitFor()

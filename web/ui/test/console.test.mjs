@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
-import { accessible, go, patience, start } from './fleet.mjs'
+import { accessible, choose, go, patience, start } from './fleet.mjs'
 
 let fleet
 
@@ -109,9 +109,9 @@ test('events that have left the screen are not followed', async () => {
   const events = await heldBack(page, 'asOf { cursor } edges')
   let sockets = 0
   page.on('websocket', () => sockets++)
-  await page.getByRole('link', { name: 'Events' }).click()
+  await choose(page, 'Events')
   await events.asked
-  await page.getByRole('link', { name: 'Fleet', exact: true }).click()
+  await choose(page, 'Fleet')
   await column(page, 'node-1').waitFor()
   await events.release()
   await go(page, pauses)
@@ -181,7 +181,7 @@ test('a node is drained with a reason, and followed until it is empty', async ()
   assert.equal(await column(page, 'node-1').getByRole('listitem').count(), 0)
   await page.evaluate((to) => { location.hash = to }, seat + '&part=ownership')
   await page.getByText(/^It moved from node-1 to node-[23] at .* because node-1 was drained/).waitFor()
-  await page.getByRole('link', { name: 'Fleet', exact: true }).click()
+  await choose(page, 'Fleet')
   await act(page, 'Uncordon node-1', 'Uncordon node-1', /^This would .*\.$/)
   await page.close()
   await balanced(5)
@@ -190,15 +190,15 @@ test('a node is drained with a reason, and followed until it is empty', async ()
 test('a timeline that is opened again names the holder of now', async () => {
   const page = await fleet.open()
   const lane = page.locator('[data-lane=writer]')
-  await page.getByRole('link', { name: 'Timeline' }).click()
+  await choose(page, 'Timeline')
   await lane.getByRole('img', { name: /in force/ }).waitFor()
   const before = await lane.locator('.chip').innerText()
-  await page.getByRole('link', { name: 'Fleet', exact: true }).click()
+  await choose(page, 'Fleet')
   await act(page, `Drain ${before}`, `Drain ${before}`, /^This would/)
   await column(page, before).getByText(/^Drained/).waitFor()
-  await page.getByRole('link', { name: 'Timeline' }).click()
+  await choose(page, 'Timeline')
   await lane.getByRole('img', { name: new RegExp(`^(?!${before}).*in force`) }).waitFor()
-  await page.getByRole('link', { name: 'Fleet', exact: true }).click()
+  await choose(page, 'Fleet')
   await act(page, `Uncordon ${before}`, `Uncordon ${before}`, /^This would/)
   await page.close()
   await balanced(5)
@@ -243,7 +243,7 @@ test('tenures that were missed are read before they are judged', async () => {
 
 test('a message is sent, and watched until its turn is done', async () => {
   const page = await fleet.open()
-  await page.getByRole('link', { name: 'Mail', exact: true }).click()
+  await choose(page, 'Inboxes')
   await page.getByLabel('To', { exact: true }).fill('writer')
   await page.getByLabel('Message').fill('a poster for the summer fair')
   await page.getByRole('button', { name: 'Send' }).click()
@@ -255,7 +255,7 @@ test('a message is sent, and watched until its turn is done', async () => {
 
 test('a message whose answer was lost keeps its id until it is changed', async () => {
   const page = await fleet.open()
-  await page.getByRole('link', { name: 'Mail', exact: true }).click()
+  await choose(page, 'Inboxes')
   const ids = []
   await page.route('**/graphql', (route) => {
     const { query, variables } = route.request().postDataJSON()
@@ -280,8 +280,8 @@ test('mail that was set aside is dropped', async () => {
   await page.getByRole('region', { name: 'Needs a person' }).getByRole('link', { name: 'support' }).click()
   await page.getByText('What it says').click()
   await page.getByText('no turn runs on it').waitFor()
-  await act(page, /^Drop mail/, 'Drop mail', /^This would .*\.$/)
-  await page.getByText('No mail of support is set aside.').waitFor()
+  await act(page, /^Drop message/, 'Drop message', /^This would .*\.$/)
+  await page.getByText('No message to support is set aside.').waitFor()
   await page.getByText('Also what was replayed or dropped').click()
   await page.getByText(/^Dropped by local/).waitFor()
   await page.close()
@@ -312,7 +312,7 @@ test('the seats of a killed node are seen moving', async () => {
   await page.getByRole('region', { name: 'Needs a person' }).getByText('node-2').waitFor()
   await page.getByRole('region', { name: /^node-[13]:/ }).getByText(seat, { exact: true }).waitFor()
 
-  await page.getByRole('link', { name: 'Timeline' }).click()
+  await choose(page, 'Timeline')
   await page.getByLabel('Show only this seat or node').fill(seat)
   const lapsed = page.getByRole('img', { name: /^node-2, .*lapsed/ })
   await lapsed.hover()

@@ -22,6 +22,13 @@ export async function accessible(page, screen) {
 
 export const go = (page, hash) => page.evaluate((to) => { location.hash = to }, hash)
 
+/** choose opens a screen of the menu More. */
+export async function choose(page, name) {
+  const menu = page.getByRole('navigation', { name: 'Screens' })
+  await menu.getByRole('button', { name: 'More' }).click()
+  await menu.getByRole('link', { name, exact: true }).click()
+}
+
 /** firstMatch resolves to the first group of a pattern in a stream. It goes on reading, as a full pipe would block the writer. */
 export function firstMatch(stream, pattern) {
   return new Promise((resolve, reject) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { after, before, test } from 'node:test'
-import { go, patience, start } from './fleet.mjs'
+import { choose, go, patience, start } from './fleet.mjs'
 
 const seats = 1000
 const dir = mkdtempSync(tmpdir() + '/tenure-company-')
@@ -25,9 +25,9 @@ test('mail is looked through though another answer never comes', async () => {
   const page = await fleet.open()
   await page.route('**/graphql', (route) => route.request().postData()?.includes('failing: true') ? undefined : route.continue())
   await page.reload()
-  await page.getByRole('link', { name: 'Mail', exact: true }).click()
-  await page.getByText('No mail is set aside').waitFor()
-  await page.getByRole('link', { name: 'Fleet', exact: true }).click()
+  await choose(page, 'Inboxes')
+  await page.getByText('No message is set aside').waitFor()
+  await choose(page, 'Fleet')
   await page.getByText('Still looking for turns that fail.').waitFor()
   await page.close()
 })
@@ -50,14 +50,14 @@ test('a long list draws the rows on screen', async () => {
   const page = await fleet.open()
   await page.getByText('1,000 seats run on 1 node').waitFor()
   assert.ok(await page.locator('.cell').count() <= 200)
-  await page.getByRole('link', { name: 'Timeline' }).click()
+  await choose(page, 'Timeline')
   await page.getByText('agent-1000').waitFor()
   await page.locator('.lanes').evaluate((list) => list.scrollTo(0, list.scrollHeight))
   await page.getByText('agent-1999').waitFor()
   await page.getByRole('img', { name: /in force/ }).last().waitFor()
   assert.ok(await page.locator('.lanes li').count() <= 200)
 
-  await page.getByRole('link', { name: 'Events' }).click()
+  await choose(page, 'Events')
   const rows = page.getByRole('region', { name: 'Events' }).getByRole('listitem')
   await page.getByLabel('Type').fill('seat-claimed')
   await page.getByLabel('Type').press('Enter')

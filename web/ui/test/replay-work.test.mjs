@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { test } from 'node:test'
-import { browse, firstMatch, patience, tenure } from './fleet.mjs'
+import { browse, choose, firstMatch, patience, tenure } from './fleet.mjs'
 
 const history = new URL('../../../testdata/histories/shop.jsonl', import.meta.url).pathname
 
@@ -21,9 +21,9 @@ test('a replay shows the work, and no screen is refused', { timeout: patience },
     await route.fulfill({ response })
   })
   for (const [name, shows] of Object.entries({
-    Home: '2 of 2 turns', Conversations: 'Refund of A-17: made.', Jobs: 'May I drop the old cart?', Tasks: 'Order more paper', Pages: 'style/posters.md', Usage: 'printer',
+    Home: '2 of 2 turns', Conversations: 'Refund of A-17: made.', Approvals: 'May I drop the old cart?', Tasks: 'Order more paper', Pages: 'style/posters.md', Usage: 'printer',
   })) {
-    await page.getByRole('navigation', { name: 'Screens' }).getByRole('link', { name }).click()
+    await (name === 'Usage' ? choose(page, name) : page.getByRole('navigation', { name: 'Screens' }).getByRole('link', { name }).click())
     await page.getByRole('heading', { name, level: 1 }).waitFor({ state: 'attached' })
     await page.getByRole('main').getByText(shows).filter({ visible: true }).first().waitFor()
   }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { test } from 'node:test'
-import { browse, patience, tenure } from './fleet.mjs'
+import { browse, choose, patience, tenure } from './fleet.mjs'
 
 const histories = new URL('../../../testdata/histories/', import.meta.url).pathname
 
@@ -155,13 +155,13 @@ test('a seat that cannot be seen any more is shown as old', { timeout: patience 
 for (const file of readdirSync(histories).filter((name) => name.endsWith('.jsonl'))) {
   test(`${file} can be looked at`, { timeout: patience }, async (t) => {
     const page = await replaying(t, file)
-    await page.getByRole('link', { name: 'Timeline' }).click()
+    await choose(page, 'Timeline')
     await page.getByText(/^[1-9]\d* tenures? checked. No seat had two holders.$/).waitFor()
-    await page.getByRole('link', { name: 'Mail', exact: true }).click()
-    await page.getByText(file === 'shop.jsonl' ? 'reporter' : 'No mail is set aside.').first().waitFor({ state: 'attached' })
-    await page.getByRole('link', { name: 'Events' }).click()
+    await choose(page, 'Inboxes')
+    await page.getByText(file === 'shop.jsonl' ? 'reporter' : 'No message is set aside.').first().waitFor({ state: 'attached' })
+    await choose(page, 'Events')
     await page.getByRole('region', { name: 'Events' }).getByRole('listitem').first().waitFor()
-    await page.getByRole('link', { name: 'Fleet', exact: true }).click()
+    await choose(page, 'Fleet')
     assert.equal(await page.getByRole('button', { name: 'Drain' }).count(), 0)
   })
 }

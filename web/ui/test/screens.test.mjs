@@ -142,7 +142,7 @@ const screens = () => ({
   'usage': ['usage', 'Cap $5.00', 'Cap $50.00', 'of 100K'],
   'fleet': ['fleet', 'No alarms'],
   'timeline': ['timeline', 'No seat had two holders'],
-  'mail': ['mail', 'No mail is set aside'],
+  'mail': ['mail', 'No message is set aside'],
   'events': ['events', 'seat-claimed'],
   'company': ['company', 'Northwind'],
 })
@@ -173,12 +173,13 @@ test('Home and the seat show running and queued conversations, the wait and the 
   const page = await signedIn(t, 'root')
   const support = region(page, 'Seats').getByRole('listitem').filter({ hasText: 'Customer support' })
   await support.filter({ hasText: /Running2 of 2Queued3Longest wait\d+ (s|min)[1-9] turns in 24 h/ }).waitFor()
-  await region(page, 'Conversations now').filter({ hasText: /Running2Queued3Longest wait\d/ }).waitFor()
+  await region(page, 'Conversations now').filter({ hasText: /Running2Queued3For a person2Longest wait\d/ }).waitFor()
   await region(page, 'Seats').getByRole('listitem').filter({ hasText: /Analyst.*Running0Queued0Longest waitnone1 turn in 24 h/ }).locator('.hours i').waitFor()
+  await region(page, 'Seats').getByRole('listitem').filter({ hasText: /Purchasing.*Queued0Longest wait\d/ }).waitFor() // for ada
   await support.getByRole('link', { name: 'support' }).click()
   await region(page, 'Conversations now').filter({ hasText: /Running2 of 2Queued3.*raise roles\[\]\.concurrency/ }).waitFor()
   await see(region(page, 'Prompt'), prompt)
-  await see(region(page, 'Waiting for a person'), '{"query":"earlier refunds"}')
+  await see(region(page, 'Waiting for a person'), 'query: earlier refunds')
   assert.equal(await page.getByText(/epoch|Fence/).count(), 0)
   await page.getByRole('link', { name: 'Ownership' }).click()
   await button(page, 'Fence').waitFor()
@@ -196,7 +197,7 @@ test('Home and the seat show running and queued conversations, the wait and the 
 test('an approval shows the message, what was looked up, the reason, the arguments and its marks, also to who may only decide', async (t) => {
   const page = await signedIn(t, 'ada')
   const card = page.getByRole('listitem').filter({ hasText: 'A-23' })
-  await card.filter({ hasText: /Newer mail:.*chat:noah.*has a crack.*recall not shown here.*shop__get_order \{"order":"A-23"\}Order A-23: 1 stoneware teapot.*I would refund the full price/s }).waitFor()
+  await card.filter({ hasText: /Newer mail:.*chat:noah.*has a crack.*recall not shown here.*get order \(shop\) order: A-23Order A-23: 1 stoneware teapot.*I would refund the full price/s }).waitFor()
   assert.deepEqual(await card.getByRole('row').allInnerTexts(), ['eur\t64.9', 'order\tA-23', 'reason\tBroken in transit'])
   await card.getByText('Exact JSON').click()
   await see(card, '"eur": 64.9,')
@@ -215,7 +216,37 @@ test('every screen fits, and axe finds nothing, light and dark, wide and narrow'
   }
 })
 
-const whole = ['Home', 'Conversations', 'Jobs', 'Tasks', 'Pages', 'Usage', 'Fleet', 'Timeline', 'Mail', 'Events', 'Company']
+test('the navigation is one row on a phone, and a dialog does not outlive its screen', async (t) => {
+  const page = await signedIn(t, 'root')
+  await page.setViewportSize({ width: 360, height: 680 })
+  const tops = await page.locator('.top nav > *').evaluateAll((all) => all.map((e) => e.getBoundingClientRect().top))
+  assert.deepEqual([tops.length, new Set(tops).size], [6, 1])
+  await button(page, 'More').click()
+  await looksRight(page, 'menu')
+  await page.keyboard.press('Escape')
+  await page.getByRole('link', { name: 'Fleet' }).waitFor({ state: 'hidden' })
+  for (const [here, name, next] of [['seat?handle=support', 'Pause', 'usage'], ['conversations?handle=support&conversation=lena', 'Erase', 'conversations']]) {
+    await go(page, here)
+    await button(page, name).click()
+    await see(page.getByRole('dialog'), 'This would')
+    await go(page, next)
+    await page.getByRole('dialog').waitFor({ state: 'detached' })
+  }
+})
+
+test('what an operator writes into a customer’s conversation does not pass for a reply to her', async (t) => {
+  const page = await signedIn(t, 'root')
+  await go(page, 'seat?handle=trade&part=chat')
+  await see(page, 'Its tools are live')
+  await write('trade', 'uma', 'When do you ship?', '--wait')
+  await root('send', 'trade', '--data', '{"text":"We will call you."}', '--conversation', 'uma', '--wait')
+  await go(page, 'conversations?handle=trade&conversation=uma')
+  await see(page, 'not sent to the customer')
+  assert.deepEqual(await page.locator('.message').evaluateAll((all) => all.map((m) => m.querySelector('.badge')?.textContent ?? '')), ['', '', 'to the agent, not to the customer', 'not sent to the customer'])
+  await looksRight(page, 'aside')
+})
+
+const whole = ['Home', 'Conversations', 'Approvals', 'Tasks', 'Pages', 'Usage', 'Company', 'Fleet', 'Timeline', 'Inboxes', 'Events']
 const deciding = ['Approve', 'Deny']
 const operating = ['Answer', 'Cancel job', 'Pause', 'Release', 'Fence', 'Send', 'Drop', 'Stop']
 const managing = ['Move', 'Drain', 'Cordon', 'New task', 'Edit']
@@ -226,8 +257,8 @@ const allowed = {
   root: [whole, [...deciding, ...operating, ...managing, 'Edit company', 'Erase']],
   olga: [whole, [...operating.slice(1), ...managing]],
   rita: [whole, []],
-  sam: [['Home', 'Conversations', 'Jobs'], operating.slice(2)],
-  ada: [['Jobs'], [...deciding, 'Answer']],
+  sam: [['Home', 'Conversations', 'Approvals'], operating.slice(2)],
+  ada: [['Approvals'], [...deciding, 'Answer']],
 }
 
 for (const [name, [menu, buttons]] of Object.entries(allowed)) {
@@ -236,7 +267,7 @@ for (const [name, [menu, buttons]] of Object.entries(allowed)) {
     const refusals = []
     page.on('response', async (r) => refusals.push(...(await r.text().catch(() => '')).match(/"message":"[^{]*\{"code":"FORBIDDEN"/g) ?? []))
     assert.deepEqual((await page.locator('.top nav a').allTextContents()).map((text) => text.replace(/\d.*/, '')), menu)
-    const open = [...menu.map((title) => title.toLowerCase()), ...(menu.includes('Home') ? ['seat'] : []), ...(menu === whole ? ['thread'] : [])]
+    const open = [...menu.map((title) => ({ Approvals: 'jobs', Inboxes: 'mail' })[title] ?? title.toLowerCase()), ...(menu.includes('Home') ? ['seat'] : []), ...(menu === whole ? ['thread'] : [])]
     const found = new Set()
     for (const [hash, ...texts] of Object.values(screens())) {
       const asked = open.includes(screenOf(hash))

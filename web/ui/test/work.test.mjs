@@ -71,7 +71,7 @@ test('a refund is approved on Home, and its thread shows all that the message ca
   await decide(region('Waiting for you'), 'Approve', (dialog) => see('A-17', dialog))
   await region('Latest turns').getByRole('link', { name: 'Booked under' }).click()
   for (const text of [/^5 turns, 3 seats, .* tokens, at least \$0\.\d\d$/, 'approved and made', 'support restarted on', 'send to books']) await see(text)
-  await reads(page.getByRole('list', { name: 'Thread' }), /chat:mia.*teapot.*asks stock.*until March.*shop__refund.*restarted.*refunded €64.90.*1 attempt failed.*ledger is locked.*Booked/s)
+  await reads(page.getByRole('list', { name: 'What it led to' }), /chat:mia.*teapot.*asks stock.*until March.*shop__refund.*restarted.*refunded €64.90.*1 attempt failed.*ledger is locked.*Booked/s)
 })
 
 test('the reply after a question appears in the chat that began it', async () => {
@@ -228,7 +228,7 @@ test('a job is cancelled', async () => {
 
 test('what has expired or cannot be read is not shown as empty', async () => {
   await go(page, 'thread?chain=gone')
-  await see('This thread has expired')
+  await see('This message has expired')
   await page.route('**/graphql', (route) => (/jobs\(|turns\(|topUsage/.test(route.request().postData()) ? route.abort() : route.continue()))
   await go(page, 'home')
   for (const name of ['Waiting for you', 'Latest turns', 'Spending']) await see('This cannot be seen now', region(name))
