@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
 // Parties names outside parties, and is told of their refusals; *parties.Registry is one.
@@ -31,7 +32,7 @@ func (s *Server) partyOf(r *request, v Visitor) (allowance.Party, *refusal) {
 // checkBudget refuses the message of a party that has spent its share, which would only be parked.
 func (s *Server) checkBudget(party allowance.Party) *refusal {
 	if over := s.deps.Spent(party); over != nil {
-		return &refusal{status: http.StatusTooManyRequests, message: "Sorry, I have reached a limit and cannot take more messages for now.", cause: over}
+		return &refusal{status: http.StatusTooManyRequests, text: texts.NoMoreMessages, cause: over}
 	}
 	return nil
 }

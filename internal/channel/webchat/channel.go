@@ -32,7 +32,7 @@ func (Channel) Audience(role company.Role, to string) string {
 // Send implements channel.Channel.
 func (c Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 	v, _ := ParseVisitor(p.To) // Audience has checked it
-	e := Entry{ID: p.Key()[:32], From: FromNotice, Text: p.Text, At: time.Now().UTC()}
+	e := Entry{ID: p.Key()[:32], From: FromNotice, Text: p.Text, Notice: p.Notice, At: time.Now().UTC()}
 	if p.Kind == channel.KindReply {
 		e.From = FromAgent
 	}

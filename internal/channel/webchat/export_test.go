@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
 const MaxUpload = maxUpload
@@ -30,7 +31,7 @@ func (s *Store) Charge(ctx context.Context, web company.WebChat, v Visitor, addr
 }
 
 // LoggedReason returns what the node logs when it refuses the last file of the mail.
-func LoggedReason(mail events.Mail) string { return leftOut(mail).reason() }
+func LoggedReason(mail events.Mail) string { return leftOut(texts.Set{}, mail).reason() }
 
 // LoggedFormReason returns what the node logs for an error of a form.
 func LoggedFormReason(err error) string { return badForm(err).reason() }

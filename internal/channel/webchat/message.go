@@ -4,20 +4,20 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"mime"
 	"net/http"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
-	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
 	"github.com/seat-tenure/tenure/internal/support/inbound"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
 const (
@@ -25,6 +25,8 @@ const (
 	maxBody       = 128 << 10 // bytes of a message before its first file
 	uploadTimeout = 5 * time.Minute
 )
+
+var errTooLong = errors.New("the text is too long")
 
 var messageID = regexp.MustCompile(`^[\w-]{1,48}$`)
 
@@ -84,9 +86,8 @@ func (s *Server) receive(r *request) *refusal {
 
 // readMessage reads JSON, or a form whose field text comes before its files.
 func readMessage(r *request) (m message, _ *refusal) {
-	tooLarge := refuse(http.StatusRequestEntityTooLarge, fmt.Sprintf("This is too long. Please keep to %d characters.", maxText))
 	if m.id = r.Header.Get("Idempotency-Key"); !messageID.MatchString(m.id) {
-		return m, refuse(http.StatusBadRequest, "Idempotency-Key must be the message's id: 1 to 48 letters, digits, '-' and '_'.")
+		return m, misused(http.StatusBadRequest, "Idempotency-Key must be the message's id: 1 to 48 letters, digits, '-' and '_'.")
 	}
 	var err error
 	mediaType, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
@@ -95,24 +96,26 @@ func readMessage(r *request) (m message, _ *refusal) {
 		err = json.NewDecoder(http.MaxBytesReader(nil, r.Body, maxBody)).Decode(&body)
 		m.text = body.Text
 	} else if r.ContentLength < 0 {
-		return m, refuse(http.StatusLengthRequired, "A form needs a Content-Length.")
+		return m, misused(http.StatusLengthRequired, "A form needs a Content-Length.")
 	} else if r.ContentLength > maxUpload {
-		return m, refuse(http.StatusRequestEntityTooLarge, channel.Notice(channel.KindTooLarge))
+		return m, refuse(http.StatusRequestEntityTooLarge, texts.TooLarge)
 	} else {
 		err = m.readText(r.Body, params["boundary"])
 	}
 	m.text = strings.TrimSpace(strings.ReplaceAll(strings.ToValidUTF8(m.text, "\uFFFD"), "\r\n", "\n"))
 	switch {
 	case errors.As(err, new(*http.MaxBytesError)) || utf8.RuneCountInString(m.text) > maxText:
-		return m, tooLarge
+		return m, &refusal{
+			status: http.StatusRequestEntityTooLarge, message: r.words.Get(texts.TooLong, "max", strconv.Itoa(maxText)), cause: errTooLong,
+		}
 	case errors.Is(err, inbound.ErrLongHeader):
 		return m, badForm(err)
 	case err != nil:
-		return m, refuse(http.StatusBadRequest, `Send {"text":"…"}, or a form with the field text and then the files.`)
+		return m, misused(http.StatusBadRequest, `Send {"text":"…"}, or a form with the field text and then the files.`)
 	case m.text == "" && m.file == nil:
-		return m, refuse(http.StatusBadRequest, "The message is empty.")
+		return m, refuse(http.StatusBadRequest, texts.Empty)
 	case m.file != nil && r.role.Web.Limits.Files == 0:
-		return m, refuse(http.StatusRequestEntityTooLarge, "This chat takes no files.")
+		return m, refuse(http.StatusRequestEntityTooLarge, texts.NoFiles)
 	}
 	return m, nil
 }
@@ -152,9 +155,9 @@ func (s *Server) charge(ctx context.Context, r *request, v Visitor, more count) 
 	err := s.deps.Store.charge(ctx, v.Seat, quotas(r.role, v, r.address), time.Now().In(r.company.Location()), more)
 	switch over, _ := errors.AsType[limitError](err); {
 	case over == "files":
-		return &refusal{status: http.StatusTooManyRequests, message: "Sorry, I cannot take more files today.", cause: err}
+		return &refusal{status: http.StatusTooManyRequests, text: texts.NoMoreFilesToday, cause: err}
 	case over != "":
-		return &refusal{status: http.StatusTooManyRequests, message: "Sorry, I cannot take more messages today.", cause: err}
+		return &refusal{status: http.StatusTooManyRequests, text: texts.NoMoreMessagesToday, cause: err}
 	case err != nil:
 		return unavailable(err)
 	}
@@ -202,7 +205,7 @@ func (s *Server) attach(ctx context.Context, r *request, v Visitor, mail *events
 	var err error
 	for part := m.file; err == nil; part, err = m.form.Next() {
 		if part.FileName() == "" {
-			return refuse(http.StatusBadRequest, "Only files may follow the field text.")
+			return misused(http.StatusBadRequest, "Only files may follow the field text.")
 		}
 		if refused := s.attachFile(ctx, r, v, mail, part); refused != nil {
 			return refused

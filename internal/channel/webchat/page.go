@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"html"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 	"github.com/seat-tenure/tenure/internal/work/attach"
 )
 
@@ -23,7 +25,7 @@ var scriptTag = `"` + events.Digest(string(script))[:16] + `"`
 
 // pageHTML names the script relative to itself, so that it works under a proxy's prefix too.
 const pageHTML = `<!doctype html>
-<html lang="en">
+<html lang="%s">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1, interactive-widget=resizes-content">
 <meta name="color-scheme" content="light dark">
@@ -31,11 +33,13 @@ const pageHTML = `<!doctype html>
 <link rel="icon" href="data:,">
 <title>%s</title>
 <body>
-<noscript>This chat needs JavaScript.</noscript>
+<noscript>%s</noscript>
 <script src="%s/widget.js" data-page defer></script>
 `
 
-func (r *request) title() string { return cmp.Or(r.role.Web.Title, r.role.Title, "Chat") }
+func (r *request) title() string {
+	return cmp.Or(r.role.Web.Title, r.role.Title, r.words.Get(texts.Title))
+}
 
 // page is the chat on a page of its own, which the role's origins may frame.
 func (*Server) page(r *request) *refusal {
@@ -43,13 +47,14 @@ func (*Server) page(r *request) *refusal {
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; "+
 		"form-action 'none'; frame-ancestors 'self' "+strings.Join(r.role.Web.Origins, " "))
-	fmt.Fprintf(r.w, pageHTML, html.EscapeString(r.title()), r.role.Handle)
+	fmt.Fprintf(r.w, pageHTML, r.words.Code(), html.EscapeString(r.title()), html.EscapeString(r.words.Get(texts.NeedsJavaScript)), r.role.Handle)
 	return nil
 }
 
 // redirect leads from /chat/HANDLE/ to the page.
 func (r *request) redirect() *refusal {
-	r.w.Header().Set("Location", "../"+r.role.Handle)
+	page := url.URL{Path: "../" + r.role.Handle, RawQuery: r.URL.RawQuery}
+	r.w.Header().Set("Location", page.String())
 	r.status = http.StatusFound
 	r.w.WriteHeader(r.status)
 	return nil
@@ -74,5 +79,6 @@ func (*Server) settings(r *request) *refusal {
 	return r.respond(http.StatusOK, map[string]any{
 		"title": r.title(), "greeting": web.Greeting, "require_sign_in": web.RequireSignIn,
 		"max_text": maxText, "max_files": files, "max_file_bytes": attach.MaxBytes,
+		"language": r.words.Code(), "texts": r.words.All(),
 	})
 }

@@ -9,7 +9,7 @@ import (
 
 func TestAStreamOpensWithGetToo(t *testing.T) {
 	withRig(t, "", func(r *rig) {
-		r.same(r.boot().visit("192.0.2.1").openWith("GET").news(), "ready")
+		r.same(r.boot().visit("192.0.2.1").openAt("GET /events").news(), "ready")
 	})
 }
 

@@ -1,40 +1,49 @@
 package webchat
 
 import (
+	"cmp"
 	"io"
 	"net/http"
 	"strconv"
 
 	"github.com/seat-tenure/tenure/internal/channel/hook"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
-// A refusal has a message for the visitor, and may have a cause for the node log.
+// A refusal has a fixed text for the visitor or else a message, and may have a cause for the node log.
 type refusal struct {
 	status  int
+	text    texts.Key
 	message string
 	cause   error
 	retry   bool // the same request may succeed in a moment
 }
 
-func refuse(status int, message string) *refusal { return &refusal{status: status, message: message} }
+func refuse(status int, text texts.Key) *refusal { return &refusal{status: status, text: text} }
+
+// misused refuses a mistake of whoever wrote the page or the client. That is not a customer, so it is in English.
+func misused(status int, message string) *refusal { return &refusal{status: status, message: message} }
 
 func unavailable(cause error) *refusal {
-	return &refusal{http.StatusServiceUnavailable, "The chat is not available right now.", cause, true}
+	return &refusal{status: http.StatusServiceUnavailable, text: texts.Unavailable, cause: cause, retry: true}
 }
 
 func unknownVisitor(cause error) *refusal {
-	return &refusal{status: http.StatusUnauthorized, message: "Please sign in to chat.", cause: cause}
+	return &refusal{status: http.StatusUnauthorized, text: texts.SignIn, cause: cause}
 }
+
+func (f *refusal) in(words texts.Set) string { return cmp.Or(f.message, words.Get(f.text)) }
 
 func (f *refusal) reason() string {
 	if f.cause == nil {
-		return f.message
+		return f.in(texts.Set{})
 	}
 	return f.cause.Error()
 }
 
 // write answers in the form of the API's errors.
-func (f *refusal) write(w http.ResponseWriter, r *http.Request) {
+func (f *refusal) write(r *request) {
+	w := r.w
 	code, known := map[int]string{
 		http.StatusUnauthorized: "UNAUTHENTICATED", http.StatusForbidden: "FORBIDDEN", http.StatusNotFound: "NOT_FOUND",
 		http.StatusTooManyRequests: "REFUSED", http.StatusServiceUnavailable: "UNAVAILABLE",
@@ -55,7 +64,7 @@ func (f *refusal) write(w http.ResponseWriter, r *http.Request) {
 		defer control.Flush()
 	}
 	type object = map[string]any
-	writeJSON(w, f.status, object{"errors": []object{{"message": f.message, "extensions": object{"code": code}}}})
+	writeJSON(w, f.status, object{"errors": []object{{"message": f.in(r.words), "extensions": object{"code": code}}}})
 }
 
 func (r *request) respond(status int, value any) *refusal {

@@ -306,10 +306,10 @@ type tab struct {
 	events []string
 }
 
-func (b browser) open() *tab { return b.openWith("POST") }
+func (b browser) open() *tab { return b.openAt("POST /events") }
 
-func (b browser) openWith(method string) *tab {
-	resp := must(b.do(method+" /events", nil))
+func (b browser) openAt(line string) *tab {
+	resp := must(b.do(line, nil))
 	t := &tab{Closer: resp.Body, status: resp.StatusCode}
 	b.node.rig.running.Go(func() {
 		defer resp.Body.Close()

@@ -26,6 +26,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 	"github.com/seat-tenure/tenure/internal/work/attach"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/preview"
@@ -111,6 +112,7 @@ type request struct {
 	w       http.ResponseWriter
 	company company.Company
 	role    company.Role
+	words   texts.Set // the role's, in the language that the request names
 	address string
 	status  int // of a request that was not refused
 }
@@ -119,12 +121,16 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, serve func(*reque
 	c, known := s.deps.Company()
 	role, _ := c.Role(r.PathValue("seat"))
 	req := &request{Request: r, w: w, company: c, role: role, status: http.StatusOK}
+	if role.Web != nil { // else the language would tell that the seat exists
+		req.words = role.Texts
+	}
+	req.words = req.words.In(r.URL.Query().Get("lang"))
 	h := w.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store")
 	// No request rests on a cookie. A page of another origin is refused, and may read why.
 	h.Set("Access-Control-Allow-Origin", "*")
-	label, refused := "(unknown)", refuse(http.StatusNotFound, "There is no chat here.")
+	label, refused := "(unknown)", refuse(http.StatusNotFound, texts.NoChat)
 	if !known {
 		refused = unavailable(errors.New("there is no company yet"))
 	} else if role.Web != nil {
@@ -138,7 +144,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, serve func(*reque
 	s.logging.Do(func() {
 		s.deps.Log.Warn("hook_refused", "hook", label, "status", refused.status, "reason", refused.reason())
 	})
-	refused.write(w, r)
+	refused.write(req)
 }
 
 // guarded refuses pages of other sites, floods, and all while this node's settings may be outdated.
@@ -148,9 +154,9 @@ func (s *Server) guarded(serve func(*request) *refusal) func(*request) *refusal 
 		r.address = clientAddress(r.RemoteAddr, r.Header.Values("X-Forwarded-For"), s.deps.Proxies)
 		switch origin := r.Header.Get("Origin"); {
 		case origin != "" && !r.role.Web.Allows(origin) && !r.sameOrigin():
-			return refuse(http.StatusForbidden, fmt.Sprintf("This chat is not enabled for %.200s. Add that to web.origins of the role.", origin))
+			return misused(http.StatusForbidden, fmt.Sprintf("This chat is not enabled for %.200s. Add that to web.origins of the role.", origin))
 		case !s.throttle.allow(r.address):
-			return &refusal{status: http.StatusTooManyRequests, message: "Too many requests. Please wait a moment.", retry: true}
+			return &refusal{status: http.StatusTooManyRequests, text: texts.TooFast, retry: true}
 		case s.deps.Withdrawn():
 			return unavailable(errors.New("this node cannot apply the newest revision"))
 		}

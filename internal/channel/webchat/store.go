@@ -1,6 +1,7 @@
 package webchat
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -17,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
 // maxConflicts bounds how often a write starts again because another was first.
@@ -53,6 +55,14 @@ type Entry struct {
 	Files []File    `json:"files,omitempty"`
 	To    string    `json:"to,omitempty"` // the visitor's message that it follows from, if that is known
 	At    time.Time `json:"at"`
+	// Notice is the key of a fixed text. Text then has its words in the role's language, for nodes that lack the key.
+	Notice texts.Key `json:"notice,omitempty"`
+}
+
+// in returns the entry as a reader of that language gets it.
+func (e Entry) in(words texts.Set) Entry {
+	e.Text = cmp.Or(words.Get(e.Notice), e.Text)
+	return e
 }
 
 // File describes an attachment.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/channel/hook"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
@@ -46,7 +47,7 @@ func (s *Server) stream(r *request) *refusal {
 	hook.Detach(r.w, r.Request)
 	r.w.Header().Set("Content-Type", "text/event-stream")
 	r.w.Header().Set("X-Accel-Buffering", "no") // for nginx
-	c := chat{Server: s, visitor: who.Visitor, w: r.w, control: http.NewResponseController(r.w)}
+	c := chat{Server: s, visitor: who.Visitor, words: r.words, w: r.w, control: http.NewResponseController(r.w)}
 	_ = c.run(ctx) // whatever ended it, the browser connects again
 	return nil
 }
@@ -55,6 +56,7 @@ func (s *Server) stream(r *request) *refusal {
 type chat struct {
 	*Server
 	visitor Visitor
+	words   texts.Set
 	w       http.ResponseWriter
 	control *http.ResponseController
 
@@ -128,7 +130,7 @@ func (c *chat) catchUp(ctx context.Context) (err error) {
 			c.unwatch()
 		}
 		c.progress = c.progress.add(e)
-		return c.send(event{"message", e})
+		return c.send(event{"message", e.in(c.words)})
 	})
 	return err
 }

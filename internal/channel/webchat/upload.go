@@ -6,11 +6,13 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strconv"
 	"strings"
 	"sync/atomic"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/inbound"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 	"github.com/seat-tenure/tenure/internal/work/attach"
 )
 
@@ -64,7 +66,7 @@ func (s *Server) attachFile(ctx context.Context, r *request, v Visitor, mail *ev
 		return badForm(err)
 	case size > attach.MaxBytes:
 		attach.LeaveOut(mail, name, mediaType, -1, attach.TooLarge)
-		return leftOut(*mail)
+		return leftOut(r.words, *mail)
 	}
 	more := count{Bytes: size}
 	if len(mail.Attachments) == 0 {
@@ -77,7 +79,7 @@ func (s *Server) attachFile(ctx context.Context, r *request, v Visitor, mail *ev
 	if err := s.deps.Files.Add(ctx, mail, name, mediaType, &chunks); err != nil {
 		refused = unavailable(err)
 	} else {
-		refused = leftOut(*mail)
+		refused = leftOut(r.words, *mail)
 	}
 	if refused != nil {
 		_ = s.charge(ctx, r, v, count{Bytes: -size}) // if the refund fails, the file counts until the day ends
@@ -87,25 +89,31 @@ func (s *Server) attachFile(ctx context.Context, r *request, v Visitor, mail *ev
 
 // leftOut returns a refusal if the mail's last file was not stored. Only the visitor is told its name, since the node
 // log outlives an erasure.
-func leftOut(mail events.Mail) *refusal {
-	why := mail.Attachments[len(mail.Attachments)-1].LeftOut
-	left := errors.New("a file was not accepted: " + why)
-	switch why {
+func leftOut(words texts.Set, mail events.Mail) *refusal {
+	file := mail.Attachments[len(mail.Attachments)-1]
+	left := errors.New("a file was not accepted: " + file.LeftOut)
+	because := func(reason texts.Key) *refusal {
+		message := words.Get(texts.FileRefused, "name", strconv.Quote(file.Name), "reason", words.Get(reason))
+		return &refusal{status: http.StatusRequestEntityTooLarge, message: message, cause: left}
+	}
+	switch file.LeftOut {
 	case "":
 		return nil
-	case attach.TooLarge, attach.TooMany:
-		return &refusal{status: http.StatusRequestEntityTooLarge, message: attach.Refused(mail).Error() + ".", cause: left}
+	case attach.TooLarge:
+		return because(texts.ReasonTooLarge)
+	case attach.TooMany:
+		return because(texts.ReasonTooMany)
 	case attach.OverAllowance:
-		return &refusal{status: http.StatusTooManyRequests, message: "Sorry, I cannot take more files from you for now.", cause: left}
+		return &refusal{status: http.StatusTooManyRequests, text: texts.NoMoreFiles, cause: left}
 	default:
-		return &refusal{status: http.StatusRequestEntityTooLarge, message: "Sorry, I cannot take files right now.", cause: left}
+		return &refusal{status: http.StatusRequestEntityTooLarge, text: texts.NoFilesNow, cause: left}
 	}
 }
 
 // badForm words an error of inbound.Form.
 func badForm(err error) *refusal {
 	if errors.Is(err, inbound.ErrLongHeader) {
-		return &refusal{status: http.StatusRequestEntityTooLarge, message: "The name of a file is too long. Please shorten it.", cause: err}
+		return &refusal{status: http.StatusRequestEntityTooLarge, text: texts.FileNameTooLong, cause: err}
 	}
-	return &refusal{status: http.StatusBadRequest, message: "The files did not arrive whole. Please send them again.", cause: inbound.ErrBrokenForm} // err can quote the form
+	return &refusal{status: http.StatusBadRequest, text: texts.FilesBroken, cause: inbound.ErrBrokenForm} // err can quote the form
 }

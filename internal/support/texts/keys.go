@@ -14,8 +14,6 @@ const (
 	TooMany          Key = "too_many"
 	OverAllowance    Key = "over_allowance"
 	Escalated        Key = "escalated"
-	Unanswered       Key = "unanswered"
-	Returned         Key = "returned"
 	PersonWrites     Key = "person_writes"
 )
 
@@ -46,6 +44,7 @@ const (
 	FileRefused         Key = "file_refused"
 	FileNameTooLong     Key = "file_name_too_long"
 	FilesBroken         Key = "files_broken"
+	Blocked             Key = "blocked"
 	NoPerson            Key = "no_person"
 )
 

@@ -1,6 +1,7 @@
 // The routes below /chat/HANDLE, as docs/reference/web-chat.md describes them.
+import { language, t, type Words } from './words'
 
-export interface Settings {
+export interface Settings extends Words {
   title: string
   greeting: string
   require_sign_in: boolean
@@ -35,12 +36,12 @@ export class Refusal extends Error {
 
 const silence = 40_000 // the node sends a ping every 15 s
 
-export async function request(url: string, token: string, init: RequestInit = {}): Promise<Response> {
+export async function request(url: string, token: string, init: RequestInit = {}, lang = language()): Promise<Response> {
   const headers = { ...(token && { Authorization: `Bearer ${token}` }), ...(init.headers as Record<string, string>) }
-  const response = await fetch(url, { credentials: 'omit', signal: AbortSignal.timeout(silence), ...init, headers })
+  const response = await fetch(`${url}?lang=${encodeURIComponent(lang)}`, { credentials: 'omit', signal: AbortSignal.timeout(silence), ...init, headers })
   if (response.ok) return response
   const body = (await response.json().catch(() => ({}))) as { errors?: { message: string }[] }
-  const message = body.errors?.[0]?.message ?? 'This could not be sent.'
+  const message = body.errors?.[0]?.message ?? t('refused')
   throw response.status >= 500 || response.headers.has('Retry-After') ? new Error(message) : new Refusal(message, response.status)
 }
 

@@ -1,10 +1,11 @@
 // Where the visitor writes. What is over a limit stays here, with the reason.
 import type { Settings } from './api'
-import { button, h } from './dom'
+import { button, fixedButton, h } from './dom'
 import { size } from './transcript'
+import { label, t } from './words'
 
 export class Composer {
-  readonly input = h('textarea', { rows: '1', dir: 'auto', 'aria-label': 'Message', placeholder: 'Write a message' })
+  readonly input = label(label(h('textarea', { rows: '1', dir: 'auto' }), 'label_input', 'aria-label'), 'write_here', 'placeholder')
   readonly element: HTMLElement
   private readonly chips = h('div', { class: 'chips' })
   private files: File[] = []
@@ -26,8 +27,8 @@ export class Composer {
       if (settings.max_files && !e.clipboardData?.getData('text')) this.add(Array.from(e.clipboardData?.files ?? []))
     })
     this.element = h('div', { class: 'composer' }, this.chips, h('div', { class: 'row' },
-      ...settings.max_files ? [button('plain', 'Attach files', 'file', () => picker.click()), picker] : [],
-      this.input, button('send', 'Send', 'send', () => this.submit())))
+      ...settings.max_files ? [fixedButton('plain', 'attach_files', 'file', () => picker.click()), picker] : [],
+      this.input, fixedButton('send', 'send', 'send', () => this.submit())))
   }
 
   /** restore gives a refused message back. */
@@ -46,7 +47,7 @@ export class Composer {
   private submit(): void {
     const text = this.input.value.trim()
     const over = Array.from(text).length - this.settings.max_text
-    if (over > 0) return this.complain(`This is too long. Please keep to ${this.settings.max_text} characters.`)
+    if (over > 0) return this.complain(t('too_long', { max: this.settings.max_text }))
     if (text || this.files.length) {
       this.send(text, this.files)
       this.clear()
@@ -59,12 +60,13 @@ export class Composer {
     const large = files.find((file) => file.size > largest)
     const all = [...this.files, ...files.filter((file) => file.size <= largest)]
     this.setFiles(all.slice(0, most))
-    this.complain(large ? `\u2068${large.name}\u2069 is too large. A file may have ${size(largest)}.` : all.length > most ? `A message may have ${most} files.` : '')
+    if (large) this.complain(t('file_too_large', { name: `\u2068${large.name}\u2069`, size: size(largest) }))
+    else this.complain(all.length > most ? t('too_many_files', { max: most }) : '')
   }
 
   private setFiles(files: File[]): void {
     this.files = files
-    this.chips.replaceChildren(...files.map((file) => h('span', { class: 'chip' }, h('bdi', {}, file.name), button('plain', `Remove ${file.name}`, 'close', () => {
+    this.chips.replaceChildren(...files.map((file) => h('span', { class: 'chip' }, h('bdi', {}, file.name), button('plain', t('remove_file', { name: file.name }), 'close', () => {
       this.setFiles(this.files.filter((other) => other !== file))
       this.input.focus()
     }))))

@@ -1,6 +1,7 @@
 // One visitor's conversation: what was said, what is yet to be sent, and the connection.
 import { backoff, type ChatEvent, type Entry, listen, post, Refusal, request, type State } from './api'
 import { load, save, type Saved } from './saved'
+import { t } from './words'
 
 export interface Outgoing {
   id: string
@@ -72,6 +73,12 @@ export class Conversation {
       this.stream = new AbortController()
       void this.follow(this.stream.signal)
     }
+  }
+
+  /** reread drops the transcript, whose notices the node has worded. The next connection brings it again. */
+  reread(): void {
+    this.connect(false)
+    Object.assign(this, { entries: [], ready: false, problem: '' })
   }
 
   /** close leaves the conversation. An anonymous one that is forgotten cannot be opened again. */
@@ -148,7 +155,7 @@ export class Conversation {
           await backoff(failures)
         } else {
           for (const o of this.outgoing) if (o.state === 'sending') o.state = 'failed'
-          this.problem = 'Your message could not be sent.'
+          this.problem = t('not_sent')
         }
       }
       this.changed()

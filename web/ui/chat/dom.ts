@@ -1,4 +1,5 @@
 // Elements are built one by one, so no text is ever parsed as HTML.
+import { type Key, label } from './words'
 
 export type Child = Node | string | false | undefined
 
@@ -27,11 +28,15 @@ export function icon(name: keyof typeof paths): SVGElement {
   return svg
 }
 
-export function button(kind: string, label: string, picture: keyof typeof paths, click: () => void): HTMLButtonElement {
-  const element = h('button', { type: 'button', class: kind, 'aria-label': label, title: label }, icon(picture))
+export function button(kind: string, name: string, picture: keyof typeof paths, click: () => void): HTMLButtonElement {
+  const element = h('button', { type: 'button', class: kind, 'aria-label': name, title: name }, icon(picture))
   element.addEventListener('click', click)
   return element
 }
+
+/** fixedButton is a button whose name follows the language. */
+export const fixedButton = (kind: string, name: Key, picture: keyof typeof paths, click: () => void): HTMLButtonElement =>
+  label(button(kind, '', picture, click), name, 'aria-label', 'title')
 
 /** say changes a live region only if its text differs, since each change is read out. */
 export function say(region: HTMLElement, text: string): void {

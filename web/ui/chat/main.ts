@@ -14,10 +14,10 @@ declare global {
   }
 }
 
-async function readSettings(base: string): Promise<Settings> {
+async function readSettings(base: string, lang: string): Promise<Settings> {
   for (let failures = 1; ; failures++) {
     try {
-      return (await (await request(`${base}/settings`, '')).json()) as Settings
+      return (await (await request(`${base}/settings`, '', {}, lang)).json()) as Settings
     } catch (e) {
       if (e instanceof Refusal || failures > 15) throw e
       await backoff(failures)
@@ -27,13 +27,23 @@ async function readSettings(base: string): Promise<Settings> {
 
 async function start({ src, dataset }: HTMLScriptElement): Promise<Widget> {
   const base = new URL('.', src).href.slice(0, -1)
-  const settings = await readSettings(base)
+  const lang = (): string => dataset.lang ?? document.documentElement.lang
+  const first = lang()
+  const settings = await readSettings(base, first)
   if (document.readyState === 'loading') await new Promise((resolve) => document.addEventListener('DOMContentLoaded', resolve))
   const widget = new Widget(base, settings, 'page' in dataset, dataset.token ? { token: dataset.token } : undefined)
   const dark = matchMedia('(prefers-color-scheme: dark)')
   const setTheme = (): void => widget.host.setAttribute('data-theme', dataset.theme ?? (dark.matches ? 'dark' : 'light'))
   dark.addEventListener('change', setTheme)
   setTheme()
+  // An application sets its language after the page has loaded, and whenever the visitor chooses another.
+  const setLanguage = async (): Promise<void> => {
+    const asked = lang()
+    const words = await readSettings(base, asked).catch(() => ({})) // the chat works on in the language that it has
+    if (asked === lang()) widget.translate(words)
+  }
+  new MutationObserver(() => void setLanguage()).observe(document.documentElement, { attributeFilter: ['lang'] })
+  if (first !== lang()) void setLanguage()
   return widget
 }
 

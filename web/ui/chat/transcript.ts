@@ -3,23 +3,26 @@ import type { Entry, State } from './api'
 import type { Conversation, Outgoing } from './conversation'
 import { h, icon, say } from './dom'
 import { markdown } from './markdown'
+import { type Key, label, locale, t } from './words'
 
-const states: Record<State, string> = {
-  idle: '',
-  working: 'Working on it…',
-  queued: 'Waiting for my turn…',
-  person: 'You can leave, and come back for the answer.', // a notice has said why
-  delayed: 'This will take a while. You can leave and come back.',
-  failed: 'Sorry, I could not finish this.',
+const states: Partial<Record<State, Key>> = {
+  working: 'status_working',
+  queued: 'status_queued',
+  person: 'status_decision', // a notice has said why
+  delayed: 'status_delayed',
+  failed: 'failed',
 }
-const speakers = { visitor: 'You: ', agent: 'Reply: ', notice: 'Notice: ' }
+const speakers = { visitor: 'label_visitor', agent: 'label_agent', notice: 'label_notice' } as const
 const pause = 30 * 60_000 // after which a message shows its time
 
-export const size = (bytes: number): string => (bytes < 1 << 20 ? `${Math.ceil(bytes / 1024)} KB` : `${+(bytes / (1 << 20)).toFixed(1)} MB`)
+export function size(bytes: number): string {
+  const [unit, amount] = bytes < 1 << 20 ? ['kilobytes', Math.ceil(bytes / 1024)] as const : ['megabytes', bytes / (1 << 20)] as const
+  return t(unit, { number: amount.toLocaleString(locale(), { maximumFractionDigits: 1, useGrouping: false }) })
+}
 
 function bubble({ from, text, files = [] }: Pick<Entry, 'from' | 'text' | 'files'>): HTMLElement {
   return h('div', { class: `bubble ${from}` },
-    h('span', { class: 'hidden' }, speakers[from]),
+    h('span', { class: 'hidden' }, `${t(speakers[from])} `),
     ...from === 'agent' ? markdown(text) : [text !== '' && h('p', { dir: 'auto' }, text)],
     ...files.map((file) => h('p', { class: 'file' }, icon('file'), h('bdi', {}, file.name), h('small', {}, size(file.bytes)))))
 }
@@ -27,7 +30,7 @@ function bubble({ from, text, files = [] }: Pick<Entry, 'from' | 'text' | 'files
 function time(at: string): HTMLElement {
   const date = new Date(at)
   const today = date.toDateString() === new Date().toDateString()
-  return h('time', { datetime: at }, date.toLocaleString([], { timeStyle: 'short', dateStyle: today ? undefined : 'medium' }))
+  return h('time', { datetime: at }, date.toLocaleString(locale(), { timeStyle: 'short', dateStyle: today ? undefined : 'medium' }))
 }
 
 /** arrange makes nodes the children of parent. It leaves those in place that are, or a screen reader would read them again. */
@@ -37,7 +40,7 @@ function arrange(parent: HTMLElement, nodes: HTMLElement[]): void {
 }
 
 export class Transcript {
-  private readonly log = h('div', { role: 'log', 'aria-label': 'Messages' })
+  private readonly log = label(h('div', { role: 'log' }), 'label_messages', 'aria-label')
   private readonly pending = h('div')
   private readonly draft = h('div', { class: 'bubble agent', 'aria-hidden': 'true', inert: '' })
   private readonly status = h('span', { role: 'status' })
@@ -49,7 +52,7 @@ export class Transcript {
 
   constructor(greeting: string, private readonly retry: () => void) {
     const content = h('div', { class: 'content' }, greeting !== '' && h('div', { class: 'bubble agent' }, ...markdown(greeting)), this.log, this.pending, this.draft, this.line)
-    const element = this.element = h('div', { class: 'scroller', tabindex: '0', role: 'group', 'aria-label': 'Conversation' }, content)
+    const element = this.element = label(h('div', { class: 'scroller', tabindex: '0', role: 'group' }, content), 'label_conversation', 'aria-label')
     let top = 0
     element.addEventListener('scroll', () => {
       this.following = element.scrollHeight - element.scrollTop - element.clientHeight < 40 || this.following && element.scrollTop >= top
@@ -75,15 +78,16 @@ export class Transcript {
     this.draft.hidden = c.draft === ''
     if (this.shownDraft !== c.draft) this.draft.replaceChildren(...markdown(this.shownDraft = c.draft))
     this.line.dataset.state = c.offline ? 'offline' : c.state
-    say(this.status, c.offline ? 'Reconnecting…' : states[c.state])
+    const status = c.offline ? 'status_offline' : states[c.state]
+    say(this.status, status ? t(status) : '')
   }
 
   private outgoing(m: Outgoing): HTMLElement {
     const element = this.once(m, () => {
-      const again = h('button', { type: 'button', class: 'again' }, 'Not sent. Try again')
+      const again = h('button', { type: 'button', class: 'again' }, t('send_again'))
       again.addEventListener('click', this.retry)
       const files = m.files.map((file) => ({ name: file.name, bytes: file.size }))
-      return h('div', { class: 'entry' }, bubble({ from: 'visitor', text: m.text, files }), h('small', { class: 'sending' }, 'Sending…'), again)
+      return h('div', { class: 'entry' }, bubble({ from: 'visitor', text: m.text, files }), h('small', { class: 'sending' }, t('sending')), again)
     })
     element.dataset.state = m.state
     return element

@@ -2,10 +2,11 @@
 import type { Settings } from './api'
 import { Composer } from './composer'
 import { Conversation, type User } from './conversation'
-import { button, h, say } from './dom'
+import { button, fixedButton, h, say } from './dom'
 import { flag } from './saved'
 import css from './style.css?inline'
 import { Transcript } from './transcript'
+import { language, t, useWords, type Words } from './words'
 
 const expectReplies = 7 * 24 * 3600_000 // after the last message, a closed chat looks for them
 const narrow = (): boolean => matchMedia('(max-width: 480px), (max-height: 480px)').matches
@@ -14,7 +15,7 @@ export class Widget {
   readonly host = document.createElement('tenure-chat')
   private readonly alert = h('p', { role: 'alert' })
   private readonly launcher = button('launcher', '', 'chat', () => this.toggle(!this.isOpen))
-  private readonly restart = button('plain', 'Start a new chat', 'restart', () => this.startOver())
+  private readonly restart = fixedButton('plain', 'restart', 'restart', () => this.startOver())
   private readonly transcript: Transcript
   private readonly composer: Composer
   private readonly dialog: HTMLDialogElement | undefined
@@ -22,6 +23,7 @@ export class Widget {
   private scheduled = false
 
   constructor(private readonly base: string, private readonly settings: Settings, page: boolean, user?: User) {
+    useWords(settings)
     this.conversation = this.begin(user)
     this.transcript = new Transcript(settings.greeting, () => this.conversation.retry())
     this.composer = new Composer(settings, (text, files) => {
@@ -32,7 +34,7 @@ export class Widget {
       this.update()
     })
     const parts = [
-      h('div', { class: 'header' }, h(page ? 'h1' : 'h2', { dir: 'auto' }, settings.title), this.restart, !page && button('plain', 'Close chat', 'close', () => this.toggle(false))),
+      h('div', { class: 'header' }, h(page ? 'h1' : 'h2', { dir: 'auto' }, settings.title), this.restart, !page && fixedButton('plain', 'close', 'close', () => this.toggle(false))),
       this.transcript.element, this.alert, this.composer.element,
     ]
     this.dialog = page ? undefined : h('dialog', { class: 'panel', 'aria-label': settings.title }, ...parts)
@@ -85,6 +87,14 @@ export class Widget {
     this.connect()
   }
 
+  /** translate changes the language of the fixed texts. What the visitor has typed stays. */
+  translate(words: Words): void {
+    if (!words.language || words.language === language()) return
+    useWords(words)
+    this.conversation.reread()
+    this.connect()
+  }
+
   private begin(user?: User): Conversation {
     const c = new Conversation(this.base, user)
     c.changed = () => this.update()
@@ -93,7 +103,7 @@ export class Widget {
   }
 
   private startOver(): void {
-    if (!confirm('Start a new chat? You will not see this one again, nor any reply that is still to come.')) return
+    if (!confirm(t('confirm_restart'))) return
     this.signIn(undefined, true)
     this.composer.input.focus()
   }
@@ -116,11 +126,12 @@ export class Widget {
       this.scheduled = false
       const c = this.conversation
       if (this.isOpen) c.markRead()
+      this.host.lang = language()
       this.transcript.show(c)
-      say(this.alert, this.barred ? 'Please sign in to chat.' : c.problem)
+      say(this.alert, this.barred ? t('sign_in') : c.problem)
       this.composer.element.hidden = this.barred
       this.restart.hidden = Boolean(c.user) || c.entries.length === 0
-      this.launcher.title = this.settings.title + (c.unread ? ': new reply' : '')
+      this.launcher.title = c.unread ? t('new_reply', { title: this.settings.title }) : this.settings.title
       this.launcher.setAttribute('aria-label', this.launcher.title)
       this.launcher.setAttribute('aria-expanded', String(this.isOpen))
       this.launcher.classList.toggle('unread', c.unread)

@@ -112,7 +112,7 @@ test('the stream opens with POST, and with GET on an older node', async () => {
   for (const [address, refuse] of [[chat, (route) => route.fulfill({ status: 405 })], [site, (route) => route.abort()]]) {
     const page = await visit('about:blank')
     const methods = []
-    await page.route('**/events', (route) => {
+    await page.route('**/events?*', (route) => {
       methods.push(route.request().method())
       return methods.at(-1) === 'POST' ? refuse(route) : route.continue()
     })
