@@ -28,7 +28,7 @@ const (
 
 var errTooLong = errors.New("the text is too long")
 
-var messageID = regexp.MustCompile(`^[\w-]{1,48}$`)
+var idPattern = regexp.MustCompile(`^[\w-]{1,48}$`)
 
 // mailData is what the agent reads.
 type mailData struct {
@@ -53,6 +53,12 @@ func (s *Server) receive(r *request) *refusal {
 	m, refused := readMessage(r)
 	if refused != nil {
 		return refused
+	}
+	switch blocked, err := s.blocked(r, who.Visitor); {
+	case err != nil:
+		return unavailable(err)
+	case blocked: // if she were told, she would start a new chat
+		return r.respond(http.StatusAccepted, map[string]string{"id": m.id})
 	}
 	party, refused := s.partyOf(r, who.Visitor)
 	if refused != nil {
@@ -84,10 +90,18 @@ func (s *Server) receive(r *request) *refusal {
 	return r.respond(http.StatusAccepted, map[string]string{"id": m.id})
 }
 
+func (r *request) messageID() (string, *refusal) {
+	id := r.Header.Get("Idempotency-Key")
+	if !idPattern.MatchString(id) {
+		return "", misused(http.StatusBadRequest, "Idempotency-Key must be the message's id: 1 to 48 letters, digits, '-' and '_'.")
+	}
+	return id, nil
+}
+
 // readMessage reads JSON, or a form whose field text comes before its files.
-func readMessage(r *request) (m message, _ *refusal) {
-	if m.id = r.Header.Get("Idempotency-Key"); !messageID.MatchString(m.id) {
-		return m, misused(http.StatusBadRequest, "Idempotency-Key must be the message's id: 1 to 48 letters, digits, '-' and '_'.")
+func readMessage(r *request) (m message, refused *refusal) {
+	if m.id, refused = r.messageID(); refused != nil {
+		return m, refused
 	}
 	var err error
 	mediaType, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
@@ -164,6 +178,25 @@ func (s *Server) charge(ctx context.Context, r *request, v Visitor, more count) 
 	return nil
 }
 
+// mail returns the mail of a message, without its files.
+func (who caller) mail(party allowance.Party, m message) events.Mail {
+	return events.Mail{
+		Handle: who.Seat, Type: events.ExternalNotification, ID: who.mailID(m.id), Data: hook.Marshal(mailData{m.text, who.user}),
+		Conversation: who.String(), Sender: who.String(), SenderName: who.name,
+		Baggage: events.Baggage{ReplyTo: who.String(), Party: party.String(), Requester: who.requester()},
+	}
+}
+
+// blocked must be asked before anything is counted, or a blocked visitor could use up the day's limits of all.
+func (s *Server) blocked(r *request, v Visitor) (bool, error) {
+	if s.deps.Blocked == nil {
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), storeTimeout)
+	defer cancel()
+	return s.deps.Blocked(ctx, v.String())
+}
+
 func (s *Server) store(ctx context.Context, r *request, who caller, party allowance.Party, m message) *refusal {
 	if refused := s.checkBudget(party); refused != nil {
 		return refused
@@ -173,11 +206,7 @@ func (s *Server) store(ctx context.Context, r *request, who caller, party allowa
 			return refused
 		}
 	}
-	mail := events.Mail{
-		Handle: who.Seat, Type: events.ExternalNotification, ID: who.mailID(m.id), Data: hook.Marshal(mailData{m.text, who.user}),
-		Conversation: who.String(), Sender: who.String(), SenderName: who.name,
-		Baggage: events.Baggage{ReplyTo: who.String(), Party: party.String(), Requester: who.requester()},
-	}
+	mail := who.mail(party, m)
 	if refused := s.attach(ctx, r, who.Visitor, &mail, m); refused != nil {
 		return refused
 	}

@@ -71,7 +71,7 @@ func (*Server) script(r *request) *refusal {
 }
 
 // settings tells the script what to show, and what it need not try to send.
-func (*Server) settings(r *request) *refusal {
+func (s *Server) settings(r *request) *refusal {
 	web, files := r.role.Web, attach.MaxFiles
 	if web.Limits.Files == 0 {
 		files = 0
@@ -79,6 +79,6 @@ func (*Server) settings(r *request) *refusal {
 	return r.respond(http.StatusOK, map[string]any{
 		"title": r.title(), "greeting": web.Greeting, "require_sign_in": web.RequireSignIn,
 		"max_text": maxText, "max_files": files, "max_file_bytes": attach.MaxBytes,
-		"language": r.words.Code(), "texts": r.words.All(),
+		"escalates": s.escalates(r), "language": r.words.Code(), "texts": r.words.All(),
 	})
 }

@@ -31,6 +31,9 @@ type progress struct {
 
 func (p progress) add(e Entry) progress {
 	switch {
+	case e.By != "": // a person may have written beside the agent, so only the watch can tell that the work is over
+		p.expected = false
+		return p
 	case e.From == FromVisitor && e.ID == p.answered: // the reply overtook the entry of its message
 		p.newest, p.expected = "", false
 	case e.From == FromVisitor:

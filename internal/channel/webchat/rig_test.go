@@ -60,7 +60,9 @@ type rig struct {
 	deaf    bool  // nodes that boot get no wake-ups
 	room    int64 // of the store for files
 
-	spent map[allowance.Kind]*allowance.Refusal
+	spent    map[allowance.Kind]*allowance.Refusal
+	blocked  func(context.Context, string) (bool, error)
+	escalate func(context.Context, events.Mail) error
 
 	mu      sync.Mutex
 	mail    []events.Mail
@@ -138,6 +140,7 @@ func (r *rig) bootWith(ctx context.Context, store func(context.Context, events.M
 	server := webchat.NewServer(webchat.Deps{
 		Store: n.chats, Intake: n, Company: current, Log: log, Count: func(string, int) {}, Withdrawn: func() bool { return false },
 		Parties: parties.New(n.conn, nil, log), Spent: func(p allowance.Party) *allowance.Refusal { return r.spent[p.Kind] },
+		Escalate: r.escalate, Blocked: r.blocked,
 		Proxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")},
 		Secret: func(_ context.Context, name string) (string, error) {
 			return map[string]string{"site": siteSecret + "\n" + oldSecret + "\n", "short": "hunter2"}[name], nil
@@ -322,7 +325,7 @@ func (b browser) openAt(line string) *tab {
 			case key == "data" && name == "message":
 				var e webchat.Entry
 				json.Unmarshal([]byte(value), &e)
-				t.add(e.From + ": " + e.Text)
+				t.add(strings.TrimSpace(e.From+" "+e.By) + ": " + e.Text)
 			case key == "data" && name != "ping":
 				t.add(strings.TrimSuffix(name+" "+value, " {}"))
 			}

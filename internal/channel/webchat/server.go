@@ -55,6 +55,11 @@ type Deps struct {
 	Proxies   []netip.Prefix
 	Count     func(label string, status int)
 	Log       *slog.Logger
+	// Blocked, if not nil, reports whether a sender's mail is to be dropped.
+	Blocked func(ctx context.Context, sender string) (bool, error)
+	// Escalate, if not nil, gives the conversation of a mail that is not sent to the role's person, unless one has it.
+	// An error of package refusal means that nobody can be asked now; after any other, the visitor tries again.
+	Escalate func(ctx context.Context, from events.Mail) error
 }
 
 // MailIntake is what a Server needs of *intake.Intake.
@@ -97,6 +102,7 @@ func NewServer(deps Deps) *Server {
 		"GET /chat/{seat}/events":    s.guarded(s.stream),
 		"POST /chat/{seat}/events":   s.guarded(s.stream), // some tunnels hold back the answer to a GET until it ends
 		"POST /chat/{seat}/messages": s.guarded(s.receive),
+		"POST /chat/{seat}/person":   s.guarded(s.askForPerson),
 	} {
 		s.routes.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, serve) })
 	}

@@ -55,6 +55,8 @@ type Entry struct {
 	Files []File    `json:"files,omitempty"`
 	To    string    `json:"to,omitempty"` // the visitor's message that it follows from, if that is known
 	At    time.Time `json:"at"`
+	// By is the name of the person who wrote it for the seat. From is then FromAgent, which every front end shows.
+	By string `json:"by,omitempty"`
 	// Notice is the key of a fixed text. Text then has its words in the role's language, for nodes that lack the key.
 	Notice texts.Key `json:"notice,omitempty"`
 }

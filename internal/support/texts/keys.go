@@ -44,7 +44,6 @@ const (
 	FileRefused         Key = "file_refused"
 	FileNameTooLong     Key = "file_name_too_long"
 	FilesBroken         Key = "files_broken"
-	Blocked             Key = "blocked"
 	NoPerson            Key = "no_person"
 )
 

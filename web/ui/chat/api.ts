@@ -8,6 +8,7 @@ export interface Settings extends Words {
   max_text: number
   max_files: number
   max_file_bytes: number
+  escalates?: boolean
 }
 
 export interface Entry {
@@ -16,6 +17,8 @@ export interface Entry {
   text: string
   files?: { name: string; bytes: number }[]
   to?: string
+  by?: string // the person who wrote it in the agent's place
+  notice?: string
   at: string
 }
 
@@ -50,6 +53,10 @@ export async function post(base: string, token: string, id: string, text: string
   form.append('text', text)
   for (const file of files) form.append('file', file)
   await request(`${base}/messages`, token, { method: 'POST', headers: { 'Idempotency-Key': id }, body: form, signal: AbortSignal.timeout(files.length ? 300_000 : silence) })
+}
+
+export async function askForPerson(base: string, token: string, id: string): Promise<void> {
+  await request(`${base}/person`, token, { method: 'POST', headers: { 'Idempotency-Key': id } })
 }
 
 /** openStream uses POST, because some tunnels hold back the answer to a GET until it ends. */

@@ -1,5 +1,5 @@
 // One visitor's conversation: what was said, what is yet to be sent, and the connection.
-import { backoff, type ChatEvent, type Entry, listen, post, Refusal, request, type State } from './api'
+import { askForPerson, backoff, type ChatEvent, type Entry, listen, post, Refusal, request, type State } from './api'
 import { load, save, type Saved } from './saved'
 import { t } from './words'
 
@@ -17,6 +17,9 @@ export interface User {
 }
 
 const maxFailures = 15 // about two minutes; then the visitor decides
+const maxAskFailures = 6 // long enough for a seat to move
+
+const newID = (): string => Array.from(crypto.getRandomValues(new Uint8Array(12)), (byte) => byte.toString(16).padStart(2, '0')).join('')
 
 /** subject reads a token's user, which only keeps the saved state of users apart. */
 function subject(token: string): string {
@@ -35,6 +38,7 @@ export class Conversation {
   state: State = 'idle'
   ready = false // the transcript has been read
   offline = false
+  asked: 'sending' | 'sent' | undefined // for a person, and the seat has said nothing since
   problem = ''
   changed: () => void = () => {}
   refused: (message: Outgoing) => void = () => {}
@@ -57,6 +61,12 @@ export class Conversation {
   get unread(): boolean {
     const last = this.entries.at(-1)
     return this.ready && last !== undefined && last.from !== 'visitor' && last.id !== this.saved.seen
+  }
+
+  /** withPerson says whether the seat's last word was a person's, or that one will answer. */
+  get withPerson(): boolean {
+    const last = this.entries.findLast((e) => e.from !== 'visitor')
+    return Boolean(last?.by) || last?.notice === 'escalated'
   }
 
   markRead(): void {
@@ -92,10 +102,28 @@ export class Conversation {
   }
 
   send(text: string, files: File[]): void {
-    const id = Array.from(crypto.getRandomValues(new Uint8Array(12)), (byte) => byte.toString(16).padStart(2, '0')).join('')
+    const id = newID()
     this.outgoing.push({ id, text, files, state: 'sending' })
     save(this.key, { wrote: Date.now(), unsent: [...this.saved.unsent ?? [], ...files.length ? [] : [{ id, text }]] })
     this.retry()
+  }
+
+  async askForPerson(): Promise<void> {
+    const id = newID()
+    Object.assign(this, { asked: 'sending', problem: '' })
+    this.changed()
+    for (let failures = 1; this.asked === 'sending'; failures++) {
+      try {
+        await this.authorized((token) => askForPerson(this.base, token, id))
+        this.asked = this.withPerson ? undefined : 'sent' // the notice may have come first
+        save(this.key, { wrote: Date.now() })
+        this.connect()
+      } catch (e) {
+        if (e instanceof Refusal || failures === maxAskFailures) Object.assign(this, { asked: undefined, problem: e instanceof Refusal ? e.message : t('no_person') })
+        else await backoff(failures)
+      }
+    }
+    this.changed()
   }
 
   retry(): void {
@@ -213,6 +241,7 @@ export class Conversation {
     if (this.entries.some((e) => e.id === entry.id && e.from === entry.from)) return
     if (entry.from !== 'visitor') {
       Object.assign(this, { draft: '', state: 'idle' })
+      if (this.asked === 'sent') this.asked = undefined
       this.entries.push(entry)
       return
     }

@@ -32,6 +32,11 @@ function link(href: string, label?: string): Node | undefined {
   return h('a', { href: url.href, target: '_blank', rel: 'noopener noreferrer nofollow' }, h('bdi', {}, label ?? href), host)
 }
 
+const address = /(https?:\/\/[^\s<>"]{0,2000}[^\s<>".,;:!?)\]*])/
+
+/** plain returns what a person typed, in which only addresses become links. */
+export const plain = (text: string): Node => h('p', { dir: 'auto' }, ...text.split(address).map((part, i) => i % 2 === 1 && link(part) || part))
+
 const bullet = /^\s{0,8}[-*+] /
 const numbered = /^\s{0,8}(\d{1,6})[.)] /
 const heading = /^#{1,6} /

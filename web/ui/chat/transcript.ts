@@ -2,7 +2,7 @@
 import type { Entry, State } from './api'
 import type { Conversation, Outgoing } from './conversation'
 import { h, icon, say } from './dom'
-import { markdown } from './markdown'
+import { markdown, plain } from './markdown'
 import { type Key, label, locale, t } from './words'
 
 const states: Partial<Record<State, Key>> = {
@@ -20,7 +20,15 @@ export function size(bytes: number): string {
   return t(unit, { number: amount.toLocaleString(locale(), { maximumFractionDigits: 1, useGrouping: false }) })
 }
 
-function bubble({ from, text, files = [] }: Pick<Entry, 'from' | 'text' | 'files'>): HTMLElement {
+function statusOf(c: Conversation): Key | undefined {
+  if (c.offline) return 'status_offline'
+  if (c.asked) return c.asked === 'sent' ? 'escalated' : 'sending'
+  if (c.state === 'person' && c.entries.at(-1)?.from !== 'notice') return 'waits_for_person'
+  return states[c.state]
+}
+
+function bubble({ from, by, text, files = [] }: Pick<Entry, 'from' | 'by' | 'text' | 'files'>): HTMLElement {
+  if (by) return h('div', { class: 'bubble agent' }, h('bdi', { class: 'name' }, by, h('span', { class: 'hidden' }, ': ')), plain(text))
   return h('div', { class: `bubble ${from}` },
     h('span', { class: 'hidden' }, `${t(speakers[from])} `),
     ...from === 'agent' ? markdown(text) : [text !== '' && h('p', { dir: 'auto' }, text)],
@@ -78,7 +86,8 @@ export class Transcript {
     this.draft.hidden = c.draft === ''
     if (this.shownDraft !== c.draft) this.draft.replaceChildren(...markdown(this.shownDraft = c.draft))
     this.line.dataset.state = c.offline ? 'offline' : c.state
-    const status = c.offline ? 'status_offline' : states[c.state]
+    this.line.classList.toggle('late', c.withPerson && (c.state === 'working' || c.state === 'queued'))
+    const status = statusOf(c)
     say(this.status, status ? t(status) : '')
   }
 

@@ -16,6 +16,7 @@ export class Widget {
   private readonly alert = h('p', { role: 'alert' })
   private readonly launcher = button('launcher', '', 'chat', () => this.toggle(!this.isOpen))
   private readonly restart = fixedButton('plain', 'restart', 'restart', () => this.startOver())
+  private readonly ask = h('button', { type: 'button', class: 'ask' })
   private readonly transcript: Transcript
   private readonly composer: Composer
   private readonly dialog: HTMLDialogElement | undefined
@@ -33,9 +34,14 @@ export class Widget {
       this.conversation.problem = problem
       this.update()
     })
+    this.ask.addEventListener('click', () => {
+      void this.conversation.askForPerson()
+      this.transcript.toEnd()
+      this.takeFocus() // the button is about to go
+    })
     const parts = [
       h('div', { class: 'header' }, h(page ? 'h1' : 'h2', { dir: 'auto' }, settings.title), this.restart, !page && fixedButton('plain', 'close', 'close', () => this.toggle(false))),
-      this.transcript.element, this.alert, this.composer.element,
+      this.transcript.element, this.ask, this.alert, this.composer.element,
     ]
     this.dialog = page ? undefined : h('dialog', { class: 'panel', 'aria-label': settings.title }, ...parts)
     this.dialog?.addEventListener('close', () => this.isOpen || this.toggle(false))
@@ -69,13 +75,17 @@ export class Widget {
     if (open && !this.isOpen) {
       if (narrow()) this.dialog.showModal()
       else this.dialog.show()
-      const first = narrow() ? this.transcript.element : this.composer.input // a phone's keyboard would cover the greeting
-      first.focus()
+      this.takeFocus()
     } else if (!open) {
       this.dialog.close()
       this.launcher.focus()
     }
     this.connect()
+  }
+
+  private takeFocus(): void {
+    const first = narrow() ? this.transcript.element : this.composer.input // a phone's keyboard would cover the messages
+    first.focus()
   }
 
   /** signIn changes to the conversation of a user, or without one to the anonymous one. */
@@ -130,6 +140,8 @@ export class Widget {
       this.transcript.show(c)
       say(this.alert, this.barred ? t('sign_in') : c.problem)
       this.composer.element.hidden = this.barred
+      say(this.ask, t('ask_for_person'))
+      this.ask.hidden = !this.settings.escalates || this.barred || c.withPerson || c.asked !== undefined
       this.restart.hidden = Boolean(c.user) || c.entries.length === 0
       this.launcher.title = c.unread ? t('new_reply', { title: this.settings.title }) : this.settings.title
       this.launcher.setAttribute('aria-label', this.launcher.title)

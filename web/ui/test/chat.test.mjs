@@ -25,13 +25,13 @@ const balancer = createServer((req, res) => {
 
 // Its styles would wreck a chat that is not shielded, and its policy is the strictest that the manual allows.
 const shop = createServer((req, res) => {
-  const token = new URL(req.url, 'http://shop').searchParams.get('token') ?? ''
+  const { token = '', lang = 'en' } = Object.fromEntries(new URL(req.url, 'http://shop').searchParams)
   const host = new URL(chat).origin
   res.writeHead(200, {
     'Content-Type': 'text/html; charset=utf-8',
     'Content-Security-Policy': `default-src 'none'; script-src ${host}; connect-src ${host}; style-src 'nonce-shop'; require-trusted-types-for 'script'`,
   })
-  res.end(`<!doctype html><html lang="en"><title>Shop</title><meta name="viewport" content="width=device-width">
+  res.end(`<!doctype html><html lang="${lang}"><title>Shop</title><meta name="viewport" content="width=device-width">
     <style nonce="shop">html { font: 24px serif; color-scheme: light dark; background: Canvas } button, p { color: red; font-size: 40px }</style>
     <main><h1>Northwind</h1></main><script src="${chat}/widget.js" data-token="${token}" async></script>`)
 })
@@ -64,6 +64,7 @@ roles:
     concurrency: 4
     memory: {scope: sender}
     budget: {turns: {day: 100}}
+    texts: {waits_for_decision: {de: Ich frage kurz nach.}}
     web: {origins: ["${site}"], title: Northwind support, greeting: "Hello! How can I help?", secret: shop, limits: {visitor: 3}}
 `)
   fleet = await start('--nodes', '3', '--company', dir + '/company.yaml', '--secrets-dir', dir + '/secrets')
@@ -180,6 +181,79 @@ test('a user has one chat on two devices, and others see nothing of it', async (
   await shows(second, 'Reply: Anonymous')
   assert.deepEqual(await said(second), ['You: Anonymous', 'Reply: Anonymous'])
   await Promise.all([first, second].map((page) => page.context().close()))
+})
+
+test('the fixed texts follow the page’s language, also when that changes', async () => {
+  const page = await visit(`${site}/?lang=de-AT`, phone)
+  await press(page, 'Northwind support')
+  await page.getByPlaceholder('Nachricht schreiben').fill('refund')
+  await press(page, 'Senden')
+  await shows(page, 'Hinweis: Ich frage kurz nach.')
+  await page.getByRole('status').getByText('Sie können die Seite verlassen').waitFor()
+  await page.getByRole('textbox', { name: 'Nachricht' }).fill('Half a word')
+  await look(page, 'phone-german')
+
+  await page.evaluate(() => { document.documentElement.lang = 'fr' })
+  await shows(page, 'J’attends une personne')
+  await page.getByRole('button', { name: 'Fermer le chat' }).waitFor()
+  assert.equal(await page.getByPlaceholder('Écrivez un message').inputValue(), 'Half a word')
+  assert.equal(await page.locator('tenure-chat').getAttribute('lang'), 'fr')
+
+  await page.evaluate(() => { document.documentElement.lang = 'it' }) // the role's, then
+  await shows(page, 'I am waiting for a person')
+  assert.equal((await said(page)).length, 2)
+  fleet.tenure('job', 'answer', await until(() => fleet.tenure('job', 'ls').match(/job-\w+/)?.[0]), 'No.') // another test takes the first open job
+  await shows(page, 'Ada says')
+  await page.context().close()
+})
+
+test('a node of an earlier release sends no texts, and the chat is in English', async () => {
+  const page = await visit('about:blank')
+  await page.route('**/settings?*', (route) => route.fulfill({ json: { title: 'Old', greeting: '', max_text: 8000, max_files: 0 }, headers: { 'Access-Control-Allow-Origin': '*' } }))
+  await page.goto(`${site}/?lang=de`)
+  await press(page, 'Old')
+  await page.getByPlaceholder('Write a message').waitFor()
+  assert.equal(await page.getByRole('button', { name: 'Talk to a person' }).count(), 0)
+  await page.context().close()
+})
+
+test('a visitor asks for a person, and reads her reply under her name', async () => {
+  // The test plays the seat. Each stream has all events so far, and ends, so that the chat asks again.
+  const page = await visit('about:blank', phone)
+  const entries = []
+  let state = 'idle'
+  let status = 429
+  const add = (entry) => entries.push({ id: String(entries.length), at: new Date().toISOString(), ...entry })
+  const event = (name, data) => `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`
+  await page.route('**/settings?*', async (route) => route.fulfill({ json: { ...await (await route.fetch()).json(), escalates: true } }))
+  await page.route('**/events?*', (route) => route.fulfill({ body: entries.map((e) => event('message', e)).join('') + event('ready', {}) + event('status', { state }) }))
+  await page.route('**/person?*', (route) => route.fulfill({ status, json: { errors: [{ message: 'Nobody is there.' }] } }))
+  await page.goto(chat)
+  const button = page.getByRole('button', { name: 'Talk to a person' })
+  await button.waitFor()
+  await look(page, 'phone-ask')
+  await button.click()
+  await page.getByRole('alert').getByText('Nobody is there.').waitFor()
+  status = 202
+  await button.click()
+  await page.getByRole('status').getByText('A person will answer you here.').waitFor()
+  add({ from: 'notice', notice: 'escalated', text: 'A person will answer you here.' })
+  await shows(page, 'A person will answer you here.')
+  assert.deepEqual([await page.getByRole('status').textContent(), await button.count()], ['', 0])
+
+  add({ from: 'agent', by: 'Ada <b>', text: 'Hello! I refund 2*3*4 euros, see https://shop.example/a_b_c.' })
+  add({ from: 'visitor', text: 'Thank you. When will I have them?' })
+  state = 'person'
+  await page.getByRole('status').getByText('Your message is waiting for a person.').waitFor()
+  assert.equal((await said(page))[1], 'Ada <b>: Hello! I refund 2*3*4 euros, see https://shop.example/a_b_c.')
+  assert.equal(await page.getByRole('link').getAttribute('href'), 'https://shop.example/a_b_c')
+  assert.equal(await button.count(), 0)
+  await look(page, 'phone-person')
+
+  add({ from: 'agent', text: 'By Friday.' })
+  await button.waitFor()
+  await page.unrouteAll({ behavior: 'ignoreErrors' })
+  await page.context().close()
 })
 
 test('a site that is not listed is told why it has no chat', async () => {
