@@ -1,11 +1,13 @@
 package company_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
@@ -78,6 +80,24 @@ func TestBadKeysForCustomers(t *testing.T) {
 	} {
 		if _, err := supportWith(bad[0]); err == nil || !strings.Contains(err.Error(), bad[1]) {
 			t.Errorf("with %.60s: got %v, want %q", bad[0], err, bad[1])
+		}
+	}
+}
+
+func TestWarningsOfKeysForCustomers(t *testing.T) {
+	escalating := strings.Replace(noticesDocument, "kind: human", "kind: human, access: decide", 1) + "    escalate_to: ada\n"
+	for doc, want := range map[string]string{
+		escalating: "",
+		strings.Replace(escalating, "to: ada", "to: bob", 1): "bob has no access",
+		strings.Replace(escalating, "to: ada", "to: eve", 1): "eve gets no notices",
+		strings.NewReplacer(", notices_from: support", "", "    remind_after: 4h\n", "", ", notify: [Slack, e-mail]", "").Replace(escalating): "no seat sends notices",
+		escalating + "    texts: {too_long: Too long.}\n": "lacks the placeholder {max}",
+	} {
+		got := slices.DeleteFunc(company.Warnings("company.yaml", []byte(doc)), func(p strictyaml.Problem) bool {
+			return !strings.Contains(p.Path, "escalate_to") && !strings.Contains(p.Path, "texts")
+		})
+		if (len(got) == 0) != (want == "") || want != "" && !strings.Contains(got.Error(), want) {
+			t.Errorf("got %v, want %q", got, want)
 		}
 	}
 }

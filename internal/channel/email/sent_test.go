@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel/email"
 	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
 	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -96,6 +97,20 @@ func TestAReplyWithoutMarkdownHasOnePart(t *testing.T) {
 		}
 		if raw := string(d.Sent()[0].Raw); strings.Contains(raw, "multipart") || !strings.Contains(raw, "It left today.") {
 			t.Errorf("sent %s", raw)
+		}
+	})
+}
+
+func TestTheLimitsAreToldInTheRolesLanguage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newFilingDesk(t)
+		p := d.post(channel.KindTooLarge)
+		p.Role.Texts = texts.Set{Language: "de"}
+		if _, err := d.sender.Send(t.Context(), p); err != nil {
+			t.Fatal(err)
+		}
+		if _, c := parse(string(d.Sent()[0].Raw)); !strings.Contains(c.Text, "Eine Nachricht darf 10 Dateien") {
+			t.Errorf("sent %q", c.Text)
 		}
 	})
 }

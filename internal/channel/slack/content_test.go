@@ -245,6 +245,21 @@ func TestFiles(t *testing.T) {
 	}
 }
 
+func TestUnreadFilesAreToldInTheRolesLanguage(t *testing.T) {
+	c, _ := company.Parse("company.yaml", []byte(`{company: {name: Acme}, roles: [{handle: a, runner: {echo: {}}, language: es, slack: {token: t, signing_secret: s, allow: [C1]}}]}`))
+	var told string
+	incoming := &slack.Events{API: &slack.WebAPI{URL: slacktest.URL, Secret: nameAsSecret}, Notify: func(_ context.Context, p channel.Post) { told = p.Text }}
+	r, _ := incoming.Route(c, "a")
+	a, err := r.Parse(nil, mention(`,"subtype":"file_share","files":[{"size":1e9},{"size":2e9},{}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "Lo siento, no he podido leer todos los archivos: un archivo puede tener 20 MiB como máximo; ahora mismo no puedo obtener archivos."
+	if err := a.Before(t.Context()); err != nil || told != want {
+		t.Errorf("told %q, %v", told, err)
+	}
+}
+
 func TestSignOfWork(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		c, _ := company.Parse("company.yaml", []byte(`{company: {name: Acme}, roles: [{handle: a, runner: {echo: {}}, slack: {token: t, signing_secret: s, allow: [C1]}}]}`))
