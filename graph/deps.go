@@ -75,6 +75,8 @@ type Deps struct {
 	Integrations Integrations
 	// Backup writes a backup of the fleet; nil if no node runs.
 	Backup func(ctx context.Context, w io.Writer, actor string) error
+	// ExportSender writes what an erasure of a sender would find; nil if no node runs.
+	ExportSender func(ctx context.Context, w io.Writer, sender string) error
 	// NextErasure reads the first event of any erasure from that position of FLEET on, or returns events.ErrNotFound.
 	// It is nil in a replay, whose file is masked already.
 	NextErasure func(ctx context.Context, from uint64) (events.Message, error)

@@ -100,6 +100,7 @@ func (a *api) routes() http.Handler {
 	mux.HandleFunc("/query/fleet", a.only(a.authorize(a.queryFleet), http.MethodGet))
 	mux.HandleFunc("/events", a.only(a.authorize(a.events), http.MethodGet))
 	mux.HandleFunc("/backup", a.only(a.authorize(a.backup), http.MethodPost))
+	mux.HandleFunc("/senders/export", a.only(a.authorize(a.exportSender), http.MethodPost))
 	mux.HandleFunc("/transcript", a.only(a.authenticate(a.transcript), http.MethodGet))
 	mux.HandleFunc("/v1/", a.chatRoute())
 	mux.HandleFunc("/mcp", a.authenticate(a.mcpRoute()))
@@ -110,7 +111,7 @@ func (a *api) routes() http.Handler {
 	mux.HandleFunc("GET /company.schema.json", a.companySchema)
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		a.refuse(w, http.StatusNotFound, &model.Error{
-			Code: model.NotFound, Message: "no such path; there are /graphql, /seats/HANDLE/mail, /seats/HANDLE/completions/ID, /query/fleet, /events, /backup, /transcript, /v1/models, /v1/chat/completions, /mcp, /metrics, /health and /ready",
+			Code: model.NotFound, Message: "no such path; there are /graphql, /seats/HANDLE/mail, /seats/HANDLE/completions/ID, /query/fleet, /events, /backup, /senders/export, /transcript, /v1/models, /v1/chat/completions, /mcp, /metrics, /health and /ready",
 		})
 	})
 	return draining(a.guard(a.recovering(a.withFiles(mux))))

@@ -58,6 +58,7 @@ var routeProbes = map[string][]string{
 	"/query/fleet":                         {"GET /query/fleet"},
 	"/events":                              {"GET /events", "GET /events?follow=true"},
 	"/backup":                              {"POST /backup"},
+	"/senders/export":                      {"POST /senders/export\n" + `{"id":"email:ada@example.org"}`},
 	"/seats/{handle}/attachments/{digest}": {"GET /seats/{handle}/attachments/0?mail=m"},
 	"/transcript":                          {"GET /transcript?seat={handle}"},
 	"/health":                              {"GET /health"},

@@ -47,7 +47,7 @@ func (n *Node) wireErasure(
 	}
 	return module{
 		loops: []task{e.Run}, worker: workerHooks{erasures: e}, awaitStart: e.Start, peers: []func(){e.Serve},
-		api: func(d *graph.Deps) { d.Eraser = e },
+		api: func(d *graph.Deps) { d.Eraser, d.ExportSender = e, n.exportSender(e, here.Store) },
 	}
 }
 

@@ -18,9 +18,14 @@ const exportPatience = 30 * time.Minute
 // Export opens an export of the log's history, see package audit: of all streams but the seats' mail.
 // The caller closes it.
 func (cl *Client) Export(ctx context.Context) (io.ReadCloser, error) {
+	return cl.download(ctx, http.MethodGet, eventsPath, nil)
+}
+
+// download opens an answer for which the node has to read the event log first.
+func (cl *Client) download(ctx context.Context, method, path string, request io.Reader) (io.ReadCloser, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	alarm := time.AfterFunc(max(exportPatience, cl.timeout), func() { cancel(errNoAnswer) })
-	body, err := cl.stream(ctx, eventsPath, nil)
+	body, err := cl.stream(ctx, method, path, nil, request)
 	if err != nil {
 		alarm.Stop()
 		cancel(nil)
@@ -63,7 +68,7 @@ func (g *guarded) Close() error {
 func (cl *Client) open(ctx context.Context, path string, query url.Values) (io.ReadCloser, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	alarm := time.AfterFunc(cl.timeout, func() { cancel(errNoAnswer) }) // for the head of the answer
-	body, err := cl.stream(ctx, path, query)
+	body, err := cl.stream(ctx, http.MethodGet, path, query, nil)
 	if !alarm.Stop() && err == nil {
 		err = errors.Join(cl.explain(ctx, errNoAnswer), body.Close())
 	}
@@ -74,8 +79,8 @@ func (cl *Client) open(ctx context.Context, path string, query url.Values) (io.R
 	return &guarded{cl: cl, ctx: ctx, body: body, cancel: cancel}, nil
 }
 
-func (cl *Client) stream(ctx context.Context, path string, query url.Values) (io.ReadCloser, error) {
-	resp, err := cl.send(ctx, http.MethodGet, path, query, nil)
+func (cl *Client) stream(ctx context.Context, method, path string, query url.Values, request io.Reader) (io.ReadCloser, error) {
+	resp, err := cl.send(ctx, method, path, query, request)
 	if err != nil {
 		return nil, err
 	}

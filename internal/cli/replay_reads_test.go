@@ -27,17 +27,19 @@ var (
 		"file ls": "", "fleet": "", "inbox parked": "SEAT", "integration ls": "", "job logs": "JOB", "job ls": "--all", "job show": "JOB", "job wait": "JOB",
 		"mailbox ls": "", "mailbox show": "SEAT", "memory ls": "SEAT", "memory recall": "SEAT order", "memory show": "SEAT ROW", "memory skills": "",
 		"node ls": "", "page get": "PAGE", "page ls": "", "retention status": "", "saga ls": "", "schedule ls": "", "search": "order",
-		"seat explain": "SEAT", "seat ls": "", "seat show": "SEAT", "seat who": "SEAT", "task ls": "", "task show": "TASK",
+		"seat explain": "SEAT", "seat ls": "", "seat show": "SEAT", "seat who": "SEAT", "sender ls": "", "task ls": "", "task show": "TASK",
 		"turn explain": "SEAT MAIL", "turn ls": "", "turn show": "SEAT MAIL", "usage": "",
 	}
 	// refusedReads have their arguments, and the reason that the refusal gives.
 	refusedReads = map[string][2]string{
-		"inbox ls":   {"SEAT", "an export does not have the mail that waited"},
-		"inbox peek": {"SEAT", "an export does not have the mail that waited"},
-		"seat logs":  {"SEAT", "an export does not have what agents wrote"},
-		"file get":   {"FILE", "an export does not have the bytes of files"},
-		"call check": {"SEAT send", "only running nodes know a seat's tools and totals"},
-		"server ls":  {"", "only a running node can tell about the servers"},
+		"inbox ls":      {"SEAT", "an export does not have the mail that waited"},
+		"inbox peek":    {"SEAT", "an export does not have the mail that waited"},
+		"seat logs":     {"SEAT", "an export does not have what agents wrote"},
+		"file get":      {"FILE", "an export does not have the bytes of files"},
+		"call check":    {"SEAT send", "only running nodes know a seat's tools and totals"},
+		"server ls":     {"", "only a running node can tell about the servers"},
+		"sender show":   {"ada", "only a running node has the key that names senders"},
+		"sender export": {"ada", "only a running node can export a sender"},
 	}
 	// noReads change something, ask no node, or wait for what comes.
 	noReads = []string{
@@ -46,7 +48,7 @@ var (
 		"integration run", "job answer", "job approve", "job cancel", "job deny", "job retry", "mailbox retire", "mcp", "memory draft",
 		"memory forget", "memory pin", "memory restore", "memory teach", "node cordon", "node drain", "node uncordon", "open", "page put",
 		"page rm", "provider check", "replay", "retention reanchor", "run", "schedule next", "schedule run", "seat fence", "seat move",
-		"seat pause", "seat release", "seat resume", "seat stop", "send", "server remove", "slack manifest", "task add", "task claim",
+		"seat pause", "seat release", "seat resume", "seat stop", "send", "sender block", "sender unblock", "server remove", "slack manifest", "task add", "task claim",
 		"task rm", "task update", "version",
 	}
 )

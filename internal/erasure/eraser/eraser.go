@@ -4,6 +4,7 @@
 //   - ledger.go: what every node knows of all erasures.
 //   - drive.go, scan.go, calls.go and jobs.go: the steps of one erasure.
 //   - nodes.go: the steps that other nodes take.
+//   - find.go: the same search, for the export of a sender.
 //   - masked.go: the ledger of completions as turns may read it.
 package eraser
 
@@ -103,8 +104,8 @@ func (e *Eraser) LoadKey(ctx context.Context) (erasure.Key, error) {
 // Erase begins an erasure, or joins the one that is under way for that name. It returns when that is complete, or shortly
 // before ctx ends.
 func (e *Eraser) Erase(ctx context.Context, r erasure.Request) (erasure.State, error) {
-	if r.Kind == events.EraseSender && e.Fleet.IsSeat(r.Name) {
-		return erasure.State{}, refusal.New(refusal.BadArguments, "%s is a seat, and writes for many customers; name the customer as her mail does, such as email:ada@example.org", r.Name)
+	if err := e.refuseSeat(r.Name); err != nil && r.Kind == events.EraseSender {
+		return erasure.State{}, err
 	}
 	if err := e.Shell.Require(ctx, level.Three, "erasing a customer"); err != nil {
 		return erasure.State{}, err
@@ -136,6 +137,13 @@ func (e *Eraser) Erase(ctx context.Context, r erasure.Request) (erasure.State, e
 	default:
 	}
 	return e.await(ctx, requested.ID)
+}
+
+func (e *Eraser) refuseSeat(sender string) error {
+	if e.Fleet.IsSeat(sender) {
+		return refusal.New(refusal.BadArguments, "%s is a seat, and writes for many customers; name the customer as her mail does, such as email:ada@example.org", sender)
+	}
+	return nil
 }
 
 // await returns the state of an erasure once it is complete, or while there is still time to answer.

@@ -21,6 +21,8 @@ type scan struct {
 	set    erasure.Set
 	read   map[events.Stream]uint64 // up to where
 	unread int                      // messages that could not be decoded
+	// sharing, if not nil, gets each message too.
+	sharing *erasure.Sharing
 }
 
 func (e *Eraser) newScan(set erasure.Set, kind events.ErasureKind, subject, name string) *scan {
@@ -66,7 +68,11 @@ func (s *scan) follow(ctx context.Context, st events.Stream) error {
 			return err
 		}
 		last = max(last, m.Seq)
-		s.Add(s.trace(m))
+		t := s.trace(m)
+		s.Add(t)
+		if s.sharing != nil {
+			s.sharing.Add(t)
+		}
 	}
 	s.read[st] = last
 	return nil

@@ -79,6 +79,7 @@ var Holdings = []Holding{
 	{"shared memory", Unreached, "memory without a scope, into which turns of several customers were merged", "", "until `tenure memory forget`"},
 	{"mentions", Unreached, "other people's messages that name the customer in their text, To or Cc", "", "until those are erased or expire"},
 	{"totals", Unreached, "what a verified user's calls add up to under a rule with a total, by a digest of the id", "", "until a node holds the seat a day after the total's period"},
+	{"blocks", Unreached, "a keyed digest of a sender who is or was blocked", "", "for good; the block stays in force until `tenure sender unblock`"},
 	{"mail ids", Unreached, "the ids that senders gave their mail", "", "7 days; for good if the mail was skipped or parked"},
 	{"seat folders", Unreached, "files that agents keep themselves, such as ~/.claude/projects", "", "until they are deleted on the nodes"},
 	{"backups", Unreached, "backups and exports that were made before", "", "until they are deleted; repeat the erasure after a restore"},

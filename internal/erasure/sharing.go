@@ -1,0 +1,100 @@
+package erasure
+
+import (
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
+)
+
+// Sharing tells in which of the messages that a Search has found another customer has a share. Give it every message
+// that the search gets. An export must never show one customer to another, so in doubt a message is shared: whoever is
+// neither the sender nor a role of the company is another customer, and all that follows from shared work is shared.
+type Sharing struct {
+	key       Key
+	subject   string
+	inCompany func(handle string) bool
+
+	seed   maphash.Seed
+	named  map[Ref]bool    // messages that name another customer
+	others map[uint64]bool // hashes of the links that another customer has a share in
+}
+
+// NewSharing begins to look for those who share work with a sender.
+func NewSharing(key Key, sender string, inCompany func(handle string) bool) *Sharing {
+	return &Sharing{
+		key: key, subject: key.Digest(events.EraseSender, sender), inCompany: inCompany,
+		seed: maphash.MakeSeed(), named: map[Ref]bool{}, others: map[uint64]bool{},
+	}
+}
+
+// Add takes in a message.
+func (s *Sharing) Add(t Trace) {
+	if t.Seat == "" || !s.namesOther(t) {
+		return
+	}
+	s.named[t.Ref] = true
+	s.mark(t.spreads())
+	if t.Conversation != "" { // only a session follows from a whole conversation
+		s.mark([]link{threadLink(t.Seat, t.Conversation)})
+	}
+}
+
+func (s *Sharing) namesOther(t Trace) bool {
+	other := func(name string) bool {
+		return name != "" && !s.inCompany(name) && s.key.Digest(events.EraseSender, name) != s.subject
+	}
+	scopeKind, scopeName, _ := strings.Cut(t.Scope, ":")
+	switch {
+	case slices.ContainsFunc(t.Senders, other), other(t.asker), scopeKind == string(events.EraseSender) && other(scopeName):
+		return true
+	case t.Place != streams.Memory:
+		return false
+	case t.about != "":
+		return other(t.about)
+	}
+	return t.merged // a summary does not name all whose turns it counts
+}
+
+// spreads returns the links through which a share in a message passes on to others. A row of memory passes it on only
+// through its turn: a summary of several customers' episodes does not make each of them shared.
+func (t Trace) spreads() []link {
+	all := t.mailAndChains()
+	if t.Place == streams.Memory && len(all) == 0 {
+		return nil
+	}
+	for _, key := range t.work {
+		all = append(all, workLink(t.key.work(t.Seat, key)))
+	}
+	return all
+}
+
+func (s *Sharing) mark(links []link) {
+	for _, l := range links {
+		s.others[maphash.String(s.seed, string(l))] = true
+	}
+}
+
+func (s *Sharing) shared(t Trace) bool {
+	marked := func(l link) bool { return s.others[maphash.String(s.seed, string(l))] }
+	return s.named[t.Ref] || slices.ContainsFunc(slices.Concat(t.mailAndChains(), t.links, t.sources), marked)
+}
+
+// Split divides what a search has found into the sender's own messages and the shared ones.
+func (s *Sharing) Split(found []Trace) (own, shared []Trace) {
+	own = slices.Clone(found)
+	for before := -1; before < len(shared); {
+		before = len(shared)
+		own = slices.DeleteFunc(own, func(t Trace) bool {
+			if !s.shared(t) {
+				return false
+			}
+			shared = append(shared, t)
+			s.mark(t.spreads())
+			return true
+		})
+	}
+	return own, shared
+}
