@@ -37,9 +37,6 @@ func (s *Sharing) Add(t Trace) {
 	}
 	s.named[t.Ref] = true
 	s.mark(t.spreads())
-	if t.Conversation != "" { // only a session follows from a whole conversation
-		s.mark([]link{threadLink(t.Seat, t.Conversation)})
-	}
 }
 
 func (s *Sharing) namesOther(t Trace) bool {
@@ -64,6 +61,9 @@ func (t Trace) spreads() []link {
 	all := t.mailAndChains()
 	if t.Place == streams.Memory && len(all) == 0 {
 		return nil
+	}
+	if t.Conversation != "" { // only a session follows from a whole conversation
+		all = append(all, threadLink(t.Seat, t.Conversation))
 	}
 	for _, key := range t.work {
 		all = append(all, workLink(t.key.work(t.Seat, key)))

@@ -1,0 +1,67 @@
+package graph_test
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+// plainBlocks names senders without a key, and stores nothing. Some names make it fail.
+type plainBlocks struct{}
+
+func (plainBlocks) Has(context.Context, string) (bool, error) { return false, nil }
+
+func (plainBlocks) Digest(_ context.Context, sender string) (string, error) {
+	if sender == "old" {
+		return "", refusal.New(refusal.NeedsUpgrade, "upgrade")
+	}
+	return events.RowKey(sender), nil
+}
+
+func (plainBlocks) Set(_ context.Context, digest string, _ bool, _ string) error {
+	if digest == events.RowKey("lost") {
+		return events.ErrUnknown
+	}
+	return nil
+}
+
+func TestBlocksAnswer(t *testing.T) {
+	w := acme(t)
+	w.add(t, events.StreamFleet, events.SenderBlocked{Digest: events.RowKey("spam"), By: "bo"})
+	deps := w.deps(t)
+	deps.Blocks = plainBlocks{}
+	stray := events.RowKey("a sender whose name looks like a digest")
+	for query, want := range map[string]string{
+		`{ senderBlock(id: "spam") { blocked by } }`:                       `{"blocked":true,"by":"bo"}`,
+		`{ senderBlock(id: "` + events.RowKey("spam") + `") { blocked } }`: `{"blocked":true}`,
+		`{ senderBlock(id: "` + stray + `") { digest } }`:                  events.RowKey(stray),
+		`{ senderBlock(id: "old") { blocked } }`:                           `{"blocked":false}`,
+		`{ senderBlock(id: "a\nb") { blocked } }`:                          "without control characters",
+		`mutation { blockSender(id: "old") { blocked } }`:                  "NEEDS_UPGRADE",
+		`mutation { blockSender(id: "ada") { blocked } }`:                  "it is a seat",
+		`mutation { unblockSender(id: "lost") { blocked } }`:               `"outcome":"unknown"`,
+	} {
+		if got := post(graph.New(deps), request(query, nil)); !strings.Contains(got.Raw, want) {
+			t.Errorf("%s: got %s, want %s", query, got.Raw, want)
+		}
+	}
+}
+
+func TestBlocksAreBounded(t *testing.T) {
+	w := acme(t)
+	for n := range 5000 {
+		w.add(t, events.StreamFleet, events.SenderBlocked{Digest: events.RowKey(strconv.Itoa(n)), By: "bo"})
+	}
+	deps := w.deps(t)
+	deps.Blocks = plainBlocks{}
+	for field, want := range map[string]string{`blockSender(id: "new")`: "too_many_blocks", `blockSender(id: "7")`: `"blocked":true`, `unblockSender(id: "new")`: `"blocked":false`} {
+		if got := post(graph.New(deps), request(`mutation { `+field+` { blocked } }`, nil)); !strings.Contains(got.Raw, want) {
+			t.Errorf("%s: got %s, want %s", field, got.Raw, want)
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package turn_test
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// While nobody can say who is blocked, no mail runs. Then only the mail that begins a blocked sender's work is dropped.
+func TestWaitingMailOfABlockedSenderRunsNoTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := fleetOf(t)
+		for _, m := range []events.Mail{
+			{ID: "before", Sender: "site:lee", Conversation: "c"},
+			{ID: "spam", Sender: "site:spam", Conversation: "c"},
+			{ID: "after", Sender: "site:lee", Conversation: "c"},
+			{ID: "alone", Sender: "site:spam"},
+			{ID: "begun", Sender: "site:spam", Baggage: events.Baggage{Chain: "of a colleague", Hops: 1}},
+		} {
+			m.Handle, m.Mailbox, m.Type, m.Time, m.Data = "dev", events.Inbox, events.TaskAssigned, time.Now(), []byte(`{}`)
+			if _, err := f.Op.Send(t.Context(), m); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var known atomic.Bool
+		d := sit(t, f, &agent{}, func(w *turn.Worker) {
+			w.Blocked = func(_ context.Context, sender string) (bool, error) {
+				if !known.Load() {
+					return false, events.ErrUnavailable
+				}
+				return sender == "site:spam", nil
+			}
+		})
+		f.Advance(10 * time.Second)
+		if got := d.agent.ids(); len(got) > 0 {
+			t.Fatalf("turns began with %q before the blocks were known", got)
+		}
+		known.Store(true)
+		f.Advance(time.Minute)
+		if got := d.agent.ids(); !slices.Equal(got, []string{"before", "begun"}) {
+			t.Errorf("turns began with %q", got)
+		}
+		if c, _ := completed(t, f, "after"); !slices.Equal(c.EventIDs, []string{"before", "after"}) {
+			t.Errorf("the other sender's mail ended with %+v", c)
+		}
+		for _, id := range []string{"spam", "alone"} {
+			c, _ := completed(t, f, id)
+			if c.Outcome != events.OutcomeStopped || c.Detail == nil || !slices.Equal(c.Detail.From, []string{"site:spam"}) {
+				t.Errorf("%s ended with %+v", id, c)
+			}
+		}
+	})
+}
