@@ -49,7 +49,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		channelsModule,
 		n.wireSlack(slack, channels, files, notices, posture, blocks),
 		n.wireCallbacks(secrets, channels),
-		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture),
+		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture, blocks),
 		n.wireEmail(secrets, channels, files, allowances, blocks),
 		budgetModule, memoryModule, recordsModule,
 		jobsModule, noticesModule, attachmentsModule,

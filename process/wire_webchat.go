@@ -7,6 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
+	"github.com/seat-tenure/tenure/internal/erasure/blocklist"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/internal/work/attach"
@@ -16,7 +17,7 @@ import (
 // wireWebChat serves the seats' web chats on the hooks listener. A node without one still posts their replies.
 func (n *Node) wireWebChat(
 	secrets secretReader, channels *channel.Router, files *attach.Store, previews *live.Hub, allowances allowances, meter *meter.Meter,
-	posture *posture.Monitor,
+	posture *posture.Monitor, blocks *blocklist.List,
 ) module {
 	store := &webchat.Store{Broker: n.Store, Gate: n.gate.Pass}
 	channels.Add(webchat.Channel{Store: store})
@@ -33,7 +34,7 @@ func (n *Node) wireWebChat(
 	}
 	server := webchat.NewServer(webchat.Deps{
 		Store: store, Files: files, Intake: n.newIntake(previews), Company: n.roster.Current, Secret: secrets,
-		Parties: allowances.Registry, Spent: meter.Allows,
+		Parties: allowances.Registry, Spent: meter.Allows, Blocked: blocks.Has,
 		Withdrawn: func() bool { return posture.State().Withdrawn() },
 		Proxies:   n.Config.Web.Networks(), Count: n.Metrics.HookRequest, Log: n.Log,
 	})
