@@ -51,7 +51,7 @@ type folderRule struct {
 const everything = "*"
 
 // anywhere are the folders that every other may import: tables, parsers and small helpers that keep no state.
-var anywhere = []string{"internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/fleet/follow", "internal/fleet/prune", "internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
+var anywhere = []string{"internal/support/texts", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/fleet/follow", "internal/fleet/prune", "internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.
@@ -83,6 +83,7 @@ var folders = map[string]folderRule{
 		"the ways in and the holders ask it through a function, so it knows none of them"},
 	"internal/erasure/dossier": {[]string{"events", "internal/job", "internal/fleet/blob", "internal/work/attach"},
 		"it writes what a search has found, and reads the stores through functions"},
+	"internal/support/texts": {nil, "the company file and every channel read one catalogue"},
 	"internal/erasure/eraser": {[]string{"events", "refusal", "projections", "commands", "broker", "internal/job/approval", "internal/erasure", "internal/fleet/fleetstate", "internal/job", "internal/fleet/peer"},
 		"it reaches what a node runs through interfaces, so it knows no store but the streams"},
 	"internal/erasure":       {[]string{"internal/work/requester", "events", "internal/support/identity", "internal/job"}, "what belongs to a customer follows from the stored messages alone"},
@@ -161,7 +162,7 @@ var folders = map[string]folderRule{
 	"internal/channel": {[]string{"internal/work/outcome", "internal/job", "internal/job/links", "turn", "events", "company"}, "one outbox serves every channel, and knows none of them"},
 	"internal/channel/slack": {[]string{"internal/work/outcome", "internal/job/links", "internal/work/attach", "internal/channel", "turn", "events", "company", "internal/channel/hook"},
 		"Slack's events become mail and replies become posts; turns reach it through their hooks"},
-	"internal/channel/webchat": {[]string{"internal/work/outcome", "events", "company", "projections", "broker", "internal/work/attach", "internal/channel", "internal/channel/hook", "internal/support/identity", "internal/work/intake"},
+	"internal/channel/webchat": {[]string{"refusal", "internal/work/outcome", "events", "company", "projections", "broker", "internal/work/attach", "internal/channel", "internal/channel/hook", "internal/support/identity", "internal/work/intake"},
 		"a visitor reaches a seat only through intake, and hears from it only through the outbox"},
 	"internal/job/links": {[]string{"events"}, "whatever lets text in or out must be able to find a link in it"},
 	"internal/notify": {[]string{"internal/support/visible", "internal/work/outcome", "events", "refusal", "company", "internal/job/approval", "internal/channel", "internal/support/identity", "internal/job", "internal/job/links"},
