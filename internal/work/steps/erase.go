@@ -21,3 +21,23 @@ func (r Reader) Erase(ctx context.Context, handle, workKey string) error {
 	}
 	return nil
 }
+
+// Tombstone tells those who follow TURNS that the records of a piece of work were erased. It is a record without steps
+// that joins the work to itself, which readers of all releases pass over.
+func (w *Writer) Tombstone(ctx context.Context, handle, workKey string, by events.Incarnation) error {
+	write, err := w.shell.TurnWrite(events.TurnRecorded{
+		Handle: handle, Thread: events.TurnToken(""), Work: events.TurnToken(workKey), Part: events.PartJoined,
+		TurnAttempt: events.TurnAttempt{Run: tombstoneRun, Epoch: 1, Owner: by, WorkKey: workKey},
+	})
+	if err != nil {
+		return err
+	}
+	return w.shell.AppendTurns(ctx, []events.Write{write})
+}
+
+const tombstoneRun = "erased"
+
+// IsTombstone reports whether Writer.Tombstone wrote a record.
+func IsTombstone(e events.TurnRecorded) bool {
+	return e.Part == events.PartJoined && e.Run == tombstoneRun
+}
