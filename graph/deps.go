@@ -15,6 +15,7 @@ import (
 	jobrules "github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/attach"
+	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/placement"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -51,7 +52,9 @@ type Deps struct {
 	Posts       postReader    // may be nil
 	Previews    previewSource // nil in a replay
 	Eraser      eraser        // nil in a replay
-	Blocks      blockList     // nil in a replay
+
+	Conversations *conversation.Index // nil: conversations are not listed
+	Blocks        blockList           // nil in a replay
 
 	// Duties lists the fleet's duties; nil if no node runs.
 	Duties func(context.Context) ([]*model.Duty, error)
