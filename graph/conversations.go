@@ -3,9 +3,10 @@ package graph
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
+	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
@@ -18,30 +19,12 @@ import (
 
 const (
 	cursorConversation = "conversations:"
+	cursorOlderTurn    = "record:"
 	maxConversations   = 100 // of one page
 	maxSearch          = 256 // bytes
 )
 
-// conversationIndex is the node's index of conversations. Its zero value is empty.
-type conversationIndex struct {
-	once  sync.Once
-	lock  chan struct{} // unlike a mutex, a request can give up on it
-	index conversation.Index
-}
-
-// find takes a snapshot of its own: that of the request may be older than what the index has read.
-func (x *conversationIndex) find(ctx context.Context, d *Deps, open conversation.Open, q conversation.Query) (found conversation.Found, err error) {
-	x.once.Do(func() { x.lock = make(chan struct{}, 1) })
-	if !push(ctx, x.lock) {
-		return found, context.Cause(ctx)
-	}
-	defer func() { <-x.lock }()
-	err = d.viewTurns(ctx, func(v conversation.View) (err error) {
-		found, err = x.index.Find(v, open, q)
-		return err
-	})
-	return found, err
-}
+var errNoIndex = model.Unavailablef("this node keeps no index of conversations")
 
 // viewTurns calls fn with a new snapshot. Taken after the inboxes were read, it has the turns of mail that has left them.
 func (d *Deps) viewTurns(ctx context.Context, fn func(conversation.View) error) error {
@@ -60,11 +43,14 @@ func (q queryResolver) FindConversations(ctx context.Context, handle *string, st
 	if err != nil {
 		return nil, err
 	}
+	if q.deps.Conversations == nil {
+		return nil, errNoIndex
+	}
 	open, known, err := q.openWork(ctx, query.Seats, nil)
 	if err != nil {
 		return nil, err
 	}
-	found, err := q.conversations.find(ctx, q.deps, open, query)
+	found, err := q.deps.Conversations.Find(ctx, q.deps.viewTurns, open, query)
 	if err == nil && len(found.Items) == 0 && found.Next == "" && handle != nil && after == nil { // a removed seat may have some
 		err = q.addressed(ctx, *handle)
 	}
@@ -110,6 +96,8 @@ func conversationQuery(ctx context.Context, handle *string, state *model.Convers
 	if search != nil {
 		if q.Search = *search; len(q.Search) > maxSearch {
 			badSearch = model.Badf("search", "it has %d bytes; write at most %d", len(q.Search), maxSearch)
+		} else if n := conversation.Words(q.Search); n > conversation.MaxWords {
+			badSearch = model.Badf("search", "it has %d words; write at most %d", n, conversation.MaxWords)
 		}
 	}
 	q.Limit, badSize = pageUpTo(maxConversations, first, 30)
@@ -134,16 +122,14 @@ func (q queryResolver) Conversation(ctx context.Context, handle string, key, eve
 	if err != nil {
 		return nil, err
 	}
+	if q.deps.Conversations == nil {
+		return nil, errNoIndex
+	}
 	open, known, err := q.openWork(ctx, func(h string) bool { return h == handle }, &id)
 	if err != nil {
 		return nil, err
 	}
-	var s conversation.Status
-	var found bool
-	err = q.deps.viewTurns(ctx, func(v conversation.View) (err error) {
-		s, found, err = conversation.Get(v, open, id)
-		return err
-	})
+	s, found, err := q.deps.Conversations.Get(ctx, q.deps.viewTurns, open, id)
 	if err != nil || !found {
 		return nil, err
 	}
@@ -195,20 +181,27 @@ func (r *resolver) ConversationStatus() generated.ConversationStatusResolver {
 	return conversationResolver{r}
 }
 
-// Turns reads a snapshot of its own, which has the turn that lastTurn names.
+// Turns lists the turns that the views have, and then the older ones of which only the record is kept. It reads a
+// snapshot of its own, which has the turn that lastTurn names.
 func (r conversationResolver) Turns(ctx context.Context, c *model.ConversationStatus, first *int, after *string) (*model.TurnConnection, error) {
 	size, badSize := pageUpTo(maxTurns, first, 20)
 	before, badCursor := positionBefore(cursorTurn, after)
+	beforeRecord, notOlder := positionBefore(cursorOlderTurn, after)
+	if after != nil && notOlder == nil {
+		badCursor = nil
+	}
 	if err := cmp.Or(badSize, badCursor); err != nil {
 		return nil, err
 	}
+	id := conversation.IDOf(c.Handle, *cmp.Or(c.Conversation, new("")), *cmp.Or(c.EventID, new("")))
 	var page projections.Page[projections.Completion]
 	err := r.deps.viewTurns(ctx, func(v conversation.View) (err error) {
 		switch {
-		case c.Conversation != nil:
-			page, err = v.Turns(projections.TurnFilter{Handle: c.Handle, Conversation: *c.Conversation}, before, size)
+		case beforeRecord > 0:
+		case id.Key != "":
+			page, err = v.Turns(projections.TurnFilter{Handle: id.Handle, Conversation: id.Key}, before, size)
 		case c.LastTurn != nil && after == nil:
-			only, found, err := v.Completion(c.Handle, *c.EventID)
+			only, found, err := v.Completion(id.Handle, id.Mail)
 			if found {
 				page.Items = append(page.Items, only)
 			}
@@ -219,7 +212,46 @@ func (r conversationResolver) Turns(ctx context.Context, c *model.ConversationSt
 	if err != nil {
 		return nil, err
 	}
-	return queryResolver(r).turnPage(ctx, page, after)
+	if page.More || id.Key == "" && (len(page.Items) > 0 || after != nil) {
+		return queryResolver(r).turnPage(ctx, page, after)
+	}
+	return r.withOlderTurns(ctx, id, page, beforeRecord, size, after)
+}
+
+// withOlderTurns fills the last page of a conversation's completions with the turns before those.
+func (r conversationResolver) withOlderTurns(
+	ctx context.Context, id conversation.ID, page projections.Page[projections.Completion], before uint64, size int, after *string,
+) (*model.TurnConnection, error) {
+	if err := r.deps.recorded(ctx); errors.Is(err, errNoRecords) || refusal.Is(err, refusal.NeedsUpgrade) {
+		return queryResolver(r).turnPage(ctx, page, after)
+	} else if err != nil {
+		return nil, err
+	}
+	completed := len(page.Items)
+	older, next, err := conversation.OlderTurns(ctx, r.deps.viewTurns, r.deps.Records, id, before, size-completed)
+	if err != nil {
+		return nil, err
+	}
+	for _, turn := range older {
+		page.Items = append(page.Items, turn.Completion)
+	}
+	out, err := queryResolver(r).turnPage(ctx, page, after)
+	if err != nil {
+		return nil, err
+	}
+	cursor := func(position uint64) string { return cursorOf(cursorOlderTurn, strconv.FormatUint(position, 10)) }
+	var cursors []string
+	for i, edge := range out.Edges {
+		if i >= completed {
+			edge.Cursor = cursor(older[i-completed].Record)
+		}
+		cursors = append(cursors, edge.Cursor)
+	}
+	out.PageInfo = pageInfo(cursors, next > 0, after)
+	if next > 0 {
+		out.PageInfo.EndCursor = new(cursor(next))
+	}
+	return out, nil
 }
 
 func conversationCosts(c *generated.ComplexityRoot) {

@@ -15,8 +15,6 @@ type resolver struct {
 	documents *documents
 	shown     shownEvents
 
-	conversations conversationIndex
-
 	waiters     *quota // for a completion
 	operators   *quota
 	subscribers *quota

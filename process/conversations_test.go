@@ -38,6 +38,14 @@ func TestConversationsOfTheCallersSeats(t *testing.T) {
 		w.want(w.conversations("admin", `(search: "hidden")`), `nexthiddenseat.*hiddenjob.*hiddendone.*"waiting":2,"queued":2`)
 		w.want(w.conversations("viewer", `(search: "hidden")`), `"edges":\[\]`)
 		w.want(w.conversations("viewer", `(search: "muller", state: DONE, channel: "API", handle: "shop")`), `\[{"node":{"conversation":"done"[^{]*\]`)
+		w.want(w.conversations("admin", `(search: "HELLO")`), `"hiddendone".*"alone".*"done"`)
+		w.want(w.conversations("viewer", `(search: "re: hello mia")`), `\[{"node":{"conversation":"done"[^{]*\]`)
+		w.want(w.conversations("viewer", `(search: "there?")`), `\[{"node":{"conversation":"nextshop"[^{]*\]`)
+		var words []string
+		for i := range 65 {
+			words = append(words, fmt.Sprint(i))
+		}
+		w.want(w.conversations("admin", `(search: "`+strings.Join(words, " ")+`")`), "at most 64")
 		for _, args := range []string{`channel: "fax"`, `first: 101`, `after: "x"`, `after: "Y29udmVyc2F0aW9uczpk"`, `handle: "a/b"`, `search: "` + strings.Repeat("a", 257) + `"`} {
 			w.want(w.conversations("admin", "("+args+")"), "BAD_REQUEST")
 		}
@@ -55,6 +63,43 @@ func TestConversationsOfTheCallersSeats(t *testing.T) {
 		w.want(w.graphql("admin", `mutation {dropWaiting(handle: "shop", positions: [`+position+`], reason: "spam") {__typename}}`), "Accepted")
 		w.Advance(time.Second)
 		w.want(w.conversations("viewer", `(search: "next")`), `"edges":\[\].*"queued":0`)
+	})
+}
+
+// The records stand for turns whose completions have expired.
+func TestOlderConversationIsFoundOpenedAndErased(t *testing.T) {
+	atFrontDesk(t, "", func(t *testing.T, d *frontDesk) {
+		for _, id := range []string{"old1", "old2"} {
+			work := events.DigestAll(id)
+			record, bad := events.Encode(d.node.Store.Subjects(), events.Meta{ID: id, Command: id, Source: "n1:00000001", Time: time.Now()}, events.TurnRecorded{
+				Handle: "support", Thread: events.TurnToken("c"), Work: events.TurnToken(work), Part: events.PartEnded,
+				TurnAttempt: events.TurnAttempt{Run: id, Attempt: 1, Epoch: 1, Owner: "n1:00000001", WorkKey: work, EventIDs: []string{id}, Conversation: "c", Sender: "chat:mia"},
+				Steps: []events.TurnStep{
+					{Number: 1, Kind: events.StepMail, Input: []byte(`{"id":"` + id + `","type":"task_assigned","sender":"chat:mia","data":"wedding ` + id + `"}`)},
+					{Number: 2, Kind: events.StepEnded, At: time.Now().Add(-8 * 24 * time.Hour), Outcome: "completed", Output: []byte(`"re ` + id + `"`)},
+				},
+			})
+			if _, err := d.node.Store.Stream(events.StreamTurns).Append(t.Context(), record); err != nil {
+				t.Fatal(bad, err)
+			}
+		}
+		const search = `{findConversations(search: "wedding") {edges {node {conversation customer state summary}}}}`
+		d.graphql(search, `\[{"node":{"conversation":"c","customer":"chat:mia","state":"DONE","summary":"re old2"}}\]`)
+
+		d.api("POST /seats/support/mail?conversation=c&from=chat:mia&wait=2s", `{"text":"again"}`, `200`)
+		turns := func(args, pattern string) []string {
+			t.Helper()
+			return d.graphql(`{conversation(handle: "support", conversation: "c") {turns(`+args+`) {edges {node {messages {data} completion {reply}}} pageInfo {hasNextPage endCursor}}}}`, pattern)
+		}
+		const more = `"hasNextPage":true,"endCursor":("[^"]+")`
+		next := turns("first: 1", `"again"[^\[]*`+more)[1]
+		turns("first: 5 after: "+next, `"wedding old2".*"re old2".*"wedding old1".*"re old1".*"hasNextPage":false`)
+		next = turns("first: 2", `"again".*"wedding old2".*`+more)[1]
+		turns("first: 2 after: "+next, `"edges":\[{"node":{"messages":\[{"data":"wedding old1"}\].*"hasNextPage":false`)
+
+		d.graphql(`mutation {erase(sender: "chat:mia", reason: "a test") {__typename}}`, `"Erasure"`)
+		d.graphql(search, `"edges":\[\]`)
+		d.graphql(`{conversation(handle: "support", conversation: "c") {customer}}`, `"conversation":null`)
 	})
 }
 

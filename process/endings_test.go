@@ -52,7 +52,7 @@ func TestEveryInterfaceGivesAnEndingTheSameMeaning(t *testing.T) {
 		// Whoever waits for erased work is told that no reply will come. A completion and an explanation keep how its turn had ended.
 		erased = wording{`"stopped".*"erased":true`, `"stopped".*was erased`, "", `"stopped".*was erased`, `502 .*"code":"stopped".*was erased`, "", ""}
 		// Expired work is unknown, so the same id runs again. The callback and the chat's post were sent before.
-		expired = wording{"", `"done"`, "", `"running"`, `200 .*"content":"re: hello`, "", `"done"`}
+		expired = wording{"", `"done"`, `"DONE"`, `"running"`, `200 .*"content":"re: hello`, "", `"done"`}
 	)
 	parked, withdrawn, erasedLater := failed, stopped, erased
 	parked.explain, parked.conversation = `"parked"`, `"FAILED".*"parked":"\d+"`

@@ -73,6 +73,7 @@ var Holdings = []Holding{
 	{string(Chats), Removed, "transcripts of web chats", "by conversation", ""},
 
 	{"views", Removed, "each node's copy of completions and parked mail", "by folding erasure-found, also after downtime", ""},
+	{"conversation index", Removed, "the names and texts that a node searches", "by work, mail and chain, also after downtime", ""},
 	{"transcripts", Removed, "what agents wrote, for `tenure seat logs`", "by seat and mail", ""},
 	{"data files", Masked, "bytes of deleted records in the files of brokers and views", "", "until those are compacted, or replaced by restoring a new backup"},
 	{"estate copies", Unreached, "each data node's copy of shared tasks, pages and files", "", "as long as those"},

@@ -3,7 +3,10 @@ package conversation_test
 import (
 	"context"
 	"fmt"
-	"slices"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/badgerstore"
@@ -13,73 +16,110 @@ import (
 	"github.com/seat-tenure/tenure/projections"
 )
 
-// turns feeds a store.
-type turns []events.Recorded
-
-func (turns) Check(context.Context, badgerstore.Checkpoint) (string, error) { return "then", nil }
-
-func (all turns) Follow(ctx context.Context, _ uint64, fn func(badgerstore.Batch) error) error {
-	for batch := range slices.Chunk(all, 500) {
-		if err := fn(badgerstore.Batch{Events: batch, CaughtUp: batch[len(batch)-1].Seq == uint64(len(all))}); err != nil {
-			return err
+// crowd returns a desk whose conversations have three turns each, of about 200 bytes of mail and 400 of reply.
+func crowd(b *testing.B, conversations int) *desk {
+	d, r := newDesk(b), rand.New(rand.NewPCG(1, 1))
+	d.rows = nil
+	words := strings.Fields("the my order has not arrived yet could you please tell me when it will be shipped we are sorry for delay refund größe parcel")
+	prose := func(n int) string {
+		text := make([]string, n)
+		for i := range text {
+			text[i] = words[r.IntN(len(words))]
+		}
+		return strings.Join(text, " ")
+	}
+	for turn := range 3 {
+		for i := range conversations {
+			who := fmt.Sprintf("email:customer-%d@example.org", i)
+			detail := events.TurnDetail{Conversation: "email:" + events.Digest(who)[:32], From: []string{who}, Name: fmt.Sprint("Customer ", i), Chains: []string{events.Digest(fmt.Sprint(who, turn))}}
+			d.talk("shop", detail, fmt.Sprintf("%s A-%d.%d", prose(40), i, turn), prose(80))
 		}
 	}
-	<-ctx.Done()
-	return context.Cause(ctx)
+	return d
 }
 
-// onlyWork is a view of a store that does not follow FLEET.
-type onlyWork struct{ projections.View }
+// work feeds a store with the completions of a desk.
+type work struct{ *desk }
 
-func (onlyWork) ErasedUpTo() (uint64, error) { return 0, nil }
+func (work) Check(context.Context, badgerstore.Checkpoint) (string, error) { return "then", nil }
 
-func storeOf(b *testing.B, conversations uint64) *badgerstore.Store {
-	b.Helper()
-	var all turns
-	for i := range conversations {
-		who := fmt.Sprintf("email:customer-%d@example.org", i)
-		all = append(all, completed(i+1, "shop", events.TurnDetail{Conversation: "email:" + events.Digest(who)[:32], From: []string{who}, Name: fmt.Sprint("Customer ", i)}))
-	}
+func (w work) Follow(ctx context.Context, from uint64, fn func(badgerstore.Batch) error) error {
+	return w.store.Stream(events.StreamWork).Follow(ctx, from, []string{w.store.Subjects().Completions()}, func(batch []events.Message, caughtUp bool) error {
+		decoded := make([]events.Recorded, len(batch))
+		for i, m := range batch {
+			decoded[i], _ = events.Decode(w.store.Subjects(), m)
+		}
+		return fn(badgerstore.Batch{Events: decoded, CaughtUp: caughtUp})
+	})
+}
+
+// viewsOf returns views like those of a node.
+func viewsOf(b *testing.B, d *desk) conversation.Views {
 	s, err := badgerstore.Open(b.Context(), b.TempDir(), badgerstore.Options{Fleet: "acme", Streams: []events.Stream{events.StreamWork}})
-	if err != nil {
-		b.Fatal(err)
-	}
+	d.must(err)
 	ended := make(chan error, 1)
-	go func() { ended <- s.Project(b.Context(), all, events.StreamWork) }()
+	go func() { ended <- s.Project(b.Context(), work{d}, events.StreamWork) }()
 	b.Cleanup(func() { <-ended; s.Close() })
 	<-s.Ready()
-	return s
+	return func(_ context.Context, fn func(conversation.View) error) error {
+		return s.View(func(v projections.View) error { return fn(v) })
+	}
 }
 
-// BenchmarkFind compares requests at two sizes. A cold index is that of a node that nobody has asked yet.
+func heap() float64 {
+	var m runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&m)
+	return float64(m.HeapAlloc)
+}
+
+// BenchmarkFind times an index whose files are on disk, beside a broker in memory. A node does "start" in
+// the background; "start and search" is a search that comes before it has begun.
 func BenchmarkFind(b *testing.B) {
-	every := func(string) bool { return true }
-	page, search := conversation.Query{Seats: every, Limit: 30}, conversation.Query{Seats: every, Limit: 30, Search: "customer-17@"}
-	for _, size := range []uint64{1000, 100_000} {
-		s, warm := storeOf(b, size), new(conversation.Index)
-		run := func(name string, fn func(*testing.B, conversation.View)) {
-			b.Run(fmt.Sprint(name, "/", size), func(b *testing.B) {
-				for b.Loop() {
-					if err := s.View(func(v projections.View) error { fn(b, onlyWork{v}); return nil }); err != nil {
-						b.Fatal(err)
+	for _, size := range []int{5000, 100_000} {
+		b.Run(fmt.Sprint(size), func(b *testing.B) {
+			d := crowd(b, size)
+			views := viewsOf(b, d)
+			run := func(name string, fn func(*testing.B)) {
+				b.Run(name, func(b *testing.B) {
+					for b.Loop() {
+						fn(b)
+					}
+				})
+			}
+			find := func(q conversation.Query, want int) func(*testing.B) {
+				q.Seats, q.Limit = func(string) bool { return true }, 30
+				return func(b *testing.B) {
+					if found, err := d.index.Find(b.Context(), views, d.open, q); err != nil || len(found.Items) != want {
+						b.Fatal(len(found.Items), err)
 					}
 				}
+			}
+			start := func(b *testing.B) {
+				for d.restart(); d.index.Sync(b.Context()) != nil; { // each call gives up after a few seconds
+					b.Log("still indexing")
+				}
+			}
+			rare := find(conversation.Query{Search: "A-17.0"}, 1)
+			start(b)
+			run("build", func(b *testing.B) { d.must(os.RemoveAll(d.dir)); start(b) })
+			run("start", start)
+			run("start and search", func(b *testing.B) { d.restart(); rare(b) })
+			run("rare word", rare)
+			run("common words", find(conversation.Query{Search: "order refund grosse"}, 30))
+			run("first page", find(conversation.Query{}, 30))
+			run("no failures", find(conversation.Query{State: outcome.Failed}, 0))
+			run("erasure", func(b *testing.B) {
+				d.add(events.StreamFleet, events.ErasureFound{ID: "era-5f1c0a9b3d7e2c48", WorkUpTo: d.count, Mail: []string{events.MailToken("shop", "m1")}})
+				d.must(d.index.Sync(b.Context()))
 			})
-		}
-		run("first page, cold", func(b *testing.B, v conversation.View) {
-			if found, err := new(conversation.Index).Find(v, conversation.Open{}, page); err != nil || len(found.Items) != page.Limit {
-				b.Fatal(found, err)
-			}
-		})
-		find := func(b *testing.B, v conversation.View) {
-			if all := list(b, warm, v, conversation.Open{}, search); len(all) != 1 {
-				b.Fatal(all)
-			}
-		}
-		run("search, cold", func(b *testing.B, v conversation.View) { warm = new(conversation.Index); find(b, v) })
-		run("search", find)
-		run("no failures", func(b *testing.B, v conversation.View) {
-			list(b, warm, v, conversation.Open{}, conversation.Query{State: outcome.Failed})
+			b.Run("size", func(b *testing.B) {
+				d.restart()
+				empty := heap()
+				start(b)
+				b.ReportMetric((heap()-empty)/float64(size), "memory-B/conversation")
+				b.ReportMetric(float64(len(d.disk()))/float64(size), "disk-B/conversation")
+			})
 		})
 	}
 }

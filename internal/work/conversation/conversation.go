@@ -1,9 +1,13 @@
 // Package conversation says who is talking to which seat, and how far that is. It joins completed turns, which a node's
-// views have, with the work that is still open. See ADR 0101.
+// views have, with the records of older ones and with the work that is still open. See ADR 0101 and 0117.
+//
+// Start reading at find.go. The index that orders and searches conversations is in index.go: follow.go feeds it,
+// journal.go keeps its entries in files, and erase.go removes a customer from them.
 package conversation
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -44,6 +48,7 @@ type Status struct {
 	State      outcome.State
 	At         time.Time // of its newest turn, mail or job
 	Summary    string    // the beginning of what was said last
+	Question   string    // the beginning of the party's newest message; "" if no record has that
 	LastTurn   uint64    // position in WORK; 0 if no completed turn is kept
 	Job        string    // the id of its newest open job
 	Unanswered []Message // oldest first
@@ -53,8 +58,10 @@ type Status struct {
 type View interface {
 	Turns(f projections.TurnFilter, before uint64, limit int) (projections.Page[projections.Completion], error)
 	Completion(handle, eventID string) (projections.Completion, bool, error)
-	ErasedUpTo() (uint64, error)
 }
+
+// Views calls fn with a new snapshot.
+type Views func(ctx context.Context, fn func(View) error) error
 
 // Channels lists the ways by which conversations reach a seat.
 var Channels = []string{"web", "email", "slack", "webhook", "schedule", "seat", "api"}
@@ -88,6 +95,16 @@ func detailOf(c projections.Completion) events.TurnDetail {
 
 func idOf(c projections.Completion) ID { return IDOf(c.Handle, detailOf(c).Conversation, c.EventID) }
 
+// partyIn returns who wrote the mail of a turn.
+func partyIn(c projections.Completion) Party {
+	d := detailOf(c)
+	return Party{Customer: cmp.Or(d.From...), Name: d.Name, Channel: channelOf(idOf(c), c.EventID, d.Type)}
+}
+
+func partyOfMail(id ID, m events.Mail) Party {
+	return Party{m.Author(), m.SenderName, channelOf(id, m.ID, m.Type)}
+}
+
 // lookBack is how many turns are searched for the customer of a conversation.
 const lookBack = 10
 
@@ -96,9 +113,8 @@ const lookBack = 10
 func partyOf(v View, c projections.Completion) (Party, error) {
 	id := idOf(c)
 	of := func(c projections.Completion) (Party, bool) {
-		d := detailOf(c)
-		p := Party{Customer: cmp.Or(d.From...), Name: d.Name, Channel: channelOf(id, c.EventID, d.Type)}
-		return p, p.fromCustomer() && d.Type != events.A2AMessage
+		p := partyIn(c)
+		return p, p.fromCustomer() && detailOf(c).Type != events.A2AMessage
 	}
 	newest, ok := of(c)
 	if ok || id.Key == "" {
@@ -131,10 +147,17 @@ func stateAfter(c projections.Completion) outcome.State {
 	switch state := outcome.Of(c); {
 	case state != outcome.Suspended:
 		return state
-	case outcome.JobResumedBy(c.Next) == "": // it has asked a colleague
+	case outcome.JobResumedBy(c.Next) == "" && !answeredByPerson(c): // it has asked a colleague
 		return outcome.Working
 	}
 	return outcome.Done
+}
+
+// answeredByPerson reports whether a turn's mail was kept for a person, whose reply is c.Next.
+func answeredByPerson(c projections.Completion) bool {
+	jobID, _, _ := strings.Cut(c.Next, ".")
+	_, isJob := events.JobKey(jobID)
+	return isJob && strings.HasSuffix(c.Next, ".reply")
 }
 
 // after describes a conversation by its newest turn.
@@ -145,6 +168,11 @@ func after(v View, c projections.Completion) (Status, error) {
 		s.Summary = "Chose to send nothing"
 	} else if c.Next == "" {
 		s.Summary = summary(cmp.Or(wordsOf(c.Reply), c.Why))
+	}
+	if err == nil && answeredByPerson(c) {
+		reply, _, err := v.Completion(c.Handle, c.Next)
+		s.Summary = summary(wordsOf(reply.Reply))
+		return s, err
 	}
 	if err != nil || s.State != outcome.Working {
 		return s, err

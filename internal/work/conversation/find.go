@@ -2,55 +2,48 @@ package conversation
 
 import (
 	"cmp"
-	"container/list"
+	"context"
 	"fmt"
-	"math"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
-// maxReads bounds the turns that one call of Find reads, and so its time. Reading one alone costs as much as
-// costOfOne in a row.
-const (
-	maxReads  = 20_000
-	costOfOne = 10
-)
+// spare is how many conversations beyond a page are read, because the views may not confirm what the index suggests.
+const spare = 100
 
 // Query chooses conversations. What is empty narrows nothing.
 type Query struct {
 	Seats   func(handle string) bool
 	State   outcome.State
 	Channel string
-	Search  string // words of the customer's id or name, or of the conversation's key
+	Search  string // at most MaxWords words of its messages, of the customer's id or name, or of its key
 	After   Cursor
 	Limit   int
 }
 
 // A Cursor is a place in the list. Cursors sort as the list does, from the greatest down: first the conversations
-// with open work, by time, then the others, by position.
+// with open work, then the others, each by time.
 type Cursor string
 
 func openCursor(s Status) Cursor {
 	return Cursor(fmt.Sprintf("o%020d%x", s.At.UnixNano(), digestOf(s.ID)))
 }
 
-func turnCursor(position uint64) Cursor { return Cursor("d" + strconv.FormatUint(position, 10)) }
+func turnCursor(p place) Cursor { return Cursor(fmt.Sprintf("d%020d.%020d", p.at, p.position)) }
 
-// position returns the position below which the list goes on.
-func (c Cursor) position() (_ uint64, valid bool) {
-	if c == "" || c[0] == 'o' {
-		return math.MaxUint64, true
-	}
-	digits, valid := strings.CutPrefix(string(c), "d")
-	position, err := strconv.ParseUint(digits, 10, 64)
-	return position, valid && err == nil
+// below returns the turn below which the list goes on, and false if it goes on with the newest.
+func (c Cursor) below() (p place, ok bool) {
+	_, err := fmt.Sscanf(string(c), "d%d.%d", &p.at, &p.position)
+	return p, err == nil
 }
 
 // Valid reports whether the list can go on from c.
-func (c Cursor) Valid() bool { _, valid := c.position(); return valid }
+func (c Cursor) Valid() bool { _, ok := c.below(); return ok || c == "" || c[0] == 'o' }
+
+func (p place) compare(other place) int {
+	return cmp.Or(cmp.Compare(p.at, other.at), cmp.Compare(p.position, other.position))
+}
 
 // Listed is a conversation with its place in the list.
 type Listed struct {
@@ -68,25 +61,60 @@ type Found struct {
 // finder is one call of Find.
 type finder struct {
 	Query
+	index *Index
 	view  View
 	words search
+	hits  map[digest]wordSet
 	found Found
 	open  map[digest]Status // by their open work alone
 }
 
 // Find lists conversations. open must have no seats that the query leaves out.
-func (x *Index) Find(v View, open Open, q Query) (Found, error) {
-	f := &finder{Query: q, view: v, words: parseSearch(q.Search), found: Found{Open: map[outcome.State]int{}}, open: map[digest]Status{}}
-	err := f.listOpen(open)
-	if err == nil && f.found.Next == "" && q.State != outcome.Queued && q.State != outcome.Waiting {
-		err = f.listOthers(x)
+func (x *Index) Find(ctx context.Context, views Views, open Open, q Query) (found Found, err error) {
+	err = x.read(ctx, func() (err error) {
+		f := &finder{Query: q, index: x, words: parseSearch(q.Search), found: Found{Open: map[outcome.State]int{}}, open: map[digest]Status{}}
+		f.hits, err = x.search(f.words)
+		if err != nil {
+			return err
+		}
+		return views(ctx, func(v View) error {
+			f.view = v
+			err := f.listOpen(open)
+			if err == nil && f.found.Next == "" && q.State != outcome.Queued && q.State != outcome.Waiting {
+				err = f.listOthers()
+			}
+			found = f.found
+			return err
+		})
+	})
+	return found, err
+}
+
+// indexed returns the words of the search that the index has of a conversation. h may be nil.
+func (f *finder) indexed(d digest, h *head) wordSet {
+	if h == nil || h.origin == (digest{}) {
+		return f.hits[d]
 	}
-	return f.found, err
+	return f.hits[d] | f.hits[h.origin]
+}
+
+// matches reports whether a conversation has all words. No record has its unanswered mail yet.
+func (f *finder) matches(s Status) bool {
+	d := digestOf(s.ID)
+	found := f.indexed(d, f.index.heads[d])
+	if found == f.words.all() {
+		return true
+	}
+	var texts []string
+	for _, m := range s.Unanswered {
+		texts = append(texts, textOf(m.Mail))
+	}
+	return found|f.words.in([]byte(searched(s.ID, s.Party, texts...))) == f.words.all()
 }
 
 // offer adds a conversation if it matches. It reports false once the page is known to have a successor.
 func (f *finder) offer(s Status, at Cursor) bool {
-	if cmp.Or(f.State, s.State) != s.State || cmp.Or(f.Channel, s.Channel) != s.Channel || !f.words.matches(searched(s.ID, s.Party)) {
+	if cmp.Or(f.State, s.State) != s.State || cmp.Or(f.Channel, s.Channel) != s.Channel || !f.matches(s) {
 		return true
 	}
 	if len(f.found.Items) == f.Limit {
@@ -114,7 +142,7 @@ func (f *finder) listOpen(open Open) error {
 	}
 	slices.SortFunc(all, func(a, b Listed) int { return cmp.Compare(b.Cursor, a.Cursor) })
 	for _, l := range all {
-		s, err := complete(f.view, l.Status)
+		s, err := f.index.complete(f.view, l.Status)
 		if err != nil || !f.offer(s, l.Cursor) {
 			return err
 		}
@@ -122,57 +150,51 @@ func (f *finder) listOpen(open Open) error {
 	return nil
 }
 
-func (f *finder) listOthers(x *Index) error {
-	if err := x.catchUp(f.view); err != nil {
-		return err
+// candidate is the newest turn of a conversation.
+type candidate struct {
+	place
+	journal *journal
+}
+
+// candidates returns the newest conversations that the index suggests, at most n.
+func (f *finder) candidates(n int) (newest []candidate) {
+	below, paged := f.After.below()
+	for d, h := range f.index.heads {
+		j, p, state := f.index.newest(h)
+		if j == nil || paged && p.compare(below) >= 0 || len(newest) == n && p.compare(newest[n-1].place) < 0 || !f.mayMatch(d, h, state) {
+			continue
+		}
+		i, _ := slices.BinarySearchFunc(newest, p, func(c candidate, p place) int { return p.compare(c.place) })
+		newest = slices.Insert(newest, i, candidate{p, j})
+		newest = newest[:min(len(newest), n)]
 	}
-	below, _ := f.After.position()
-	words := signatureOf(f.words...)
-	var last *list.Element // that was passed
-	for reads := 0; reads < maxReads; {
-		next := x.order.Front()
-		if last != nil {
-			next = last.Next()
-		}
-		if next == nil && x.whole {
-			return nil
-		}
-		if next == nil {
-			if err := x.extend(f.view); err != nil {
-				return err
-			}
-			reads += readAtOnce
-			continue
-		}
-		last = next
-		e := next.Value.(*entry)
-		if e.position >= below {
-			continue
-		}
-		if below = e.position; !f.mayMatch(e, &words) {
-			continue
-		}
-		if more, err := f.try(e); err != nil || !more {
+	return newest
+}
+
+func (f *finder) mayMatch(d digest, h *head, state outcome.State) bool {
+	inState := f.State == "" || f.State == state || f.State == outcome.Done && state == outcome.Working // the colleague may have answered
+	if !inState || f.Channel != "" && f.Channel != Channels[h.channel] {
+		return false
+	}
+	open := f.open[d]
+	return open.State == "" && (f.indexed(d, h) == f.words.all() || len(open.Unanswered) > 0) && f.Seats(h.handle.Value())
+}
+
+func (f *finder) listOthers() error {
+	all := f.candidates(f.Limit + spare)
+	for _, c := range all {
+		e, err := c.journal.get(c.place)
+		if err != nil {
 			return err
 		}
-		reads += costOfOne
+		s, found, err := f.index.describe(f.view, e.ID)
+		s.Unanswered = f.open[e.digest].Unanswered // parked before that turn
+		if err != nil || found && !f.offer(s, turnCursor(c.place)) {
+			return err
+		}
 	}
-	f.found.Next = turnCursor(below)
+	if len(all) == f.Limit+spare {
+		f.found.Next = turnCursor(all[len(all)-1].place)
+	}
 	return nil
-}
-
-func (f *finder) mayMatch(e *entry, words *signature) bool {
-	state := f.State == "" || f.State == e.state || f.State == outcome.Done && e.state == outcome.Working // the colleague may have answered
-	return state && e.words.has(words) && (f.Channel == "" || f.Channel == e.channel.Value()) && f.Seats(e.handle.Value()) && f.open[e.digest].State == ""
-}
-
-// try offers an entry's conversation as the view has it now.
-func (f *finder) try(e *entry) (more bool, err error) {
-	c, kept, err := turnOf(f.view, e)
-	if err != nil || !kept {
-		return true, err
-	}
-	s, err := after(f.view, c)
-	s.Unanswered = f.open[e.digest].Unanswered // parked before that turn
-	return err == nil && f.offer(s, turnCursor(e.position)), err
 }

@@ -1,163 +1,146 @@
 package conversation
 
 import (
-	"container/list"
-	"crypto/sha256"
-	"slices"
-	"strconv"
-	"unique"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
 
-	"github.com/seat-tenure/tenure/internal/work/outcome"
-	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 const (
-	readAtOnce = 200 // turns
-	// maxCatchUp is how many new turns an index takes in. Beyond that it forgets the old ones, and reads them again when
-	// they are needed.
-	maxCatchUp = 20_000
+	// gatherFor lets many turns share one read and one write. A request reads what is left.
+	gatherFor = 2 * time.Second
+	idleEvery = time.Hour // records expire while nothing happens
+	lookEvery = time.Second
+	retryIn   = 30 * time.Second
+	patience  = 8 * time.Second // of a request, until the index is up to date
 )
 
-// Index orders conversations by their newest turn. It reads turns from the newest backwards, and only as far as
-// somebody has looked. It holds no names: what it suggests is read from the view before it is shown.
-//
-// Its zero value is empty. It is for one goroutine at a time, whose views must not get older from call to call.
+// Options say what an Index reads, and where it keeps its files.
+type Options struct {
+	Store broker.Store
+	Dir   string // "" keeps the files in memory
+	// Records returns for how long records of turns are kept. ok is false while that is not known, or TURNS does not exist.
+	Records  func() (keep time.Duration, ok bool)
+	Erasures Erasures
+	Log      *slog.Logger
+}
+
+// Index lists and searches conversations. It is a view of the streams WORK and TURNS, whose files can be deleted while
+// the node is stopped. Its methods may be called from any goroutine.
 type Index struct {
-	order   list.List // of *entry, newest first
-	entries map[digest]*list.Element
-	newest  uint64 // positions of the turns that were read; 0 for none
-	oldest  uint64
-	mark    digest // of the newest one
-	erased  uint64 // see View.ErasedUpTo
-	whole   bool   // there are no older turns
+	options Options
+	wake    chan struct{} // one slot
+	lock    chan struct{} // guards what follows; unlike a mutex, a request can give up on it
+
+	completions, records journal
+	heads                map[digest]*head // nil: the journals must be loaded
+	maxHeads             int
 }
 
-type digest [16]byte
-
-func digestOf(id ID) digest {
-	sum := sha256.Sum256([]byte(id.Handle + "\n" + id.Key + "\n" + id.Mail))
-	return digest(sum[:])
-}
-
-// markOf tells a turn from the one at its position in another stream.
-func markOf(c projections.Completion) digest {
-	return digestOf(ID{c.Handle, strconv.FormatUint(c.Position, 10), c.WorkKey})
-}
-
-// entry is what filters need of a conversation.
-type entry struct {
-	digest   digest
-	position uint64 // of its newest turn
-	handle   unique.Handle[string]
-	channel  unique.Handle[string]
-	state    outcome.State
-	words    signature
-}
-
-func newEntry(v View, c projections.Completion) (*entry, error) {
-	id := idOf(c)
-	p, err := partyOf(v, c)
-	return &entry{digestOf(id), c.Position, unique.Make(c.Handle), unique.Make(p.Channel), stateAfter(c), signatureOf(searched(id, p))}, err
-}
-
-func (x *Index) reset() {
-	x.order.Init()
-	x.entries, x.newest, x.oldest, x.whole = map[digest]*list.Element{}, 0, 0, false
-}
-
-func (x *Index) remove(e *list.Element) {
-	delete(x.entries, x.order.Remove(e).(*entry).digest)
-}
-
-// catchUp takes in the turns that have completed since the last call, and drops those that have expired.
-func (x *Index) catchUp(v View) error {
-	head, err := v.Turns(projections.TurnFilter{}, 0, 1)
-	if err != nil {
-		return err
+// NewIndex returns an index that has read nothing yet.
+func NewIndex(o Options) *Index {
+	var files folder = onDisk(o.Dir)
+	if o.Dir == "" {
+		files = inMemory{}
 	}
-	known, err := v.Turns(projections.TurnFilter{}, x.newest+1, 1)
-	if err != nil {
-		return err
+	return &Index{
+		options: o, wake: make(chan struct{}, 1), lock: make(chan struct{}, 1), maxHeads: 1_000_000,
+		completions: journal{folder: files, stream: events.StreamWork}, records: journal{folder: files, stream: events.StreamTurns},
 	}
-	erased, err := v.ErasedUpTo()
-	if err != nil {
-		return err
-	}
-	// If the newest turn that was read is gone, all have expired, or the stream was replaced. An erasure may leave a
-	// conversation with the turns of somebody else.
-	if erased != x.erased || len(known.Items) == 0 || markOf(known.Items[0]) != x.mark || head.Items[0].Position-x.newest > maxCatchUp {
-		x.reset()
-		x.erased = erased
-		return nil
-	}
-	var added []*entry // newest first
-	for before := head.Items[0].Position + 1; before > x.newest+1; {
-		page, err := v.Turns(projections.TurnFilter{}, before, int(min(readAtOnce, before-x.newest-1))) //nolint:gosec // it is small
-		if err != nil {
-			return err
+}
+
+// Observe tells Run of an event that the node's views have read. It does not block.
+func (x *Index) Observe(e events.Event) {
+	switch e.(type) {
+	case events.TurnCompleted, events.ErasureRequested, events.ErasureFound:
+		select {
+		case x.wake <- struct{}{}:
+		default:
 		}
-		for _, c := range page.Items {
-			if before = c.Position; before > x.newest && !c.Erased {
-				e, err := newEntry(v, c)
-				if err != nil {
-					return err
-				}
-				added = append(added, e)
-			}
-		}
-		if !page.More {
-			break
-		}
+	default:
 	}
-	for _, e := range slices.Backward(added) {
-		if old := x.entries[e.digest]; old != nil {
-			x.remove(old)
-		}
-		x.entries[e.digest] = x.order.PushFront(e)
-	}
-	x.newest, x.mark = head.Items[0].Position, markOf(head.Items[0])
-	return x.expire(v)
 }
 
-// expire drops up to maxCatchUp entries, which is as many as one call adds.
-func (x *Index) expire(v View) error {
-	for n := 0; n < maxCatchUp && x.order.Len() > 0; n++ {
-		if _, kept, err := turnOf(v, x.order.Back().Value.(*entry)); err != nil || kept {
-			return err
+// Run keeps the index nearly up to date until ctx ends, so that no request has much to read.
+func (x *Index) Run(ctx context.Context) error {
+	for failing := false; ctx.Err() == nil; {
+		_, recorded := x.options.Records()
+		err := x.update(ctx, func() error { return nil })
+		if err != nil && ctx.Err() == nil && !failing && !errors.Is(err, events.ErrUnavailable) { // other lines say that the broker is away
+			x.options.Log.Warn("conversation_index_stalled", "err", err, "do", "look at the disk of the data directory; the node tries again")
 		}
-		x.remove(x.order.Back())
+		failing = err != nil
+		x.rest(ctx, failing, recorded)
 	}
 	return nil
 }
 
-// extend reads further into the past.
-func (x *Index) extend(v View) error {
-	page, err := v.Turns(projections.TurnFilter{}, x.oldest, readAtOnce)
-	if err != nil {
-		return err
+// rest returns when the index has work again. A node that starts may not know yet that turns are recorded.
+func (x *Index) rest(ctx context.Context, failed, recorded bool) {
+	idle := idleEvery
+	if failed {
+		idle = retryIn
 	}
-	for _, c := range page.Items {
-		if !c.Erased && x.entries[digestOf(idOf(c))] == nil {
-			e, err := newEntry(v, c)
-			if err != nil {
-				return err
+	over := time.After(idle)
+	for {
+		var look <-chan time.Time
+		if !recorded {
+			look = time.After(lookEvery)
+		}
+		select {
+		case <-look:
+			if _, now := x.options.Records(); !now {
+				continue
 			}
-			x.entries[e.digest] = x.order.PushBack(e)
+		case <-x.wake:
+			retry.Sleep(ctx, gatherFor)
+		case <-over:
+		case <-ctx.Done():
 		}
-		if x.oldest = c.Position; x.newest == 0 {
-			x.newest, x.mark = c.Position, markOf(c)
-		}
+		return
 	}
-	x.whole = !page.More
-	return nil
 }
 
-// turnOf reads an entry's turn. It reports false if that has expired.
-func turnOf(v View, e *entry) (c projections.Completion, kept bool, err error) {
-	page, err := v.Turns(projections.TurnFilter{}, e.position+1, 1)
-	if err != nil || len(page.Items) == 0 {
-		return c, false, err
+// Sync brings the index up to date, which removes from it what erasures have found. It gives up after a few seconds.
+func (x *Index) Sync(ctx context.Context) error {
+	return x.read(ctx, func() error { return nil })
+}
+
+var errBehind = fmt.Errorf("%w: this node is still indexing its conversations; try again in a minute", events.ErrUnavailable)
+
+// read is update for somebody who waits.
+func (x *Index) read(ctx context.Context, fn func() error) error {
+	waiting, cancel := context.WithTimeoutCause(ctx, patience, errBehind)
+	defer cancel()
+	err := x.update(waiting, fn)
+	if errors.Is(err, errDamaged) { // the journals are loaded again, which repairs them
+		err = x.update(waiting, fn)
 	}
-	c = page.Items[0]
-	return c, c.Position == e.position, nil
+	return err
+}
+
+// update calls fn while the index has all that the streams had when it was called.
+func (x *Index) update(ctx context.Context, fn func() error) error {
+	select {
+	case x.lock <- struct{}{}:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	defer func() { <-x.lock }()
+	err := x.catchUp(ctx)
+	if err == nil {
+		err = fn()
+	} else if ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	if errors.Is(err, errDamaged) {
+		x.heads = nil
+	}
+	return err
 }

@@ -2,6 +2,7 @@ package conversation
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"time"
 
@@ -100,26 +101,28 @@ func (w *work) status(v View, id ID) (Status, error) {
 }
 
 // complete adds what a conversation's turns and mail say to the status of its open work.
-func complete(v View, s Status) (Status, error) {
-	c, found, err := lastTurn(v, s.ID)
+func (x *Index) complete(v View, s Status) (Status, error) {
+	last, found, err := x.describe(v, s.ID)
 	if err != nil {
 		return s, err
 	}
 	s.Channel = channelOf(s.ID, s.Mail, "")
+	if found && s.State == "" {
+		last.Unanswered = s.Unanswered
+		return last, nil
+	}
 	if found {
-		last, err := after(v, c)
-		if err != nil || s.State == "" {
-			last.Unanswered = s.Unanswered
-			return last, err
-		}
-		s.Party, s.LastTurn, s.Summary = last.Party, last.LastTurn, last.Summary
+		s.Party, s.LastTurn, s.Summary, s.Question = last.Party, last.LastTurn, last.Summary, last.Question
 	}
 	for _, m := range s.Unanswered {
 		if m.Type == events.A2AMessage && s.Customer != "" {
 			continue
 		}
-		if p := (Party{m.Author(), m.SenderName, channelOf(s.ID, m.ID, m.Type)}); p.fromCustomer() || s.Customer == "" {
+		if p := partyOfMail(s.ID, m.Mail); p.fromCustomer() || s.Customer == "" {
 			s.Party = p
+		}
+		if s.fromCustomer() && s.Customer == m.Author() {
+			s.Question = summary(wordsOf(m.Data))
 		}
 	}
 	if n := len(s.Unanswered); n > 0 {
@@ -129,10 +132,15 @@ func complete(v View, s Status) (Status, error) {
 }
 
 // Get describes one conversation. It reports false if nothing is kept of it.
-func Get(v View, open Open, id ID) (Status, bool, error) {
-	s, err := cmp.Or(open.work[id], &work{}).status(v, id)
-	if err == nil {
-		s, err = complete(v, s)
-	}
+func (x *Index) Get(ctx context.Context, views Views, open Open, id ID) (s Status, found bool, err error) {
+	err = x.read(ctx, func() error {
+		return views(ctx, func(v View) (err error) {
+			s, err = cmp.Or(open.work[id], &work{}).status(v, id)
+			if err == nil {
+				s, err = x.complete(v, s)
+			}
+			return err
+		})
+	})
 	return s, s.State != "", err
 }
