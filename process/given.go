@@ -98,6 +98,8 @@ type Given struct {
 	spoolDir      string // for backups
 	usageSnapshot string // a file; "" for none
 
+	conversationFiles string // a directory; "" keeps them in memory
+
 	getenv         func(name string) string // for the built-in providers; nil: the environment of this process
 	modelTransport http.RoundTripper        // to providers; nil: the network
 }

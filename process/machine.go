@@ -67,6 +67,7 @@ func (m *machine) openDir(ctx context.Context) error {
 	}
 	m.DataDir, m.spoolDir = dir.ID, spoolDirOf(m.Config.DataDir)
 	m.usageSnapshot = m.inDataDir("usage.snapshot")
+	m.conversationFiles = m.inDataDir(conversationsDir)
 	m.closers = append(m.closers, dir.release)
 	if err := MakePrivate(m.Config.DataDir, m.Log); err != nil {
 		return err

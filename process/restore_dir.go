@@ -135,7 +135,7 @@ func (m *machine) adoptRestore(ctx context.Context) error {
 		return nil
 	}
 	m.Log.Info("log_restored", "taken_at", r.TakenAt, "epoch_floor", r.EpochFloor)
-	if err := errors.Join(os.RemoveAll(m.inDataDir("badger")), os.RemoveAll(m.inDataDir(estateDir))); err != nil {
+	if err := errors.Join(os.RemoveAll(m.inDataDir("badger")), os.RemoveAll(m.inDataDir(estateDir)), os.RemoveAll(m.inDataDir(conversationsDir))); err != nil {
 		return err
 	}
 	return WriteWhole(m.inDataDir(restoredFile), []byte(r.ID))

@@ -25,6 +25,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	channels, channelsModule := n.wireChannels()
 	memories, asker, memoryModule := n.wireMemory(ctx, meter, providers)
 	steps, recordsModule := n.wireRecords(memories)
+	conversations, conversationsModule := n.wireConversations()
 	jobs, jobsModule := n.wireJobs(memories, sandboxes, meter, allowances)
 	notices, noticesModule := n.wireNotices(secrets, channels.Outbox, directMessages(slack), posture)
 	files, attachmentsModule := n.wireAttachments(memories, allowances, notices)
@@ -51,7 +52,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireCallbacks(secrets, channels),
 		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture, blocks),
 		n.wireEmail(secrets, channels, files, allowances, blocks),
-		budgetModule, memoryModule, recordsModule,
+		budgetModule, memoryModule, recordsModule, conversationsModule,
 		jobsModule, noticesModule, attachmentsModule,
 		n.wireLearning(memories, jobs),
 		n.wireRetirement(retirer, jobs),
@@ -60,7 +61,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireSchedules(posture),
 		n.wireIntegrations(posture, slack.Check),
 		estateModule, n.wirePrograms(), sessionsModule,
-		n.wireErasure(channels, notices, memories, jobs, steps, transcripts, sessions),
+		n.wireErasure(channels, notices, memories, jobs, steps, transcripts, sessions, conversations),
 		n.wireSignIn(),
 		n.wireAlerts(notices.Sender, meter, allowances, posture),
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/notify"
+	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/projections"
@@ -29,9 +30,9 @@ import (
 // wireErasure erases customers, and keeps their work from running.
 func (n *Node) wireErasure(
 	channels *channel.Router, notices *notify.Service, memories *memory.Memories, jobs *jobhost.Host, steps *steps.Writer,
-	transcripts *transcript.Transcripts, sessions *session.Manager,
+	transcripts *transcript.Transcripts, sessions *session.Manager, conversations *conversation.Index,
 ) module {
-	here := erasing{n, &webchat.Store{Broker: n.Store}, channels.Outbox, notices, memories, jobs, steps, transcripts, sessions}
+	here := erasing{n, &webchat.Store{Broker: n.Store}, channels.Outbox, notices, memories, jobs, steps, transcripts, sessions, conversations}
 	e := eraser.New(eraser.Deps{
 		Store: n.Store, Shell: n.shell, Self: n.self, Bus: n.bus, Views: n.Views, Files: here, Fleet: here, Here: here, Log: n.Log,
 		Key: n.erasureKey(),
@@ -67,6 +68,8 @@ type erasing struct {
 	steps       *steps.Writer
 	transcripts *transcript.Transcripts
 	sessions    *session.Manager
+
+	conversations *conversation.Index // nil if the node does not serve the API
 }
 
 // EraseGroup implements eraser.Files.
@@ -151,6 +154,9 @@ func (x erasing) Forget(ctx context.Context, set erasure.Set) {
 	x.transcripts.Erase(set.HasSeat, set.HasMail)
 	if x.n.SeatsDir != "" && set.HasSessions() {
 		x.sessions.Sweep(ctx)
+	}
+	if x.conversations != nil {
+		_ = x.conversations.Sync(ctx) // else the index does it in the background, and answers nobody before
 	}
 }
 

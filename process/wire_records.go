@@ -37,7 +37,10 @@ func (n *Node) wireRecords(memories *memory.Memories) (*steps.Writer, module) {
 			return nil
 		}
 		writer.Sync(ctx)
-		return reader.Erase(ctx, handle, workKey)
+		if err := reader.Erase(ctx, handle, workKey); err != nil {
+			return err
+		}
+		return writer.Tombstone(ctx, handle, workKey, n.self)
 	}
 	return writer, module{
 		loops: []task{writer.Run, trimmer.Run}, worker: workerHooks{records: records}, retain: trimmer.Trim,

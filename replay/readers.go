@@ -18,8 +18,10 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/channel/integration"
+	"github.com/seat-tenure/tenure/internal/erasure/erased"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
@@ -34,6 +36,10 @@ func (r *Replay) fold(ctx context.Context, dir string) error {
 	r.shell = commands.New(broker.NewLog(r.store), h.subjects, self)
 	c, _ := answers{r}.Company()
 	r.usage = meter.FoldFinal(ctx, r.store, c, h.ended)
+	r.conversations = conversation.NewIndex(conversation.Options{
+		Store: r.store, Erasures: &erased.Turns{Store: r.store}, Dir: filepath.Join(dir, "conversations"), Log: slog.New(slog.DiscardHandler),
+		Records: func() (time.Duration, bool) { return r.keepRecords(), h.streams[events.StreamTurns] != nil },
+	})
 	r.estate = estate.FoldFinal(ctx, r.store, r.shell, c, slog.New(slog.DiscardHandler), func(ctx context.Context) (estate.Disk, error) {
 		s, err := badgerstore.Open(ctx, filepath.Join(dir, "estate"), badgerstore.Options{Fleet: h.subjects.Prefix(), Streams: []events.Stream{}})
 		return badgerstore.NewTable(s), err
@@ -47,11 +53,16 @@ func (r *Replay) addReaders(d *graph.Deps) {
 	d.Jobs, d.Usage, d.Estate = jobs{reader, jobhost.NewIndex(reader)}, r.usage, r.estate
 	d.Schedules, d.Posts, d.Duties = r.shell, r.shell, r.duties
 	d.Integrations = integrations{&integration.Service{Reconciler: &integration.Reconciler{Shell: r.shell}}}
+	d.Conversations = r.conversations
 	if turns := r.history.streams[events.StreamTurns]; turns != nil {
-		c, _ := answers{r}.Company()
-		keep := func() time.Duration { return c.Retention().Turns + time.Since(r.history.ended) } // records do not age in a file
-		d.Records = steps.Reader{Stream: turns, Subjects: r.history.subjects, Keep: keep}
+		d.Records = steps.Reader{Stream: turns, Subjects: r.history.subjects, Keep: r.keepRecords}
 	}
+}
+
+// keepRecords returns for how long records of turns are kept. They do not age in a file.
+func (r *Replay) keepRecords() time.Duration {
+	c, _ := answers{r}.Company()
+	return c.Retention().Turns + time.Since(r.history.ended)
 }
 
 // jobs implements graph.Jobs.

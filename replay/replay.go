@@ -27,6 +27,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/web"
@@ -43,6 +44,8 @@ type Replay struct {
 	shell  *commands.Shell // only reads
 	usage  *meter.FinalUsage
 	estate *estate.FinalCopy
+
+	conversations *conversation.Index
 
 	remembering sync.Mutex                 // guards memories, whose answers fill caches
 	memories    map[string]*knowledge.Seat // by handle, folded at the first question
@@ -81,6 +84,7 @@ func Open(ctx context.Context, in io.ReaderAt, lines io.Reader, dir string) (*Re
 	if err := r.fold(ctx, dir); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
+	r.copies.Go(func() error { return r.conversations.Run(copying) })
 	select {
 	case <-r.views.Ready():
 		return r, nil
