@@ -52,6 +52,17 @@ type Status struct {
 	LastTurn   uint64    // position in WORK; 0 if no completed turn is kept
 	Job        string    // the id of its newest open job
 	Unanswered []Message // oldest first
+
+	kept []events.Mail // see Open.AddKept
+}
+
+// unrecorded returns the mail of a conversation that no record may have yet, oldest first.
+func (s Status) unrecorded() []events.Mail {
+	all := slices.Clone(s.kept)
+	for _, m := range s.Unanswered {
+		all = append(all, m.Mail)
+	}
+	return all
 }
 
 // View is what this package reads of a snapshot of a node's views.

@@ -82,6 +82,14 @@ func TestCustomerAndChannel(t *testing.T) {
 	d.want(conversation.Query{Search: "brien"}, func(s conversation.Status) string { return party(s) + " " + s.Summary }, jose+" other")
 }
 
+func TestMailThatIsKeptForAPersonIsSearched(t *testing.T) {
+	d := newDesk(t)
+	d.talk("shop", in("c", "chat:mia"), "my wedding", "")
+	d.open.AddJob(&job.Summary{Handle: "shop", Key: "1", State: events.JobWaiting, Thread: job.Thread{Conversation: "c"}})
+	d.open.AddKept(events.Mail{Handle: "shop", ID: "k", Type: events.TaskAssigned, Conversation: "c", Sender: "chat:mia", Data: quoted("Anybody there?")})
+	d.want(conversation.Query{Search: "wedding anybody", State: outcome.Waiting}, func(s conversation.Status) string { return s.Question }, "Anybody there?")
+}
+
 func TestMailThatAPersonAnsweredIsDone(t *testing.T) {
 	d := newDesk(t)
 	reply := job.Record{Key: events.RowKey("1")}.ID() + ".2.reply"

@@ -98,7 +98,7 @@ func (f *finder) indexed(d digest, h *head) wordSet {
 	return f.hits[d] | f.hits[h.origin]
 }
 
-// matches reports whether a conversation has all words. No record has its unanswered mail yet.
+// matches reports whether a conversation has all words.
 func (f *finder) matches(s Status) bool {
 	d := digestOf(s.ID)
 	found := f.indexed(d, f.index.heads[d])
@@ -106,8 +106,8 @@ func (f *finder) matches(s Status) bool {
 		return true
 	}
 	var texts []string
-	for _, m := range s.Unanswered {
-		texts = append(texts, textOf(m.Mail))
+	for _, m := range s.unrecorded() {
+		texts = append(texts, textOf(m))
 	}
 	return found|f.words.in([]byte(searched(s.ID, s.Party, texts...))) == f.words.all()
 }

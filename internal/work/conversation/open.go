@@ -27,6 +27,7 @@ type Open struct {
 
 type work struct {
 	mail []Message
+	kept []events.Mail
 	jobs []*job.Summary
 }
 
@@ -46,6 +47,12 @@ func (o *Open) AddMail(m Message) {
 		w := o.of(IDOf(m.Handle, m.Conversation, m.ID))
 		w.mail = append(w.mail, m)
 	}
+}
+
+// AddKept adds mail that a job keeps for a person, oldest first. Add that job too.
+func (o *Open) AddKept(m events.Mail) {
+	w := o.of(ID{Handle: m.Handle, Key: m.Conversation})
+	w.kept = append(w.kept, m)
 }
 
 // AddJob adds a job, unless it has ended. Jobs must be added oldest first.
@@ -71,7 +78,7 @@ func (s *Status) note(state outcome.State, at time.Time) {
 // status describes a conversation by its open work alone. Its State is empty if that leaves the conversation as its
 // newest turn did.
 func (w *work) status(v View, id ID) (Status, error) {
-	s := Status{ID: id}
+	s := Status{ID: id, kept: w.kept}
 	var parked time.Time
 	for _, m := range w.mail {
 		if _, done, err := v.Completion(m.Handle, m.ID); err != nil {
@@ -114,11 +121,11 @@ func (x *Index) complete(v View, s Status) (Status, error) {
 	if found {
 		s.Party, s.LastTurn, s.Summary, s.Question = last.Party, last.LastTurn, last.Summary, last.Question
 	}
-	for _, m := range s.Unanswered {
+	for _, m := range s.unrecorded() {
 		if m.Type == events.A2AMessage && s.Customer != "" {
 			continue
 		}
-		if p := partyOfMail(s.ID, m.Mail); p.fromCustomer() || s.Customer == "" {
+		if p := partyOfMail(s.ID, m); p.fromCustomer() || s.Customer == "" {
 			s.Party = p
 		}
 		if s.fromCustomer() && s.Customer == m.Author() {
