@@ -59,6 +59,16 @@ type Accepted struct {
 	// Before, if not nil, runs before the mail is stored, and may add to it. It must have a timeout of its own, and its
 	// error is answered with 503.
 	Before func(context.Context) error
+	// Unwanted, if not nil, reports whether the delivery is to be ignored after all; see Screened.
+	Unwanted func(context.Context) bool
+}
+
+// Screened returns what is to be done with the delivery. Call it before anything else.
+func (a Accepted) Screened(ctx context.Context) Accepted {
+	if a.Unwanted != nil && a.Unwanted(ctx) {
+		return Ignored()
+	}
+	return a
 }
 
 // Ignored accepts a delivery that wakes nobody.
@@ -219,6 +229,7 @@ func (s *Receiver) receive(r *http.Request, route Route) (Accepted, *refusal) {
 	if err != nil {
 		return Accepted{}, &refusal{http.StatusBadRequest, err}
 	}
+	accepted = accepted.Screened(ctx)
 	if accepted.Before != nil {
 		if err := accepted.Before(context.WithoutCancel(ctx)); err != nil {
 			return Accepted{}, unavailable(err)

@@ -96,8 +96,6 @@ func (e *Events) parse(role company.Role, body []byte) (hook.Accepted, error) {
 		return hook.Ignored(), nil
 	case !message.isMessage() || !thread.isMessage() || !userPattern.MatchString(user):
 		return hook.Accepted{}, errors.New("the event's user, channel, ts or thread_ts is malformed")
-	case e.blocked("slack:" + user):
-		return hook.Ignored(), nil
 	}
 	data := hook.Marshal(mailData{words(event), in, message.TS, thread.TS})
 	if thread == message && message.isDirect() { // people write direct messages one below the other
@@ -114,16 +112,17 @@ func (e *Events) parse(role company.Role, body []byte) (hook.Accepted, error) {
 	} else if files := event.list("files"); len(files) > 0 {
 		accepted.Before = func(ctx context.Context) error { return e.attach(ctx, role, m, files) }
 	}
+	accepted.Unwanted = func(ctx context.Context) bool { return e.blocked(ctx, m.Sender) }
 	return accepted, nil
 }
 
 // blocked reports whether a sender is known to be blocked. If that cannot be told before Slack stops waiting, the mail
 // is stored, and the seat's holder decides.
-func (e *Events) blocked(sender string) bool {
+func (e *Events) blocked(ctx context.Context, sender string) bool {
 	if e.Blocked == nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), eventTimeout/4)
+	ctx, cancel := context.WithTimeout(ctx, eventTimeout/4)
 	defer cancel()
 	blocked, _ := e.Blocked(ctx, sender)
 	return blocked

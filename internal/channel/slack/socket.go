@@ -167,6 +167,7 @@ func (s *socket) receive(ctx context.Context, conn *websocket.Conn, e envelope) 
 	if err != nil { // a retry would be no better
 		s.Log.Warn("chat_event_refused", "seat", s.seat, "err", err)
 	}
+	accepted = accepted.Screened(ctx)
 	finish := func() {
 		if err := s.store(ctx, accepted); err != nil {
 			s.Log.Warn("chat_event_refused", "seat", s.seat, "err", err)
