@@ -16,6 +16,8 @@ const (
 	JobSandbox  JobKind = "sandbox"
 	JobQuestion JobKind = "question" // to a person
 	JobApproval JobKind = "approval"
+	// JobConversation gives a conversation to a person. It may begin without a turn.
+	JobConversation JobKind = "conversation"
 	// JobContinuation only keeps the context of a turn that asked another seat, until the answer has
 	// been worked on. It is not shown as a job.
 	JobContinuation JobKind = "continuation"
@@ -118,7 +120,10 @@ type JobRecorded struct {
 	// Authority is set with an approval or a denial, from feature level 3.
 	Authority JobAuthority `json:"authority,omitzero"`
 
+	Taking *JobTaking `json:"taking,omitempty"` // of a JobConversation, whose Brief is the agent's reason
+
 	// The resume.
+	Deferred bool    `json:"deferred,omitempty"` // it is ready, and waits until a person gives its conversation back
 	Round    int     `json:"round,omitempty"`    // how often the job has become ready
 	Claim    uint64  `json:"claim,omitempty"`    // position in MAIL of this round's control message
 	Attempts int     `json:"attempts,omitempty"` // number of the latest attempt
@@ -191,7 +196,7 @@ func (e JobRecorded) validate() error {
 	if !isRowKey(e.Key) {
 		errs = append(errs, fmt.Errorf("%q is not the key of a job", e.Key))
 	}
-	if !slices.Contains([]JobKind{JobSandbox, JobQuestion, JobApproval, JobContinuation}, e.Kind) {
+	if !slices.Contains([]JobKind{JobSandbox, JobQuestion, JobApproval, JobConversation, JobContinuation}, e.Kind) {
 		errs = append(errs, fmt.Errorf("kind cannot be %q", e.Kind))
 	}
 	if !slices.Contains([]JobState{JobRunning, JobWaiting, JobReady, JobResuming, JobStuck, JobEnded}, e.State) {
@@ -199,6 +204,9 @@ func (e JobRecorded) validate() error {
 	}
 	if e.Spec == nil && (e.Kind == JobSandbox || e.State == JobRunning || e.Sandbox.ID != "" || len(e.Stop) > 0) {
 		errs = append(errs, errors.New("a job with a sandbox needs its spec"))
+	}
+	if (e.Kind == JobConversation) != (e.Taking != nil) {
+		errs = append(errs, errors.New("a job has a taking if and only if its kind is conversation"))
 	}
 	return errors.Join(errs...)
 }

@@ -239,6 +239,9 @@ type EpisodeRecorded struct {
 	Calls []CallDone `json:"calls,omitempty"`
 	// Chains are those of the turn's mail. They let an erasure follow a customer's work to colleagues.
 	Chains []string `json:"chains,omitempty"`
+	// ReplyTo and ReplyFor are those of the turn's baggage. They let a person write to the customer later.
+	ReplyTo  string `json:"reply_to,omitempty"`
+	ReplyFor string `json:"reply_for,omitempty"`
 }
 
 // EpisodeSummary counts the turns that a summary stands for. Origin.From lists the episodes, its

@@ -19,6 +19,8 @@ type TurnDetail struct {
 	Began        time.Time `json:"began,omitzero"`
 	Usage        Usage     `json:"usage,omitzero"` // of the last attempt
 	Retries      []Tried   `json:"retries,omitempty"`
+	// Person had the conversation, and no agent ran. The turn is her reply, or mail that came while she had it.
+	Person string `json:"person,omitempty"`
 }
 
 // ChainAt returns the chain of the mail that is stored at seq: the one that it carries, or else its own.

@@ -86,10 +86,10 @@ func (q queryResolver) Jobs(ctx context.Context, handle, to *string, kind *model
 	}
 	r := q.jobReader(ctx)
 	matches := func(s *job.Summary) bool {
-		return r.Sees(job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}) &&
+		return r.Sees(s.Record()) &&
 			(handle == nil || *handle == s.Handle) && (kind == nil || strings.EqualFold(string(*kind), string(s.Kind))) &&
 			(len(states) == 0 || slices.ContainsFunc(states, func(state model.JobState) bool { return strings.EqualFold(string(state), string(s.State)) })) &&
-			(to == nil || approval.IsFor(r.Company, job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}, *to))
+			(to == nil || approval.IsFor(r.Company, s.Record(), *to))
 	}
 	all, err := jobinfo.Summaries(ctx, q.deps.Jobs)
 	if err != nil {

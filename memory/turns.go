@@ -140,6 +140,7 @@ func episode(t turn.Turn, c events.TurnCompleted) events.EpisodeRecorded {
 		People: t.People(), Tools: both(t.Called, t.Did.Tools), Skills: t.Did.Skills,
 		Outcome: c.Outcome, Why: c.Why, Conversation: t.Conversation(),
 		Began: t.Began, Ended: time.Now(), EventIDs: c.EventIDs, Shown: t.Shown, Knew: t.Knew,
+		ReplyTo: t.Baggage.ReplyTo, ReplyFor: t.Baggage.ReplyFor,
 	}
 	if c.Detail != nil {
 		e.Chains = c.Detail.Chains

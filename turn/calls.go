@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/refusal"
@@ -35,6 +37,8 @@ type fencedCalls struct {
 	memory    Memory // nil: nothing is recorded
 	called    func(t tool.Tool, how events.CallOutcome, took time.Duration)
 	outliving *outliving // nil: calls end with the tenure
+	// unlessTaken, if not nil, guards the record of a call's beginning.
+	unlessTaken func(ctx context.Context, begin func() error) error
 
 	outside atomic.Int64 // calls that were recorded
 	kept    atomic.Int64 // bytes of their values
@@ -177,7 +181,17 @@ func (c *fencedCalls) begin(ctx context.Context, t tool.Tool, call events.Outsid
 	if len(args) <= maxRecorded && events.ValidData(args) == nil {
 		call.Args = args
 	}
-	return c.memory.Calling(ctx, c.turn, call, t.Here)
+	if c.unlessTaken == nil {
+		return c.memory.Calling(ctx, c.turn, call, t.Here)
+	}
+	err := c.unlessTaken(ctx, func() (err error) {
+		call, err = c.memory.Calling(ctx, c.turn, call, t.Here)
+		return err
+	})
+	if errors.Is(err, job.ErrTaken) {
+		err = fmt.Errorf("%w: %w: %w", ErrFenced, ErrStoppedByPerson, err)
+	}
+	return call, err
 }
 
 // end records what became of a call. The agent does not wait long for it.

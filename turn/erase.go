@@ -77,7 +77,7 @@ func (w *Worker) finishErased(ctx context.Context, a *attempt) disposition {
 		}
 	}
 	gone, rest := w.splitErased(a.todo)
-	if unsafe := a.agent.Acts && a.ran && !a.agent.Again; !unsafe || len(rest) == 0 {
+	if !a.unrepeatable() || len(rest) == 0 {
 		return w.finish(ctx, a, outcomeOf(result{Erased: true}))
 	}
 	if v := w.record(ctx, a.box.m, commands.Settlement{Nak: seqsOf(gone), Free: true}, proceed); v != proceed {

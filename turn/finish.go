@@ -178,8 +178,7 @@ func (w *Worker) abandon(ctx context.Context, a *attempt, why string) (v disposi
 		return w.settleControl(ctx, a.box, a.todo[0].seq, insist(ctx, func(ctx context.Context) error { return a.due.Stick(ctx, why) }))
 	}
 	for _, t := range a.todo {
-		msg := a.batch.msgs[slices.Index(a.batch.seqs(), t.seq)]
-		if v = w.park(ctx, a.box, msg, t.mail, why); v != acked && v != held {
+		if v = w.park(ctx, a.box, a.batch.message(t.seq), t.mail, why); v != acked && v != held {
 			break
 		}
 	}

@@ -24,6 +24,8 @@ type flight struct {
 	began        time.Time
 	end          context.CancelCauseFunc
 	halted       atomic.Bool // a person has stopped this turn alone
+	taken        atomic.Bool // a person has taken its conversation
+	opening      atomic.Bool // it resumes a job, and may be making the approved call
 	move         moving
 	done         chan struct{} // closed when the turn is over, and its mail is settled or left
 
@@ -50,6 +52,7 @@ func (g *gate) begin(ctx context.Context, a *attempt) (context.Context, *flight)
 		f.program = clip(program.String(), maxWhy)
 	}
 	f.move.possible = a.continues()
+	f.opening.Store(a.due != nil)
 	t.flight, f.reflects = f, t.Events[0].Type == events.ReflectionDue
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -36,7 +36,9 @@ type Delivery struct {
 	Chain        string // likewise
 	// Completion has the reply, unless the work failed. The last of its EventIDs identifies the message.
 	Completion events.TurnCompleted
-	Notice     bool // the work waits for a person, and has no reply yet
+	Notice     bool   // the work waits for a person, and has no reply yet
+	Escalated  bool   // it does so because a person is to answer the customer herself
+	Person     string // who wrote the reply; "" for the agent
 }
 
 // Waiting returns why a seat on this node starts no turn for now, or nil.

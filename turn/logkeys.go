@@ -8,6 +8,7 @@ const (
 	logReplyDropped        = "turn_reply_not_kept"
 	logTurnFailed          = "turn_failed"
 	logTurnDeclined        = "turn_declined"
+	logTurnTaken           = "turn_taken"
 	logTurnStopped         = "turn_stopped_by_person"
 	logTurnFenced          = "turn_fenced"
 	logMadeWay             = "turn_made_way"

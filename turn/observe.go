@@ -36,7 +36,7 @@ const (
 	EndStopped   Ending = "stopped"  // by a person (F4)
 	EndBroke     Ending = "broke"    // after it acted (B1)
 	EndPanicked  Ending = "panicked" // B1
-	EndMadeWay   Ending = "made_way" // a look back for mail that came, or a model turn for a move
+	EndMadeWay   Ending = "made_way" // a reflection for mail that came, a model turn for a move, or any turn for a person
 	EndWaiting   Ending = "waiting"  // see WaitError
 )
 

@@ -63,7 +63,7 @@ type recording struct {
 }
 
 // startRecord begins the attempt's record, and returns a context that carries it.
-func (w *Worker) startRecord(ctx context.Context, a *attempt) context.Context {
+func (w *Worker) startRecord(ctx context.Context, t *Turn, owner events.Incarnation) context.Context {
 	if w.Records == nil {
 		return ctx
 	}
@@ -71,7 +71,7 @@ func (w *Worker) startRecord(ctx context.Context, a *attempt) context.Context {
 	if !enabled {
 		return ctx
 	}
-	t, ids := a.turn, a.turn.mail()
+	ids := t.mail()
 	var alone []string
 	if len(ids) > 1 {
 		for _, id := range ids {
@@ -79,7 +79,7 @@ func (w *Worker) startRecord(ctx context.Context, a *attempt) context.Context {
 		}
 	}
 	recorder := w.Records.Writer.Begin(t.Seat, events.TurnAttempt{
-		Run: t.Run, Attempt: t.Attempt, Epoch: t.Epoch, Owner: a.box.m.Tenure.Owner, Began: t.Began, WorkKey: t.WorkKey,
+		Run: t.Run, Attempt: t.Attempt, Epoch: t.Epoch, Owner: owner, Began: t.Began, WorkKey: t.WorkKey,
 		EventIDs: ids, Conversation: t.Events[0].Conversation, Sender: t.Events[0].Sender, Scope: t.Baggage.Scope,
 		Others: slices.DeleteFunc(t.People(), func(p string) bool { return p == t.Events[0].Sender }), Chains: t.chains(),
 	}, alone)

@@ -110,11 +110,14 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 		a.jobs = w.Jobs.Begin(a.turn, a.due)
 		defer func() { a.jobs.Close(a.recorded, a.err) }()
 	}
-	w.work(w.startRecord(running, a), a)
+	w.work(w.startRecord(running, a.turn, a.box.m.Tenure.Owner), a)
 	flight.over(a.err)
 	a.box.leftover = flight.left != nil
 	if w.erased(a.todo[0].mail.Handle, flight.mail, flight.chains) {
 		return w.finishErased(ctx, a)
+	}
+	if w.wasTaken(a) {
+		return w.finishTaken(ctx, a)
 	}
 	o := outcomeOf(a.result(context.Cause(ctx)))
 	w.endRecord(ctx, a, o)
@@ -179,6 +182,9 @@ func (w *Worker) work(ctx context.Context, a *attempt) {
 // prepareAndInvoke runs the agent inside the worker's wrappers, which see the prepared turn.
 func (w *Worker) prepareAndInvoke(ctx context.Context, a *attempt) (Reply, error) {
 	err := w.prepare(ctx, a)
+	if err == nil {
+		err = w.checkTaken(a.turn)
+	}
 	if a.recordInput(); err != nil {
 		return Reply{}, err
 	}
@@ -228,6 +234,7 @@ func (w *Worker) callApproved(ctx context.Context, a *attempt, name string, args
 	if err != nil {
 		return tool.Past{}, err
 	}
+	calls.unlessTaken = nil // a person wants this call, whoever has the conversation
 	began := time.Now()
 	called, _ := calls.tools.Find(name)
 	verdict, value, err := underRules(ctx, a.jobs, called, args, true, func(ctx context.Context, v rules.Verdict) (json.RawMessage, error) {
@@ -250,7 +257,7 @@ func (w *Worker) callsOf(a *attempt, t *Turn, r Runner, before []tool.Past) (*fe
 	caller := t.Caller()
 	tools, err := tool.NewKit(caller, t.Tools)
 	return &fencedCalls{
-		fence: func() error { return w.fence(t) }, tools: tools, turn: t,
+		fence: func() error { return w.fence(t) }, unlessTaken: w.unlessTaken(t), tools: tools, turn: t,
 		earlier: tool.NewEarlier(caller, before, rewords(r)), memory: w.Memory, called: w.called, outliving: w.outliving(a, t),
 	}, err
 }

@@ -205,6 +205,9 @@ func (w *Worker) handle(ctx context.Context, in *mailbox, b batch) disposition {
 	if v == proceed {
 		todo, v = w.skipBlocked(ctx, in, todo, b.seen)
 	}
+	if v == proceed {
+		todo, v = w.skipKept(ctx, in, b, todo)
+	}
 	if v != proceed {
 		return v
 	}

@@ -40,6 +40,8 @@ type Traits struct {
 	Timeout time.Duration // of one Send; 0 for 10 s
 	// Machine says that a program reads the posts. It gets each outcome, also one without text, and no notices.
 	Machine bool
+	// ShowsName says that the channel shows Post.By itself. Otherwise the name is put above the text.
+	ShowsName bool
 }
 
 // Resend says what follows an attempt whose outcome is unknown.

@@ -10,11 +10,12 @@ import (
 
 // notices has the fixed text of each kind of post that has one.
 var notices = map[string]texts.Key{
-	KindApology:  texts.Failed,
-	KindNotice:   texts.WaitsForDecision,
-	KindDelayed:  texts.Delayed,
-	KindTooLarge: texts.TooLarge,
-	KindTooMany:  texts.TooMany,
+	KindApology:   texts.Failed,
+	KindNotice:    texts.WaitsForDecision,
+	KindEscalated: texts.Escalated,
+	KindDelayed:   texts.Delayed,
+	KindTooLarge:  texts.TooLarge,
+	KindTooMany:   texts.TooMany,
 }
 
 // Notice returns the fixed text of a kind of post in English, "" if it has none.

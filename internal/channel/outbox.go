@@ -131,6 +131,8 @@ func (o *Outbox) ended(ctx context.Context, c Channel, parts []Post) (ended bool
 		switch end, ended := last.(events.ReplyPosted); {
 		case !ended:
 			return false, nil
+		case end.Why == WhyTaken:
+			return true, nil
 		case end.Why != "":
 			return true, fmt.Errorf("the reply could not be posted to %s: %s", c.Traits().Name, end.Why)
 		}
@@ -141,7 +143,7 @@ func (o *Outbox) ended(ctx context.Context, c Channel, parts []Post) (ended bool
 // start returns the task of p, or nil if there is no room for one.
 func (o *Outbox) start(ctx context.Context, c Channel, p Post, parts []Post) (t *task, started bool) {
 	key, room := p.Key(), maxPosting
-	if p.Kind != KindReply && p.Kind != KindApology && p.Kind != KindNotice { // strangers cause these cheaply, and must not crowd out replies
+	if !p.HasWords() && p.Kind != KindApology && p.Kind != KindNotice && p.Kind != KindEscalated { // strangers cause these cheaply, and must not crowd out replies
 		room /= 4
 	}
 	o.mu.Lock()

@@ -16,14 +16,16 @@ import (
 // a number that was cut there unmarked would read as a smaller one.
 const MaxSubject = 100
 
-// Kinds of post. Only a reply has the agent's words. They are stored in the event log.
+// Kinds of post. Only a reply has the agent's words, and only KindPerson a person's. They are stored in the event log.
 const (
-	KindReply    = ""
-	KindApology  = "apology"   // the work failed
-	KindNotice   = "notice"    // the work waits for a person
-	KindDelayed  = "delayed"   // the seat is at a cap, or must wait long for its provider
-	KindTooLarge = "too_large" // the message was refused
-	KindTooMany  = "too_many"  // the message was refused
+	KindReply     = ""
+	KindApology   = "apology"   // the work failed
+	KindNotice    = "notice"    // the work waits for a person
+	KindPerson    = "person"    // a person's reply
+	KindEscalated = "escalated" // a person will answer
+	KindDelayed   = "delayed"   // the seat is at a cap, or must wait long for its provider
+	KindTooLarge  = "too_large" // the message was refused
+	KindTooMany   = "too_many"  // the message was refused
 )
 
 // A Post is one message. Seat, Kind, ID and Part identify it.
@@ -34,6 +36,7 @@ type Post struct {
 	Part int    // from 0; set by the outbox for a Splitter
 	To   string // the reply address, with its scheme
 	Text string // the agent's words in Markdown, or the words of Notice
+	By   string // the person who wrote Text
 	Card *Card  // of a direct post, for a channel with buttons
 	// Notice is the fixed text of a post without Text; by default that of Kind. The router words it in the role's language.
 	Notice texts.Key
@@ -51,7 +54,15 @@ type Post struct {
 	Current func(context.Context) error
 
 	erased func() bool // nil unless it is about some work
+	// unlessTaken guards the record of each attempt. It is nil unless the post speaks for the agent in a conversation.
+	unlessTaken func(ctx context.Context, begin func() error) error
 }
+
+// WhyTaken is why a post of the agent's is given up when a person has taken its conversation. That is no failure.
+const WhyTaken = "a person has taken the conversation"
+
+// HasWords reports whether the agent or a person wrote the post, which is so neither a fixed text nor a notice to the staff.
+func (p Post) HasWords() bool { return p.Kind == KindReply || p.Kind == KindPerson }
 
 // Key returns an id in hex that is the same for every attempt on every node, and differs between the posts of a fleet.
 func (p Post) Key() string { return events.DigestAll(p.Seat, p.Label(), p.ID) }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
@@ -148,7 +149,7 @@ func (p *posting) record(ctx context.Context) error {
 	if err := p.outbox.journal.RecordReplyStep(ctx, end); err != nil {
 		return err
 	}
-	if end.Why != "" {
+	if end.Why != "" && end.Why != WhyTaken {
 		p.outbox.log.Error("chat_reply_failed", "seat", p.Seat, "event", p.ID, "to", p.loggedTo(), "err", end.Why,
 			"do", p.traits.Advice+"; the completion still has the reply")
 	}
@@ -213,7 +214,7 @@ func (p *posting) claim(ctx context.Context) error {
 	deadline := time.Now().Add(journalTimeout)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	if err := p.outbox.journal.RecordReplyStep(ctx, events.ReplyAttempted{ReplyBody: p.step(p.attempts + 1), Since: p.since}); err != nil {
+	if err := p.begin(ctx); err != nil {
 		return err
 	}
 	if p.attempts++; !time.Now().Before(deadline) { // a successor may have stopped waiting for this attempt
@@ -221,4 +222,19 @@ func (p *posting) claim(ctx context.Context) error {
 		return errors.New("the event log confirmed the attempt too late")
 	}
 	return nil
+}
+
+// begin records the next attempt, unless the post speaks for an agent whose conversation a person has taken.
+func (p *posting) begin(ctx context.Context) error {
+	record := func() error {
+		return p.outbox.journal.RecordReplyStep(ctx, events.ReplyAttempted{ReplyBody: p.step(p.attempts + 1), Since: p.since})
+	}
+	if p.unlessTaken == nil {
+		return record()
+	}
+	err := p.unlessTaken(ctx, record)
+	if errors.Is(err, job.ErrTaken) {
+		return Permanent(errors.New(WhyTaken))
+	}
+	return err
 }

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/texts"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -32,6 +34,9 @@ type Router struct {
 	Erased func(chain string) bool
 	// MailErased, if not nil, reports the same of a message that was refused, and so has no chain.
 	MailErased func(seat, id string) (bool, error)
+
+	// UnlessTaken, if not nil, calls begin, or returns job.ErrTaken if a person has the conversation.
+	UnlessTaken func(ctx context.Context, seat, conversation string, begin func() error) error
 
 	channels map[string]Channel // by scheme
 }
@@ -92,7 +97,7 @@ func (r *Router) Deliver(ctx context.Context, d turn.Delivery) (again time.Time,
 	if threader, ok := c.(Threader); ok {
 		p.ID = threader.Waking(ids)
 	}
-	if p.Kind == KindReply {
+	if p.By = d.Person; p.HasWords() {
 		text, readable := outcome.Text(d.Completion.Reply)
 		p.Text = text
 		if !readable && !c.Traits().Machine {
@@ -132,6 +137,10 @@ func (r *Router) unlessErased(seat, id string) func(context.Context) error {
 
 func kindOf(d turn.Delivery) string {
 	switch {
+	case d.Person != "":
+		return KindPerson
+	case d.Escalated:
+		return KindEscalated
 	case d.Notice:
 		return KindNotice
 	case outcome.OfLastTurn(d.Completion.Outcome, d.Completion.Why) != outcome.Done:
@@ -166,6 +175,9 @@ func (r *Router) notify(ctx context.Context, p Post) bool {
 	return task != nil
 }
 
+// ofAgent has the kinds of post in which the agent speaks.
+var ofAgent = []string{KindReply, KindApology, KindNotice, KindDelayed}
+
 // route completes p, and returns its channel, or nil if it is not to be sent.
 func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
 	c := r.of(p.To)
@@ -179,7 +191,7 @@ func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
 		}
 	}
 	p.Notice = p.notice()
-	ends := p.Kind == KindReply || p.Kind == KindApology
+	ends := p.HasWords() || p.Kind == KindApology
 	if machine := c.Traits().Machine; machine && !ends || !machine && p.Text == "" && p.Notice == "" {
 		return nil, true
 	}
@@ -188,6 +200,14 @@ func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
 	}
 	if p.Notice != "" {
 		p.Text = p.Role.Texts.Get(p.Notice)
+	}
+	if t := c.Traits(); p.By != "" && !t.ShowsName && !t.Machine {
+		p.Text = p.Role.Texts.Get(texts.PersonWrites, "name", p.By) + "\n\n" + p.Text
+	}
+	if seat, conversation := p.Seat, p.Conversation; r.UnlessTaken != nil && slices.Contains(ofAgent, p.Kind) {
+		p.unlessTaken = func(ctx context.Context, begin func() error) error {
+			return r.UnlessTaken(ctx, seat, conversation, begin)
+		}
 	}
 	return c, true
 }

@@ -16,7 +16,7 @@ func Text(s string) events.JobData { return events.JobData{Bytes: []byte(s)} }
 
 // Values returns pointers to all values of j, which the caller may set.
 func Values(j *Record) []*events.JobData {
-	all := append(Contexts(j), &j.Brief, &j.Result, &j.Log, &j.Args, &j.Requested, &j.Reply)
+	all := append(apart(j), &j.Brief, &j.Result, &j.Log, &j.Args, &j.Requested, &j.Reply)
 	j.Exchanges = slices.Clone(j.Exchanges)
 	for i := range j.Exchanges {
 		all = append(all, &j.Exchanges[i].Question, &j.Exchanges[i].Answer)
@@ -34,16 +34,29 @@ func Contexts(j *Record) []*events.JobData {
 	return all
 }
 
+// apart returns pointers to the values of j that are never stored in its record. Contexts can so be erased without the
+// record, and a taking stays small however many messages it has.
+func apart(j *Record) []*events.JobData {
+	all := Contexts(j)
+	if j.Taking != nil {
+		*j, _ = edit(*j)
+		for i := range j.Taking.Messages {
+			all = append(all, &j.Taking.Messages[i].Body)
+		}
+	}
+	return all
+}
+
 // HasPart reports whether a value of j has the part with that digest.
 func HasPart(j Record, digest string) bool {
 	return slices.ContainsFunc(Values(&j), func(v *events.JobData) bool { return slices.Contains(v.Parts, digest) })
 }
 
-// Split moves long values out of j, and returns the parts to store before it. Contexts always move, so
-// that they can be erased without the record.
+// Split moves long values out of j, and returns the parts to store before it.
 func Split(j Record) (_ Record, parts []events.JobPartStored) {
+	always := len(apart(&j)) // they come first
 	for i, v := range Values(&j) {
-		if isContext := i <= len(j.Mail); len(v.Bytes) == 0 || len(v.Bytes) <= maxInline && !isContext {
+		if len(v.Bytes) == 0 || len(v.Bytes) <= maxInline && i >= always {
 			continue
 		}
 		for chunk := range slices.Chunk(v.Bytes, partSize) {

@@ -76,6 +76,9 @@ func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, chang
 		}
 		return j, false, refusal.New(refusal.NotYours, "%s is for %s to decide: use a token named %s, or an admin token", j.ID(), j.To, j.To)
 	}
+	if j.Taking != nil && d.Verb.act() != identity.Manage {
+		return j, false, refusal.New(refusal.WrongState, "%s is a conversation: answer in the console, or with `tenure conversation reply`", j.ID())
+	}
 	switch d.Verb {
 	case Answer:
 		return answer(j, d, now)

@@ -4,8 +4,8 @@
 // Every function takes a record by value and returns the next one, without changing what the two share.
 // Package jobhost stores the result before it acts on it.
 //
-// This area owns the work on which a turn suspends: sandbox commands, questions to people and approvals. Start
-// reading at job.go, then job/jobhost.
+// This area owns the work on which a turn suspends: sandbox commands, questions to people, approvals, and
+// conversations that a person has. Start reading at job.go, then job/jobhost.
 package job
 
 import (
@@ -45,7 +45,7 @@ func Open(j Record) bool { return j.Kind != events.JobContinuation && j.State !=
 // resume attempt or its end (S2).
 func Holds(j Record) bool {
 	return j.State == events.JobRunning ||
-		j.State == events.JobReady && j.Kind == events.JobSandbox && j.Outcome != "" && j.Attempts == 0
+		j.State == events.JobReady && j.Kind == events.JobSandbox && j.Outcome != "" && j.Attempts == 0 && !j.Deferred
 }
 
 // LaunchDue reports whether j is ready for a launch rather than a resume.
@@ -63,7 +63,7 @@ func LastExchange(j Record) events.JobExchange {
 
 // Ready makes a resume or a launch due. The new round makes earlier control mail stale.
 func Ready(j Record, now time.Time) Record {
-	j.State, j.Since, j.Claim = events.JobReady, now, 0
+	j.State, j.Since, j.Claim, j.Deferred = events.JobReady, now, 0, false
 	j.Round++
 	return j
 }
@@ -185,6 +185,10 @@ func End(j Record, end events.JobEnd, why string, now time.Time) Record {
 		j = Called(j, events.CallUnknown, nil, "")
 	}
 	j.State, j.Since, j.End, j.Failure = events.JobEnded, now, end, events.Shorten(why, maxWhy)
+	if endsQuietly(j) {
+		j.Post, j.Closed = "", len(j.Mail) == 0 // without mail, nobody waits for its end
+		return j
+	}
 	if j.Next != "" || j.Awaits != "" { // the work goes on, and replies later
 		j.Questions.Owed, j.Post = nil, ""
 		return ReleaseSandbox(j)
@@ -199,6 +203,11 @@ func Erase(j Record, now time.Time) (_ Record, changed bool) {
 		return j, false
 	}
 	changed = j.State != events.JobEnded || j.Conversation != "" || j.Post != "" || len(j.Questions.Owed) > 0 || !j.Reply.IsZero()
+	for _, e := range owedMessages(j) {
+		if e.Kind == PostReply {
+			j, changed = performedMessage(j, e), true
+		}
+	}
 	j.Sender, j.Baggage.Requester = "", events.Requester{}
 	j.Conversation, j.Baggage.ReplyTo, j.Questions.Owed, j.Post, j.Reply = "", "", nil, "", events.JobData{}
 	return End(j, events.JobCancelled, "its customer was erased", now), changed

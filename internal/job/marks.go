@@ -21,8 +21,9 @@ type Summary struct {
 	Launch                int // of a sandbox
 	Created, Since        time.Time
 	Thread                Thread
-	Call                  string // equal for approvals of the same call; "" for other jobs
-	Requested             string // the same for the call that was asked for, if the approver has changed that; else ""
+	Call                  string         // equal for approvals of the same call; "" for other jobs
+	Requested             string         // the same for the call that was asked for, if the approver has changed that; else ""
+	Taking                *TakingSummary // nil for other kinds
 }
 
 // Summarize returns the summary of j, whose call has that key.
@@ -31,6 +32,7 @@ func Summarize(j Record, call string) *Summary {
 	return &Summary{
 		Key: j.Key, Handle: j.Handle, To: j.To, Tool: j.Tool, Kind: j.Kind, State: j.State, Outcome: j.Outcome,
 		Approved: j.Approved, Spent: j.Spent || blank, Launch: j.Sandbox.Launch, Created: j.Created, Since: j.Since, Thread: ThreadOf(j), Call: call,
+		Taking: summarizeTaking(j),
 	}
 }
 
@@ -39,6 +41,15 @@ func Older(a, b *Summary) int { return cmp.Or(a.Created.Compare(b.Created), cmp.
 
 // ID returns the job's id.
 func (s *Summary) ID() string { return Record{Key: s.Key}.ID() }
+
+// Record returns as much of the job's record as rights on it depend on.
+func (s *Summary) Record() Record {
+	j := Record{Key: s.Key, Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To}
+	if s.Taking != nil {
+		j.By, j.Taking = s.Taking.By, &events.JobTaking{Escalated: s.Taking.Escalated}
+	}
+	return j
+}
 
 // Made reports whether the job's call was made, or may have been. A call that failed may have had an effect too.
 func (s *Summary) Made() bool { return s.Spent }

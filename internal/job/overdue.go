@@ -6,13 +6,20 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// Overdue reports whether j has waited for a person as long as it may. A limit of 0 is none.
+// Overdue reports whether j has waited for a person as long as it may. A limit of 0 is none. A person who has
+// taken a conversation, or has replied in it, keeps it until it is given back.
 func Overdue(j Record, limit time.Duration, now time.Time) bool {
+	if j.Taking != nil && !unheard(j) {
+		return false
+	}
 	return limit > 0 && Open(j) && j.State == events.JobWaiting && now.Sub(j.Since) >= limit
 }
 
-// Lapse ends the wait of j in nobody's name: an approval is denied, and a question fails.
+// Lapse ends the wait of j in nobody's name: an approval is denied, a question fails, and a conversation returns.
 func Lapse(j Record, within string, now time.Time) Record {
+	if j.Taking != nil {
+		return Return(j, "nobody answered within "+within, now)
+	}
 	j.Outcome, j.Why = events.JobFailed, "nobody answered within "+within
 	if j.Kind == events.JobApproval {
 		j.Outcome, j.Why = events.JobDenied, "nobody decided within "+within

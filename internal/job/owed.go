@@ -17,6 +17,11 @@ const (
 	Close    EffectKind = "close"    // answer the seats that asked, complete the resume, erase the context
 	Post     EffectKind = "post"     // deliver the message ID to the reply address
 	Stop     EffectKind = "stop"     // stop Sandbox
+
+	// These are about the message N of a taking.
+	Transcribe EffectKind = "transcribe" // add it to the seat's history, and complete it in the ledger
+	Resend     EffectKind = "resend"     // send the mail to the inbox again
+	PostReply  EffectKind = "reply"      // deliver the person's reply
 )
 
 // Effect is something that must follow from a stored record. All effects are safe to repeat.
@@ -39,7 +44,7 @@ func post(j Record, id string) Record {
 	return j
 }
 
-// Owed lists the effects that j still owes. They do not depend on each other.
+// Owed lists the effects that j still owes. They may be performed one after another, or as Due allows.
 func Owed(j Record) (owed []Effect) {
 	if j.Kind == events.JobContinuation {
 		return nil
@@ -49,7 +54,7 @@ func Owed(j Record) (owed []Effect) {
 			owed = append(owed, Effect{Kind: Complete, N: i})
 		}
 	}
-	if j.State == events.JobReady && j.Claim == 0 {
+	if j.State == events.JobReady && j.Claim == 0 && !j.Deferred {
 		owed = append(owed, Effect{Kind: Wake, N: j.Round})
 	}
 	if j.State == events.JobEnded && !j.Closed {
@@ -61,7 +66,27 @@ func Owed(j Record) (owed []Effect) {
 	for _, s := range j.Stop {
 		owed = append(owed, Effect{Kind: Stop, Sandbox: s})
 	}
-	return owed
+	return append(owed, owedMessages(j)...)
+}
+
+// Due lists the owed effects that may run at once. A person's replies leave in order, and so do the messages that go to
+// the history and the inbox.
+func Due(j Record) (due []Effect) {
+	var posting, handing bool
+	for _, e := range Owed(j) {
+		behind := false
+		switch e.Kind {
+		case PostReply:
+			behind, posting = posting, true
+		case Transcribe, Resend:
+			behind, handing = handing, true
+		default:
+		}
+		if !behind {
+			due = append(due, e)
+		}
+	}
+	return due
 }
 
 // Performed records that e has happened. A Wake stays owed until its mail claims the job.
@@ -82,6 +107,8 @@ func Performed(j Record, e Effect) (_ Record, changed bool) {
 		j.Post = ""
 	case Stop:
 		j.Stop = slices.DeleteFunc(slices.Clone(j.Stop), func(s events.JobLaunch) bool { return s == e.Sandbox })
+	case Transcribe, Resend, PostReply:
+		j = performedMessage(j, e)
 	case Wake:
 		return j, false
 	}

@@ -64,7 +64,7 @@ func Waits(c company.Company, jobs []*job.Summary, now time.Time) map[string][]W
 			continue
 		}
 		w := Wait{s.Handle, s.ID(), s.Launch, role.RemindAfter > 0 && now.Sub(s.Since) >= role.RemindAfter}
-		rights := approval.Rights(c, job.Record{Handle: s.Handle, Kind: s.Kind, State: s.State, To: s.To})
+		rights := approval.Rights(c, s.Record())
 		people := []string{rights.Decider}
 		if w.Reminder {
 			people = append(people, rights.Deputies...)

@@ -111,7 +111,7 @@ func payload(p channel.Post) ([]byte, error) {
 	if p.Conversation != "" {
 		body.Conversation = &p.Conversation
 	}
-	if p.Kind == channel.KindReply {
+	if p.HasWords() {
 		if body.Outcome = events.OutcomeDone; len(p.Completion.Reply) > 0 {
 			body.Reply = p.Completion.Reply
 		}

@@ -63,7 +63,7 @@ func (m *Mailer) person(to string) string {
 func (m *Mailer) Send(ctx context.Context, p channel.Post) (string, error) {
 	account, text := p.Role.EmailAccount, rendering{plain: p.Text}
 	// The links in other posts decide jobs, so those are neither rendered nor filed. Nor is a reply that quotes such a link.
-	reply := p.Kind == channel.KindReply && links.Without(p.Text) == p.Text
+	reply := p.HasWords() && links.Without(p.Text) == p.Text
 	if reply {
 		text.plain, text.html = markdown.Render(p.Text)
 	}

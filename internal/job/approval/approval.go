@@ -2,6 +2,7 @@
 package approval
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -52,21 +53,31 @@ func Covered(c company.Company, role company.Role, name string, args json.RawMes
 }
 
 // Decider returns who decides or answers j by the revision c; "" is any operator. That is the role's supervisor, except
-// that a question stays with the person who was asked while the company has her. A decided job keeps its own.
+// that a question stays with the person who was asked while the company has her, and a conversation with the person who
+// got it. A decided job keeps its own.
 func Decider(c company.Company, j job.Record) string {
 	role, known := c.Role(j.Handle)
 	if !known || j.State != events.JobWaiting && j.State != events.JobRunning {
 		return j.To
 	}
-	if asked, _ := c.Role(j.To); j.Kind == events.JobQuestion && asked.Kind == company.Human {
+	asked, _ := c.Role(j.To)
+	switch {
+	case j.Kind == events.JobQuestion && asked.Kind == company.Human:
 		return j.To
+	case j.Kind != events.JobConversation:
+		return role.Supervisor
+	case asked.Kind != company.Human && j.By == "": // an escalation that nobody has taken up
+		return cmp.Or(role.EscalateTo, role.Supervisor)
 	}
-	return role.Supervisor
+	return j.To
 }
 
 // Rights returns what rights on j depend on, by the revision c.
 func Rights(c company.Company, j job.Record) identity.Job {
 	role, _ := c.Role(j.Handle)
+	if j.Kind == events.JobConversation && (j.Taking == nil || !j.Taking.Escalated) { // it was given to one person
+		role.Deputies = nil
+	}
 	return identity.Job{Seat: j.Handle, Decider: Decider(c, j), Deputies: role.Deputies}
 }
 

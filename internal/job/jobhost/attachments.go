@@ -26,7 +26,7 @@ func (r Reader) Attachments(ctx context.Context, handle string) (files []events.
 	jobs := map[string]job.Record{}
 	if _, err := r.scan(ctx, handle, func(m events.Message) { // Scan leaves out the questions to other seats
 		j, _ := r.decode(m) // one that cannot be read resumes nothing
-		if jobs[j.Key] = j; j.State == events.JobEnded {
+		if jobs[j.Key] = j; j.State == events.JobEnded && len(job.Owed(j)) == 0 {
 			delete(jobs, j.Key)
 		}
 	}); err != nil {
@@ -36,8 +36,15 @@ func (r Reader) Attachments(ctx context.Context, handle string) (files []events.
 		for _, m := range j.Mail {
 			files = append(files, m.Attachments...)
 		}
+		for _, m := range job.Messages(j) {
+			said, err := r.Said(ctx, j, m)
+			if err != nil {
+				return nil, err
+			}
+			files = append(files, said.Attachments...)
+		}
 		for _, v := range job.Contexts(&j) {
-			if v.IsZero() {
+			if v.IsZero() || j.State == events.JobEnded {
 				continue
 			}
 			var kept struct {

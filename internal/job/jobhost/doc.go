@@ -1,5 +1,5 @@
 // Package jobhost carries out jobs: the sandbox commands, questions to people and approvals on which turns
-// suspend.
+// suspend, and the conversations that people take.
 //
 // Only a seat's holder changes a job, and it stores each change before it acts on it. Package job derives
 // from a record what is left to do, so any later holder can finish it. A launch and an approved call are the

@@ -24,9 +24,17 @@ const (
 	lastPollTimeout = 3 * time.Second // by which a silent provider delays a stop
 )
 
-// reconcile starts the effects that a job owes. Each has its own goroutine, so that a provider that hangs
-// delays no resume and no answer.
+// reconcile starts all that follows from the record of a job.
 func (s *seat) reconcile(key string) {
+	s.startEffects(key)
+	if j := s.get(key); j.Taking != nil || j.Deferred {
+		s.wakeDeferred(j.Conversation)
+	}
+}
+
+// startEffects starts the effects that a job owes. Each has its own goroutine, so that a provider that hangs
+// delays no resume and no answer.
+func (s *seat) startEffects(key string) {
 	if s.get(key).Kind == "" {
 		return
 	}
@@ -36,7 +44,7 @@ func (s *seat) reconcile(key string) {
 		now := holds(s.jobs())
 		changed, s.holds = !maps.Equal(now, s.holds), now
 		if t.busy == 0 {
-			owed := job.Owed(s.get(key))
+			owed := job.Due(s.get(key))
 			fresh = slices.DeleteFunc(slices.Clone(owed), func(e job.Effect) bool { return slices.Contains(t.started, e) })
 			t.started = owed
 		}
@@ -81,13 +89,20 @@ func (s *seat) spawn(fn func(context.Context)) {
 func (s *seat) insist(ctx context.Context, key string, e job.Effect) {
 	for pauses, first := retry.Backoff(minBackoff, maxBackoff), true; ; first = false {
 		j := s.get(key)
-		if !slices.Contains(job.Owed(j), e) {
+		if !slices.Contains(job.Due(j), e) {
 			return
 		}
+		var resent uint64
 		err := s.perform(ctx, j, e)
+		if err == nil && e.Kind == job.Resend {
+			resent, err = s.mailEnd(ctx)
+		}
 		if err == nil {
 			_, err = s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
 				j, changed := job.Performed(j, e)
+				if changed && resent > 0 {
+					j = job.ResentUpTo(j, resent)
+				}
 				return j, changed, nil
 			})
 		}
@@ -138,6 +153,8 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 		return d.close(ctx, t, j)
 	case job.Post:
 		return d.post(ctx, t, j, e)
+	case job.Transcribe, job.Resend, job.PostReply:
+		return d.performMessage(ctx, t, j, e)
 	default:
 		d.chargeCancelled(ctx, t, j, e.Sandbox)
 		return d.Sandboxes.Stop(ctx, Ref(j, e.Sandbox))
@@ -212,19 +229,25 @@ func (d *Deps) close(ctx context.Context, t commands.Tenure, j job.Record) error
 	return err
 }
 
-// post delivers a message to the job's reply address. The deliverer bounds the retries, and logs a final failure.
+// post delivers a message to the job's reply address.
 func (d *Deps) post(ctx context.Context, t commands.Tenure, j job.Record, e job.Effect) (err error) {
-	if d.Worker.Deliver == nil {
-		return nil
-	}
 	delivery := turn.Delivery{Tenure: t, ReplyTo: j.Baggage.ReplyTo, For: j.Baggage.ReplyFor, Conversation: j.Conversation, Chain: j.Baggage.Chain, Notice: e.Notice()}
+	delivery.Escalated = e.Notice() && j.Taking != nil
 	if delivery.Completion, err = d.result(ctx, t, j, e.ID); err != nil {
 		return err
+	}
+	return d.deliver(ctx, delivery)
+}
+
+// deliver returns when a post has ended. The deliverer bounds the retries, and logs a final failure.
+func (d *Deps) deliver(ctx context.Context, delivery turn.Delivery) error {
+	if d.Worker.Deliver == nil {
+		return nil
 	}
 	for {
 		again, failed := d.Worker.Deliver(ctx, delivery)
 		if failed != nil && d.Undelivered != nil {
-			d.Undelivered(j.Handle, failed)
+			d.Undelivered(delivery.Tenure.Lease.ID, failed)
 		}
 		if failed != nil || again.IsZero() || !retry.Sleep(ctx, time.Until(again)) {
 			return context.Cause(ctx)

@@ -42,6 +42,7 @@ type Deps struct {
 	Store     broker.Store
 	Shell     *commands.Shell
 	Records   Records
+	Turns     Turns
 	Sandboxes sandbox.Provider
 	Company   func() company.Company
 	// Worker runs the seats' turns. Jobs share its tools, its ledger, and how it sends answers and delivers replies.
@@ -56,6 +57,8 @@ type Deps struct {
 	InForce func() (company.Company, uint64)
 	// Allowance, if not nil, decides whether a party may have another open job.
 	Allowance func(allowance.Request) *allowance.Refusal
+	// Reaches, if not nil, reports whether a role has a channel for a reply address.
+	Reaches func(role company.Role, to string) bool
 	// Undelivered, if not nil, is told of a post that was given up. It must not block.
 	Undelivered func(handle string, failed error)
 	// Launched, if not nil, is called before a launch starts.
@@ -90,6 +93,7 @@ type seat struct {
 	// writes is shared by the writes of records, and held whole while parts without one are dropped: a write
 	// that finds its part stored relies on it.
 	writes *semaphore.Weighted
+	floors floors
 
 	mu      sync.Mutex // guards what follows
 	tracked map[string]*tracked
@@ -164,6 +168,20 @@ func (h *Host) of(handle string) *seat {
 	return h.seats[handle]
 }
 
+// serving returns a seat that this node holds at epoch, and whose jobs are recovered, or nil.
+func (h *Host) serving(handle string, epoch uint64) *seat {
+	s := h.of(handle)
+	if s == nil || s.tenure.Epoch != epoch {
+		return nil
+	}
+	select {
+	case <-s.established:
+		return s
+	default:
+		return nil
+	}
+}
+
 // Holding implements turn.Runs.
 func (h *Host) Holding(handle string) string { return holding(h.Records.Jobs(handle)) }
 
@@ -194,14 +212,9 @@ func holds(jobs []*job.Record) (byConversation map[string]string) {
 // Decide applies a person's decision to a job of a seat that this node holds at epoch. It returns the position of the
 // new record, or 0 if the decision was made before.
 func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.Decision) (position uint64, err error) {
-	s := h.of(handle)
-	if s == nil || s.tenure.Epoch != epoch {
+	s := h.serving(handle, epoch)
+	if s == nil {
 		return 0, changingHands(handle)
-	}
-	select {
-	case <-s.established:
-	default:
-		return 0, changingHands(handle) // its jobs are not recovered yet
 	}
 	key, _ := events.JobKey(d.ID)
 	if !d.DryRun && !commands.DryRuns(ctx) && s.lapse(ctx, key) != nil { // the deadline may have passed while no node held the seat

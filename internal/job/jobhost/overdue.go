@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -11,7 +12,7 @@ import (
 
 const overdueEvery = time.Second
 
-// EndOverdue ends the waits that outlast their role's decide_within, until ctx ends. limited lists the seats that have one.
+// EndOverdue ends the waits that outlast their role's decide_within or escalate_within, until ctx ends. limited lists the seats that have one.
 func (h *Host) EndOverdue(ctx context.Context, limited func() []string) error {
 	for retry.Sleep(ctx, overdueEvery) {
 		for _, handle := range limited() {
@@ -33,7 +34,7 @@ func (s *seat) lapseAll(ctx context.Context) {
 	defer cancel()
 	role, _ := s.Company().Role(s.handle())
 	for _, j := range s.jobs() {
-		if job.Overdue(*j, role.DecideWithin, utcNow()) && s.lapse(ctx, j.Key) != nil {
+		if job.Overdue(*j, limitOf(role, *j), utcNow()) && s.lapse(ctx, j.Key) != nil {
 			return // the next round tries again
 		}
 	}
@@ -43,8 +44,16 @@ func (s *seat) lapseAll(ctx context.Context) {
 func (s *seat) lapse(ctx context.Context, key string) error {
 	role, _ := s.Company().Role(s.handle())
 	_, err := s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
-		now := utcNow()
-		return job.Lapse(j, strictyaml.ShortDuration(role.DecideWithin), now), job.Overdue(j, role.DecideWithin, now), nil
+		now, limit := utcNow(), limitOf(role, j)
+		return job.Lapse(j, strictyaml.ShortDuration(limit), now), job.Overdue(j, limit, now), nil
 	})
 	return err
+}
+
+// limitOf returns for how long j may wait for a person; 0 is for ever.
+func limitOf(role company.Role, j job.Record) time.Duration {
+	if j.Taking != nil {
+		return role.EscalateWithinOrDefault()
+	}
+	return role.DecideWithin
 }

@@ -41,7 +41,7 @@ func (a *attempt) thread() job.Thread {
 func (a *attempt) related() (found []*job.Record) {
 	c, thread := a.Company(), a.thread()
 	for _, j := range a.jobs() {
-		other := j.Kind != events.JobContinuation && (a.due == nil || j.Key != a.due.j.Key)
+		other := j.Kind != events.JobContinuation && j.Taking == nil && (a.due == nil || j.Key != a.due.j.Key)
 		if other && thread.Shares(job.ThreadOf(*j)) && mayReach(c, *j, a.turn.Baggage) {
 			found = append(found, j)
 		}

@@ -91,6 +91,9 @@ func (a *attempt) mayContinue(c company.Company) bool {
 
 // restore gives the turn the context that j keeps.
 func (a *attempt) restore(ctx context.Context, j job.Record) error {
+	if j.Taking != nil && j.Context.IsZero() { // the customer asked for a person, and no turn did
+		return nil
+	}
 	var s saved
 	data, err := Load(ctx, a.Store, j, j.Context)
 	if err == nil {
@@ -188,6 +191,8 @@ func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage,
 	case events.JobQuestion:
 		x := job.LastExchange(j)
 		data["question"], data["reply"], data["by"] = string(load(x.Question)), string(load(x.Answer)), j.By
+	case events.JobConversation:
+		data["note"] = returnedNote
 	default:
 		data["tool"], data["args"], data["by"] = j.Tool, load(j.Args), j.By
 		if !j.Requested.IsZero() {

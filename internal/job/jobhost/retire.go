@@ -115,6 +115,7 @@ func (r *Retirer) open(ctx context.Context, t commands.Tenure) (*retiring, error
 	opened := r.shell.OpenMemories(ctx, []commands.Tenure{t})[0]
 	worker := *r.host.Worker
 	worker.Ledger = r.shell
+	worker.Memory, worker.Records = nil, nil // the seat is not up, so a person's turns get only their completions
 	x := &retiring{Retirer: r, deps: r.host.Deps, tenure: t, memory: opened.Memory}
 	x.deps.Worker = &worker
 	return x, opened.Err
@@ -186,7 +187,7 @@ func (x *retiring) windUp(ctx context.Context, j job.Record) (err error) {
 	if j.End != events.JobSeatRemoved {
 		return erase(ctx, store, subject)
 	}
-	if len(j.Mail) > 0 { // else an earlier attempt has done this
+	if len(j.Mail) > 0 || j.Conversation != "" { // else an earlier attempt has done this
 		if err := x.store(ctx, withoutContents(j)); err != nil {
 			return err
 		}
@@ -202,6 +203,9 @@ func withoutContents(j job.Record) job.Record {
 	}
 	if j.Spec != nil {
 		kept.Spec = &events.SandboxSpec{} // a sandbox job is not valid without one
+	}
+	if j.Taking != nil {
+		kept.Taking = &events.JobTaking{} // likewise
 	}
 	return kept
 }

@@ -69,15 +69,33 @@ func (a *attempt) suspend(ctx context.Context, e turn.TurnEnd) error {
 			return err
 		}
 		j = job.Ask(j, a.text, end, j.Created)
+	case events.JobConversation:
+		j.Brief = job.Text(a.text)
+		j = job.Escalate(j, j.Created)
 	default:
 		j.Args, j.Why = job.Text(a.text), a.madeBefore(j.Tool, e)
 		j = job.Wait(j, j.Created)
 	}
 	a.releases = append(a.releases, a.occupy(j.Key))
-	if err := a.create(ctx, j); err != nil {
+	if err := a.createInTurn(ctx, j); err != nil {
 		return err
 	}
 	return a.endPrevious(ctx, j)
+}
+
+// createInTurn creates the job of a turn. A launch is not recorded after a person has taken the conversation, but waits.
+func (a *attempt) createInTurn(ctx context.Context, j job.Record) error {
+	share := int64(1)
+	if j.Taking != nil {
+		share = wholeFloor
+	}
+	return a.floors.with(ctx, j.Conversation, share, func() error {
+		if j.State == events.JobRunning && taking(a.jobs(), j.Conversation) != nil {
+			j.Sandbox = events.JobLaunch{}
+			j = job.Ready(j, j.Created)
+		}
+		return a.create(ctx, j)
+	})
 }
 
 // keepContext stores a continuation for the answer to the turn's question. The question is already sent, but the

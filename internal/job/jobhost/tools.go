@@ -1,6 +1,7 @@
 package jobhost
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -20,11 +21,17 @@ import (
 
 const (
 	nameRunSandbox = "run_sandbox"
+	nameEscalate   = "escalate"
+	returnedNote   = "No person has replied, and the conversation is yours again. Tell the customer so, and help as well as you can."
 	stopNow        = "Stop now: this turn is over, and a new one brings the result. Your reply is handed to it as resume.state."
 )
 
 type sandboxArgs struct {
 	Brief string `json:"brief" jsonschema:"the task, with all that is needed to do it"`
+}
+
+type escalateArgs struct {
+	Reason string `json:"reason" jsonschema:"what the person needs to know, in a sentence or two"`
 }
 
 type questionArgs struct {
@@ -54,6 +61,9 @@ func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []to
 	if role.Sandbox != nil {
 		tools = append(tools, a.runSandbox(role))
 	}
+	if role.EscalateTo != "" {
+		tools = append(tools, a.escalate(role))
+	}
 	if hasJobs && a.Shell.Level() >= level.Three {
 		tools = append(tools, a.withdrawTool())
 	}
@@ -67,6 +77,19 @@ func (a *attempt) runSandbox(role company.Role) tool.Tool {
 			return nil, tool.Refuse(nameRunSandbox, "%w", err)
 		}
 		return a.request(ctx, nameRunSandbox, "brief", args.Brief, job.Record{Kind: events.JobSandbox, To: role.Supervisor, Spec: role.Sandbox})
+	})
+	return tool.Suspending(t, always, t)
+}
+
+func (a *attempt) escalate(role company.Role) tool.Tool {
+	const does = "Hands this conversation to a person, and ends this turn. Use it when the customer asks for a person, or you cannot help. " +
+		"The customer is told that a person will answer."
+	t := tool.New(nameEscalate, does, true, func(ctx context.Context, _ tool.Call, args escalateArgs) (any, error) {
+		if a.due != nil && a.due.j.Taking != nil { // or the two would go round without the customer
+			return nil, tool.Refuse(nameEscalate, "no person has answered just now: reply to the customer yourself")
+		}
+		reason := cmp.Or(strings.TrimSpace(args.Reason), "The agent gave no reason.")
+		return a.request(ctx, nameEscalate, "reason", reason, job.Record{Kind: events.JobConversation, To: role.EscalateTo})
 	})
 	return tool.Suspending(t, always, t)
 }
@@ -122,12 +145,11 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 		a.requested, a.joins = same, true
 		return map[string]string{"id": same.ID(), "next": stopNow}, nil
 	}
-	open := job.LoadFor(a.turn.Baggage)
-	for _, other := range a.jobs() {
-		if job.Open(*other) && (a.due == nil || other.Key != a.due.j.Key) {
-			open.Add(other.Baggage)
-		}
+	resumed := ""
+	if a.due != nil {
+		resumed = a.due.j.Key
 	}
+	open := a.openJobs(a.turn.Baggage, resumed)
 	switch {
 	case strings.TrimSpace(text) == "":
 		return nil, tool.Refuse(name, "%s: it is empty", field)
@@ -145,6 +167,17 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 	j.Key = events.RowKey(rand.Text())
 	a.requested, a.text = &j, text
 	return map[string]string{"id": j.ID(), "next": stopNow}, nil
+}
+
+// openJobs counts the open jobs but the one with the key except, for work with that baggage.
+func (s *seat) openJobs(b events.Baggage, except string) job.Load {
+	open := job.LoadFor(b)
+	for _, j := range s.jobs() {
+		if job.Open(*j) && j.Key != except {
+			open.Add(j.Baggage)
+		}
+	}
+	return open
 }
 
 // reserve takes room for another job beside those that are open, and those that other turns are about to create, or

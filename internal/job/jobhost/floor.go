@@ -1,0 +1,81 @@
+package jobhost
+
+import (
+	"context"
+	"sync"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+// floors orders the takings of a seat with the calls and posts that its agent begins. Those share the floor of their
+// conversation while they are recorded, and a taking holds it whole while it is. The zero value is ready for use.
+type floors struct {
+	mu    sync.Mutex
+	inUse map[string]*floor // by conversation; guarded by mu
+}
+
+type floor struct {
+	*semaphore.Weighted
+	users int // who hold it or wait for it; guarded by floors.mu
+}
+
+const wholeFloor = 1 << 30
+
+// with calls fn while it holds so much of a conversation's floor.
+func (all *floors) with(ctx context.Context, conversation string, share int64, fn func() error) error {
+	all.mu.Lock()
+	f := all.inUse[conversation]
+	if f == nil {
+		if all.inUse == nil {
+			all.inUse = map[string]*floor{}
+		}
+		f = &floor{Weighted: semaphore.NewWeighted(wholeFloor)}
+		all.inUse[conversation] = f
+	}
+	f.users++
+	all.mu.Unlock()
+	defer func() {
+		all.mu.Lock()
+		defer all.mu.Unlock()
+		if f.users--; f.users == 0 {
+			delete(all.inUse, conversation)
+		}
+	}()
+	if !f.TryAcquire(share) && f.Acquire(ctx, share) != nil { // Acquire alone refuses a context that has ended
+		return context.Cause(ctx)
+	}
+	defer f.Release(share)
+	return fn()
+}
+
+// Taken reports whether a person has a conversation of a seat that this node holds.
+func (h *Host) Taken(handle, conversation string) bool {
+	return taking(h.Records.Jobs(handle), conversation) != nil
+}
+
+// taking returns the job by which a person has a conversation, or nil.
+func taking(jobs []*job.Record, conversation string) *job.Record {
+	for _, j := range jobs {
+		if j.Taking != nil && j.Conversation == conversation && job.Taken(*j) {
+			return j
+		}
+	}
+	return nil
+}
+
+// UnlessTaken calls begin, or returns job.ErrTaken if a person has the conversation. A taking is stored either before
+// that check, or after begin has returned.
+func (h *Host) UnlessTaken(ctx context.Context, handle, conversation string, begin func() error) error {
+	s := h.of(handle)
+	if s == nil || conversation == "" { // a retirement posts without the seat being up
+		return begin()
+	}
+	return s.floors.with(ctx, conversation, 1, func() error {
+		if taking(s.jobs(), conversation) != nil {
+			return job.ErrTaken
+		}
+		return begin()
+	})
+}

@@ -1,0 +1,264 @@
+package jobhost
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
+	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// stopTimeout bounds how long the answer to a taking waits for the stopped turn to end.
+const stopTimeout = 3 * time.Second
+
+// Intervene takes a conversation of a seat that this node holds at epoch, gives it back, or replies in it. The change is
+// stored behind the seat's fence before it returns. After an error that is no refusal, the change may still be stored.
+func (h *Host) Intervene(ctx context.Context, handle string, epoch uint64, in job.Intervention) (job.Intervened, error) {
+	s := h.serving(handle, epoch)
+	if s == nil {
+		return job.Intervened{}, changingHands(handle)
+	}
+	if err := s.Shell.Require(ctx, level.Four, "stepping into a conversation"); err != nil {
+		return job.Intervened{}, err
+	}
+	in.DryRun = in.DryRun || commands.DryRuns(ctx)
+	type result struct {
+		job.Intervened
+		err error
+	}
+	done := make(chan result, 1)
+	// The write has the tenure's life: if it could land after the floor is free again, a call might begin behind it.
+	s.spawn(func(life context.Context) {
+		var r result
+		r.err = s.floors.with(ctx, in.Conversation, wholeFloor, func() (err error) {
+			r.Position, err = s.intervene(life, in)
+			return err
+		})
+		if r.err == nil && in.Verb != job.GiveBack && !in.KeepAgent && taking(s.jobs(), in.Conversation) != nil {
+			r.UnderWay = s.stopAgent(life, in.Conversation)
+		}
+		done <- r
+	})
+	select {
+	case r := <-done:
+		if errors.Is(r.err, turn.ErrFenced) || r.err != nil && h.of(handle) != s {
+			r.err = changingHands(handle)
+		}
+		return r.Intervened, r.err
+	case <-s.life.Done():
+		return job.Intervened{}, changingHands(handle)
+	case <-ctx.Done():
+		return job.Intervened{}, fmt.Errorf("%w: %w", events.ErrUnknown, context.Cause(ctx))
+	}
+}
+
+// intervene stores an intervention. The caller holds the conversation's floor.
+func (s *seat) intervene(ctx context.Context, in job.Intervention) (position uint64, err error) {
+	c, all := s.Company(), takingsOf(s.jobs(), in.Conversation)
+	open := taking(all, in.Conversation)
+	if in.Named && (open == nil || !identity.OfToken(in.By, identity.Decide).MaySee(approval.Rights(c, *open))) {
+		return 0, refusal.New(refusal.NotYours, "this conversation is not with %s; an operator can give it to her with `tenure conversation take --for %[1]s`", in.By)
+	}
+	switch {
+	case in.Verb == job.Write && job.HasReply(all, in.Token()), in.Verb == job.AskForPerson && open != nil:
+		return 0, nil
+	case in.Verb == job.GiveBack:
+		return s.giveBack(ctx, all, in)
+	}
+	var fresh job.Record
+	if open == nil {
+		if fresh, err = s.newTaking(ctx, c, in); err != nil {
+			return 0, err
+		}
+		open = &fresh
+	}
+	if in.Verb == job.AskForPerson { // it counts as the jobs do that her turns ask for
+		room := &attempt{seat: s, turn: &turn.Turn{Request: turn.Request{Baggage: fresh.Baggage}}}
+		defer room.Close(false, nil)
+		if full := room.reserve(s.openJobs(fresh.Baggage, "")); full != "" {
+			return 0, refusal.New(refusal.WrongState, "%s", full)
+		}
+	}
+	var mailEnd uint64
+	if in.Verb == job.Write {
+		if mailEnd, err = s.mailEnd(ctx); err != nil {
+			return 0, err
+		}
+	}
+	return s.update(ctx, open.Key, func(j job.Record) (_ job.Record, changed bool, err error) {
+		if j.Kind == "" && fresh.Kind != "" {
+			j, changed = fresh, true
+		} else if !job.Taken(j) {
+			return j, false, refusal.New(refusal.WrongState, "the conversation has just returned to the agent; try again")
+		}
+		switch to := cmp.Or(in.For, in.By); {
+		case in.Verb == job.Write:
+			j, err = s.addReply(j, in, mailEnd)
+			changed = true
+		case in.Verb == job.Take && (j.To != to || j.By == ""):
+			j.To, j.By, changed = to, in.By, true
+		}
+		if err == nil && in.DryRun {
+			err = commands.ErrDryRun
+		}
+		return j, changed, err
+	})
+}
+
+// giveBack ends the takings of a conversation. There are two only if the agent escalated while a person took it.
+func (s *seat) giveBack(ctx context.Context, all []*job.Record, in job.Intervention) (position uint64, _ error) {
+	if in.DryRun {
+		return 0, commands.ErrDryRun
+	}
+	for _, j := range all {
+		at, err := s.update(ctx, j.Key, func(j job.Record) (job.Record, bool, error) {
+			if !job.Taken(j) {
+				return j, false, nil
+			}
+			return job.Return(j, in.By+" gave the conversation back without a reply", utcNow()), true, nil
+		})
+		if err != nil {
+			return 0, err
+		}
+		position = max(position, at)
+	}
+	return position, nil
+}
+
+// newTaking returns the job for an intervention in a conversation that no person has. That of a reply which leaves the
+// conversation with the agent has ended already, and only owes the reply.
+func (s *seat) newTaking(ctx context.Context, c company.Company, in job.Intervention) (job.Record, error) {
+	customer, known, err := s.customerOf(ctx, in)
+	switch {
+	case err != nil:
+		return job.Record{}, err
+	case !known:
+		return job.Record{}, UnknownConversation(s.handle())
+	}
+	to, by := cmp.Or(in.For, in.By), in.By
+	if in.Verb == job.AskForPerson {
+		role, _ := c.Role(s.handle())
+		if to, by = role.EscalateTo, ""; to == "" {
+			return job.Record{}, refusal.New(refusal.WrongState, "seat %q has no escalate_to", s.handle())
+		}
+	} else if n := s.countTaken(); n >= job.MaxOpen && !in.KeepAgent {
+		return job.Record{}, refusal.New(refusal.WrongState, "people have %d conversations of seat %q, which is the limit; give some back first", n, s.handle())
+	}
+	j := job.NewTaking(s.handle(), events.RowKey(rand.Text()), in.Conversation, customer, to, by, utcNow())
+	if in.KeepAgent {
+		j = job.End(j, events.JobCompleted, "", j.Created)
+	}
+	return j, nil
+}
+
+// UnknownConversation is the refusal for a conversation of which nothing is kept. It does not repeat the key, since the
+// node log has refusals, and outlives an erasure.
+func UnknownConversation(handle string) error {
+	return refusal.New(refusal.UnknownConversation, "seat %q has no such conversation; `tenure conversation ls %[1]s` lists those that it has", handle)
+}
+
+func (s *seat) countTaken() (n int) {
+	for _, j := range s.jobs() {
+		if job.Taken(*j) {
+			n++
+		}
+	}
+	return n
+}
+
+// addReply adds the reply of an intervention to j.
+func (s *seat) addReply(j job.Record, in job.Intervention, mailEnd uint64) (job.Record, error) {
+	role, _ := s.Company().Role(s.handle())
+	if j.Baggage.ReplyTo == "" || s.Reaches != nil && !s.Reaches(role, j.Baggage.ReplyTo) {
+		return j, refusal.New(refusal.NoReplyAddress, "nothing was sent, because this conversation has no reply address that seat %q can post to", s.handle())
+	}
+	data, _ := plainjson.Marshal(map[string]string{"text": in.Text, "by": in.By}) // strings always encode
+	b := j.Baggage.Audience()
+	b.Chain = j.Baggage.Chain // by which an erasure of the customer finds it
+	m, err := s.messageOf(events.Mail{
+		Handle: j.Handle, Mailbox: events.Inbox, ID: job.NextReplyID(j), Type: events.PersonReplied, Time: utcNow(),
+		Conversation: j.Conversation, Actor: in.By, Data: data, Baggage: b,
+	}, utcNow())
+	if err != nil {
+		return j, err
+	}
+	m.By, m.Token = in.By, in.Token()
+	if j, err = job.AddReply(j, m, mailEnd); errors.Is(err, job.ErrFull) {
+		err = refusal.New(refusal.WrongState, "nothing was sent, because too many earlier replies are not delivered yet")
+	}
+	return j, err
+}
+
+// customerOf finds out whom a conversation is with: from mail that no turn has read, or else from the newest job or turn
+// that had a reply address.
+func (s *seat) customerOf(ctx context.Context, in job.Intervention) (c job.Customer, known bool, _ error) {
+	if in.Customer != nil {
+		if c, known = *in.Customer, true; c.Baggage.ReplyTo != "" {
+			c.Baggage.Scope = s.scopeOf(c, in.Conversation)
+			return c, true, nil
+		}
+	}
+	var newest time.Time
+	consider := func(other job.Customer, at time.Time) {
+		if known = true; other.Baggage.ReplyTo != "" && at.After(newest) || c.Baggage.Chain == "" && c.Baggage.ReplyTo == "" {
+			if other.Sender == c.Sender {
+				other.Name = cmp.Or(other.Name, c.Name)
+			}
+			if other.Sender = cmp.Or(other.Sender, c.Sender); other.Baggage.ReplyTo != "" {
+				newest = at
+			}
+			c = other
+		}
+	}
+	for _, j := range s.jobs() {
+		if j.Conversation == in.Conversation {
+			consider(job.Customer{Sender: j.Sender, Name: j.SenderName, Baggage: j.Baggage}, j.Created)
+		}
+	}
+	for i, e := range s.Turns.Episodes(s.handle(), in.Conversation) {
+		b := events.Baggage{Scope: e.Origin.Scope, ReplyTo: e.ReplyTo, ReplyFor: e.ReplyFor, Chain: cmp.Or(e.Chains...)}
+		if b.ReplyTo == "" && c.Baggage.ReplyTo == "" && i < maxOldTurns {
+			var err error
+			if b.ReplyTo, err = s.postedTo(ctx, e.EventIDs); err != nil {
+				return c, false, err
+			}
+		}
+		consider(job.Customer{Sender: cmp.Or(e.People...), Baggage: b}, e.Began)
+	}
+	c.Baggage.Scope = s.scopeOf(c, in.Conversation)
+	return c, known, nil
+}
+
+func (s *seat) scopeOf(c job.Customer, conversation string) string {
+	if s.Worker.Scope == nil {
+		return c.Baggage.Scope
+	}
+	return s.Worker.Scope(events.Mail{Handle: s.handle(), Sender: c.Sender, Conversation: conversation, Baggage: c.Baggage})
+}
+
+// maxOldTurns is for how many turns postedTo is asked.
+const maxOldTurns = 3
+
+// postedTo returns where the reply to some mail was posted, or "". The episodes of earlier releases have no reply address.
+func (s *seat) postedTo(ctx context.Context, mail []string) (string, error) {
+	for _, id := range slices.Backward(mail) {
+		step, err := s.Shell.LastReplyStep(ctx, events.ReplyBody{Handle: s.handle(), EventID: id})
+		if end, posted := step.(events.ReplyPosted); posted || err != nil {
+			return end.To, err
+		}
+	}
+	return "", nil
+}

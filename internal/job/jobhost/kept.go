@@ -1,0 +1,188 @@
+package jobhost
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// body is a message of a taking as it is stored. Mail has its requester beside its headers, because the holder has checked
+// the proof, and makes a new one when it sends the mail again.
+type body struct {
+	Header    events.Header    `json:"header"`
+	Data      string           `json:"data"`
+	Requester events.Requester `json:"requester,omitzero"`
+}
+
+// messageOf returns mail as a taking keeps it.
+func (d *Deps) messageOf(m events.Mail, at time.Time) (events.JobMessage, error) {
+	w, err := events.EncodeMail(d.Store.Subjects(), m, "kept")
+	if err != nil {
+		return events.JobMessage{}, err
+	}
+	data, err := plainjson.Marshal(body{w.Header, string(w.Data), m.Baggage.Requester})
+	return events.JobMessage{ID: m.ID, At: at.UTC(), Sender: m.Sender, Chain: m.Baggage.Chain, Body: events.JobData{Bytes: data}}, err
+}
+
+// Said returns a message of the taking j as mail. A person's reply has the type events.PersonReplied.
+func (r Reader) Said(ctx context.Context, j job.Record, m events.JobMessage) (events.Mail, error) {
+	data, err := r.Load(ctx, j, m.Body)
+	if err != nil {
+		return events.Mail{}, err
+	}
+	return DecodeSaid(r.Store.Subjects(), j.Handle, data)
+}
+
+// DecodeSaid is Reader.Said for a body that has been read.
+func DecodeSaid(subjects events.Subjects, handle string, data []byte) (events.Mail, error) {
+	var b body
+	if err := json.Unmarshal(data, &b); err != nil {
+		return events.Mail{}, err
+	}
+	m, err := events.DecodeMail(subjects, events.Message{Subject: subjects.Mail(handle, events.Inbox), Header: b.Header, Data: []byte(b.Data)})
+	m.Baggage.Requester = b.Requester
+	return m, err
+}
+
+// takingsOf lists the takings of a conversation: first one that a person has, then the newest.
+func takingsOf(jobs []*job.Record, conversation string) (found []*job.Record) {
+	for _, j := range jobs {
+		if j.Taking != nil && j.Conversation == conversation && conversation != "" {
+			found = append(found, j)
+		}
+	}
+	slices.SortFunc(found, func(a, b *job.Record) int {
+		if job.Taken(*a) == job.Taken(*b) {
+			return b.Created.Compare(a.Created)
+		}
+		if job.Taken(*a) {
+			return -1
+		}
+		return 1
+	})
+	return found
+}
+
+// Keep stores mail in the taking that claims it, and reports whether there is one.
+func (h *Host) Keep(ctx context.Context, a job.Arrival) (kept bool, _ error) {
+	all := takingsOf(h.Records.Jobs(a.Mail.Handle), a.Mail.Conversation)
+	s := h.of(a.Mail.Handle)
+	if len(all) == 0 || s == nil {
+		return false, nil
+	}
+	m, err := s.messageOf(a.Mail, a.At)
+	if err != nil { // so that it is parked
+		return false, fmt.Errorf("%w: %w", job.ErrFull, err)
+	}
+	m.Seq, m.Size, m.Acted = a.Seq, len(m.Body.Bytes), a.Acted
+	claimant := job.Claimant(all, m, a.Stopped)
+	if claimant == nil {
+		return false, nil
+	}
+	_, err = s.update(ctx, claimant.Key, func(j job.Record) (job.Record, bool, error) {
+		if kept = j.Taking != nil && j.Conversation != ""; !kept { // it has just expired, or was erased
+			return j, false, nil
+		}
+		return job.Keep(j, m, job.CustomerOf(a.Mail))
+	})
+	return kept && err == nil, err
+}
+
+// performMessage makes one try at an effect that a message of j owes.
+func (d *Deps) performMessage(ctx context.Context, t commands.Tenure, j job.Record, e job.Effect) error {
+	kept := job.Message(j, e.N)
+	m, err := Reader{d.Store}.Said(ctx, j, kept)
+	if errors.Is(err, events.ErrNotFound) { // an erasure has removed it
+		return turn.Discard(ctx, d.Worker.Ledger, t, []string{kept.ID})
+	}
+	if err != nil {
+		return err
+	}
+	switch e.Kind {
+	case job.Resend:
+		return d.resend(ctx, t, m)
+	case job.PostReply:
+		c := completion(t, []string{m.ID}, 1)
+		c.Reply = m.Data
+		b := m.Baggage
+		return d.deliver(ctx, turn.Delivery{Tenure: t, ReplyTo: b.ReplyTo, For: b.ReplyFor, Conversation: m.Conversation, Chain: b.Chain, Completion: c, Person: kept.By})
+	}
+	if err := d.answerWaiters(ctx, t, j, kept, m); err != nil {
+		return err
+	}
+	return d.Worker.Transcribe(ctx, t, turn.PersonTurn{Mail: m, At: kept.At, Person: cmp.Or(kept.By, j.To), AnsweredBy: kept.AnsweredBy})
+}
+
+// resend puts kept mail into the inbox again. It has no completion yet, so it runs under its own id, which its files, the
+// calls of a stopped turn and whoever waits for it all go by. The ledger stops a second copy.
+func (d *Deps) resend(ctx context.Context, t commands.Tenure, m events.Mail) error {
+	if d.erased(m) {
+		return turn.Discard(ctx, d.Worker.Ledger, t, []string{m.ID})
+	}
+	_, err := d.Shell.Send(ctx, m)
+	return err
+}
+
+func (d *Deps) erased(m events.Mail) bool {
+	e := d.Worker.Erasures
+	return e != nil && (e.HasMail(m.Handle, m.ID) || e.HasChain(m.Baggage.Chain))
+}
+
+// answerWaiters gives a person's reply to the seats that wait for the answer to some mail. Her first reply also ends the
+// work of the turn that escalated.
+func (d *Deps) answerWaiters(ctx context.Context, t commands.Tenure, j job.Record, kept events.JobMessage, m events.Mail) error {
+	if d.erased(m) {
+		return nil
+	}
+	send := func(m events.Mail, _ events.OpenQuestion) error { return d.Worker.Send(ctx, m) }
+	if !kept.IsReply() {
+		said, _ := json.Marshal(map[string]string{"text": cmp.Or(kept.By, j.To) + ", a person, has taken this conversation over."}) // strings always encode
+		return turn.Answer(j.Handle, m.Answers(), m.Baggage, events.TurnCompleted{Reply: said}, send)
+	}
+	if len(j.Mail) == 0 || j.Taking.Answer.ID == "" {
+		return nil
+	}
+	if err := turn.Answer(j.Handle, j.Questions, j.Baggage, events.TurnCompleted{Reply: m.Data}, send); err != nil {
+		return err
+	}
+	c := completion(t, []string{job.FinishedID(j.ID())}, 1)
+	c.Next, c.Detail = m.ID, detail(j, events.JobFinished)
+	c.Detail.Person = kept.By
+	return d.Worker.Ledger.Complete(ctx, t, c) // it is write-once, so later replies change nothing
+}
+
+// Conversation returns that of the job.
+func (d *dueJob) Conversation() string { return d.j.Conversation }
+
+// Defer has the job wait until a person gives its conversation back.
+func (d *dueJob) Defer(ctx context.Context) error {
+	_, err := d.change(ctx, func(j job.Record) job.Record { return job.Defer(j, utcNow()) })
+	return err
+}
+
+// wakeDeferred makes the jobs due again that have waited for a conversation, if the agent has that now. If it fails, the
+// next pruning calls it again.
+func (s *seat) wakeDeferred(conversation string) {
+	jobs := s.jobs()
+	if slices.ContainsFunc(takingsOf(jobs, conversation), func(j *job.Record) bool { return job.Taken(*j) || job.Untranscribed(*j) }) {
+		return
+	}
+	for _, j := range jobs {
+		if j.Deferred && j.State == events.JobReady && j.Conversation == conversation {
+			s.spawn(func(ctx context.Context) {
+				_, _ = s.store(ctx, job.Ready(*j, utcNow()), j.Change) // a conflict means that it has changed anyway
+				s.startEffects(j.Key)
+			})
+		}
+	}
+}

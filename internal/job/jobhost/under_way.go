@@ -1,0 +1,61 @@
+package jobhost
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/knowledge"
+)
+
+// Turns is what a Host needs of the turns of the seats that this node holds.
+type Turns interface {
+	// Episodes returns the remembered turns of a conversation, newest first.
+	Episodes(handle, conversation string) []events.EpisodeRecorded
+	// CallsFor returns the recorded calls of unfinished work on some mail.
+	CallsFor(handle string, mail []string) []knowledge.Called
+	// StopTaken is turn.Inboxes.StopTaken.
+	StopTaken(ctx context.Context, handle, conversation string) (mail []string, runs bool)
+}
+
+// stopAgent ends the turn in a conversation that a person has, and lists what the agent has begun there and not finished.
+func (s *seat) stopAgent(ctx context.Context, conversation string) (all []job.UnderWay) {
+	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	mail, runs := s.Turns.StopTaken(ctx, s.handle(), conversation)
+	if runs {
+		all = append(all, job.UnderWay{Kind: "TURN", Text: "The agent's turn was told to end, and has not ended yet."})
+	}
+	for _, j := range s.jobs() {
+		if j.Conversation != conversation {
+			continue
+		}
+		if u, is := job.UnderWayOf(*j); is {
+			all = append(all, u)
+		}
+		for _, m := range job.Messages(*j) {
+			if job.Unanswered(m) {
+				mail = append(mail, m.ID)
+			}
+		}
+		if job.Open(*j) {
+			mail = append(mail, job.FinishedID(j.ID()))
+		}
+	}
+	if len(mail) == 0 {
+		return all
+	}
+	for _, c := range s.Turns.CallsFor(s.handle(), mail) {
+		switch {
+		case c.Outcome == events.CallUnknown:
+			all = append(all, job.UnderWay{Kind: "CALL", Text: fmt.Sprintf("The call of %s has begun, and may still take effect.", c.Tool)})
+		case c.Outcome != events.CallMade:
+		case c.Recipient() != "":
+			all = append(all, job.UnderWay{Kind: "COLLEAGUE", Text: fmt.Sprintf("The agent has written to %s, who may be working on it.", c.Recipient())})
+		default:
+			all = append(all, job.UnderWay{Kind: "CALL", Text: fmt.Sprintf("The call of %s was made, and the customer has not been told.", c.Tool)})
+		}
+	}
+	return all
+}

@@ -1,0 +1,320 @@
+package job
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
+)
+
+// Limits of a taking. They keep its record within one message of the broker.
+const (
+	MaxKept      = 100     // messages that are not dealt with yet
+	MaxKeptBytes = 1 << 20 // of those; one mail always fits
+	maxListed    = 150     // messages in all; the oldest finished ones leave the record
+)
+
+// clockSlack is how far the broker's clock may be ahead of a holder's.
+const clockSlack = time.Minute
+
+// ErrFull means that a taking has no room for another message.
+var ErrFull = errors.New("too many messages of this conversation wait for a person")
+
+// ErrTaken means that the agent may begin nothing in a conversation.
+var ErrTaken = errors.New("a person has taken the conversation")
+
+// An Arrival is inbox mail that a taking may keep.
+type Arrival struct {
+	Mail    events.Mail
+	Seq     uint64 // in MAIL
+	At      time.Time
+	Stopped bool // a taking has stopped its turn
+	Acted   bool // that turn may have acted without a call
+}
+
+// A Customer is whom a conversation is with, and how she is reached.
+type Customer struct {
+	Sender  string         `json:"sender,omitempty"`
+	Name    string         `json:"name,omitempty"`
+	Baggage events.Baggage `json:"baggage,omitzero"`
+}
+
+// CustomerOf returns the customer who wrote m.
+func CustomerOf(m events.Mail) Customer { return Customer{m.Sender, m.SenderName, m.Baggage} }
+
+// Taken reports whether j has given its conversation to a person, and she still has it.
+func Taken(j Record) bool { return j.Kind == events.JobConversation && j.State == events.JobWaiting }
+
+// NewTaking returns a job that gives a conversation to the person to. by is who gives it, or "" for an escalation.
+func NewTaking(handle, key, conversation string, c Customer, to, by string, now time.Time) Record {
+	j := Record{
+		Handle: handle, Key: key, Kind: events.JobConversation, Created: now, Conversation: conversation,
+		Sender: c.Sender, SenderName: c.Name, Baggage: c.Baggage, To: to,
+	}
+	if by == "" {
+		return Escalate(j, now)
+	}
+	j.State, j.Since, j.By, j.Taking = events.JobWaiting, now, by, &events.JobTaking{}
+	return j
+}
+
+// Escalate makes j wait for its person, and owes the customer a notice of that.
+func Escalate(j Record, now time.Time) Record {
+	j.Taking = &events.JobTaking{Escalated: true}
+	return Wait(j, now)
+}
+
+// edit returns j with a taking that it shares with no other record.
+func edit(j Record) (Record, *events.JobTaking) {
+	t := *j.Taking
+	t.Messages = slices.Clone(t.Messages)
+	j.Taking = &t
+	return j, &t
+}
+
+// Messages returns the mail and the replies that j keeps. The caller must not change them.
+func Messages(j Record) []events.JobMessage {
+	if j.Taking == nil {
+		return nil
+	}
+	return j.Taking.Messages
+}
+
+// Message returns the nth message of j, or the zero value.
+func Message(j Record, n int) events.JobMessage {
+	if i := slices.IndexFunc(Messages(j), func(m events.JobMessage) bool { return m.N == n }); i >= 0 {
+		return j.Taking.Messages[i]
+	}
+	return events.JobMessage{}
+}
+
+// Unanswered reports whether m is mail that neither a person nor the inbox has got yet.
+func Unanswered(m events.JobMessage) bool { return !m.IsReply() && m.AnsweredBy == "" && !m.Done }
+
+func finished(m events.JobMessage) bool { return m.Done && (m.Posted || !m.IsReply()) }
+
+// add appends m, and drops a finished message if the list is full.
+func add(t *events.JobTaking, m events.JobMessage) error {
+	if len(t.Messages) >= maxListed {
+		i := slices.IndexFunc(t.Messages, finished)
+		if i < 0 {
+			return ErrFull
+		}
+		t.Messages = slices.Delete(t.Messages, i, i+1)
+	}
+	t.Count++
+	m.N = t.Count
+	t.Messages = append(t.Messages, m)
+	return nil
+}
+
+// answers reports whether m was stored before the reply a. The time guards against a MAIL whose positions began anew.
+func answers(a events.JobAnswer, m events.JobMessage) bool {
+	return m.Seq <= a.MailEnd && m.At.Before(a.At.Add(clockSlack))
+}
+
+// Claimant returns the taking that mail belongs to, or nil if it is to have a turn. takings are those of its conversation,
+// the one that a person has first, then the newest. stopped says that one of them has stopped the mail's turn.
+//
+// A claim outlasts its taking in two cases. A seat may read mail late that the person has answered. And until all kept mail
+// is in the inbox again, newer mail must not overtake it, nor run without the person's replies in its history.
+func Claimant(takings []*Record, m events.JobMessage, stopped bool) *Record {
+	find := func(claims func(j Record) bool) *Record {
+		if i := slices.IndexFunc(takings, func(j *Record) bool { return claims(*j) }); i >= 0 {
+			return takings[i]
+		}
+		return nil
+	}
+	if j := find(func(j Record) bool { return has(j, m) }); j != nil {
+		return j
+	}
+	if j := find(func(j Record) bool { return answers(j.Taking.Answer, m) }); j != nil {
+		return j
+	}
+	if j := find(func(j Record) bool { return Taken(j) || stopped }); j != nil {
+		return j
+	}
+	isCopy := func(j Record) bool {
+		return slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return kept.ID == m.ID })
+	}
+	if find(isCopy) != nil {
+		return nil
+	}
+	return find(func(j Record) bool {
+		return m.Seq < j.Taking.Resent || slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return !kept.Done })
+	})
+}
+
+// has reports whether j keeps the mail already. It does not keep a copy that it may have sent to the inbox itself.
+func has(j Record, m events.JobMessage) bool {
+	return slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool {
+		return kept.ID == m.ID && (kept.Seq == m.Seq || !runsAgain(j, kept) || Taken(j))
+	})
+}
+
+// Untranscribed reports whether the seat's history still lacks a message of j.
+func Untranscribed(j Record) bool {
+	return slices.ContainsFunc(owedMessages(j), func(e Effect) bool { return e.Kind == Transcribe })
+}
+
+// HasReply reports whether one of the takings has the reply with that token.
+func HasReply(takings []*Record, token string) bool {
+	return slices.ContainsFunc(takings, func(j *Record) bool {
+		return slices.ContainsFunc(j.Taking.Messages, func(m events.JobMessage) bool { return m.Token == token })
+	})
+}
+
+// runsAgain reports whether m goes to the inbox once the agent has the conversation again.
+func runsAgain(j Record, m events.JobMessage) bool {
+	return !m.IsReply() && m.AnsweredBy == "" && !m.Acted && j.End != events.JobSeatRemoved
+}
+
+// Keep adds mail to the taking j, unless j has it already. Replies go to the newest reply address.
+func Keep(j Record, m events.JobMessage, from Customer) (_ Record, changed bool, err error) {
+	if has(j, m) {
+		return j, false, nil
+	}
+	open, size := 0, m.Size
+	for _, kept := range j.Taking.Messages {
+		if !kept.Done {
+			open, size = open+1, size+kept.Size
+		}
+	}
+	if open >= MaxKept || open > 0 && size > MaxKeptBytes {
+		return j, false, ErrFull
+	}
+	j, t := edit(j)
+	if answers(t.Answer, m) {
+		m.AnsweredBy, m.By = t.Answer.ID, t.Answer.By
+	}
+	if from.Baggage.ReplyTo != "" && Taken(j) {
+		j.Sender, j.SenderName, j.Baggage = from.Sender, from.Name, from.Baggage
+	}
+	return j, true, add(t, m)
+}
+
+// NextReplyID returns the id that the next reply in j is to have.
+func NextReplyID(j Record) string { return fmt.Sprintf("%s.%d.reply", j.ID(), j.Taking.Count+1) }
+
+// AddReply adds a person's reply. In a conversation that she has, it answers the mail up to the position mailEnd.
+func AddReply(j Record, reply events.JobMessage, mailEnd uint64) (Record, error) {
+	j, t := edit(j)
+	for i, m := range t.Messages {
+		reply.At = timing.Later(reply.At, m.At.Add(time.Millisecond)) // the history is ordered by time, and mail has the broker's
+		if Unanswered(m) && m.Seq <= mailEnd && Taken(j) {
+			t.Messages[i].AnsweredBy, t.Messages[i].By = reply.ID, reply.By
+		}
+	}
+	if Taken(j) {
+		t.Answer = events.JobAnswer{ID: reply.ID, By: reply.By, At: reply.At, MailEnd: mailEnd}
+	}
+	return j, add(t, reply)
+}
+
+// unheard reports whether the customer of j has asked for a person, and has had no reply.
+func unheard(j Record) bool { return j.Taking != nil && j.Taking.Escalated && j.Taking.Answer.ID == "" }
+
+// Return gives the conversation back to the agent. If an escalation has had no reply, the agent resumes and reads why.
+func Return(j Record, why string, now time.Time) Record {
+	if !unheard(j) {
+		return End(j, events.JobCompleted, "", now)
+	}
+	j.Outcome, j.Why, j.Post = events.JobFailed, why, ""
+	return Ready(j, now)
+}
+
+// endsQuietly reports whether the customer hears nothing of the end of j: a person had the last word.
+func endsQuietly(j Record) bool { return j.Taking != nil && !unheard(j) }
+
+// Defer puts off the resume or the launch of j while a person has its conversation. An earlier escalation ends instead,
+// because its agent would later say that nobody came.
+func Defer(j Record, now time.Time) Record {
+	if j.Kind == events.JobConversation {
+		j = End(j, events.JobCancelled, "a person has taken the conversation since", now)
+		j.Post = ""
+		return j
+	}
+	j = Ready(j, now)
+	j.Deferred = true
+	return j
+}
+
+// owedMessages lists what the messages of j owe, in order. All that goes into the history comes before the first mail
+// goes to the inbox, and that waits for the turn which tells the agent that it has the conversation again.
+func owedMessages(j Record) (owed []Effect) {
+	var resend []Effect
+	over := j.State == events.JobEnded || j.State == events.JobStuck
+	for _, m := range Messages(j) {
+		switch {
+		case m.Done, Unanswered(m) && !over:
+		case runsAgain(j, m):
+			resend = append(resend, Effect{Kind: Resend, N: m.N})
+		default:
+			owed = append(owed, Effect{Kind: Transcribe, N: m.N})
+		}
+		if m.IsReply() && !m.Posted {
+			owed = append(owed, Effect{Kind: PostReply, N: m.N})
+		}
+	}
+	// The mail of a stopped turn may have been kept after newer mail.
+	slices.SortStableFunc(resend, func(a, b Effect) int { return Message(j, a.N).At.Compare(Message(j, b.N).At) })
+	return append(owed, resend...)
+}
+
+// performedMessage records an effect of owedMessages.
+func performedMessage(j Record, e Effect) Record {
+	j, t := edit(j)
+	m := &t.Messages[slices.IndexFunc(t.Messages, func(m events.JobMessage) bool { return m.N == e.N })]
+	if e.Kind == PostReply {
+		m.Posted = true
+	} else {
+		m.Done = true
+	}
+	return j
+}
+
+// ResentUpTo notes a position in MAIL that lies behind the mail that j has sent again.
+func ResentUpTo(j Record, position uint64) Record {
+	j, t := edit(j)
+	t.Resent = position
+	return j
+}
+
+// A TakingSummary is what lists and notices need of a taking.
+type TakingSummary struct {
+	By        string // who gave the conversation to its person; "" for an escalation that nobody has taken up
+	Escalated bool
+	Unheard   bool // it is escalated, and nobody has replied
+	// WaitingSince is since when the person owes an answer. It is zero if she owes none.
+	WaitingSince time.Time
+	Newest       int       // the number of the newest mail that waits for her; 0 for none
+	Kept         []string  // the ids of all such mail
+	At           time.Time // of the newest message, or of the taking
+}
+
+func summarizeTaking(j Record) *TakingSummary {
+	if j.Taking == nil {
+		return nil
+	}
+	s := &TakingSummary{By: j.By, Escalated: j.Taking.Escalated, Unheard: unheard(j), At: j.Created}
+	if Taken(j) && j.Taking.Answer.ID == "" && j.By != j.To { // whoever takes a conversation for herself knows of it
+		s.WaitingSince = j.Created
+	}
+	for _, m := range j.Taking.Messages {
+		s.At = timing.Later(s.At, m.At)
+		if !Taken(j) || !Unanswered(m) {
+			continue
+		}
+		s.Newest, s.Kept = m.N, append(s.Kept, m.ID)
+		if s.WaitingSince.IsZero() {
+			s.WaitingSince = m.At
+		}
+	}
+	return s
+}
+
+// Taken reports whether the job's conversation is with a person.
+func (s *Summary) Taken() bool { return s.Taking != nil && s.State == events.JobWaiting }

@@ -1,0 +1,29 @@
+package memory
+
+import (
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/knowledge"
+)
+
+// maxEpisodes is how many turns Episodes returns.
+const maxEpisodes = 100
+
+// Episodes returns the newest turns that a seat on this node remembers of a conversation, in any scope, newest first.
+func (m *Memories) Episodes(handle, conversation string) (all []events.EpisodeRecorded) {
+	if s := m.of(handle); s != nil {
+		s.search(func(k *knowledge.Seat) {
+			for _, row := range k.Conversation(conversation, maxEpisodes) {
+				all = append(all, row.Event.(events.EpisodeRecorded))
+			}
+		})
+	}
+	return all
+}
+
+// CallsFor returns the calls that a seat on this node has on record for any of that mail.
+func (m *Memories) CallsFor(handle string, mail []string) (calls []knowledge.Called) {
+	if s := m.of(handle); s != nil && len(mail) > 0 {
+		s.ask(func(k *knowledge.Seat) { calls = k.Calls(mail...) })
+	}
+	return calls
+}
