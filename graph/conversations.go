@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
@@ -45,6 +46,12 @@ func (q queryResolver) FindConversations(ctx context.Context, handle *string, st
 	}
 	if q.deps.Conversations == nil {
 		return nil, errNoIndex
+	}
+	if callerOf(ctx).role == RoleDecide { // she is shown only open work, which is then only hers
+		if query.State != "" && query.State != outcome.Waiting {
+			query.Seats = func(string) bool { return false }
+		}
+		query.State = outcome.Waiting
 	}
 	open, known, err := q.openWork(ctx, query.Seats, nil)
 	if err != nil {
@@ -125,6 +132,11 @@ func (q queryResolver) Conversation(ctx context.Context, handle string, key, eve
 	if q.deps.Conversations == nil {
 		return nil, errNoIndex
 	}
+	if callerOf(ctx).role == RoleDecide {
+		if taking, err := q.takingOf(ctx, id); err != nil || !q.isWithCaller(ctx, taking) {
+			return nil, err
+		}
+	}
 	open, known, err := q.openWork(ctx, func(h string) bool { return h == handle }, &id)
 	if err != nil {
 		return nil, err
@@ -138,6 +150,7 @@ func (q queryResolver) Conversation(ctx context.Context, handle string, key, eve
 
 // conversationOf returns nil for a conversation that is known only by a job that has just been erased.
 func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status, openKnown bool) (*model.ConversationStatus, error) {
+	var taking *model.Taking
 	if s.Job != "" {
 		j, err := q.deps.Jobs.Get(ctx, s.Handle, s.Job)
 		switch gone := refusal.Is(err, refusal.UnknownJob); {
@@ -151,6 +164,11 @@ func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status
 			s.Customer, s.Name = j.Sender, j.SenderName
 		}
 		switch {
+		case job.Taken(j):
+			if taking, err = q.takingShown(ctx, j); err != nil {
+				return nil, err
+			}
+			s.Summary = cmp.Or(s.Summary, "With a person")
 		case s.State == outcome.Waiting && j.Tool != "":
 			s.Summary = "Needs approval: " + j.Tool
 		case s.State == outcome.Waiting:
@@ -164,7 +182,7 @@ func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status
 	out := &model.ConversationStatus{
 		Handle: s.Handle, Conversation: text(s.Key), EventID: text(s.Mail), Customer: text(s.Customer), CustomerName: text(s.Name), Channel: s.Channel,
 		State: upperCase[model.ConversationState](s.State), At: s.At, Summary: s.Summary, Job: text(s.Job), OpenKnown: openKnown,
-		Unanswered: []*model.Message{},
+		Unanswered: []*model.Message{}, Question: text(s.Question), Taking: taking, MayReply: s.Key != "" && q.mayReply(ctx, s.Handle, taking != nil),
 	}
 	if s.LastTurn > 0 {
 		out.LastTurn = new(model.Position(s.LastTurn))
@@ -184,6 +202,9 @@ func (r *resolver) ConversationStatus() generated.ConversationStatusResolver {
 // Turns lists the turns that the views have, and then the older ones of which only the record is kept. It reads a
 // snapshot of its own, which has the turn that lastTurn names.
 func (r conversationResolver) Turns(ctx context.Context, c *model.ConversationStatus, first *int, after *string) (*model.TurnConnection, error) {
+	if refused := callerOf(ctx).lacks("turns", RoleRead); refused != nil { // they have the agent's steps and memories
+		return nil, refused
+	}
 	size, badSize := pageUpTo(maxTurns, first, 20)
 	before, badCursor := positionBefore(cursorTurn, after)
 	beforeRecord, notOlder := positionBefore(cursorOlderTurn, after)
@@ -259,6 +280,8 @@ func conversationCosts(c *generated.ComplexityRoot) {
 		return listCost(child+costLogRead, first, 30) + costDocument // it reads the open mail
 	}
 	c.Query.Conversation = func(child int, _ string, _, _ *string) int { return child + costDocument }
+	c.ConversationStatus.Messages = func(child int, last *int) int { return listCost(child+costLogRead, last, 50) }
+	takingCosts(c)
 	c.ConversationStatus.Turns = func(child int, first *int, _ *string) int { return listCost(child+costLogRead, first, 20) }
 	c.Turn.Messages = func(child int) int { return child + costReply/2 }
 }

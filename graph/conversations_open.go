@@ -39,6 +39,10 @@ func (q queryResolver) openWork(ctx context.Context, seats func(string) bool, on
 		}
 	}
 	r := &openReader{deps: q.deps, only: only}
+	hersOnly := callerOf(ctx).role == RoleDecide
+	if hersOnly && only == nil { // other conversations would be counted
+		handles = nil
+	}
 	if err := r.readWaiting(ctx, handles); err != nil {
 		return r.open, false, err
 	}
@@ -47,9 +51,10 @@ func (q queryResolver) openWork(ctx context.Context, seats func(string) bool, on
 	}
 	jobs, err := jobinfo.Summaries(ctx, q.deps.Jobs)
 	for _, j := range jobs {
-		if j.State != events.JobEnded && seats(j.Handle) && r.wants(j.Handle, j.Thread.Conversation, "") {
-			r.open.AddJob(j)
+		if j.State == events.JobEnded || !seats(j.Handle) || !r.wants(j.Handle, j.Thread.Conversation, "") || hersOnly && !q.isWithCaller(ctx, j) {
+			continue
 		}
+		r.open.AddJob(j)
 	}
 	return r.open, !r.partial, err
 }
@@ -102,6 +107,7 @@ func (r *openReader) readInbox(ctx context.Context, handle string, limit int) (n
 		}
 		for _, w := range mail {
 			after = w.Message.Seq
+			w.Mail.Baggage.Chain = w.Mail.ChainAt(after)
 			m := conversation.Message{Mail: w.Mail, At: w.Message.At, State: outcome.Queued}
 			if why := lastErrorOf(cursor, after, nil).Why; why != nil {
 				m.State, m.Why = outcome.Failed, *why
@@ -150,6 +156,7 @@ func (r *openReader) readParked(ctx context.Context, handles []string) error {
 		if e, is := record.Event.(events.MailParked); is {
 			// Mail that cannot be decoded has no type, and so no conversation.
 			mail, _ := events.DecodeMail(r.deps.Subjects, events.Message{Subject: r.deps.Subjects.Mail(e.Handle, e.Mailbox), Header: e.Header, Data: e.Data})
+			mail.Baggage.Chain = mail.ChainAt(e.MailSeq)
 			r.add(conversation.Message{Mail: mail, At: p.At, State: outcome.Failed, Why: p.Reason, Parked: p.Position})
 		}
 	}

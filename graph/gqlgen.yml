@@ -80,6 +80,7 @@ models:
   ConversationStatus:
     fields:
       turns: {resolver: true}
+      messages: {resolver: true}
   Fleet:
     fields:
       nodes: {resolver: true}

@@ -138,4 +138,6 @@ type Done struct {
 	// Copies says, for people, where copies of what was forgotten may still be.
 	Copies []string
 	Turn   *model.PausedTurn // that StopConversation found
+	// UnderWay is what the agent had begun in a conversation that Intervene has taken.
+	UnderWay []*model.UnderWay
 }

@@ -34,10 +34,11 @@ var rootRules = map[string][]rule{
 	"Query": {
 		{ofNobody, 0, "asOf caller __schema __type"},
 		{filtered, RoleSend, "completion lastCompletion"},
-		{filtered, RoleDecide, "jobs job jobLog"},
-		{filtered, 0, "seats usage findConversations"},
+		{filtered, RoleDecide, "jobs job jobLog findConversations"},
+		{ofSeat, RoleDecide, "conversation"}, // its resolver shows her only those that are with her
+		{filtered, 0, "seats usage"},
 		{ofSeat, 0, `seat holderAt tenures events turns attempts turnRecord mailbox sagas waitingMail parkedMail parkedContent
-			pausedTurn memory memoryRow recall conversation conversations recurringWork usageByDay calls`},
+			pausedTurn memory memoryRow recall conversations recurringWork usageByDay calls`},
 		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers companyRevisions
 			explainPlacement explainTurn topUsage memoryOverview sharedSkills task tasks page file paths search estate retention erasure erasures
 			checkCall senderBlock senderBlocks`},
@@ -48,10 +49,10 @@ var rootRules = map[string][]rule{
 	},
 	"Mutation": {
 		{filtered, RoleSend, "sendMessage"},
-		{filtered, RoleDecide, "answerJob approveJob approveChangedJob denyJob"},
+		{filtered, RoleDecide, "answerJob approveJob approveChangedJob denyJob replyToConversation"},
 		{filtered, 0, "cancelJob retryJob"},
 		{ofSeat, 0, `runSchedule moveSeat releaseSeat fenceSeat pauseSeat resumeSeat stopConversation replayParked dropParked
-			dropWaiting forgetMemory pinSkill teachSkill restoreSkill`},
+			dropWaiting forgetMemory pinSkill teachSkill restoreSkill takeConversation returnConversation`},
 		{ofCompany, 0, `drainNode cordonNode uncordonNode evictNode readmitNode removeLogServer upgradeFleet reanchor applyCompany
 			runIntegration retireMailbox draftSkill addTask updateTask claimTask writePage deleteRecord erase blockSender unblockSender`},
 	},

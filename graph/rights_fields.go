@@ -8,7 +8,7 @@ var closedFields = map[string]string{
 // openFields are shown to whoever may see their parent, by type. List a field here only if it says nothing of another
 // seat, token or person. Types that no narrow caller can reach need no entry.
 var openFields = map[string]string{
-	"Accepted":               "position sagaId dryRun copies turn",
+	"Accepted":               "position sagaId dryRun copies turn underWay",
 	"AsOf":                   "answeredBy position cursor asOf lag copy",
 	"Attempt":                "run handle eventIds conversation sender number epoch node began stepCount outcome took error usage",
 	"AttemptConnection":      "edges pageInfo",
@@ -25,7 +25,10 @@ var openFields = map[string]string{
 	"ConversationEdge":       "cursor node",
 
 	"ConversationStatus": `handle conversation eventId customer customerName channel state at summary lastTurn job
-		unanswered openKnown turns`,
+		unanswered openKnown turns question taking messages mayReply`,
+	"ConversationMessage":          "id author from fromName at text attachments delivery why waitsForPerson eventId",
+	"Taking":                       "job person by escalated reason since waitingSince returnsAt",
+	"UnderWay":                     "kind id text",
 	"ConversationStatusConnection": "edges pageInfo working waiting queued openKnown",
 	"ConversationStatusEdge":       "cursor node",
 	"Attachment":                   "name type bytes leftOut path",

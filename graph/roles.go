@@ -83,6 +83,10 @@ var needs = map[string]TokenRole{
 	"removeLogServer":   RoleAdmin,
 	"stopConversation":  RoleOperate,
 
+	"takeConversation":    RoleOperate,
+	"returnConversation":  RoleOperate,
+	"replyToConversation": RoleOperate,
+
 	"blockSender":   RoleOperate,
 	"unblockSender": RoleOperate,
 }

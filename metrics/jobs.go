@@ -59,7 +59,7 @@ func (j *jobs) Collect(out chan<- prometheus.Metric) {
 			counts[labels{kind, state}]++
 		}
 	}
-	for _, kind := range []events.JobKind{events.JobSandbox, events.JobQuestion, events.JobApproval} {
+	for _, kind := range []events.JobKind{events.JobSandbox, events.JobQuestion, events.JobApproval, events.JobConversation} {
 		for _, state := range []events.JobState{events.JobRunning, events.JobWaiting, events.JobReady, events.JobResuming, events.JobStuck} {
 			out <- prometheus.MustNewConstMetric(j.open, prometheus.GaugeValue, counts[labels{kind, state}], string(kind), string(state))
 		}

@@ -30,11 +30,16 @@ type jobs interface {
 	Decide(ctx context.Context, handle string, epoch uint64, d job.Decision) (position uint64, err error)
 }
 
-// decideJob takes a decision to the holder of the job's seat. It outlasts a handoff, because the console and other
-// callers of the API do not retry.
+// decideJob takes a decision to the holder of the job's seat.
 func (o *Operator) decideJob(ctx context.Context, by graph.Act, op graph.DecideJob) (graph.Done, error) {
+	return outlastingHandoff(ctx, func() (graph.Done, error) { return o.decideJobOnce(ctx, by, op) })
+}
+
+// outlastingHandoff repeats a request while its seat changes hands, because the console and other callers of the API do
+// not retry.
+func outlastingHandoff(ctx context.Context, request func() (graph.Done, error)) (graph.Done, error) {
 	for began := time.Now(); ; {
-		done, err := o.decideJobOnce(ctx, by, op)
+		done, err := request()
 		if !refusal.Is(err, refusal.NoHolder, refusal.HolderUnavailable) || time.Since(began) >= handoffWait || !retry.Sleep(ctx, handoffWait/20) {
 			return done, err
 		}
@@ -65,10 +70,19 @@ func (o *Operator) decideJobOnce(ctx context.Context, by graph.Act, op graph.Dec
 			return graph.Done{}, err
 		}
 	}
+	done, err := o.recordOnHolder(ctx, by, cmdJob, busArgs{Handle: j.Handle, Job: &d})
+	if err == nil {
+		done.Would = describeDecision(j, d.Verb)
+	}
+	return done, err
+}
+
+// recordOnHolder has the holder of a seat change one of its jobs.
+func (o *Operator) recordOnHolder(ctx context.Context, by graph.Act, name string, a busArgs) (graph.Done, error) {
 	if by.DryRun {
 		ctx = commands.DryRun(ctx)
 	}
-	holder, epoch, err := o.holder(ctx, j.Handle)
+	holder, epoch, err := o.holder(ctx, a.Handle)
 	if refusal.Of(err) != nil {
 		err = refusal.New(refusal.NoHolder, "only a seat's holder records decisions, and %v", err)
 	}
@@ -77,10 +91,10 @@ func (o *Operator) decideJobOnce(ctx context.Context, by graph.Act, op graph.Dec
 	}
 	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
 	defer cancel()
-	done, err := o.on(ctx, holder.NodeID(), holder, cmdJob, by, busArgs{Handle: j.Handle, Epoch: epoch, Job: &d})
+	a.Epoch = epoch
+	done, err := o.on(ctx, holder.NodeID(), holder, name, by, a)
 	switch {
 	case err == nil || errors.Is(err, commands.ErrDryRun):
-		done.Would = describeDecision(j, d.Verb)
 		return done, nil
 	case refusal.Of(err) == nil || refusal.Is(err, refusal.NotHeld, refusal.OtherTenure, refusal.TooLate):
 		err = refusal.New(refusal.HolderUnavailable, "node %q did not confirm the decision, but may have recorded it; repeat it: %v", holder.NodeID(), err)

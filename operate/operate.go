@@ -106,7 +106,8 @@ type busArgs struct {
 	Mail     []uint64      `json:"mail,omitempty"` // positions in MAIL
 	Job      *job.Decision `json:"job,omitempty"`
 
-	Conversation string `json:"conversation,omitempty"`
+	Conversation string            `json:"conversation,omitempty"`
+	Intervention *job.Intervention `json:"intervention,omitempty"`
 }
 
 type busDone struct {
@@ -114,7 +115,8 @@ type busDone struct {
 	Saga     string   `json:"saga,omitempty"`
 	Copies   []string `json:"copies,omitempty"`
 
-	Turn *model.PausedTurn `json:"turn,omitempty"`
+	Turn     *model.PausedTurn `json:"turn,omitempty"`
+	UnderWay []*model.UnderWay `json:"under_way,omitempty"`
 }
 
 // work carries out one command on this node.
@@ -141,7 +143,7 @@ func (o *Operator) works() map[string]work {
 		cmdDrain: unlessDry(o.drain), cmdCordon: unlessDry(o.cordon), cmdUncordon: unlessDry(o.uncordon),
 		cmdMove: o.move, cmdRelease: o.release,
 		cmdForget: o.forget, cmdPin: o.pin, cmdRestore: o.restore, cmdTeach: o.teach,
-		cmdDrop: o.dropMail, cmdJob: o.decideJobHere, cmdStop: unlessDry(o.stopConversation),
+		cmdDrop: o.dropMail, cmdJob: o.decideJobHere, cmdStop: unlessDry(o.stopConversation), cmdIntervene: o.interveneHere,
 	}
 }
 
@@ -175,7 +177,7 @@ func (o *Operator) serve(ctx context.Context, name string, do work, req broker.R
 	if err != nil && !errors.Is(err, commands.ErrDryRun) {
 		return nil, err
 	}
-	return json.Marshal(busDone{done.Position, done.Saga, done.Copies, done.Turn})
+	return json.Marshal(busDone{done.Position, done.Saga, done.Copies, done.Turn, done.UnderWay})
 }
 
 // here carries a command out on this node, unless the command is too old by now.
@@ -189,6 +191,9 @@ func (o *Operator) here(ctx context.Context, name string, do work, by graph.Act,
 	args := []any{"command", name, "actor", by.Actor, "reason", by.Reason}
 	if a.Handle != "" {
 		args = append(args, "seat", a.Handle)
+	}
+	if a.Intervention != nil {
+		args = append(args, "verb", a.Intervention.Verb)
 	}
 	if a.Conversation != "" {
 		args = append(args, "conversation", events.RowKey(a.Conversation)) // the node log outlives an erasure
@@ -231,15 +236,18 @@ func (o *Operator) on(ctx context.Context, node string, only events.Incarnation,
 	if err := json.Unmarshal(raw, &done); err != nil {
 		return graph.Done{}, fmt.Errorf("what node %s answered to %s: %w", node, name, err)
 	}
-	return graph.Done{Position: done.Position, Saga: done.Saga, Copies: done.Copies, Turn: done.Turn}, nil
+	return graph.Done{Position: done.Position, Saga: done.Saga, Copies: done.Copies, Turn: done.Turn, UnderWay: done.UnderWay}, nil
 }
 
 // Operate implements graph.Operator. A dry run is the act itself, which ends before its first
 // change.
 func (o *Operator) Operate(ctx context.Context, by graph.Act, op graph.Operation) (graph.Done, error) {
 	ctx = whileAsked(ctx, o.Now)
-	if op, ok := op.(graph.DecideJob); ok {
+	switch op := op.(type) {
+	case graph.DecideJob:
 		return o.decideJob(ctx, by, op)
+	case graph.Intervene:
+		return o.intervene(ctx, by, op)
 	}
 	if !by.DryRun {
 		done, err := o.act(ctx, by, op)

@@ -1,7 +1,6 @@
 package process
 
 import (
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/live"
 )
@@ -11,6 +10,6 @@ func (n *Node) newIntake(previews *live.Hub) *intake.Intake {
 	a := answers{n}
 	return &intake.Intake{
 		Self: n.self, Subjects: n.Store.Subjects(), Company: a, Mail: n.shell, Completions: a, Events: a, View: a.View,
-		Jobs: jobhost.Reader{Store: n.Store}, Previews: previews, Resent: intake.MaybeResent(n.shell, newInboxReader(n).mailAfter),
+		Jobs: n.newJobReader(), Previews: previews, Resent: intake.MaybeResent(n.shell, newInboxReader(n).mailAfter),
 	}
 }

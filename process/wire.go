@@ -26,7 +26,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	memories, asker, memoryModule := n.wireMemory(ctx, meter, providers)
 	steps, recordsModule := n.wireRecords(memories)
 	conversations, conversationsModule := n.wireConversations()
-	jobs, jobsModule := n.wireJobs(memories, sandboxes, meter, allowances)
+	jobs, jobsModule := n.wireJobs(memories, sandboxes, meter, allowances, channels)
 	notices, noticesModule := n.wireNotices(secrets, channels.Outbox, directMessages(slack), posture)
 	files, attachmentsModule := n.wireAttachments(memories, allowances, notices)
 	sessions, sessionsModule := n.wireSessions(memories)

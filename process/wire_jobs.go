@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -19,11 +20,13 @@ import (
 
 // wireJobs lets the worker's turns suspend on jobs, counts what their sandboxes use, and ends the waits that last
 // too long.
-func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, meter *meter.Meter, allowances allowances) (*jobhost.Host, module) {
+func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, meter *meter.Meter, allowances allowances, channels *channel.Router) (*jobhost.Host, module) {
 	launch := func(j job.Record) string { return fmt.Sprint("job-", j.Key, ".", j.Sandbox.Launch) }
 	jobs := jobhost.New(jobhost.Deps{
 		Store: n.Store, Shell: n.shell, Records: memories, Sandboxes: sandboxes, CanRun: n.canRunSandbox, Log: n.Log,
 		Company:     n.company,
+		Turns:       seatTurns{memories, n},
+		Reaches:     func(role company.Role, to string) bool { return channels.Audience(role, to) != "" },
 		Allowance:   allowances.check,
 		InForce:     func() (company.Company, uint64) { return n.roster.InForce() },
 		Changed:     func(handle string) { n.inboxes.JobsChanged(handle) },
@@ -36,10 +39,10 @@ func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, m
 		},
 	})
 	n.Metrics.ReadJobs(jobs.States)
-	memories.ForgetJobs = jobs.Forget
+	memories.ForgetJobs, channels.UnlessTaken = jobs.Forget, jobs.UnlessTaken
 	limited := perRevision(n, func(c company.Company) (handles []string) {
 		for _, r := range c.Roles {
-			if r.DecideWithin > 0 {
+			if r.DecideWithin > 0 || r.EscalateTo != "" {
 				handles = append(handles, r.Handle)
 			}
 		}
@@ -53,6 +56,16 @@ func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, m
 		api:      func(d *graph.Deps) { d.Jobs = access },
 		operator: func(d *operate.Deps) { d.Jobs = access },
 	}
+}
+
+// seatTurns implements jobhost.Turns.
+type seatTurns struct {
+	*memory.Memories
+	n *Node
+}
+
+func (t seatTurns) StopTaken(ctx context.Context, handle, conversation string) (mail []string, runs bool) {
+	return t.n.inboxes.StopTaken(ctx, handle, conversation)
 }
 
 // jobReader reads the fleet's jobs from the log, whichever node holds their seats. Its index is empty until it is asked.
@@ -87,4 +100,9 @@ func (a jobAccess) Tail(ctx context.Context, j job.Record) (string, error) {
 // Decide records a decision about a job of a seat that runs here.
 func (a jobAccess) Decide(ctx context.Context, handle string, epoch uint64, d job.Decision) (uint64, error) {
 	return a.host.Decide(ctx, handle, epoch, d)
+}
+
+// Intervene changes a conversation of a seat that runs here.
+func (a jobAccess) Intervene(ctx context.Context, handle string, epoch uint64, in job.Intervention) (job.Intervened, error) {
+	return a.host.Intervene(ctx, handle, epoch, in)
 }

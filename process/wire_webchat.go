@@ -2,16 +2,21 @@ package process
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
 	"github.com/seat-tenure/tenure/internal/erasure/blocklist"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/attach"
 	"github.com/seat-tenure/tenure/internal/work/live"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 // wireWebChat serves the seats' web chats on the hooks listener. A node without one still posts their replies.
@@ -35,9 +40,21 @@ func (n *Node) wireWebChat(
 	server := webchat.NewServer(webchat.Deps{
 		Store: store, Files: files, Intake: n.newIntake(previews), Company: n.roster.Current, Secret: secrets,
 		Parties: allowances.Registry, Spent: meter.Allows, Blocked: blocks.Has,
+		Escalate:  n.askForPerson,
 		Withdrawn: func() bool { return posture.State().Withdrawn() },
 		Proxies:   n.Config.Web.Networks(), Count: n.Metrics.HookRequest, Log: n.Log,
 	})
 	m.loops, m.pages = []task{server.Run}, map[string]http.Handler{"chat": server}
 	return m
+}
+
+// askForPerson escalates the conversation of a visitor. It sends no mail, so it also works while the seat is paused or at a cap.
+func (n *Node) askForPerson(ctx context.Context, from events.Mail) error {
+	from.Baggage.Chain = from.ChainAt(0)
+	in := job.Intervention{Verb: job.AskForPerson, Conversation: from.Conversation, Customer: new(job.CustomerOf(from))}
+	_, err := n.operator.Operate(ctx, graph.Act{Actor: "web"}, graph.Intervene{Handle: from.Handle, Intervention: in})
+	if refusal.Is(err, refusal.NoHolder, refusal.HolderUnavailable) { // the visitor is to try again
+		return fmt.Errorf("%w: %s", events.ErrUnavailable, err.Error())
+	}
+	return err
 }

@@ -53,6 +53,7 @@ type ComplexityRoot struct {
 		Position func(childComplexity int) int
 		SagaID   func(childComplexity int) int
 		Turn     func(childComplexity int) int
+		UnderWay func(childComplexity int) int
 	}
 
 	ApplyResult struct {
@@ -236,6 +237,20 @@ type ComplexityRoot struct {
 		Node   func(childComplexity int) int
 	}
 
+	ConversationMessage struct {
+		At             func(childComplexity int) int
+		Attachments    func(childComplexity int) int
+		Author         func(childComplexity int) int
+		Delivery       func(childComplexity int) int
+		EventID        func(childComplexity int) int
+		From           func(childComplexity int) int
+		FromName       func(childComplexity int) int
+		ID             func(childComplexity int) int
+		Text           func(childComplexity int) int
+		WaitsForPerson func(childComplexity int) int
+		Why            func(childComplexity int) int
+	}
+
 	ConversationStatus struct {
 		At           func(childComplexity int) int
 		Channel      func(childComplexity int) int
@@ -246,9 +261,13 @@ type ComplexityRoot struct {
 		Handle       func(childComplexity int) int
 		Job          func(childComplexity int) int
 		LastTurn     func(childComplexity int) int
+		MayReply     func(childComplexity int) int
+		Messages     func(childComplexity int, last *int) int
 		OpenKnown    func(childComplexity int) int
+		Question     func(childComplexity int) int
 		State        func(childComplexity int) int
 		Summary      func(childComplexity int) int
+		Taking       func(childComplexity int) int
 		Turns        func(childComplexity int, first *int, after *string) int
 		Unanswered   func(childComplexity int) int
 	}
@@ -718,47 +737,50 @@ type ComplexityRoot struct {
 	}
 
 	Mutation struct {
-		AddTask           func(childComplexity int, title string, text *string, owner *string, priority *int, labels []string, needs []string, op *string) int
-		AnswerJob         func(childComplexity int, id string, text string, launch *int, reason *string, dryRun *bool) int
-		ApplyCompany      func(childComplexity int, document string, expectedRevision *int, dryRun *bool, reason string) int
-		ApproveChangedJob func(childComplexity int, id string, changes string, reason *string, dryRun *bool) int
-		ApproveJob        func(childComplexity int, id string, reason *string, dryRun *bool) int
-		BlockSender       func(childComplexity int, id string) int
-		CancelJob         func(childComplexity int, id string, reason *string, dryRun *bool) int
-		ClaimTask         func(childComplexity int, as string, id *string, label *string, op *string) int
-		CordonNode        func(childComplexity int, id string, dryRun *bool, reason string) int
-		DeleteRecord      func(childComplexity int, kind string, id string, op *string, dryRun *bool, reason string) int
-		DenyJob           func(childComplexity int, id string, reason *string, dryRun *bool) int
-		DraftSkill        func(childComplexity int, name string, like []string) int
-		DrainNode         func(childComplexity int, id string, deadline *time.Duration, dryRun *bool, reason string) int
-		DropParked        func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		DropWaiting       func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		Erase             func(childComplexity int, sender *string, conversation *string, dryRun *bool, reason string) int
-		EvictNode         func(childComplexity int, id string, dryRun *bool, reason string) int
-		FenceSeat         func(childComplexity int, handle string, dryRun *bool, reason string) int
-		ForgetMemory      func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
-		MoveSeat          func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
-		PauseSeat         func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
-		PinSkill          func(childComplexity int, handle string, name string, pinned *bool, dryRun *bool, reason string) int
-		ReadmitNode       func(childComplexity int, id string, dryRun *bool, reason string) int
-		Reanchor          func(childComplexity int, from *string, fromLog *bool, dryRun *bool, reason string) int
-		ReleaseSeat       func(childComplexity int, handle string, dryRun *bool, reason string) int
-		RemoveLogServer   func(childComplexity int, id string, dryRun *bool, reason string) int
-		ReplayParked      func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
-		RestoreSkill      func(childComplexity int, handle string, name string, dryRun *bool, reason string) int
-		ResumeSeat        func(childComplexity int, handle string, dryRun *bool, reason string) int
-		RetireMailbox     func(childComplexity int, handle string, now *bool, dryRun *bool, reason string) int
-		RetryJob          func(childComplexity int, id string, reason *string, dryRun *bool) int
-		RunIntegration    func(childComplexity int, kind string) int
-		RunSchedule       func(childComplexity int, handle string, name string, id *string) int
-		SendMessage       func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration, replyTo *string) int
-		StopConversation  func(childComplexity int, handle string, conversation string, dryRun *bool, reason string) int
-		TeachSkill        func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
-		UnblockSender     func(childComplexity int, id string) int
-		UncordonNode      func(childComplexity int, id string, dryRun *bool, reason string) int
-		UpdateTask        func(childComplexity int, id string, state *string, owner *string, priority *int, labels []string, title *string, text *string, note *string, version *int, op *string) int
-		UpgradeFleet      func(childComplexity int, dryRun *bool, reason *string) int
-		WritePage         func(childComplexity int, path string, text string, version *int, op *string) int
+		AddTask             func(childComplexity int, title string, text *string, owner *string, priority *int, labels []string, needs []string, op *string) int
+		AnswerJob           func(childComplexity int, id string, text string, launch *int, reason *string, dryRun *bool) int
+		ApplyCompany        func(childComplexity int, document string, expectedRevision *int, dryRun *bool, reason string) int
+		ApproveChangedJob   func(childComplexity int, id string, changes string, reason *string, dryRun *bool) int
+		ApproveJob          func(childComplexity int, id string, reason *string, dryRun *bool) int
+		BlockSender         func(childComplexity int, id string) int
+		CancelJob           func(childComplexity int, id string, reason *string, dryRun *bool) int
+		ClaimTask           func(childComplexity int, as string, id *string, label *string, op *string) int
+		CordonNode          func(childComplexity int, id string, dryRun *bool, reason string) int
+		DeleteRecord        func(childComplexity int, kind string, id string, op *string, dryRun *bool, reason string) int
+		DenyJob             func(childComplexity int, id string, reason *string, dryRun *bool) int
+		DraftSkill          func(childComplexity int, name string, like []string) int
+		DrainNode           func(childComplexity int, id string, deadline *time.Duration, dryRun *bool, reason string) int
+		DropParked          func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		DropWaiting         func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		Erase               func(childComplexity int, sender *string, conversation *string, dryRun *bool, reason string) int
+		EvictNode           func(childComplexity int, id string, dryRun *bool, reason string) int
+		FenceSeat           func(childComplexity int, handle string, dryRun *bool, reason string) int
+		ForgetMemory        func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
+		MoveSeat            func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
+		PauseSeat           func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
+		PinSkill            func(childComplexity int, handle string, name string, pinned *bool, dryRun *bool, reason string) int
+		ReadmitNode         func(childComplexity int, id string, dryRun *bool, reason string) int
+		Reanchor            func(childComplexity int, from *string, fromLog *bool, dryRun *bool, reason string) int
+		ReleaseSeat         func(childComplexity int, handle string, dryRun *bool, reason string) int
+		RemoveLogServer     func(childComplexity int, id string, dryRun *bool, reason string) int
+		ReplayParked        func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
+		ReplyToConversation func(childComplexity int, handle string, conversation string, text string, keepAgent *bool, id *string, dryRun *bool) int
+		RestoreSkill        func(childComplexity int, handle string, name string, dryRun *bool, reason string) int
+		ResumeSeat          func(childComplexity int, handle string, dryRun *bool, reason string) int
+		RetireMailbox       func(childComplexity int, handle string, now *bool, dryRun *bool, reason string) int
+		RetryJob            func(childComplexity int, id string, reason *string, dryRun *bool) int
+		ReturnConversation  func(childComplexity int, handle string, conversation string, dryRun *bool) int
+		RunIntegration      func(childComplexity int, kind string) int
+		RunSchedule         func(childComplexity int, handle string, name string, id *string) int
+		SendMessage         func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration, replyTo *string) int
+		StopConversation    func(childComplexity int, handle string, conversation string, dryRun *bool, reason string) int
+		TakeConversation    func(childComplexity int, handle string, conversation string, forArg *string, dryRun *bool) int
+		TeachSkill          func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
+		UnblockSender       func(childComplexity int, id string) int
+		UncordonNode        func(childComplexity int, id string, dryRun *bool, reason string) int
+		UpdateTask          func(childComplexity int, id string, state *string, owner *string, priority *int, labels []string, title *string, text *string, note *string, version *int, op *string) int
+		UpgradeFleet        func(childComplexity int, dryRun *bool, reason *string) int
+		WritePage           func(childComplexity int, path string, text string, version *int, op *string) int
 	}
 
 	Node struct {
@@ -1189,6 +1211,17 @@ type ComplexityRoot struct {
 		Previews func(childComplexity int, handle string, eventID string, follow *bool) int
 	}
 
+	Taking struct {
+		By           func(childComplexity int) int
+		Escalated    func(childComplexity int) int
+		Job          func(childComplexity int) int
+		Person       func(childComplexity int) int
+		Reason       func(childComplexity int) int
+		ReturnsAt    func(childComplexity int) int
+		Since        func(childComplexity int) int
+		WaitingSince func(childComplexity int) int
+	}
+
 	Task struct {
 		At       func(childComplexity int) int
 		By       func(childComplexity int) int
@@ -1314,6 +1347,12 @@ type ComplexityRoot struct {
 		Usage        func(childComplexity int) int
 	}
 
+	UnderWay struct {
+		ID   func(childComplexity int) int
+		Kind func(childComplexity int) int
+		Text func(childComplexity int) int
+	}
+
 	Usage struct {
 		CachedTokens   func(childComplexity int) int
 		Caps           func(childComplexity int) int
@@ -1390,6 +1429,7 @@ type CompanyRevisionResolver interface {
 	Document(ctx context.Context, obj *model.CompanyRevision) (string, error)
 }
 type ConversationStatusResolver interface {
+	Messages(ctx context.Context, obj *model.ConversationStatus, last *int) ([]*model.ConversationMessage, error)
 	Turns(ctx context.Context, obj *model.ConversationStatus, first *int, after *string) (*model.TurnConnection, error)
 }
 type FleetResolver interface {
@@ -1412,6 +1452,9 @@ type MutationResolver interface {
 	FenceSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error)
 	PauseSeat(ctx context.Context, handle string, stopTurn *bool, dryRun *bool, reason string) (model.OperationResult, error)
 	StopConversation(ctx context.Context, handle string, conversation string, dryRun *bool, reason string) (model.OperationResult, error)
+	TakeConversation(ctx context.Context, handle string, conversation string, forArg *string, dryRun *bool) (model.OperationResult, error)
+	ReturnConversation(ctx context.Context, handle string, conversation string, dryRun *bool) (model.OperationResult, error)
+	ReplyToConversation(ctx context.Context, handle string, conversation string, text string, keepAgent *bool, id *string, dryRun *bool) (model.OperationResult, error)
 	RemoveLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
 	UpgradeFleet(ctx context.Context, dryRun *bool, reason *string) (model.OperationResult, error)
 	ApplyCompany(ctx context.Context, document string, expectedRevision *int, dryRun *bool, reason string) (*model.ApplyResult, error)
@@ -1582,6 +1625,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Accepted.Turn(childComplexity), true
+	case "Accepted.underWay":
+		if e.ComplexityRoot.Accepted.UnderWay == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Accepted.UnderWay(childComplexity), true
 
 	case "ApplyResult.added":
 		if e.ComplexityRoot.ApplyResult.Added == nil {
@@ -2312,6 +2361,73 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.ConversationEdge.Node(childComplexity), true
 
+	case "ConversationMessage.at":
+		if e.ComplexityRoot.ConversationMessage.At == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationMessage.At(childComplexity), true
+	case "ConversationMessage.attachments":
+		if e.ComplexityRoot.ConversationMessage.Attachments == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationMessage.Attachments(childComplexity), true
+	case "ConversationMessage.author":
+		if e.ComplexityRoot.ConversationMessage.Author == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationMessage.Author(childComplexity), true
+	case "ConversationMessage.delivery":
+		if e.ComplexityRoot.ConversationMessage.Delivery == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationMessage.Delivery(childComplexity), true
+	case "ConversationMessage.eventId":
+		if e.ComplexityRoot.ConversationMessage.EventID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationMessage.EventID(childComplexity), true
+	case "ConversationMessage.from":
+		if e.ComplexityRoot.ConversationMessage.From == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationMessage.From(childComplexity), true
+	case "ConversationMessage.fromName":
+		if e.ComplexityRoot.ConversationMessage.FromName == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationMessage.FromName(childComplexity), true
+	case "ConversationMessage.id":
+		if e.ComplexityRoot.ConversationMessage.ID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationMessage.ID(childComplexity), true
+	case "ConversationMessage.text":
+		if e.ComplexityRoot.ConversationMessage.Text == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationMessage.Text(childComplexity), true
+	case "ConversationMessage.waitsForPerson":
+		if e.ComplexityRoot.ConversationMessage.WaitsForPerson == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationMessage.WaitsForPerson(childComplexity), true
+	case "ConversationMessage.why":
+		if e.ComplexityRoot.ConversationMessage.Why == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationMessage.Why(childComplexity), true
+
 	case "ConversationStatus.at":
 		if e.ComplexityRoot.ConversationStatus.At == nil {
 			break
@@ -2366,12 +2482,35 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatus.LastTurn(childComplexity), true
+	case "ConversationStatus.mayReply":
+		if e.ComplexityRoot.ConversationStatus.MayReply == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.MayReply(childComplexity), true
+	case "ConversationStatus.messages":
+		if e.ComplexityRoot.ConversationStatus.Messages == nil {
+			break
+		}
+
+		args, err := ec.field_ConversationStatus_messages_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Messages(childComplexity, args["last"].(*int)), true
 	case "ConversationStatus.openKnown":
 		if e.ComplexityRoot.ConversationStatus.OpenKnown == nil {
 			break
 		}
 
 		return e.ComplexityRoot.ConversationStatus.OpenKnown(childComplexity), true
+	case "ConversationStatus.question":
+		if e.ComplexityRoot.ConversationStatus.Question == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Question(childComplexity), true
 	case "ConversationStatus.state":
 		if e.ComplexityRoot.ConversationStatus.State == nil {
 			break
@@ -2384,6 +2523,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatus.Summary(childComplexity), true
+	case "ConversationStatus.taking":
+		if e.ComplexityRoot.ConversationStatus.Taking == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Taking(childComplexity), true
 	case "ConversationStatus.turns":
 		if e.ComplexityRoot.ConversationStatus.Turns == nil {
 			break
@@ -4599,6 +4744,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.ReplayParked(childComplexity, args["handle"].(string), args["positions"].([]model.Position), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.replyToConversation":
+		if e.ComplexityRoot.Mutation.ReplyToConversation == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_replyToConversation_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.ReplyToConversation(childComplexity, args["handle"].(string), args["conversation"].(string), args["text"].(string), args["keepAgent"].(*bool), args["id"].(*string), args["dryRun"].(*bool)), true
 	case "Mutation.restoreSkill":
 		if e.ComplexityRoot.Mutation.RestoreSkill == nil {
 			break
@@ -4643,6 +4799,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.RetryJob(childComplexity, args["id"].(string), args["reason"].(*string), args["dryRun"].(*bool)), true
+	case "Mutation.returnConversation":
+		if e.ComplexityRoot.Mutation.ReturnConversation == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_returnConversation_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.ReturnConversation(childComplexity, args["handle"].(string), args["conversation"].(string), args["dryRun"].(*bool)), true
 	case "Mutation.runIntegration":
 		if e.ComplexityRoot.Mutation.RunIntegration == nil {
 			break
@@ -4687,6 +4854,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.StopConversation(childComplexity, args["handle"].(string), args["conversation"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.takeConversation":
+		if e.ComplexityRoot.Mutation.TakeConversation == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_takeConversation_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.TakeConversation(childComplexity, args["handle"].(string), args["conversation"].(string), args["for"].(*string), args["dryRun"].(*bool)), true
 	case "Mutation.teachSkill":
 		if e.ComplexityRoot.Mutation.TeachSkill == nil {
 			break
@@ -6799,6 +6977,55 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.Subscription.Previews(childComplexity, args["handle"].(string), args["eventId"].(string), args["follow"].(*bool)), true
 
+	case "Taking.by":
+		if e.ComplexityRoot.Taking.By == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Taking.By(childComplexity), true
+	case "Taking.escalated":
+		if e.ComplexityRoot.Taking.Escalated == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Taking.Escalated(childComplexity), true
+	case "Taking.job":
+		if e.ComplexityRoot.Taking.Job == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Taking.Job(childComplexity), true
+	case "Taking.person":
+		if e.ComplexityRoot.Taking.Person == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Taking.Person(childComplexity), true
+	case "Taking.reason":
+		if e.ComplexityRoot.Taking.Reason == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Taking.Reason(childComplexity), true
+	case "Taking.returnsAt":
+		if e.ComplexityRoot.Taking.ReturnsAt == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Taking.ReturnsAt(childComplexity), true
+	case "Taking.since":
+		if e.ComplexityRoot.Taking.Since == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Taking.Since(childComplexity), true
+	case "Taking.waitingSince":
+		if e.ComplexityRoot.Taking.WaitingSince == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Taking.WaitingSince(childComplexity), true
+
 	case "Task.at":
 		if e.ComplexityRoot.Task.At == nil {
 			break
@@ -7328,6 +7555,25 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.TurnStep.Usage(childComplexity), true
 
+	case "UnderWay.id":
+		if e.ComplexityRoot.UnderWay.ID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.UnderWay.ID(childComplexity), true
+	case "UnderWay.kind":
+		if e.ComplexityRoot.UnderWay.Kind == nil {
+			break
+		}
+
+		return e.ComplexityRoot.UnderWay.Kind(childComplexity), true
+	case "UnderWay.text":
+		if e.ComplexityRoot.UnderWay.Text == nil {
+			break
+		}
+
+		return e.ComplexityRoot.UnderWay.Text(childComplexity), true
+
 	case "Usage.cachedTokens":
 		if e.ComplexityRoot.Usage.CachedTokens == nil {
 			break
@@ -7815,7 +8061,7 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): TurnConnection!
-  "The conversations of all seats that the caller may see: first those with open work, then the others, each the newest first. They are kept as long as turns, and need no holder."
+  "The conversations of all seats that the caller may see: first those with open work, then the others, each the newest first. They are kept as long as the record of turns, and at least seven days, and need no holder. A caller with the role decide gets only those that are with her. UNAVAILABLE while a node builds its index."
   findConversations(
     "Only those of this seat."
     handle: ID
@@ -7823,7 +8069,7 @@ type Query {
     state: ConversationState
     "Only those of this channel; see ConversationStatus."
     channel: String
-    "Words that must all occur in the customer's id or name, or in the conversation's key; case and accents are ignored. At most 256 bytes."
+    "Words that must all occur in the conversation: in its messages and replies, the customer's id or name, or its key. A word may be part of a longer one; case and accents are ignored. At most 256 bytes and 64 words."
     search: String
     "How many at most, 1 to 100."
     first: Int = 30
@@ -7958,7 +8204,7 @@ type Query {
     "Cursor of the last one read."
     after: String
   ): ErasureConnection!
-  "Whether a sender is blocked. A replay knows senders only by their digests."
+  "Whether a sender is blocked. A replay refuses it, because an export does not have the key that names senders."
   senderBlock(
     "The sender as mail names her, such as email:ada@example.org, or the digest of a block."
     id: String!
@@ -8541,6 +8787,41 @@ type Mutation {
     "The reason, which the holder logs: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
+  "Gives a conversation to a person. The agent then begins no call or post there but a call that a person approves, its running turn is stopped, and mail is kept for the person. Accepted.underWay says what it had begun. Repeating it changes nothing. Refused with UNKNOWN_CONVERSATION, NO_HOLDER, HOLDER_UNAVAILABLE, WRONG_STATE or NEEDS_UPGRADE."
+  takeConversation(
+    "Handle of the seat."
+    handle: ID!
+    "The conversation, as its mail names it."
+    conversation: String!
+    "Handle of the person who gets it; the caller by default."
+    for: String
+    "Check it and say what it would do, and change nothing."
+    dryRun: Boolean = false
+  ): OperationResult!
+  "Gives a conversation back to the agent, which then answers the mail that came after the person's last reply. It changes nothing if no person has the conversation. Refused as takeConversation is."
+  returnConversation(
+    "Handle of the seat."
+    handle: ID!
+    "The conversation, as its mail names it."
+    conversation: String!
+    "Check it and say what it would do, and change nothing."
+    dryRun: Boolean = false
+  ): OperationResult!
+  "Writes to a conversation's customer under the caller's name, and takes the conversation unless a person has it. Accepted means that the reply is stored; ConversationMessage.delivery says whether it has arrived. A caller with the role decide may reply only in a conversation that is with her. Refused as takeConversation is, or with NO_REPLY_ADDRESS, NOT_YOURS or BAD_ARGUMENTS."
+  replyToConversation(
+    "Handle of the seat."
+    handle: ID!
+    "The conversation, as its mail names it."
+    conversation: String!
+    "At most 64 KiB. Channels show it as they show the agent's Markdown."
+    text: String!
+    "Do not take the conversation: the agent goes on answering."
+    keepAgent: Boolean = false
+    "Any name for this reply, of at most 256 bytes. If the caller repeats it in this conversation, nothing more is sent."
+    id: ID
+    "Check it and say what it would do, and change nothing."
+    dryRun: Boolean = false
+  ): OperationResult!
   "Removes a dead server from the embedded cluster, and moves its replicas to the replacement. Refused with UNKNOWN_SERVER, SERVER_ONLINE, TOO_FEW_SERVERS, NO_QUORUM or NOT_EMBEDDED."
   removeLogServer(
     "Id of the server."
@@ -9024,6 +9305,32 @@ type Accepted {
   copies: [String!]
   "What stopConversation found; null for other operations."
   turn: PausedTurn
+  "What the agent had begun in a conversation that a person has now; null if there is nothing, and for other operations."
+  underWay: [UnderWay!]
+}
+
+"Something that an agent began before a person took its conversation."
+type UnderWay {
+  "What it is."
+  kind: UnderWayKind!
+  "The job, for a sandbox or an approval."
+  id: ID
+  "A sentence about it."
+  text: String!
+}
+
+"What can be under way in a conversation. More may be added."
+enum UnderWayKind {
+  "A call of the stopped turn, which was made or may still take effect."
+  CALL
+  "A command in a sandbox."
+  SANDBOX
+  "Work that the agent has given to another seat."
+  COLLEAGUE
+  "A call that is made if a person approves it."
+  APPROVAL
+  "The stopped turn, whose program has not ended yet."
+  TURN
 }
 
 "What one seat, or several together, are working on."
@@ -9602,21 +9909,108 @@ type ConversationStatus {
   at: Time!
   "The beginning of what was said last."
   summary: String!
-  "Position of its newest completed turn; null when none is kept."
+  "Position of its newest completed turn; null when no completion is kept."
   lastTurn: Position
-  "Its newest job that has not ended."
+  "The job by which a person has it, or else its newest job that has not ended."
   job: ID
   "Its waiting and parked mail, oldest first."
   unanswered: [Message!]!
   "False if not all waiting and parked mail was read, so that state and unanswered may lack some. A request reads 1,000 waiting and 200 parked messages, and a replay has no waiting mail."
   openKnown: Boolean!
-  "Its completed turns, newest first."
+  "The beginning of the customer's newest message; null when that is not kept."
+  question: String
+  "Null unless a person has it. Then its state is WAITING."
+  taking: Taking
+  "Whether the caller may use replyToConversation here."
+  mayReply: Boolean!
+  "What was said in it, oldest first: mail, the agent's and people's replies, and the fixed notices that the customer got."
+  messages(
+    "How many of the newest, 1 to 200."
+    last: Int = 50
+  ): [ConversationMessage!]!
+  "Its completed turns, newest first. Those older than seven days come from the record of turns. A page may be short or empty although the list goes on. It needs the role read."
   turns(
     "How many at most, 1 to 100."
     first: Int = 20
     "A cursor: the list goes on after it."
     after: String
   ): TurnConnection!
+}
+
+"How a person has a conversation."
+type Taking {
+  "The job that keeps its mail."
+  job: ID!
+  "Who has it."
+  person: String!
+  "Who gave it to her; null for an escalation that nobody has taken up."
+  by: String
+  "Whether the agent or the customer asked for a person."
+  escalated: Boolean!
+  "Why the agent did so."
+  reason: String
+  "When it began."
+  since: Time!
+  "Since when the person owes an answer; null if she owes none."
+  waitingSince: Time
+  "When it returns to the agent, unless somebody replies before; null if it stays until it is given back."
+  returnsAt: Time
+}
+
+"Something that was said in a conversation."
+type ConversationMessage {
+  "Unique within its conversation."
+  id: ID!
+  "What kind of author it has."
+  author: MessageAuthor!
+  "The sender, the seat or the person; null when that is not known."
+  from: String
+  "The name that the sender gave."
+  fromName: String
+  "When it was written."
+  at: Time!
+  "What it says. Mail without a text gives its JSON."
+  text: String!
+  "Its files."
+  attachments: [Attachment!]!
+  "Whether the customer got it; null for mail to the seat."
+  delivery: Delivery
+  "Why it was not delivered or answered, or why its text is missing."
+  why: String
+  "It is mail that is kept for a person, who has not answered it yet."
+  waitsForPerson: Boolean!
+  "The mail that it is, or that it answers; for a person's reply, its own id."
+  eventId: ID
+}
+
+"Who wrote a message of a conversation. More may be added."
+enum MessageAuthor {
+  "Whom the seat talks to."
+  CUSTOMER
+  "Somebody who sent mail into a customer's conversation through the API. The customer has not seen it."
+  OPERATOR
+  "Another seat."
+  COLLEAGUE
+  "The seat's agent."
+  AGENT
+  "A person who replied in the agent's place."
+  PERSON
+  "A fixed text of Tenure's."
+  NOTICE
+}
+
+"How far a message to a customer has got."
+enum Delivery {
+  "It is being sent, or tried again."
+  SENDING
+  "The channel has accepted it."
+  DELIVERED
+  "It was given up. An attempt without an answer may still have arrived."
+  FAILED
+  "It was never sent, for example because the mail had no reply address."
+  NOT_SENT
+  "The record of its delivery has expired, or cannot be read."
+  UNKNOWN
 }
 
 "One mail of a conversation."
@@ -10656,6 +11050,8 @@ enum JobKind {
   QUESTION
   "A person's decision about a call."
   APPROVAL
+  "A conversation that a person has. Its brief is the agent's reason to escalate."
+  CONVERSATION
 }
 
 "The state of a job."
@@ -11577,6 +11973,34 @@ func (ec *executionContext) childFields_ConversationEdge(ctx context.Context, fi
 	return nil, fmt.Errorf("no field named %q was found under type ConversationEdge", field.Name)
 }
 
+func (ec *executionContext) childFields_ConversationMessage(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "id":
+		return ec.fieldContext_ConversationMessage_id(ctx, field)
+	case "author":
+		return ec.fieldContext_ConversationMessage_author(ctx, field)
+	case "from":
+		return ec.fieldContext_ConversationMessage_from(ctx, field)
+	case "fromName":
+		return ec.fieldContext_ConversationMessage_fromName(ctx, field)
+	case "at":
+		return ec.fieldContext_ConversationMessage_at(ctx, field)
+	case "text":
+		return ec.fieldContext_ConversationMessage_text(ctx, field)
+	case "attachments":
+		return ec.fieldContext_ConversationMessage_attachments(ctx, field)
+	case "delivery":
+		return ec.fieldContext_ConversationMessage_delivery(ctx, field)
+	case "why":
+		return ec.fieldContext_ConversationMessage_why(ctx, field)
+	case "waitsForPerson":
+		return ec.fieldContext_ConversationMessage_waitsForPerson(ctx, field)
+	case "eventId":
+		return ec.fieldContext_ConversationMessage_eventId(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ConversationMessage", field.Name)
+}
+
 func (ec *executionContext) childFields_ConversationStatus(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "handle":
@@ -11605,6 +12029,14 @@ func (ec *executionContext) childFields_ConversationStatus(ctx context.Context, 
 		return ec.fieldContext_ConversationStatus_unanswered(ctx, field)
 	case "openKnown":
 		return ec.fieldContext_ConversationStatus_openKnown(ctx, field)
+	case "question":
+		return ec.fieldContext_ConversationStatus_question(ctx, field)
+	case "taking":
+		return ec.fieldContext_ConversationStatus_taking(ctx, field)
+	case "mayReply":
+		return ec.fieldContext_ConversationStatus_mayReply(ctx, field)
+	case "messages":
+		return ec.fieldContext_ConversationStatus_messages(ctx, field)
 	case "turns":
 		return ec.fieldContext_ConversationStatus_turns(ctx, field)
 	}
@@ -13157,6 +13589,28 @@ func (ec *executionContext) childFields_StepUsage(ctx context.Context, field gra
 	return nil, fmt.Errorf("no field named %q was found under type StepUsage", field.Name)
 }
 
+func (ec *executionContext) childFields_Taking(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "job":
+		return ec.fieldContext_Taking_job(ctx, field)
+	case "person":
+		return ec.fieldContext_Taking_person(ctx, field)
+	case "by":
+		return ec.fieldContext_Taking_by(ctx, field)
+	case "escalated":
+		return ec.fieldContext_Taking_escalated(ctx, field)
+	case "reason":
+		return ec.fieldContext_Taking_reason(ctx, field)
+	case "since":
+		return ec.fieldContext_Taking_since(ctx, field)
+	case "waitingSince":
+		return ec.fieldContext_Taking_waitingSince(ctx, field)
+	case "returnsAt":
+		return ec.fieldContext_Taking_returnsAt(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Taking", field.Name)
+}
+
 func (ec *executionContext) childFields_Task(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "id":
@@ -13407,6 +13861,18 @@ func (ec *executionContext) childFields_TurnStep(ctx context.Context, field grap
 	return nil, fmt.Errorf("no field named %q was found under type TurnStep", field.Name)
 }
 
+func (ec *executionContext) childFields_UnderWay(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "kind":
+		return ec.fieldContext_UnderWay_kind(ctx, field)
+	case "id":
+		return ec.fieldContext_UnderWay_id(ctx, field)
+	case "text":
+		return ec.fieldContext_UnderWay_text(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type UnderWay", field.Name)
+}
+
 func (ec *executionContext) childFields_Usage(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "handle":
@@ -13650,6 +14116,20 @@ func (ec *executionContext) childFields___Type(ctx context.Context, field graphq
 // endregion ************************** internal!.gotpl ***************************
 
 // region    ***************************** args.gotpl *****************************
+
+func (ec *executionContext) field_ConversationStatus_messages_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "last",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["last"] = arg0
+	return args, nil
+}
 
 func (ec *executionContext) field_ConversationStatus_turns_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
@@ -14635,6 +15115,60 @@ func (ec *executionContext) field_Mutation_replayParked_args(ctx context.Context
 	return args, nil
 }
 
+func (ec *executionContext) field_Mutation_replyToConversation_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "conversation",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["conversation"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "text",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["text"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "keepAgent",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["keepAgent"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg4
+	arg5, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["dryRun"] = arg5
+	return args, nil
+}
+
 func (ec *executionContext) field_Mutation_restoreSkill_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -14760,6 +15294,36 @@ func (ec *executionContext) field_Mutation_retryJob_args(ctx context.Context, ra
 		return nil, err
 	}
 	args["reason"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["dryRun"] = arg2
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_returnConversation_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "conversation",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["conversation"] = arg1
 	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
 		func(ctx context.Context, v any) (*bool, error) {
 			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
@@ -14920,6 +15484,44 @@ func (ec *executionContext) field_Mutation_stopConversation_args(ctx context.Con
 		return nil, err
 	}
 	args["reason"] = arg3
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_takeConversation_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "conversation",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["conversation"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "for",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["for"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["dryRun"] = arg3
 	return args, nil
 }
 
@@ -16897,6 +17499,38 @@ func (ec *executionContext) fieldContext_Accepted_turn(_ context.Context, field 
 		IsResolver: false,
 		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 			return ec.childFields_PausedTurn(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Accepted_underWay(ctx context.Context, field graphql.CollectedField, obj *model.Accepted) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Accepted_underWay(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.UnderWay, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.UnderWay) graphql.Marshaler {
+			return ec.marshalOUnderWay2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUnderWayᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Accepted_underWay(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Accepted",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_UnderWay(ctx, field)
 		},
 	}
 	return fc, nil
@@ -19805,6 +20439,268 @@ func (ec *executionContext) fieldContext_ConversationEdge_node(_ context.Context
 	return fc, nil
 }
 
+func (ec *executionContext) _ConversationMessage_id(ctx context.Context, field graphql.CollectedField, obj *model.ConversationMessage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationMessage_id(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationMessage_id(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationMessage", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ConversationMessage_author(ctx context.Context, field graphql.CollectedField, obj *model.ConversationMessage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationMessage_author(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Author, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.MessageAuthor) graphql.Marshaler {
+			return ec.marshalNMessageAuthor2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMessageAuthor(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationMessage_author(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationMessage", field, false, false, "MessageAuthor")
+}
+
+func (ec *executionContext) _ConversationMessage_from(ctx context.Context, field graphql.CollectedField, obj *model.ConversationMessage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationMessage_from(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.From, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationMessage_from(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationMessage", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationMessage_fromName(ctx context.Context, field graphql.CollectedField, obj *model.ConversationMessage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationMessage_fromName(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.FromName, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationMessage_fromName(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationMessage", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationMessage_at(ctx context.Context, field graphql.CollectedField, obj *model.ConversationMessage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationMessage_at(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.At, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationMessage_at(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationMessage", field, false, false, "Time")
+}
+
+func (ec *executionContext) _ConversationMessage_text(ctx context.Context, field graphql.CollectedField, obj *model.ConversationMessage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationMessage_text(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Text, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationMessage_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationMessage", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationMessage_attachments(ctx context.Context, field graphql.CollectedField, obj *model.ConversationMessage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationMessage_attachments(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Attachments, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Attachment) graphql.Marshaler {
+			return ec.marshalNAttachment2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttachmentᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationMessage_attachments(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ConversationMessage",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Attachment(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ConversationMessage_delivery(ctx context.Context, field graphql.CollectedField, obj *model.ConversationMessage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationMessage_delivery(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Delivery, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Delivery) graphql.Marshaler {
+			return ec.marshalODelivery2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDelivery(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationMessage_delivery(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationMessage", field, false, false, "Delivery")
+}
+
+func (ec *executionContext) _ConversationMessage_why(ctx context.Context, field graphql.CollectedField, obj *model.ConversationMessage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationMessage_why(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Why, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationMessage_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationMessage", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationMessage_waitsForPerson(ctx context.Context, field graphql.CollectedField, obj *model.ConversationMessage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationMessage_waitsForPerson(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.WaitsForPerson, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationMessage_waitsForPerson(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationMessage", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _ConversationMessage_eventId(ctx context.Context, field graphql.CollectedField, obj *model.ConversationMessage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationMessage_eventId(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.EventID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationMessage_eventId(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationMessage", field, false, false, "ID")
+}
+
 func (ec *executionContext) _ConversationStatus_handle(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -20111,6 +21007,128 @@ func (ec *executionContext) _ConversationStatus_openKnown(ctx context.Context, f
 }
 func (ec *executionContext) fieldContext_ConversationStatus_openKnown(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _ConversationStatus_question(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_question(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Question, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_question(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationStatus_taking(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_taking(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Taking, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Taking) graphql.Marshaler {
+			return ec.marshalOTaking2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTaking(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_taking(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ConversationStatus",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Taking(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ConversationStatus_mayReply(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_mayReply(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.MayReply, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_mayReply(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _ConversationStatus_messages(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_messages(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.ConversationStatus().Messages(ctx, obj, fc.Args["last"].(*int))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.ConversationMessage) graphql.Marshaler {
+			return ec.marshalNConversationMessage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationMessageᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_messages(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ConversationStatus",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ConversationMessage(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_ConversationStatus_messages_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
 }
 
 func (ec *executionContext) _ConversationStatus_turns(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
@@ -28142,6 +29160,138 @@ func (ec *executionContext) fieldContext_Mutation_stopConversation(ctx context.C
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Mutation_stopConversation_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_takeConversation(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_takeConversation(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().TakeConversation(ctx, fc.Args["handle"].(string), fc.Args["conversation"].(string), fc.Args["for"].(*string), fc.Args["dryRun"].(*bool))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.OperationResult) graphql.Marshaler {
+			return ec.marshalNOperationResult2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐOperationResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_takeConversation(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type OperationResult does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_takeConversation_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_returnConversation(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_returnConversation(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().ReturnConversation(ctx, fc.Args["handle"].(string), fc.Args["conversation"].(string), fc.Args["dryRun"].(*bool))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.OperationResult) graphql.Marshaler {
+			return ec.marshalNOperationResult2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐOperationResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_returnConversation(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type OperationResult does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_returnConversation_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_replyToConversation(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_replyToConversation(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().ReplyToConversation(ctx, fc.Args["handle"].(string), fc.Args["conversation"].(string), fc.Args["text"].(string), fc.Args["keepAgent"].(*bool), fc.Args["id"].(*string), fc.Args["dryRun"].(*bool))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.OperationResult) graphql.Marshaler {
+			return ec.marshalNOperationResult2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐOperationResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_replyToConversation(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type OperationResult does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_replyToConversation_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -37759,6 +38909,190 @@ func (ec *executionContext) fieldContext_Subscription_previews(ctx context.Conte
 	return fc, nil
 }
 
+func (ec *executionContext) _Taking_job(ctx context.Context, field graphql.CollectedField, obj *model.Taking) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Taking_job(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Job, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Taking_job(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Taking", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Taking_person(ctx context.Context, field graphql.CollectedField, obj *model.Taking) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Taking_person(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Person, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Taking_person(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Taking", field, false, false, "String")
+}
+
+func (ec *executionContext) _Taking_by(ctx context.Context, field graphql.CollectedField, obj *model.Taking) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Taking_by(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.By, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Taking_by(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Taking", field, false, false, "String")
+}
+
+func (ec *executionContext) _Taking_escalated(ctx context.Context, field graphql.CollectedField, obj *model.Taking) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Taking_escalated(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Escalated, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Taking_escalated(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Taking", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Taking_reason(ctx context.Context, field graphql.CollectedField, obj *model.Taking) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Taking_reason(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Reason, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Taking_reason(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Taking", field, false, false, "String")
+}
+
+func (ec *executionContext) _Taking_since(ctx context.Context, field graphql.CollectedField, obj *model.Taking) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Taking_since(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Since, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Taking_since(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Taking", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Taking_waitingSince(ctx context.Context, field graphql.CollectedField, obj *model.Taking) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Taking_waitingSince(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.WaitingSince, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Taking_waitingSince(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Taking", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Taking_returnsAt(ctx context.Context, field graphql.CollectedField, obj *model.Taking) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Taking_returnsAt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ReturnsAt, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Taking_returnsAt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Taking", field, false, false, "Time")
+}
+
 func (ec *executionContext) _Task_id(ctx context.Context, field graphql.CollectedField, obj *records.Task) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -39933,6 +41267,75 @@ func (ec *executionContext) _TurnStep_redacted(ctx context.Context, field graphq
 }
 func (ec *executionContext) fieldContext_TurnStep_redacted(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _UnderWay_kind(ctx context.Context, field graphql.CollectedField, obj *model.UnderWay) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_UnderWay_kind(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Kind, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.UnderWayKind) graphql.Marshaler {
+			return ec.marshalNUnderWayKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUnderWayKind(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_UnderWay_kind(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("UnderWay", field, false, false, "UnderWayKind")
+}
+
+func (ec *executionContext) _UnderWay_id(ctx context.Context, field graphql.CollectedField, obj *model.UnderWay) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_UnderWay_id(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_UnderWay_id(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("UnderWay", field, false, false, "ID")
+}
+
+func (ec *executionContext) _UnderWay_text(ctx context.Context, field graphql.CollectedField, obj *model.UnderWay) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_UnderWay_text(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Text, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_UnderWay_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("UnderWay", field, false, false, "String")
 }
 
 func (ec *executionContext) _Usage_handle(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
@@ -42511,6 +43914,11 @@ func (ec *executionContext) _Accepted(ctx context.Context, sel ast.SelectionSet,
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "underWay":
+			out.Values[i] = ec._Accepted_underWay(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -43708,6 +45116,89 @@ func (ec *executionContext) _ConversationEdge(ctx context.Context, sel ast.Selec
 	return out
 }
 
+var conversationMessageImplementors = []string{"ConversationMessage"}
+
+func (ec *executionContext) _ConversationMessage(ctx context.Context, sel ast.SelectionSet, obj *model.ConversationMessage) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, conversationMessageImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ConversationMessage")
+		case "id":
+			out.Values[i] = ec._ConversationMessage_id(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "author":
+			out.Values[i] = ec._ConversationMessage_author(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "from":
+			out.Values[i] = ec._ConversationMessage_from(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "fromName":
+			out.Values[i] = ec._ConversationMessage_fromName(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "at":
+			out.Values[i] = ec._ConversationMessage_at(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "text":
+			out.Values[i] = ec._ConversationMessage_text(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "attachments":
+			out.Values[i] = ec._ConversationMessage_attachments(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "delivery":
+			out.Values[i] = ec._ConversationMessage_delivery(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "why":
+			out.Values[i] = ec._ConversationMessage_why(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "waitsForPerson":
+			out.Values[i] = ec._ConversationMessage_waitsForPerson(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "eventId":
+			out.Values[i] = ec._ConversationMessage_eventId(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var conversationStatusImplementors = []string{"ConversationStatus"}
 
 func (ec *executionContext) _ConversationStatus(ctx context.Context, sel ast.SelectionSet, obj *model.ConversationStatus) graphql.Marshaler {
@@ -43784,6 +45275,27 @@ func (ec *executionContext) _ConversationStatus(ctx context.Context, sel ast.Sel
 			if out.Values[i] == graphql.Null {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
+		case "question":
+			out.Values[i] = ec._ConversationStatus_question(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "taking":
+			out.Values[i] = ec._ConversationStatus_taking(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "mayReply":
+			out.Values[i] = ec._ConversationStatus_mayReply(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "messages":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._ConversationStatus_messages(ctx, field, obj)
+				})
 		case "turns":
 			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
 				true, true,
@@ -46904,6 +48416,27 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "takeConversation":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_takeConversation(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "returnConversation":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_returnConversation(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "replyToConversation":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_replyToConversation(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		case "removeLogServer":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_removeLogServer(ctx, field)
@@ -49961,6 +51494,74 @@ func (ec *executionContext) _Subscription(ctx context.Context, sel ast.Selection
 	}
 }
 
+var takingImplementors = []string{"Taking"}
+
+func (ec *executionContext) _Taking(ctx context.Context, sel ast.SelectionSet, obj *model.Taking) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, takingImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Taking")
+		case "job":
+			out.Values[i] = ec._Taking_job(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "person":
+			out.Values[i] = ec._Taking_person(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "by":
+			out.Values[i] = ec._Taking_by(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "escalated":
+			out.Values[i] = ec._Taking_escalated(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "reason":
+			out.Values[i] = ec._Taking_reason(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "since":
+			out.Values[i] = ec._Taking_since(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "waitingSince":
+			out.Values[i] = ec._Taking_waitingSince(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "returnsAt":
+			out.Values[i] = ec._Taking_returnsAt(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var taskImplementors = []string{"Task"}
 
 func (ec *executionContext) _Task(ctx context.Context, sel ast.SelectionSet, obj *records.Task) graphql.Marshaler {
@@ -50735,6 +52336,49 @@ func (ec *executionContext) _TurnStep(ctx context.Context, sel ast.SelectionSet,
 			}
 		case "redacted":
 			out.Values[i] = ec._TurnStep_redacted(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var underWayImplementors = []string{"UnderWay"}
+
+func (ec *executionContext) _UnderWay(ctx context.Context, sel ast.SelectionSet, obj *model.UnderWay) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, underWayImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("UnderWay")
+		case "kind":
+			out.Values[i] = ec._UnderWay_kind(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "id":
+			out.Values[i] = ec._UnderWay_id(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "text":
+			out.Values[i] = ec._UnderWay_text(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -51874,6 +53518,30 @@ func (ec *executionContext) marshalNConversationEdge2ᚖgithubᚗcomᚋseatᚑte
 	return ec._ConversationEdge(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNConversationMessage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationMessageᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.ConversationMessage) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNConversationMessage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationMessage(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNConversationMessage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationMessage(ctx context.Context, sel ast.SelectionSet, v *model.ConversationMessage) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "ConversationMessage!")
+		return graphql.Null
+	}
+	return ec._ConversationMessage(ctx, sel, v)
+}
+
 func (ec *executionContext) unmarshalNConversationState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationState(ctx context.Context, v any) (model.ConversationState, error) {
 	var res model.ConversationState
 	err := res.UnmarshalGQL(v)
@@ -52669,6 +54337,16 @@ func (ec *executionContext) marshalNMessage2ᚖgithubᚗcomᚋseatᚑtenureᚋte
 		return graphql.Null
 	}
 	return ec._Message(ctx, sel, v)
+}
+
+func (ec *executionContext) unmarshalNMessageAuthor2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMessageAuthor(ctx context.Context, v any) (model.MessageAuthor, error) {
+	var res model.MessageAuthor
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNMessageAuthor2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMessageAuthor(ctx context.Context, sel ast.SelectionSet, v model.MessageAuthor) graphql.Marshaler {
+	return v
 }
 
 func (ec *executionContext) marshalNNode2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐNodeᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Node) graphql.Marshaler {
@@ -53490,6 +55168,24 @@ func (ec *executionContext) marshalNTurnStep2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 	return ec._TurnStep(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNUnderWay2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUnderWay(ctx context.Context, sel ast.SelectionSet, v *model.UnderWay) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "UnderWay!")
+		return graphql.Null
+	}
+	return ec._UnderWay(ctx, sel, v)
+}
+
+func (ec *executionContext) unmarshalNUnderWayKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUnderWayKind(ctx context.Context, v any) (model.UnderWayKind, error) {
+	var res model.UnderWayKind
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNUnderWayKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUnderWayKind(ctx context.Context, sel ast.SelectionSet, v model.UnderWayKind) graphql.Marshaler {
+	return v
+}
+
 func (ec *executionContext) marshalNUsage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Usage) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
@@ -53857,6 +55553,22 @@ func (ec *executionContext) marshalOCount2ᚖint64(ctx context.Context, sel ast.
 	_ = ctx
 	res := graphql.MarshalInt64(*v)
 	return res
+}
+
+func (ec *executionContext) unmarshalODelivery2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDelivery(ctx context.Context, v any) (*model.Delivery, error) {
+	if v == nil {
+		return nil, nil
+	}
+	var res = new(model.Delivery)
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalODelivery2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDelivery(ctx context.Context, sel ast.SelectionSet, v *model.Delivery) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return v
 }
 
 func (ec *executionContext) marshalODryRun2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDryRun(ctx context.Context, sel ast.SelectionSet, v *model.DryRun) graphql.Marshaler {
@@ -54658,6 +56370,13 @@ func (ec *executionContext) marshalOString2ᚖstring(ctx context.Context, sel as
 	return res
 }
 
+func (ec *executionContext) marshalOTaking2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTaking(ctx context.Context, sel ast.SelectionSet, v *model.Taking) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._Taking(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx context.Context, sel ast.SelectionSet, v *records.Task) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
@@ -54754,6 +56473,25 @@ func (ec *executionContext) marshalOTurnStep2ᚕᚖgithubᚗcomᚋseatᚑtenure�
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
 		return ec.marshalNTurnStep2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnStep(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalOUnderWay2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUnderWayᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.UnderWay) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNUnderWay2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUnderWay(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {

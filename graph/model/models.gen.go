@@ -34,6 +34,8 @@ type Accepted struct {
 	Copies []string `json:"copies,omitempty"`
 	// What stopConversation found; null for other operations.
 	Turn *PausedTurn `json:"turn,omitempty"`
+	// What the agent had begun in a conversation that a person has now; null if there is nothing, and for other operations.
+	UnderWay []*UnderWay `json:"underWay,omitempty"`
 }
 
 func (Accepted) IsOperationResult() {}
@@ -348,6 +350,32 @@ type ConversationEdge struct {
 	Node *Conversation `json:"node"`
 }
 
+// Something that was said in a conversation.
+type ConversationMessage struct {
+	// Unique within its conversation.
+	ID string `json:"id"`
+	// What kind of author it has.
+	Author MessageAuthor `json:"author"`
+	// The sender, the seat or the person; null when that is not known.
+	From *string `json:"from,omitempty"`
+	// The name that the sender gave.
+	FromName *string `json:"fromName,omitempty"`
+	// When it was written.
+	At time.Time `json:"at"`
+	// What it says. Mail without a text gives its JSON.
+	Text string `json:"text"`
+	// Its files.
+	Attachments []*Attachment `json:"attachments"`
+	// Whether the customer got it; null for mail to the seat.
+	Delivery *Delivery `json:"delivery,omitempty"`
+	// Why it was not delivered or answered, or why its text is missing.
+	Why *string `json:"why,omitempty"`
+	// It is mail that is kept for a person, who has not answered it yet.
+	WaitsForPerson bool `json:"waitsForPerson"`
+	// The mail that it is, or that it answers; for a person's reply, its own id.
+	EventID *string `json:"eventId,omitempty"`
+}
+
 // A conversation of a seat. Mail that has no conversation counts as one of its own.
 type ConversationStatus struct {
 	// The seat.
@@ -368,15 +396,23 @@ type ConversationStatus struct {
 	At time.Time `json:"at"`
 	// The beginning of what was said last.
 	Summary string `json:"summary"`
-	// Position of its newest completed turn; null when none is kept.
+	// Position of its newest completed turn; null when no completion is kept.
 	LastTurn *Position `json:"lastTurn,omitempty"`
-	// Its newest job that has not ended.
+	// The job by which a person has it, or else its newest job that has not ended.
 	Job *string `json:"job,omitempty"`
 	// Its waiting and parked mail, oldest first.
 	Unanswered []*Message `json:"unanswered"`
 	// False if not all waiting and parked mail was read, so that state and unanswered may lack some. A request reads 1,000 waiting and 200 parked messages, and a replay has no waiting mail.
 	OpenKnown bool `json:"openKnown"`
-	// Its completed turns, newest first.
+	// The beginning of the customer's newest message; null when that is not kept.
+	Question *string `json:"question,omitempty"`
+	// Null unless a person has it. Then its state is WAITING.
+	Taking *Taking `json:"taking,omitempty"`
+	// Whether the caller may use replyToConversation here.
+	MayReply bool `json:"mayReply"`
+	// What was said in it, oldest first: mail, the agent's and people's replies, and the fixed notices that the customer got.
+	Messages []*ConversationMessage `json:"messages"`
+	// Its completed turns, newest first. Those older than seven days come from the record of turns. A page may be short or empty although the list goes on. It needs the role read.
 	Turns *TurnConnection `json:"turns"`
 }
 
@@ -1486,6 +1522,26 @@ type StepUsage struct {
 	Usd *float64 `json:"usd,omitempty"`
 }
 
+// How a person has a conversation.
+type Taking struct {
+	// The job that keeps its mail.
+	Job string `json:"job"`
+	// Who has it.
+	Person string `json:"person"`
+	// Who gave it to her; null for an escalation that nobody has taken up.
+	By *string `json:"by,omitempty"`
+	// Whether the agent or the customer asked for a person.
+	Escalated bool `json:"escalated"`
+	// Why the agent did so.
+	Reason *string `json:"reason,omitempty"`
+	// When it began.
+	Since time.Time `json:"since"`
+	// Since when the person owes an answer; null if she owes none.
+	WaitingSince *time.Time `json:"waitingSince,omitempty"`
+	// When it returns to the agent, unless somebody replies before; null if it stays until it is given back.
+	ReturnsAt *time.Time `json:"returnsAt,omitempty"`
+}
+
 // A page of tasks.
 type TaskConnection struct {
 	// The tasks of this page.
@@ -1652,6 +1708,16 @@ type TurnStep struct {
 	Cut bool `json:"cut"`
 	// A secret was removed.
 	Redacted bool `json:"redacted"`
+}
+
+// Something that an agent began before a person took its conversation.
+type UnderWay struct {
+	// What it is.
+	Kind UnderWayKind `json:"kind"`
+	// The job, for a sandbox or an approval.
+	ID *string `json:"id,omitempty"`
+	// A sentence about it.
+	Text string `json:"text"`
 }
 
 // What a seat or the company used in one window.
@@ -2039,6 +2105,73 @@ func (e CopyState) MarshalJSON() ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
+// How far a message to a customer has got.
+type Delivery string
+
+const (
+	// It is being sent, or tried again.
+	DeliverySending Delivery = "SENDING"
+	// The channel has accepted it.
+	DeliveryDelivered Delivery = "DELIVERED"
+	// It was given up. An attempt without an answer may still have arrived.
+	DeliveryFailed Delivery = "FAILED"
+	// It was never sent, for example because the mail had no reply address.
+	DeliveryNotSent Delivery = "NOT_SENT"
+	// The record of its delivery has expired, or cannot be read.
+	DeliveryUnknown Delivery = "UNKNOWN"
+)
+
+var AllDelivery = []Delivery{
+	DeliverySending,
+	DeliveryDelivered,
+	DeliveryFailed,
+	DeliveryNotSent,
+	DeliveryUnknown,
+}
+
+func (e Delivery) IsValid() bool {
+	switch e {
+	case DeliverySending, DeliveryDelivered, DeliveryFailed, DeliveryNotSent, DeliveryUnknown:
+		return true
+	}
+	return false
+}
+
+func (e Delivery) String() string {
+	return string(e)
+}
+
+func (e *Delivery) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = Delivery(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid Delivery", str)
+	}
+	return nil
+}
+
+func (e Delivery) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *Delivery) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e Delivery) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
 // How a job ended.
 type JobEnd string
 
@@ -2113,17 +2246,20 @@ const (
 	JobKindQuestion JobKind = "QUESTION"
 	// A person's decision about a call.
 	JobKindApproval JobKind = "APPROVAL"
+	// A conversation that a person has. Its brief is the agent's reason to escalate.
+	JobKindConversation JobKind = "CONVERSATION"
 )
 
 var AllJobKind = []JobKind{
 	JobKindSandbox,
 	JobKindQuestion,
 	JobKindApproval,
+	JobKindConversation,
 }
 
 func (e JobKind) IsValid() bool {
 	switch e {
-	case JobKindSandbox, JobKindQuestion, JobKindApproval:
+	case JobKindSandbox, JobKindQuestion, JobKindApproval, JobKindConversation:
 		return true
 	}
 	return false
@@ -2703,6 +2839,76 @@ func (e MemoryTrust) MarshalJSON() ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
+// Who wrote a message of a conversation. More may be added.
+type MessageAuthor string
+
+const (
+	// Whom the seat talks to.
+	MessageAuthorCustomer MessageAuthor = "CUSTOMER"
+	// Somebody who sent mail into a customer's conversation through the API. The customer has not seen it.
+	MessageAuthorOperator MessageAuthor = "OPERATOR"
+	// Another seat.
+	MessageAuthorColleague MessageAuthor = "COLLEAGUE"
+	// The seat's agent.
+	MessageAuthorAgent MessageAuthor = "AGENT"
+	// A person who replied in the agent's place.
+	MessageAuthorPerson MessageAuthor = "PERSON"
+	// A fixed text of Tenure's.
+	MessageAuthorNotice MessageAuthor = "NOTICE"
+)
+
+var AllMessageAuthor = []MessageAuthor{
+	MessageAuthorCustomer,
+	MessageAuthorOperator,
+	MessageAuthorColleague,
+	MessageAuthorAgent,
+	MessageAuthorPerson,
+	MessageAuthorNotice,
+}
+
+func (e MessageAuthor) IsValid() bool {
+	switch e {
+	case MessageAuthorCustomer, MessageAuthorOperator, MessageAuthorColleague, MessageAuthorAgent, MessageAuthorPerson, MessageAuthorNotice:
+		return true
+	}
+	return false
+}
+
+func (e MessageAuthor) String() string {
+	return string(e)
+}
+
+func (e *MessageAuthor) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = MessageAuthor(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid MessageAuthor", str)
+	}
+	return nil
+}
+
+func (e MessageAuthor) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *MessageAuthor) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e MessageAuthor) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
 // Whether a node is there, according to the log and never to a wall clock.
 type NodeState string
 
@@ -3228,6 +3434,73 @@ func (e *TenureEnd) UnmarshalJSON(b []byte) error {
 }
 
 func (e TenureEnd) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// What can be under way in a conversation. More may be added.
+type UnderWayKind string
+
+const (
+	// A call of the stopped turn, which was made or may still take effect.
+	UnderWayKindCall UnderWayKind = "CALL"
+	// A command in a sandbox.
+	UnderWayKindSandbox UnderWayKind = "SANDBOX"
+	// Work that the agent has given to another seat.
+	UnderWayKindColleague UnderWayKind = "COLLEAGUE"
+	// A call that is made if a person approves it.
+	UnderWayKindApproval UnderWayKind = "APPROVAL"
+	// The stopped turn, whose program has not ended yet.
+	UnderWayKindTurn UnderWayKind = "TURN"
+)
+
+var AllUnderWayKind = []UnderWayKind{
+	UnderWayKindCall,
+	UnderWayKindSandbox,
+	UnderWayKindColleague,
+	UnderWayKindApproval,
+	UnderWayKindTurn,
+}
+
+func (e UnderWayKind) IsValid() bool {
+	switch e {
+	case UnderWayKindCall, UnderWayKindSandbox, UnderWayKindColleague, UnderWayKindApproval, UnderWayKindTurn:
+		return true
+	}
+	return false
+}
+
+func (e UnderWayKind) String() string {
+	return string(e)
+}
+
+func (e *UnderWayKind) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = UnderWayKind(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid UnderWayKind", str)
+	}
+	return nil
+}
+
+func (e UnderWayKind) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *UnderWayKind) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e UnderWayKind) MarshalJSON() ([]byte, error) {
 	var buf bytes.Buffer
 	e.MarshalGQL(&buf)
 	return buf.Bytes(), nil

@@ -74,7 +74,7 @@ func (t *Thread) add(m object, own bool) {
 	if !own && compareTS(shown.TS, t.waking.TS) > 0 {
 		return // it gets a turn of its own, if it is for the seat
 	}
-	if _, kind := postOf(m); own && kind == channel.KindReply && compareTS(shown.TS, t.lastReply) > 0 {
+	if _, kind := postOf(m); own && (kind == channel.KindReply || kind == channel.KindPerson) && compareTS(shown.TS, t.lastReply) > 0 {
 		t.lastReply = shown.TS
 	}
 	i, _ := slices.BinarySearchFunc(t.Messages, shown.TS, func(m ThreadMessage, ts string) int { return compareTS(m.TS, ts) })

@@ -27,6 +27,9 @@ type Index struct {
 	sorted   []*job.Summary          // replaced, never changed; nil if jobs has changed since
 	position follow.Position         // in MEMORIES, up to which jobs is current
 	listed   time.Time
+
+	kept   map[[2]string]bool // by seat and mail id; see Keeps
+	keptAt time.Time
 }
 
 // NewIndex returns an index that reads through r.
@@ -45,6 +48,31 @@ func (x *Index) Summaries(ctx context.Context) ([]*job.Summary, error) {
 		x.sorted = slices.SortedFunc(maps.Values(x.jobs), job.Older)
 	}
 	return x.sorted, nil
+}
+
+// keptFor is how old the answer of Keeps may be. Each caller who waits for mail asks once a second.
+const keptFor = 500 * time.Millisecond
+
+// Keeps reports whether some mail of a seat is kept for a person, who has not answered it.
+func (x *Index) Keeps(ctx context.Context, handle, mailID string) (bool, error) {
+	if err := x.lock.Acquire(ctx, 1); err != nil {
+		return false, err
+	}
+	defer x.lock.Release(1)
+	if time.Since(x.keptAt) > keptFor {
+		if err := x.refresh(ctx); err != nil {
+			return false, err
+		}
+		x.kept, x.keptAt = map[[2]string]bool{}, time.Now()
+		for _, s := range x.jobs {
+			if s.Taken() {
+				for _, id := range s.Taking.Kept {
+					x.kept[[2]string{s.Handle, id}] = true
+				}
+			}
+		}
+	}
+	return x.kept[[2]string{handle, mailID}], nil
 }
 
 // Erased takes out a job that a reader has found to be gone.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
@@ -96,6 +97,9 @@ func (w *work) status(v View, id ID) (Status, error) {
 	for _, j := range w.jobs {
 		s.Job = j.ID()
 		s.note(outcome.OfJob(j.State), j.Created)
+	}
+	if i := slices.IndexFunc(w.jobs, (*job.Summary).Taken); i >= 0 { // whatever else is open waits for the person too
+		s.Job, s.State, s.At = w.jobs[i].ID(), outcome.Waiting, timing.Later(s.At, w.jobs[i].Taking.At)
 	}
 	if s.State != "" || parked.IsZero() {
 		return s, nil

@@ -28,7 +28,7 @@ type Ref struct {
 	UntilPerson bool
 }
 
-// ErrPersonDecides means that work waits until a person approves a call or answers a question.
+// ErrPersonDecides means that work waits until a person approves a call, answers a question or replies herself.
 var ErrPersonDecides = errors.New("the work waits for a person")
 
 // TooLongError means that work has more turns than one request follows.
@@ -40,10 +40,11 @@ func (e *TooLongError) Error() string {
 
 // work is how far the turns that began with one mail have got.
 type work struct {
-	last   projections.Completion // before the first turn, only Handle and Next are set
-	turns  int
-	parked *projections.Parked // the mail last.Next, if it is parked or dropped
-	job    events.JobState     // of the job that last.Next resumes; "" if there is none, or it is not known
+	last    projections.Completion // before the first turn, only Handle and Next are set
+	turns   int
+	parked  *projections.Parked // the mail last.Next, if it is parked or dropped
+	job     events.JobState     // of the job that last.Next resumes, or that keeps it; "" if there is none, or it is not known
+	stalled bool                // nothing has completed for a while
 }
 
 func (r Ref) work() work { return work{last: projections.Completion{Handle: r.Handle, Next: r.ID}} }
@@ -85,6 +86,9 @@ func (in *Intake) result(ctx context.Context, w *work) (_ projections.Completion
 		}
 	}
 	p := w.parked
+	if p == nil && w.job == "" && w.stalled && in.isKept(ctx, handle, id) {
+		w.job = events.JobWaiting
+	}
 	if p == nil || w.turns == 0 && in.Resent(ctx, *p) {
 		return projections.Completion{}, false
 	}
@@ -97,6 +101,18 @@ func (in *Intake) result(ctx context.Context, w *work) (_ projections.Completion
 		failed.Epoch, failed.Owner, failed.Why = e.Epoch, e.Owner, "the mail was parked: "+p.Reason
 	}
 	return failed, true
+}
+
+// isKept reports whether mail is known to wait for a person who has taken its conversation.
+func (in *Intake) isKept(ctx context.Context, handle, id string) bool {
+	jobs, ok := in.Jobs.(interface {
+		Keeps(ctx context.Context, handle, mailID string) (bool, error)
+	})
+	if !ok {
+		return false
+	}
+	kept, _ := jobs.Keeps(ctx, handle, id) // it is asked again in a second
+	return kept
 }
 
 // parkedRecord reads p from DEAD, because the view does not keep who parked it.
@@ -153,6 +169,7 @@ func (in *Intake) await(ctx context.Context, ref Ref, progress func(work)) (proj
 		if err := in.View(ctx, w.advance); err != nil && !quiet { // else Await reports a view that stays unreadable
 			return projections.Completion{}, err
 		}
+		w.stalled = quiet
 		if c, found := in.result(ctx, &w); found {
 			return c, nil
 		}

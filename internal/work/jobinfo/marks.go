@@ -152,7 +152,7 @@ func (r *Reader) callMarks(ctx context.Context, j job.Record) (marks []outcome.M
 			if kind != outcome.SimilarCall && o.Call != s.Call {
 				call += ", as its approver changed it"
 			}
-			if !r.Sees(job.Record{Handle: o.Handle, Kind: o.Kind, State: o.State, To: o.To}) { // the warning must stay
+			if !r.Sees(o.Record()) { // the warning must stay
 				marks = append(marks, outcome.Mark{Kind: kind, Text: fmt.Sprintf("a job that you may not see %s %s", does, call)})
 				continue
 			}
