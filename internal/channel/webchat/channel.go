@@ -18,7 +18,9 @@ type Channel struct{ Store *Store }
 
 // Traits implements channel.Channel.
 func (Channel) Traits() channel.Traits {
-	return channel.Traits{Scheme: Scheme, Name: "the web chat", Advice: "check that the stream CHATS takes writes", Resend: channel.SameID}
+	return channel.Traits{
+		Scheme: Scheme, Name: "the web chat", Advice: "check that the stream CHATS takes writes", Resend: channel.SameID, ShowsName: true,
+	}
 }
 
 // Audience implements channel.Channel. A seat can write only to its own visitors.
@@ -32,8 +34,8 @@ func (Channel) Audience(role company.Role, to string) string {
 // Send implements channel.Channel.
 func (c Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 	v, _ := ParseVisitor(p.To) // Audience has checked it
-	e := Entry{ID: p.Key()[:32], From: FromNotice, Text: p.Text, Notice: p.Notice, At: time.Now().UTC()}
-	if p.Kind == channel.KindReply {
+	e := Entry{ID: p.Key()[:32], From: FromNotice, Text: p.Text, By: p.By, Notice: p.Notice, At: time.Now().UTC()}
+	if p.HasWords() {
 		e.From = FromAgent
 	}
 	if message, ok := strings.CutPrefix(p.ID, v.mailID("")); ok {

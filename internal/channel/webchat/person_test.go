@@ -6,10 +6,10 @@ import (
 	"path"
 	"reflect"
 	"testing"
-	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
@@ -96,8 +96,8 @@ func TestAPersonsReplyEndsTheWaitButNotTheAgentsWork(t *testing.T) {
 		b.say("m1", "hi")
 		m := r.stored()[0]
 		reply := func(id string) {
-			v, _ := webchat.ParseVisitor(m.Sender)
-			must(0, b.node.chats.Append(b.node.ctx, v, webchat.Entry{ID: id, From: webchat.FromAgent, By: "Ada", Text: "Hello", At: time.Now()}))
+			p := channel.Post{Seat: m.Handle, Kind: channel.KindPerson, ID: id, To: m.Baggage.ReplyTo, By: "Ada", Text: "Hello"}
+			must(webchat.Channel{Store: b.node.chats}.Send(b.node.ctx, p))
 		}
 		r.work(m.ID) <- preview.Event{Kind: preview.Waiting, Text: preview.ForPerson}
 		r.same(tab.news(), "ready", "visitor: hi", status("working"), status("person"))
