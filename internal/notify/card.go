@@ -2,6 +2,7 @@ package notify
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/channel"
@@ -20,21 +21,31 @@ const (
 	verbShow = "show"
 )
 
+func isConversation(v View) bool { return v.Conversation != nil }
+func isOtherJob(v View) bool     { return v.Conversation == nil }
+
 func title(views []View) string {
+	what := "conversations"
+	if slices.ContainsFunc(views, isOtherJob) {
+		what = "jobs"
+	}
 	switch waiting := countWaiting(views); {
 	case len(views) == 1 && waiting == 0:
 		return "No longer waiting: " + views[0].Heading()
 	case len(views) == 1:
 		return views[0].Heading()
 	case waiting < len(views):
-		return fmt.Sprintf("Waiting for you: %d of %d jobs", waiting, len(views))
+		return fmt.Sprintf("Waiting for you: %d of %d %s", waiting, len(views), what)
 	}
-	return fmt.Sprintf("%d jobs wait for you", len(views))
+	return fmt.Sprintf("%d %s wait for you", len(views), what)
 }
 
 // fields lists what a message says of one of n waits. It never shows a part of what is to be decided: whole reports
 // whether that fits into room.
 func fields(v View, n, room int) (all []channel.Field, whole bool) {
+	if v.Conversation != nil {
+		return conversationFields(v, n), true
+	}
 	add := func(label, text string, limit int) {
 		if text = oneLine(text); text != "" {
 			all = append(all, channel.Field{Label: label, Text: excerpt(text, limit)})
@@ -75,14 +86,14 @@ func fields(v View, n, room int) (all []channel.Field, whole bool) {
 	return all, whole
 }
 
-// Card returns a message with buttons. It has no link, since agents can read Slack.
+// Card returns a message with buttons. It has no link that decides, since agents can read Slack.
 func Card(id string, views []View) channel.Card {
 	card := channel.Card{Title: title(views)}
 	for i, v := range views {
 		s := channel.Section{Heading: v.Heading(), Ref: fmt.Sprint(id, "/", i)}
 		var whole bool
 		switch s.Fields, whole = fields(v, len(views), slackRoom); {
-		case v.Outcome != "":
+		case !v.decidable():
 		case !whole && len(views) > 1:
 			s.Buttons = []channel.Button{{Verb: verbShow, Label: "Show"}}
 		case !whole:
@@ -100,7 +111,7 @@ func Card(id string, views []View) channel.Card {
 	return card
 }
 
-// Letter returns the plain text of an e-mail, whose first line is its subject. urls has a link for each view, or is nil.
+// Letter returns the plain text of an e-mail, whose first line is its subject. urls has a link for each job to decide, or is nil.
 // Only our own words begin a line, and a link comes before what others wrote.
 func Letter(views []View, urls []string) string {
 	var out strings.Builder
@@ -115,7 +126,7 @@ func Letter(views []View, urls []string) string {
 			fmt.Fprintf(&out, "%d. %s\n\n", i+1, v.Heading())
 		}
 		switch {
-		case v.Outcome != "":
+		case !v.decidable():
 		case urls != nil:
 			out.WriteString("Read and decide:\n" + urls[i] + "\n\n")
 		default:
@@ -130,7 +141,12 @@ func Letter(views []View, urls []string) string {
 			}
 		}
 	}
-	out.WriteString("\nA reply decides nothing.")
+	if slices.ContainsFunc(views, isConversation) {
+		out.WriteString("\nA reply to this e-mail does not reach the customer.")
+	}
+	if slices.ContainsFunc(views, isOtherJob) {
+		out.WriteString("\nA reply decides nothing.")
+	}
 	if urls != nil {
 		out.WriteString(" Do not forward this message: whoever has a link decides in your name.")
 	}

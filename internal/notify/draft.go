@@ -39,21 +39,21 @@ func (x *courier) compose(ctx context.Context, c company.Company, n events.Notic
 	if n.Via == company.ViaSlack {
 		return &draft{card: new(Card(n.ID, views)), views: views}, nil
 	}
-	if c.URL == "" || countWaiting(views) == 0 {
+	if c.URL == "" || !slices.ContainsFunc(views, View.decidable) {
 		return &draft{text: Letter(views, nil), views: views}, nil
 	}
 	person, _ := c.Role(x.person)
-	var urls []string
-	var made []events.NoticeLink
+	urls, made := make([]string, len(views)), map[int]events.NoticeLink{}
 	for i := range views {
-		views[i].Renewed = n.Again
-		t := links.New(x.person)
-		urls, made = append(urls, c.URL+links.Path+string(t)), append(made, events.NoticeLink{Name: t.Name(), Proof: t.Proof(person.Email)})
+		if views[i].Renewed = n.Again; views[i].Conversation == nil {
+			t := links.New(x.person)
+			urls[i], made[i] = c.URL+links.Path+string(t), events.NoticeLink{Name: t.Name(), Proof: t.Proof(person.Email)}
+		}
 	}
 	err := x.changeNotice(ctx, n.ID, func(n *events.Notice) {
-		for i := range n.Jobs {
+		for i, link := range made {
 			kept := n.Jobs[i].Links
-			n.Jobs[i].Links = append(kept[max(0, len(kept)-maxLinks+1):], made[i])
+			n.Jobs[i].Links = append(kept[max(0, len(kept)-maxLinks+1):], link)
 		}
 	})
 	if err != nil {

@@ -20,6 +20,7 @@ import (
 // approvedJob is a fleet with one job, which ada has approved on a card. Edits of the card hang.
 type approvedJob struct {
 	notify.Editor
+	notify.Jobs
 	erased atomic.Bool
 	edits  chan edit
 }

@@ -17,6 +17,8 @@ const (
 	// After burstSize messages within burstWindow, further jobs wait that long for a digest.
 	burstSize   = 3
 	burstWindow = 30 * time.Second
+	// After burstSize messages about one wait, the customer's further mail waits that long, and twice as long each time.
+	firstPause = 5 * time.Minute
 
 	keepOver  = time.Hour // for how long a link still tells the outcome
 	maxListed = 2000      // jobs in one person's record; more wait for room
@@ -30,11 +32,30 @@ var digestSize = map[string]int{company.ViaSlack: 10, company.ViaEmail: 100}
 // Record is what one person has been sent.
 type Record = events.NoticesRecorded
 
-// A Wait is a job that a person may decide now.
+// A Wait is a job that a person may decide now, or a conversation in which she owes an answer.
 type Wait struct {
 	Seat, Job string
-	Launch    int
+	Launch    int  // of a sandbox; in a conversation, the number of the newest mail that waits
+	Earlier   int  // how many numbers before Launch belong to the same wait, which lasts until she replies
 	Reminder  bool // remind_after has passed
+}
+
+// waitOf returns what a job waits for, and since when.
+func waitOf(s *job.Summary) (w Wait, since time.Time, waits bool) {
+	w = Wait{Seat: s.Handle, Job: s.ID(), Launch: s.Launch}
+	t := s.Taking
+	if t == nil {
+		return w, s.Since, s.State == events.JobWaiting
+	}
+	if w.Launch, w.Earlier = t.Newest, len(t.Kept)-1; t.WaitingSince.Equal(s.Created) {
+		w.Earlier = t.Newest // back to the taking itself, which has the number 0
+	}
+	return w, t.WaitingSince, !t.WaitingSince.IsZero()
+}
+
+// covers reports whether j tells of w.
+func (w Wait) covers(j events.NoticeJob) bool {
+	return j.Job == w.Job && w.Launch-w.Earlier <= j.Launch && j.Launch <= w.Launch
 }
 
 type waitKey struct {
@@ -63,7 +84,11 @@ func Waits(c company.Company, jobs []*job.Summary, now time.Time) map[string][]W
 		if s.State != events.JobWaiting || !known {
 			continue
 		}
-		w := Wait{s.Handle, s.ID(), s.Launch, role.RemindAfter > 0 && now.Sub(s.Since) >= role.RemindAfter}
+		w, since, waiting := waitOf(s)
+		if !waiting {
+			continue
+		}
+		w.Reminder = role.RemindAfter > 0 && now.Sub(since) >= role.RemindAfter
 		rights := approval.Rights(c, s.Record())
 		people := []string{rights.Decider}
 		if w.Reminder {
@@ -110,14 +135,14 @@ func Plan(r Record, from string, addresses map[string]string, waits []Wait, now 
 		former, present := r.Addresses[n.Via], addresses[n.Via]
 		return former != "" && present != "" && former != present
 	})
-	open := map[waitKey]bool{}
+	open := map[string]Wait{}
 	for _, w := range waits {
-		open[waitKey{w.Job, w.Launch}] = true
+		open[w.Job] = w
 	}
 	listed := 0
 	for _, n := range r.Notices {
 		for i := range n.Jobs {
-			if j := &n.Jobs[i]; open[keyOf(*j)] {
+			if j := &n.Jobs[i]; open[j.Job].covers(*j) {
 				j.Over = time.Time{}
 			} else if j.Over.IsZero() {
 				j.Over = now
@@ -138,7 +163,7 @@ func Plan(r Record, from string, addresses map[string]string, waits []Wait, now 
 		if addresses[via] == "" {
 			continue
 		}
-		jobs := untold(r, via, waits)
+		jobs := untold(r, via, waits, listed < maxListed/2, now)
 		jobs = jobs[:max(0, min(len(jobs), digestSize[via], maxListed-listed))]
 		if len(jobs) > 0 && !inBurst(r, via, now) {
 			id := events.DigestAll(r.Handle, via, fmt.Sprint(jobs[0].Job, jobs[0].Launch, now.UnixNano()))[:24]
@@ -171,17 +196,32 @@ func overSince(n events.Notice, then time.Time) bool {
 	return !slices.ContainsFunc(n.Jobs, func(j events.NoticeJob) bool { return j.Over.IsZero() || j.Over.After(then) })
 }
 
-func untold(r Record, via string, waits []Wait) (jobs []events.NoticeJob) {
-	reminded := map[waitKey]bool{}
+// told is what one channel has said of a wait.
+type told struct {
+	times    int
+	last     time.Time
+	launch   int // the highest
+	reminded bool
+}
+
+// mayRepeat reports whether it is time to tell of more mail. A stranger decides how much of that there is.
+func (t told) mayRepeat(now time.Time) bool {
+	return t.times < burstSize || now.Sub(t.last)>>(t.times-burstSize) >= firstPause
+}
+
+// untold returns the waits that are due on a channel. Without spare room in the record, more mail is no reason: that
+// room is for the jobs of which the person knows nothing yet. Over must be up to date in r.
+func untold(r Record, via string, waits []Wait, spare bool, now time.Time) (jobs []events.NoticeJob) {
+	said := map[string]told{}
 	for _, n := range r.Notices {
 		for _, j := range n.Jobs {
-			if n.Via == via {
-				reminded[keyOf(j)] = reminded[keyOf(j)] || j.Reminder
+			if t := said[j.Job]; n.Via == via && j.Over.IsZero() {
+				said[j.Job] = told{t.times + 1, n.At, max(t.launch, j.Launch), t.reminded || j.Reminder}
 			}
 		}
 	}
 	for _, w := range waits {
-		if again, told := reminded[waitKey{w.Job, w.Launch}]; !told || w.Reminder && !again {
+		if t := said[w.Job]; t.times == 0 || w.Reminder && !t.reminded || w.Launch > t.launch && spare && t.mayRepeat(now) {
 			jobs = append(jobs, events.NoticeJob{Seat: w.Seat, Job: w.Job, Launch: w.Launch, Reminder: w.Reminder})
 		}
 	}

@@ -33,6 +33,7 @@ type Jobs interface {
 	Summaries(ctx context.Context) ([]*job.Summary, error)
 	Get(ctx context.Context, handle, id string) (job.Record, error)
 	Load(ctx context.Context, j job.Record, v events.JobData) ([]byte, error)
+	Said(ctx context.Context, j job.Record, m events.JobMessage) (events.Mail, error)
 }
 
 // An Explainer tells a person what she should know before she decides a job; *jobinfo.Reader does.

@@ -35,6 +35,8 @@ type View struct {
 	Marks     []outcome.Mark
 	Deadline  string
 
+	Conversation *Conversation // nil unless the job gives one to a person
+
 	// Lookups are only for the page, since Slack and mailboxes keep what they are sent. Nil: not recorded.
 	Lookups        []job.Lookup
 	EarlierLookups int
@@ -52,10 +54,15 @@ func countWaiting(views []View) (n int) {
 	return n
 }
 
+// decidable reports whether the person can end the wait with a button or a one-time link.
+func (v View) decidable() bool { return v.Outcome == "" && v.Conversation == nil }
+
 // Heading says who asks for what.
 func (v View) Heading() string {
 	heading := v.Seat + " has a question"
 	switch {
+	case v.Conversation != nil:
+		heading = v.Conversation.heading(v.Seat)
 	case v.Title != "": // it may begin with a stranger's value, which must not begin a line
 		heading = v.Seat + " asks: " + v.Title
 	case v.Tool != "":
@@ -94,6 +101,8 @@ func outcomeOf(c company.Company, person string, w events.NoticeJob, j job.Recor
 	switch {
 	case j.Kind == "":
 		return gone
+	case j.Taking != nil:
+		return outcomeOfTaking(c, person, w, j)
 	case j.State == events.JobWaiting && !answered:
 		if !mayDecide(c, person, approval.Rights(c, j)) {
 			return "This is no longer yours to decide."
@@ -141,7 +150,7 @@ func (s *Service) views(ctx context.Context, c company.Company, person string, w
 		records[i] = j
 	}
 	for i, j := range records { // last, because marks may use up the time, and a view can do without them
-		if views[i].Outcome == "" {
+		if views[i].decidable() {
 			views[i].Marks = marksOf(ctx, explainer, j)
 		}
 	}
@@ -150,6 +159,9 @@ func (s *Service) views(ctx context.Context, c company.Company, person string, w
 
 func (s *Service) view(ctx context.Context, c company.Company, explainer Explainer, person string, w events.NoticeJob, j job.Record) (v View, err error) {
 	v = View{NoticeJob: w, Outcome: outcomeOf(c, person, w, j), Tool: j.Tool, change: j.Change}
+	if j.Taking != nil {
+		return s.viewOfTaking(ctx, c, explainer, v, j)
+	}
 	load := func(data events.JobData) []byte {
 		loaded, failed := s.Jobs.Load(ctx, j, data)
 		err = cmp.Or(err, failed)
@@ -173,12 +185,17 @@ func (s *Service) view(ctx context.Context, c company.Company, explainer Explain
 	}
 	v.Rule, v.Requester = j.Rule, requesterOf(c, j)
 	b, err := explainer.Background(ctx, j)
-	v.From = b.Sender
-	if b.SenderName != "" { // the name is the sender's own choice, so it comes last
-		v.From = strings.TrimSpace(fmt.Sprintf("%s %q", b.Sender, b.SenderName))
-	}
+	v.From = writer(b.Sender, b.SenderName)
 	v.Request, v.Reason, v.Lookups, v.EarlierLookups = b.Message, b.Reason, b.Lookups, b.EarlierLookups
 	return v, err
+}
+
+// writer names who wrote some mail. The name is the sender's own choice, so it comes last.
+func writer(sender, name string) string {
+	if name == "" {
+		return sender
+	}
+	return strings.TrimSpace(fmt.Sprintf("%s %q", sender, name))
 }
 
 // requesterOf names the verified user of a job. That there is none is worth saying only where rules tell users apart.

@@ -28,6 +28,14 @@ func lines(text string) string {
 	return strings.Join(all, "\n")
 }
 
+// linkable matches a word that mail programs may let the reader click: one with a scheme, a host's name or its address.
+var linkable = regexp.MustCompile(`\S*(://|[.．｡]\pL[\pL\pM\d-]|\w。[A-Za-z]|\d\.\d+\.\d+\.\d)\S*`)
+
+var brackets = strings.NewReplacer("://", "[:]//", ".", "[.]", "。", "[.]", "．", "[.]", "｡", "[.]")
+
+// unlinked returns text in which addresses can be read, but not clicked.
+func unlinked(text string) string { return linkable.ReplaceAllStringFunc(text, brackets.Replace) }
+
 // excerpt returns the start of text, and says so if there is more.
 func excerpt(text string, limit int) string {
 	runes := []rune(text)
