@@ -41,6 +41,9 @@ func (f *fake) Send(_ context.Context, p channel.Post) (string, error) {
 			return "", err
 		}
 	}
+	if f.traits.Machine && p.By != "" {
+		p.Text = string(p.Completion.Reply)
+	}
 	if f.traits.Resend != channel.SameID || !slices.Contains(f.keys, p.Key()) {
 		f.keys, f.texts = append(f.keys, p.Key()), append(f.texts, p.Text)
 	}

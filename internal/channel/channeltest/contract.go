@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 // A Subject is a channel together with a fake of its outside service. All of it runs in a synctest bubble.
@@ -28,7 +29,7 @@ type Subject struct {
 	// To is the reply address if Say is nil.
 	To string
 	// Received returns what the recipient has got from the seat, in order, and without repeats that a receiver drops by
-	// their id. An entry must contain the post's text.
+	// their id. An entry must contain the post's text, and the name of a person who wrote it.
 	Received func() []string
 	// Lose makes the service fail the next post. If it is nil, the suite fails the call of Send.
 	Lose func(Loss)
@@ -59,6 +60,10 @@ func Run(t *testing.T, subject func(*testing.T) Subject) {
 	play("one answer each", oneAnswerEach)
 	play("notices", notices)
 	play("foreign addresses", foreignAddresses)
+	play("taken", taken)
+	for step := 1; step <= 6; step++ { // an attempt, a send and an end
+		play(fmt.Sprintf("taken after a kill at %d", step), func(f *fleet) { takenMeanwhile(f, step) })
+	}
 	for _, killed := range []bool{false, true} {
 		for _, stored := range []bool{false, true} {
 			play(fmt.Sprintf("store fails/stored=%t,killed=%t", stored, killed), func(f *fleet) { storeFails(f, stored, killed) })
@@ -69,6 +74,7 @@ func Run(t *testing.T, subject func(*testing.T) Subject) {
 	for loss, name := range []string{"nothing", "request", "response"} {
 		for step := range 13 {
 			play(fmt.Sprintf("lose %s/kill at %d", name, step), func(f *fleet) { postFails(f, Loss(loss), step) })
+			play(fmt.Sprintf("a person's reply/lose %s/kill at %d", name, step), func(f *fleet) { personsPostFails(f, Loss(loss), step) })
 		}
 	}
 }
@@ -140,9 +146,55 @@ func storeFails(f *fleet, stored, killed bool) {
 	f.expect("the answer")
 }
 
-// postFails checks that a reply arrives once. A channel that may duplicate sends again only in the gaps that it must.
 func postFails(f *fleet, loss Loss, killAt int) {
-	d := f.reply(f.receive(1), "the answer")
+	arrivesOnce(f, f.reply(f.receive(1), "the answer"), loss, killAt)
+}
+
+// personsPostFails begins when the job has stored the reply, so a kill at the first step leaves nothing but that.
+func personsPostFails(f *fleet, loss Loss, killAt int) {
+	d := f.personsReply(f.receive(1), "the answer")
+	f.give(d.Conversation)
+	arrivesOnce(f, d, loss, killAt)
+	for _, got := range f.Received() {
+		if !strings.Contains(got, d.Person) {
+			f.t.Errorf("the reply lacks the name %s: %s", d.Person, got)
+		}
+	}
+}
+
+// taken checks that the agent says nothing in a person's conversation, nor says it later, and that this is no failure.
+func taken(f *fleet) {
+	mail := f.receive(1)
+	reply, waiting, failed := f.reply(mail, "too late"), f.reply(mail, ""), f.reply(mail, "")
+	waiting.Notice, failed.Completion.Outcome = true, events.OutcomeFailed
+	for _, conversation := range []string{reply.Conversation, ""} {
+		f.give(conversation)
+		f.deliver(reply)
+		f.deliver(waiting)
+		f.deliver(failed)
+		f.restart()
+	}
+	f.deliver(f.reply(f.receive(2), "back again"))
+	f.expect("back again")
+}
+
+// takenMeanwhile checks that the successor of a node that was posting for the agent sends only the person's reply.
+func takenMeanwhile(f *fleet, killAt int) {
+	mail := f.receive(1)
+	d := f.reply(mail, "of the agent")
+	f.plan(0, killAt)
+	f.killedWhile(d)
+	f.give(d.Conversation)
+	want := f.Received()
+	f.restart()
+	f.deliver(d)
+	f.deliver(f.personsReply(mail, "of the person"))
+	f.expect(append(want, "of the person")...)
+}
+
+// arrivesOnce checks that a reply arrives once. A channel that may duplicate sends again only in the gaps that it must.
+// The second delivery is that of a holder whose predecessor died before it could note the end of the first.
+func arrivesOnce(f *fleet, d turn.Delivery, loss Loss, killAt int) {
 	f.plan(loss, killAt)
 	f.deliver(d)
 	f.restart()

@@ -1,6 +1,7 @@
 package channeltest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -38,8 +40,9 @@ type fleet struct {
 	mail    []events.Mail
 	fault   *storeFault
 	loss    Loss
-	killAt  int // steps until the node is killed; 0 for never
-	arrived int // sends that took effect
+	killAt  int    // steps until the node is killed; 0 for never
+	arrived int    // sends that took effect
+	taken   string // the conversation that a person has
 }
 
 func (f *fleet) stop() {
@@ -60,6 +63,8 @@ func (f *fleet) restart() {
 		Outbox: channel.NewOutbox(n, slog.New(slog.DiscardHandler)),
 		Role:   func(context.Context, string) (company.Role, bool) { return f.Role, true },
 		Fence:  func(string, uint64) error { return n.ctx.Err() },
+
+		UnlessTaken: f.unlessTaken,
 	}
 	n.router.Add(n)
 	f.node, f.traits = n, n.Traits()
@@ -79,6 +84,23 @@ func (f *fleet) plan(loss Loss, killAt int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.loss, f.killAt = loss, killAt
+}
+
+// give gives a conversation to a person, and any other back to the agent.
+func (f *fleet) give(conversation string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.taken = conversation
+}
+
+func (f *fleet) unlessTaken(_ context.Context, seat, conversation string, begin func() error) error {
+	f.mu.Lock()
+	taken := f.taken != "" && f.taken == conversation && seat == f.Role.Handle
+	f.mu.Unlock()
+	if taken {
+		return job.ErrTaken
+	}
+	return begin()
 }
 
 func (f *fleet) stored() []events.Mail {
@@ -126,11 +148,29 @@ func (f *fleet) receive(n int) events.Mail {
 }
 
 func (f *fleet) reply(m events.Mail, text string) turn.Delivery {
-	d := turn.Delivery{ReplyTo: m.Baggage.ReplyTo, Conversation: m.Conversation, Completion: events.TurnCompleted{
+	d := turn.Delivery{ReplyTo: m.Baggage.ReplyTo, Conversation: cmp.Or(m.Conversation, "c"), Completion: events.TurnCompleted{
 		Handle: f.Role.Handle, EventID: m.ID, EventIDs: []string{m.ID}, Outcome: events.OutcomeDone, Reply: []byte(strconv.Quote(text)),
 	}}
 	d.Tenure.Lease.ID = f.Role.Handle
 	return d
+}
+
+// personsReply is what a taking delivers. Its id is the job's, and no channel has seen it.
+func (f *fleet) personsReply(m events.Mail, text string) turn.Delivery {
+	m.ID = job.NextReplyID(job.NewTaking(f.Role.Handle, events.RowKey("taking"), m.Conversation, job.CustomerOf(m), "olga", "olga", time.Now()))
+	d := f.reply(m, "")
+	d.Person, d.Completion.Reply = "olga", fmt.Appendf(nil, `{"text":%q,"by":"olga"}`, text)
+	return d
+}
+
+// killedWhile offers d once, and waits for the kill that is planned.
+func (f *fleet) killedWhile(d turn.Delivery) {
+	f.t.Helper()
+	_, _ = f.node.router.Deliver(f.node.ctx, d) // the successor learns the outcome
+	if retry.Sleep(f.node.ctx, time.Hour) {
+		f.t.Fatal("the post has fewer steps than the suite counts on")
+	}
+	f.stop()
 }
 
 // deliver offers d until it has ended, as the seat's holders do.
