@@ -153,6 +153,15 @@ var approvalForgeries = []forgery{
 	{audit.RuleMemory, "made the unapproved call", func(s *shop) { s.add(with(s.request(), func(j *job) { j.Outcome = events.JobMade })) }},
 	{audit.RuleMemory, "approved what is no call", func(s *shop) { s.add(with(s.approval("ada", "decide"), func(j *job) { j.Kind = events.JobQuestion })) }},
 
+	{audit.RuleTaken, "began a call", func(s *shop) { s.add(s.taking("m1"), s.agentCall("m1")) }},
+	{audit.RuleTaken, "began a call", func(s *shop) { s.add(s.taking(), s.agentCall("m1"), s.taking("m1")) }},
+	{audit.RuleTaken, "began a call", func(s *shop) {
+		s.add(with(s.request(), func(j *job) { j.Conversation = "c" }), s.taking(), s.agentCall(s.request().ID()+".finished"))
+	}},
+	{audit.RuleTaken, "has its conversation again", func(s *shop) {
+		s.add(s.taking(), with(s.taking(), func(j *job) { j.State = events.JobReady }), s.taking())
+	}},
+
 	{audit.RuleApproval, "no approval had released", func(s *shop) { s.add(s.request(), s.resume("r", refundArgs)) }},
 	{audit.RuleApproval, "no approval had released", func(s *shop) { s.add(s.request(), s.callRow("r")) }},
 	{audit.RuleApproval, "a second time", func(s *shop) { s.release(); s.add(s.resume("r1", refundArgs), s.resume("r2", refundArgs)) }},

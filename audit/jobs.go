@@ -22,6 +22,8 @@ type jobFacts struct {
 	requested     string // the same for the call that was asked for, which only its approval may replace
 	inline        bool   // call was made from the arguments, and not from the digests of their parts
 	launch, round int
+	conversation  string
+	returned      bool // it gave a conversation to a person, who has it no more
 
 	approved, denied bool
 	void             bool // its approval was taken back before the call
@@ -44,6 +46,7 @@ func factsOf(j job.Record) jobFacts {
 	f := jobFacts{
 		kind: j.Kind, end: j.End, created: j.Created, tool: j.Tool, call: approval.CallOf(j), requested: approval.RequestOf(j), inline: len(j.Args.Bytes) > 0,
 		launch: j.Sandbox.Launch, round: j.Round, approved: j.Approved, denied: j.Outcome == events.JobDenied, spent: j.Spent,
+		conversation: j.Conversation, returned: j.Taking != nil && !job.Taken(j),
 	}
 	if j.Kind == events.JobApproval {
 		f.void = !j.Approved && j.Outcome == events.JobFailed
@@ -78,6 +81,9 @@ func (a *Auditor) job(rec events.Recorded, e job.Record) {
 	}
 	h.jobFacts, h.last = now, rec.Seq
 	h.versions++
+	if e.Taking != nil {
+		a.taking(rec.Seq, e, before.returned)
+	}
 	wrong := cmp.Or(now.contradiction(before), now.redecision(before))
 	if e.Outcome == events.JobMade && !e.Spent {
 		wrong = "made the unapproved call of"

@@ -27,6 +27,13 @@ var lookalikes = map[string]func(*shop){
 			s.add(e)
 		}
 	},
+	"calls beside a taking": func(s *shop) {
+		s.add(s.agentCall("stopped"), s.taking("stopped"), s.agentCall("other"), with(s.taking("stopped"), func(j *job) { j.State = events.JobReady }), s.agentCall("stopped"))
+	},
+	"an approved call in a taken conversation": func(s *shop) {
+		here := func(j *job) { j.Conversation = "c" }
+		s.add(s.taking(), with(s.request(), here), with(s.approval("ada", "decide"), here), with(s.spent(), here), s.callRow("r"))
+	},
 	"arguments that were redacted": func(s *shop) {
 		s.release()
 		s.add(with(s.resume("r", `{"order":"[secret]"}`), func(e *events.TurnRecorded) { e.Steps[1].Redacted = true }))

@@ -21,6 +21,8 @@ type memory struct {
 	doubted   bool                      // the newest could not be read
 	unproven  []unproven
 	jobs      map[string]*jobHistory // by key
+	takings   map[string]*taking     // those that are open, by key
+	called    map[string]lastCall    // by mail, while any is open; the stream has the calls of unfinished work only
 }
 
 // unproven are the changes of a tenure whose takeover the history lacks.
@@ -38,7 +40,7 @@ const advice = "; only nodes may write to MEMORIES, so find out who did, and see
 func (a *Auditor) memory(handle string) *memory {
 	m := a.memories[handle]
 	if m == nil {
-		m = &memory{jobs: map[string]*jobHistory{}}
+		m = &memory{jobs: map[string]*jobHistory{}, takings: map[string]*taking{}, called: map[string]lastCall{}}
 		a.memories[handle] = m
 	}
 	return m
@@ -92,6 +94,7 @@ func (a *Auditor) remembered(rec events.Recorded, e events.MemoryEvent) {
 		a.callRow(e.Handle, e.OutsideCall)
 		return
 	case events.CallBegun:
+		a.callWhileTaken(rec.Seq, e)
 		a.callRow(e.Handle, e.OutsideCall)
 	case events.EpisodeRecorded:
 		a.called(e)

@@ -43,6 +43,7 @@ const (
 	RuleUsage      Rule = "usage"      // a charge comes from no holder of the seat, or contradicts another
 	RuleSteps      Rule = "steps"      // a turn's steps come from no tenure, or contradict each other
 	RuleApproval   Rule = "approval"   // a call lacks its one decision by somebody who was entitled
+	RuleTaken      Rule = "taken"      // the agent began a call in a conversation that a person had
 	RuleErasure    Rule = "erasure"    // an erasure went on without its request, or after its end
 	RuleBlock      Rule = "block"      // a sender was blocked twice, or unblocked without a block
 )
