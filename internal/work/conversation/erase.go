@@ -4,7 +4,7 @@ import "context"
 
 // Erasures says which turns are an erased customer's; *erased.Turns does.
 type Erasures interface {
-	// Read returns a number that is greater after each erasure that may remove something.
+	// Read returns a number that changes with each erasure that may remove something.
 	Read(ctx context.Context) (due uint64, err error)
 	Completion(handle string, position uint64, mail, chains []string) bool
 	Record(handle, work string, mail, chains []string) bool
@@ -25,7 +25,7 @@ func (x *Index) erase(ctx context.Context) error {
 		return err
 	}
 	for _, j := range x.journals() {
-		if j.prefix == "" || j.erased >= due {
+		if j.prefix == "" || j.erased == due {
 			continue
 		}
 		if err := x.scrub(j, x.erased); err != nil {

@@ -12,8 +12,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
@@ -234,6 +237,46 @@ func TestStartReadsOnlyWhatIsNew(t *testing.T) {
 	d.must(d.records().Erase(t.Context(), "shop", events.DigestAll("m2"))) // so only the files have it
 	d.restart()
 	d.finds("wedding", "c")
+}
+
+func TestStreamThatWasSetBackIsReadAgain(t *testing.T) {
+	d := newDesk(t)
+	d.talk("shop", in("c"), "hello", "")
+	info, err := d.store.Stream(events.StreamTurns).Info(t.Context())
+	d.must(err)
+	d.talk("shop", in("c"), "wedding", "")
+	d.finds("wedding", "c")
+	d.store.(*broker.Memory).Restore(events.StreamTurns, info.Last)
+	d.restart()
+	d.finds("wedding", "")
+	d.finds("hello", "c")
+}
+
+// The purge spares an older message, as it does a backup's marker.
+func TestPurgedRecordIsNotFound(t *testing.T) {
+	d := newDesk(t)
+	turns, subjects := d.store.Stream(events.StreamTurns), d.store.Subjects()
+	_, err := turns.Append(t.Context(), events.Write{Subject: subjects.Marker(events.StreamTurns, "backup"), Data: []byte("{}")})
+	d.must(err)
+	d.talk("shop", in("c"), "wedding", "")
+	d.finds("wedding", "c")
+	d.must(turns.Purge(t.Context(), subjects.Turns("", "", "", ""), 100))
+	d.finds("wedding", "")
+}
+
+// More messages than are read one by one, so a consumer with several filters reads them.
+func TestIndexReadsFromNATS(t *testing.T) {
+	d := newDesk(t)
+	d.store = natstest.R1(t).Store(0)
+	leveltest.Raise(t, d.store)
+	d.restart()
+	for i := range 40 {
+		d.talk("shop", in(fmt.Sprint("c", i)), fmt.Sprintf("order A-%d.", i), "")
+	}
+	d.finds("A-17.", "c17")
+	d.talk("shop", in("last"), "about A-17.", "")
+	d.restart()
+	d.finds("A-17.", "last c17")
 }
 
 func TestOldestConversationsMakeRoom(t *testing.T) {
