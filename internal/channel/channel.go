@@ -38,7 +38,8 @@ type Traits struct {
 	Advice  string // what an operator should check when a post is given up
 	Resend  Resend
 	Timeout time.Duration // of one Send; 0 for 10 s
-	// Machine says that a program reads the posts. It gets each outcome, also one without text, and no notices.
+	// Machine says that a program reads the posts. It gets each outcome, also one without text, and of the notices
+	// only that of an escalation.
 	Machine bool
 	// ShowsName says that the channel shows Post.By itself. Otherwise the name is put above the text.
 	ShowsName bool

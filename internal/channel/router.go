@@ -191,7 +191,7 @@ func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
 		}
 	}
 	p.Notice = p.notice()
-	ends := p.HasWords() || p.Kind == KindApology
+	ends := p.HasWords() || p.Kind == KindApology || p.Kind == KindEscalated
 	if machine := c.Traits().Machine; machine && !ends || !machine && p.Text == "" && p.Notice == "" {
 		return nil, true
 	}

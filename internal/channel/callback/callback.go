@@ -116,6 +116,10 @@ func payload(p channel.Post) ([]byte, error) {
 			body.Reply = p.Completion.Reply
 		}
 	}
+	if p.Kind == channel.KindEscalated { // a help desk passes the text on, and calls its staff
+		body.Outcome = events.OutcomeDone
+		body.Reply, _ = json.Marshal(map[string]any{"text": p.Text, "escalated": true}) // these always encode
+	}
 	return json.Marshal(body)
 }
 
