@@ -2,6 +2,9 @@ package graph_test
 
 import (
 	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"strconv"
 	"strings"
 	"testing"
@@ -62,6 +65,31 @@ func TestBlocksAreBounded(t *testing.T) {
 	for field, want := range map[string]string{`blockSender(id: "new")`: "too_many_blocks", `blockSender(id: "7")`: `"blocked":true`, `unblockSender(id: "new")`: `"blocked":false`} {
 		if got := post(graph.New(deps), request(`mutation { `+field+` { blocked } }`, nil)); !strings.Contains(got.Raw, want) {
 			t.Errorf("%s: got %s, want %s", field, got.Raw, want)
+		}
+	}
+}
+
+func TestTheExportOfASenderIsForAdmins(t *testing.T) {
+	for _, c := range []struct {
+		role, body string
+		want       int
+	}{
+		{"admin", `{"id":"kim"}`, http.StatusOK},
+		{"admin", `{"id":""}`, http.StatusBadRequest},
+		{"admin", `kim`, http.StatusBadRequest},
+		{"operate", `{"id":"kim"}`, http.StatusForbidden},
+	} {
+		deps := acme(t).deps(t)
+		deps.Tokens = tokens(t, "ann:"+annsToken+" "+c.role)
+		deps.ExportSender = func(_ context.Context, w io.Writer, sender string) error {
+			_, err := io.WriteString(w, "all of "+sender)
+			return err
+		}
+		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "http://localhost/senders/export", strings.NewReader(c.body))
+		r.Header.Set("Authorization", "Bearer "+annsToken)
+		graph.New(deps).ServeHTTP(w, r)
+		if w.Code != c.want || (w.Body.String() == "all of kim") != (c.want == http.StatusOK) {
+			t.Errorf("%s sends %s: got %d %s, want %d", c.role, c.body, w.Code, w.Body, c.want)
 		}
 	}
 }
