@@ -14,8 +14,9 @@ import (
 
 // exportSender returns what implements graph.Deps.ExportSender.
 func (n *Node) exportSender(e *eraser.Eraser, chats *webchat.Store) func(context.Context, io.Writer, string) error {
+	jobs := jobhost.Reader{Store: n.Store}
 	stores := dossier.Stores{
-		Subjects: n.Store.Subjects(), JobValue: jobhost.Reader{Store: n.Store}.Load, Files: n.blobs().Each,
+		Subjects: n.Store.Subjects(), JobValue: jobs.Load, Said: jobs.Said, Files: n.blobs().Each,
 		Messages: func(ctx context.Context, st events.Stream, positions []uint64) ([]events.Message, error) {
 			return n.Store.Stream(st).GetEach(ctx, positions...)
 		},

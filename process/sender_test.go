@@ -2,6 +2,7 @@ package process_test
 
 import (
 	"archive/zip"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -14,7 +15,10 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/fleet/blob"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/work/attach"
 )
 
 func (s *sagaShop) expectAnswer(node, query, want string) string {
@@ -141,4 +145,72 @@ func TestExportOnlyCountsWhatIsShared(t *testing.T) {
 			t.Errorf("the export has %v, and leaves out %v", summary.Written, summary.Shared)
 		}
 	})
+}
+
+// take gives the conversation "thread" of support to ada.
+func (s *sagaShop) take() {
+	s.t.Helper()
+	s.expectAnswer("a", `mutation { takeConversation(handle: "support", conversation: "thread", for: "ada") { __typename ... on Refused { message } } }`, "Accepted")
+}
+
+func inThread(m *events.Mail) { m.Conversation, m.Baggage.ReplyTo = "thread", "callback:desk" }
+
+func TestExportAndErasureReachATakenConversation(t *testing.T) {
+	t.Parallel()
+	for _, scope := range []string{"seat", "sender", "conversation"} {
+		inBubble(t, scope, func(t *testing.T) {
+			s := newSagaShop(t, 1, scope)
+			files := attach.Store{Blobs: &blob.Store{Broker: s.Conn}, Level: func(context.Context) (int, error) { return level.Max, nil }, Mode: func(string) events.ScopeMode { return "" }}
+			s.write("zelda", "support", "1", "before", inThread)
+			s.take()
+			s.write("zelda", "support", "2", "answered", inThread)
+			s.expectAnswer("a", `mutation { replyToConversation(handle: "support", conversation: "thread", text: "Dear zelda") { __typename ... on Refused { message } } }`, "Accepted")
+			s.write("zelda", "support", "3", "waiting", inThread, func(m *events.Mail) {
+				if err := files.Add(t.Context(), m, "zelda.txt", "text/plain", strings.NewReader("A file of zelda")); err != nil {
+					t.Fatal(err)
+				}
+			})
+			exported, summary := s.exportSender("zelda@c.example")
+			for _, want := range []string{"before zelda", "answered zelda", "Dear zelda", "waiting zelda"} {
+				if !strings.Contains(exported["records.json"], want) {
+					t.Errorf("her records lack %q", want)
+				}
+			}
+			if len(summary.Shared) > 0 || exported["files/1/zelda.txt"] != "A file of zelda" {
+				t.Errorf("the export leaves out %v, and has the files %v", summary.Shared, summary.Files)
+			}
+			s.mutate("a", `erase(sender: "zelda@c.example", `+sagaReceipt)
+			s.Until(s.erased)
+			s.Advance(time.Minute)
+			s.expectGone("a", "zelda")
+			if n := s.runs(sagaID("zelda", "3")); n > 0 {
+				t.Errorf("her kept mail ran %d times", n)
+			}
+		})
+	}
+}
+
+func TestErasingOneOfATakenConversationSparesTheOther(t *testing.T) {
+	t.Parallel()
+	for _, order := range [][]string{{"zelda", "boris"}, {"boris", "zelda"}} {
+		inBubble(t, order[0]+" first", func(t *testing.T) {
+			s := newSagaShop(t, 1, "conversation")
+			together := func(m *events.Mail) { m.Conversation = "thread" } // a reply that cannot be posted would hold the next turn up
+			s.write(order[0], "support", "1", "before", together)
+			s.take()
+			for _, who := range order {
+				s.write(who, "support", "2", "waiting", inThread)
+			}
+			if exported, summary := s.exportSender("zelda@c.example"); summary.Shared[streams.Jobs] != 1 || strings.Contains(fmt.Sprint(exported), "boris") {
+				t.Errorf("her export leaves out %v, and has %s", summary.Shared, exported)
+			}
+			s.mutate("a", `erase(sender: "zelda@c.example", `+sagaReceipt)
+			s.Until(s.erased)
+			s.Advance(time.Minute)
+			s.expectGone("a", "zelda")
+			if hers, his := s.runs(sagaID("zelda", "2")), s.runs(sagaID("boris", "2")); hers != 0 || his != 1 {
+				t.Errorf("her kept mail ran %d times, and his %d", hers, his)
+			}
+		})
+	}
 }

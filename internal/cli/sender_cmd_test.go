@@ -3,6 +3,8 @@ package cli
 import (
 	"archive/zip"
 	"bytes"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -44,10 +46,14 @@ func TestSenderCommands(t *testing.T) {
 		"refused":    {"export kim -f FILE", 400, `{"errors":[{"message":"kim is a seat","extensions":{"code":"BAD_REQUEST"}}]}`, exit.Failed, "kim is a seat", false},
 		"to stdout":  {"export kim -f -", 200, "", exit.Usage, "name a file", false},
 	} {
-		node, file := newRecordedNode(t), filepath.Join(t.TempDir(), "kim.zip")
-		node.replies = []reply{{tc.status, tc.body, false}}
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(tc.status)
+			w.Write([]byte(tc.body))
+		}))
+		t.Cleanup(node.Close)
+		file := filepath.Join(t.TempDir(), "kim.zip")
 		var out bytes.Buffer
-		code := program().run(t.Context(), strings.Fields("--addr "+node.server.URL+" sender "+strings.Replace(tc.args, "FILE", file, 1)), strings.NewReader(""), &out, &out)
+		code := program().run(t.Context(), strings.Fields("--addr "+node.URL+" sender "+strings.Replace(tc.args, "FILE", file, 1)), strings.NewReader(""), &out, &out)
 		if _, err := os.Stat(file); code != tc.code || !strings.Contains(out.String(), tc.want) || (err == nil) != tc.writes {
 			t.Errorf("%s: exit code %d, and the file: %v\n%s", name, code, err, out.String())
 		}

@@ -84,6 +84,9 @@ func (s *Search) classify(t Trace) *candidate {
 	}
 	c.own = inScope || c.named && !t.merged || s.is(events.EraseSender, t.about) || s.is(events.EraseConversation, t.Conversation) ||
 		s.is(events.EraseSender, t.asker)
+	if c.own && len(t.kept) > 0 {
+		c.Chains = s.ownChains(t)
+	}
 	if s.kind != events.EraseSender || s.subject == "" {
 		return c
 	}
@@ -240,7 +243,7 @@ func (s *Search) mailOf(c *candidate) (tokens []string) {
 	for _, id := range c.Mail {
 		tokens = append(tokens, events.MailToken(c.Seat, id))
 	}
-	return tokens
+	return append(tokens, s.keptMailOf(c)...)
 }
 
 // Take returns the messages that were found since the last call, and the event that names them. They are in the order

@@ -48,6 +48,9 @@ type Trace struct {
 	links   []link   // it belongs to whom any of these does
 	sources []link   // it belongs to whom all of these do
 	work    []string // keys of the rows, jobs and work that belong to whom it does
+
+	kept   []keptMail // of a taking
+	newest string     // the sender of a taking's newest mail
 }
 
 // A link is a token of an events.ErasureFound, behind a letter for its kind. Senders choose the ids of mail, so the kinds must
@@ -250,6 +253,9 @@ func (t *Trace) job(j events.JobRecorded) {
 			t.Mail = append(t.Mail, id)
 			t.linkMail(id)
 		}
+	}
+	if j.Taking != nil {
+		t.taking(j)
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/fleet/blob"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/work/attach"
 )
@@ -32,6 +33,8 @@ type Stores struct {
 	Subjects events.Subjects
 	Messages func(ctx context.Context, st events.Stream, positions []uint64) ([]events.Message, error)
 	JobValue func(context.Context, events.JobRecorded, events.JobData) ([]byte, error)
+	// Said reads a message of a taking.
+	Said func(context.Context, events.JobRecorded, events.JobMessage) (events.Mail, error)
 	// Files calls each with the files of one mail.
 	Files func(ctx context.Context, g blob.Group, each func(data []byte) error) error
 	// Chat calls each with the entries of the sender's web chat, if she has one.
@@ -178,14 +181,35 @@ func (w *writer) stream(ctx context.Context, st events.Stream, traces []erasure.
 			return err
 		}
 		for _, m := range msgs {
-			r, err := w.recordOf(ctx, at[m.Seq].Seat, m)
-			if err == nil && r.Data != nil {
-				w.written.add(at[m.Seq])
-				err = add(r)
-			}
-			if err != nil {
+			if err := w.message(ctx, at[m.Seq], m, add); err != nil {
 				return err
 			}
+		}
+	}
+	return nil
+}
+
+// message adds the record of a stored message, if it has one, and those of the messages that a taking keeps.
+func (w *writer) message(ctx context.Context, t erasure.Trace, m events.Message, add func(record) error) error {
+	r, err := w.recordOf(ctx, t.Seat, m)
+	if err != nil || r.Data == nil {
+		return err
+	}
+	w.written.add(t)
+	if err := add(r); err != nil {
+		return err
+	}
+	j, _ := r.Data.(jobRecord)
+	for _, kept := range job.Messages(j.JobRecorded) {
+		mail, err := w.Said(ctx, j.JobRecorded, kept)
+		if errors.Is(err, events.ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if err := add(record{Seat: t.Seat, Type: "kept-message", At: kept.At, Data: w.mail(mail)}); err != nil {
+			return err
 		}
 	}
 	return nil

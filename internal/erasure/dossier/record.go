@@ -13,7 +13,7 @@ import (
 // A record is one element of records.json. Without Data it is not written.
 type record struct {
 	Seat string    `json:"seat"`
-	Type string    `json:"type"` // the name of its event, "mail" or "web-chat-entry"
+	Type string    `json:"type"` // the name of its event, "mail", "kept-message" or "web-chat-entry"
 	At   time.Time `json:"at"`
 	Data any       `json:"data"`
 }
@@ -21,7 +21,7 @@ type record struct {
 // recordOf returns a stored message as people can read it.
 func (w *writer) recordOf(ctx context.Context, seat string, m events.Message) (record, error) {
 	if m.Stream == events.StreamMail {
-		return record{Seat: seat, Type: "mail", At: m.At, Data: w.mail(m)}, nil
+		return record{Seat: seat, Type: "mail", At: m.At, Data: w.storedMail(m)}, nil
 	}
 	stored, err := events.Decode(w.Subjects, m)
 	if err != nil {
@@ -33,7 +33,7 @@ func (w *writer) recordOf(ctx context.Context, seat string, m events.Message) (r
 	r := record{Seat: seat, Type: events.Name(stored.Event), At: m.At}
 	switch e := stored.Event.(type) {
 	case events.MailParked:
-		r.Data = w.mail(events.Message{Subject: w.Subjects.Mail(e.Handle, e.Mailbox), Header: e.Header, Data: e.Data})
+		r.Data = w.storedMail(events.Message{Subject: w.Subjects.Mail(e.Handle, e.Mailbox), Header: e.Header, Data: e.Data})
 	case events.TurnRecorded:
 		r.Data = w.turn(e)
 	case events.JobRecorded:
@@ -73,10 +73,15 @@ type mailRecord struct {
 	Data         any                 `json:"data"`
 }
 
-func (w *writer) mail(msg events.Message) mailRecord {
-	m, _ := events.DecodeMail(w.Subjects, msg) // mail on which no turn can run still has its data
+func (w *writer) storedMail(msg events.Message) mailRecord {
+	m, _ := events.DecodeMail(w.Subjects, msg)
+	m.Data = msg.Data // also of mail that cannot be read
+	return w.mail(m)
+}
+
+func (w *writer) mail(m events.Mail) mailRecord {
 	w.noteNames(m.Attachments)
-	return mailRecord{m.ID, m.Type, m.Conversation, m.Sender, m.SenderName, m.Attachments, readable(msg.Data)}
+	return mailRecord{m.ID, m.Type, m.Conversation, m.Sender, m.SenderName, m.Attachments, readable(m.Data)}
 }
 
 // turn returns steps without the agent's instructions, which quote what the seat remembers of other customers too.
