@@ -53,7 +53,11 @@ func (q queryResolver) FindConversations(ctx context.Context, handle *string, st
 		}
 		query.State = outcome.Waiting
 	}
-	open, known, err := q.openWork(ctx, query.Seats, nil)
+	kept := newestKept
+	if query.Search != "" {
+		kept = job.MaxKept
+	}
+	open, known, err := q.openWorkWith(ctx, query.Seats, nil, kept)
 	if err != nil {
 		return nil, err
 	}
@@ -280,7 +284,7 @@ func conversationCosts(c *generated.ComplexityRoot) {
 		return listCost(child+costLogRead, first, 30) + costDocument // it reads the open mail
 	}
 	c.Query.Conversation = func(child int, _ string, _, _ *string) int { return child + costDocument }
-	c.ConversationStatus.Messages = func(child int, last *int) int { return listCost(child+costLogRead, last, 50) }
+	c.ConversationStatus.Messages = func(child int, last *int) int { return listCost(child+costLogRead, last, 50) + costDocument }
 	takingCosts(c)
 	c.ConversationStatus.Turns = func(child int, first *int, _ *string) int { return listCost(child+costLogRead, first, 20) }
 	c.Turn.Messages = func(child int) int { return child + costReply/2 }

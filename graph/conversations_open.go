@@ -7,16 +7,20 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 // What one request reads of open mail, at most. Each message is a read of the log's leader.
 const (
 	maxOpenWaiting = 1000
 	maxOpenParked  = 200
+	maxOpenKept    = 500 // mail that jobs keep for people
 	maxOpenBytes   = 16 << 20
 )
 
@@ -25,12 +29,21 @@ type openReader struct {
 	deps    *Deps
 	only    *conversation.ID // nil for all conversations
 	open    conversation.Open
+	takings []*job.Summary // that are open, oldest first
 	bytes   int
 	partial bool
 }
 
+// newestKept is how much of the mail that is kept for a person tells the customer's question. Some may be an operator's.
+const newestKept = 3
+
 // openWork reads waiting mail, parked mail and jobs. known is false if it had to leave out mail.
 func (q queryResolver) openWork(ctx context.Context, seats func(string) bool, only *conversation.ID) (_ conversation.Open, known bool, _ error) {
+	return q.openWorkWith(ctx, seats, only, newestKept)
+}
+
+// openWorkWith is openWork with that many of the newest mails that each taking keeps.
+func (q queryResolver) openWorkWith(ctx context.Context, seats func(string) bool, only *conversation.ID, kept int) (_ conversation.Open, known bool, _ error) {
 	c, _ := q.deps.Company.Company()
 	var handles []string
 	for _, role := range c.Roles {
@@ -54,9 +67,59 @@ func (q queryResolver) openWork(ctx context.Context, seats func(string) bool, on
 		if j.State == events.JobEnded || !seats(j.Handle) || !r.wants(j.Handle, j.Thread.Conversation, "") || hersOnly && !q.isWithCaller(ctx, j) {
 			continue
 		}
-		r.open.AddJob(j)
+		if r.open.AddJob(j); j.Taken() && j.Taking.Newest > 0 {
+			r.takings = append(r.takings, j)
+		}
+	}
+	if err == nil && kept > 0 {
+		err = r.readKept(ctx, kept)
 	}
 	return r.open, !r.partial, err
+}
+
+// readKept reads up to each of the newest mails that wait in a taking, and begins with the newest taking.
+func (r *openReader) readKept(ctx context.Context, each int) error {
+	left := maxOpenKept
+	for _, s := range slices.Backward(r.takings) {
+		if left <= 0 || r.bytes > maxOpenBytes {
+			r.partial = true
+			return nil
+		}
+		j, err := r.deps.Jobs.Get(ctx, s.Handle, s.ID())
+		if err != nil && !refusal.Is(err, refusal.UnknownJob) { // else it was erased
+			return err
+		}
+		waiting := slices.DeleteFunc(slices.Clone(job.Messages(j)), func(m events.JobMessage) bool { return m.IsReply() || m.Done })
+		for _, m := range newest(waiting, each) {
+			mail, found, err := r.deps.said(ctx, j, m)
+			if err != nil {
+				return err
+			}
+			if left--; found {
+				r.bytes += len(mail.Data)
+				r.open.AddKept(mail)
+			}
+		}
+	}
+	return nil
+}
+
+// newest returns the last n items.
+func newest[T any](items []T, n int) []T { return items[max(len(items)-n, 0):] }
+
+// said reads a message of a taking. found is false if it was erased.
+func (d *Deps) said(ctx context.Context, j job.Record, m events.JobMessage) (_ events.Mail, found bool, _ error) {
+	jobs, ok := d.Jobs.(interface { // Jobs cannot gain methods
+		Said(context.Context, job.Record, events.JobMessage) (events.Mail, error)
+	})
+	if !ok {
+		return events.Mail{}, false, model.Unavailablef("this node cannot read the mail that is kept for a person")
+	}
+	mail, err := jobs.Said(ctx, j, m)
+	if errors.Is(err, events.ErrNotFound) {
+		return mail, false, nil
+	}
+	return mail, err == nil, err
 }
 
 func (r *openReader) wants(handle, key, mail string) bool {

@@ -28,11 +28,16 @@ import (
 func messageOf(m conversation.Message) *model.Message {
 	out := &model.Message{
 		ID: m.ID, Type: m.Type, From: text(m.Author()), FromName: text(m.SenderName), At: m.At, Data: model.JSON(m.Data),
-		State: upperCase[model.ConversationState](m.State), Why: text(m.Why), Attachments: []*model.Attachment{},
+		State: upperCase[model.ConversationState](m.State), Why: text(m.Why), Attachments: attachmentsOf(m.Mail),
 	}
 	if m.Parked > 0 {
 		out.Parked = new(model.Position(m.Parked))
 	}
+	return out
+}
+
+func attachmentsOf(m events.Mail) []*model.Attachment {
+	out := []*model.Attachment{}
 	for _, a := range m.Attachments {
 		file := &model.Attachment{Name: a.Name, Type: a.Type, LeftOut: text(a.LeftOut)}
 		if a.Bytes >= 0 {
@@ -41,7 +46,7 @@ func messageOf(m conversation.Message) *model.Message {
 		if a.LeftOut == "" && isDigest(a.Digest) { // a sender on NATS can write any list
 			file.Path = new("seats/" + m.Handle + "/attachments/" + a.Digest + "?mail=" + url.QueryEscape(m.ID))
 		}
-		out.Attachments = append(out.Attachments, file)
+		out = append(out, file)
 	}
 	return out
 }
@@ -95,26 +100,36 @@ func (q queryResolver) recordedMail(ctx context.Context, c projections.Completio
 	}
 }
 
+// mayDownload refuses a caller who may not read the files of some mail.
+func (q queryResolver) mayDownload(ctx context.Context, handle, mail string) error {
+	who := callerOf(ctx)
+	forbidden := who.lacks("an attachment", RoleRead)
+	if forbidden != nil && who.role == RoleDecide {
+		if hers, err := q.isMailWithCaller(ctx, handle, mail); hers || err != nil {
+			return err
+		}
+	}
+	if forbidden == nil && !who.seats.Has(handle) {
+		forbidden = who.otherSeat("an attachment")
+	}
+	if forbidden != nil {
+		return forbidden
+	}
+	return cmp.Or(token("handle", handle), line("mail", mail, events.MaxMailID))
+}
+
 // attachmentRoute serves a file of a seat's mail. It never lets a browser render it: a stranger sent it, and the console
 // has the same origin.
 func (a *api) attachmentRoute() http.HandlerFunc {
 	downloads := newGate(maxTransfers)
 	return func(w http.ResponseWriter, r *http.Request) {
-		who, handle, mail := callerOf(r.Context()), r.PathValue("handle"), r.URL.Query().Get("mail")
-		forbidden := who.lacks("an attachment", RoleRead)
-		if forbidden == nil && !who.seats.Has(handle) {
-			forbidden = who.otherSeat("an attachment")
-		}
-		if forbidden != nil {
-			a.fail(w, r, forbidden)
-			return
-		}
-		if err := cmp.Or(token("handle", handle), line("mail", mail, events.MaxMailID)); err != nil {
+		handle, mail := r.PathValue("handle"), r.URL.Query().Get("mail")
+		ctx, cancel := context.WithTimeout(r.Context(), queryTimeout)
+		defer cancel()
+		if err := (queryResolver{a.resolver}).mayDownload(ctx, handle, mail); err != nil {
 			a.fail(w, r, err)
 			return
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), queryTimeout)
-		defer cancel()
 		leave := downloads.enter(ctx)
 		if leave == nil {
 			a.fail(w, r, model.Unavailablef("too many files are being fetched: a node serves %d at once, and half to one token; try again", maxTransfers))

@@ -158,17 +158,10 @@ func stateAfter(c projections.Completion) outcome.State {
 	switch state := outcome.Of(c); {
 	case state != outcome.Suspended:
 		return state
-	case outcome.JobResumedBy(c.Next) == "" && !answeredByPerson(c): // it has asked a colleague
+	case outcome.JobResumedBy(c.Next) == "" && !outcome.IsPersonsReply(c.Next): // it has asked a colleague
 		return outcome.Working
 	}
 	return outcome.Done
-}
-
-// answeredByPerson reports whether a turn's mail was kept for a person, whose reply is c.Next.
-func answeredByPerson(c projections.Completion) bool {
-	jobID, _, _ := strings.Cut(c.Next, ".")
-	_, isJob := events.JobKey(jobID)
-	return isJob && strings.HasSuffix(c.Next, ".reply")
 }
 
 // after describes a conversation by its newest turn.
@@ -180,7 +173,7 @@ func after(v View, c projections.Completion) (Status, error) {
 	} else if c.Next == "" {
 		s.Summary = summary(cmp.Or(wordsOf(c.Reply), c.Why))
 	}
-	if err == nil && answeredByPerson(c) {
+	if err == nil && outcome.IsPersonsReply(c.Next) {
 		reply, _, err := v.Completion(c.Handle, c.Next)
 		s.Summary = summary(wordsOf(reply.Reply))
 		return s, err

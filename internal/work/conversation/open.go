@@ -50,6 +50,9 @@ func (o *Open) AddMail(m Message) {
 	}
 }
 
+// Mail returns the waiting and parked mail of a conversation, also that which waits only for the post of its reply.
+func (o *Open) Mail(id ID) []Message { return cmp.Or(o.work[id], &work{}).mail }
+
 // AddKept adds mail that a job keeps for a person, oldest first. Add that job too.
 func (o *Open) AddKept(m events.Mail) {
 	w := o.of(ID{Handle: m.Handle, Key: m.Conversation})

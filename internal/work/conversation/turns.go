@@ -30,6 +30,8 @@ const (
 type Older struct {
 	projections.Completion        // as the record has it, so without Position and Next
 	Record                 uint64 // position in TURNS
+	Mail                   []events.Mail
+	Suspended              bool // other mail continued its work
 }
 
 // OlderTurns returns the turns of a conversation of which only the record is kept, newest first, and before a position
@@ -65,7 +67,9 @@ func OlderTurns(ctx context.Context, views Views, records Records, id ID, before
 		if i := slices.IndexFunc(whole, func(w steps.Attempt) bool { return w.Run == a.Run }); i >= 0 && err == nil {
 			a = whole[i]
 		}
-		turns = append(turns, Older{completionOf(a), a.Position})
+		end, _ := a.End()
+		mail, _ := outcome.MailOf(a)
+		turns = append(turns, Older{completionOf(a), a.Position, mail, outcome.OfAttempt(end) == outcome.Suspended})
 	}
 	return turns, next, nil
 }
