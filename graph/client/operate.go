@@ -20,6 +20,15 @@ type Accepted struct {
 	Copies []string `json:"copies,omitempty"`
 	// Turn is what stopConversation found.
 	Turn *PausedTurn `json:"turn,omitempty"`
+	// UnderWay is what the agent had begun when its conversation was taken.
+	UnderWay []UnderWay `json:"underWay,omitempty"`
+}
+
+// UnderWay is something that an agent began, and that may still have effects.
+type UnderWay struct {
+	Kind string  `json:"kind"`
+	ID   *string `json:"id"`
+	Text string  `json:"text"`
 }
 
 // PausedTurn tells of the turns that a pause or a stop found.
@@ -42,6 +51,7 @@ var argumentTypes = map[string]string{
 	"now": "Boolean", "stopTurn": "Boolean", "dryRun": "Boolean", "reason": "String!",
 	"name": "String!", "pinned": "Boolean", "summary": "String", "body": "String!", "text": "String!", "launch": "Int",
 	"kind": "String!", "op": "String", "from": "ID", "fromLog": "Boolean", "conversation": "String!", "changes": "String!",
+	"for": "String", "keepAgent": "Boolean",
 }
 
 // DryRun says what a command would do.
@@ -66,6 +76,10 @@ func (cl *Client) Operate(ctx context.Context, act string, arguments map[string]
 		fields += " copies"
 	case "stopConversation":
 		fields, twice = fields+" turn { "+PausedTurnFields+" }", "which would end the conversation's next turn"
+	case "takeConversation":
+		fields += " underWay { kind id text }"
+	case "replyToConversation":
+		fields, twice = fields+" underWay { kind id text }", "or ask with the same id, which sends it only once"
 	}
 	got, err := cl.operate(ctx, act, arguments, fields)
 	var lost *LostError
