@@ -13,7 +13,8 @@ import (
 const whyBlocked = "its sender is blocked"
 
 // skipBlocked settles the triggers of blocked senders without a turn or a post, and returns the rest with proceed. The
-// ways in refuse such mail, so this is mail that waited when its sender was blocked, or that came by plain NATS.
+// ways in refuse such mail, so this is mail that waited when its sender was blocked, or that came by plain NATS. It
+// comes before skipCompleted, where such mail could answer a job's question, and so start a turn.
 func (w *Worker) skipBlocked(ctx context.Context, in *mailbox, all []trigger, seen []uint64) (rest []trigger, v disposition) {
 	var ack []uint64
 	for _, t := range all {

@@ -57,3 +57,26 @@ func TestWaitingMailOfABlockedSenderRunsNoTurn(t *testing.T) {
 		}
 	})
 }
+
+func TestBlockingLeavesACompletionAsItIs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := fleetOf(t)
+		var blocked atomic.Bool
+		d := sit(t, f, &agent{}, func(w *turn.Worker) {
+			w.Blocked = func(context.Context, string) (bool, error) { return blocked.Load(), nil }
+		})
+		for _, id := range []string{"first", "first", "second"} {
+			m := events.Mail{Handle: "dev", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Time: time.Now(), Sender: "site:spam", Data: []byte(`{}`)}
+			if _, err := f.Op.Send(t.Context(), m); err != nil {
+				t.Fatal(err)
+			}
+			f.Advance(time.Minute)
+			blocked.Store(true)
+		}
+		first, _ := completed(t, f, "first")
+		second, _ := completed(t, f, "second")
+		if first.Outcome != events.OutcomeDone || second.Outcome != events.OutcomeStopped || len(d.agent.ids()) != 1 {
+			t.Errorf("the mail ended as %q and %q, after the turns %q", first.Outcome, second.Outcome, d.agent.ids())
+		}
+	})
+}
