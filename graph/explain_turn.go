@@ -9,7 +9,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/explain"
+	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/projections"
@@ -166,6 +168,11 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 	if t.OnRecord() && !t.Whole() {
 		t.Remembered, t.Forgotten = g.remembered(ctx, t)
 	}
+	if t.Completion == nil && g.deps.Jobs != nil {
+		if t.Job, t.Kept, err = g.kept(ctx, m); t.Kept != nil || err != nil {
+			return t, err
+		}
+	}
 	if id := t.JobID(); id != "" && g.deps.Jobs != nil {
 		j, err := g.deps.Jobs.Get(ctx, m.Handle, id)
 		if err == nil {
@@ -175,6 +182,30 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 		}
 	}
 	return t, nil
+}
+
+// kept returns mail that waits for a person, with the job that keeps it. Both are nil for other mail.
+func (g *gathering) kept(ctx context.Context, m explain.MailRef) (*job.Record, *events.Mail, error) {
+	all, err := jobinfo.Summaries(ctx, g.deps.Jobs)
+	i := slices.IndexFunc(all, func(s *job.Summary) bool {
+		return s.Handle == m.Handle && s.Taken() && slices.Contains(s.Taking.Kept, m.ID)
+	})
+	if i < 0 {
+		return nil, nil, err
+	}
+	j, err := g.deps.Jobs.Get(ctx, m.Handle, all[i].ID())
+	if refusal.Is(err, refusal.UnknownJob) { // it was erased
+		return nil, nil, nil
+	}
+	i = slices.IndexFunc(job.Messages(j), func(kept events.JobMessage) bool { return kept.ID == m.ID && job.Unanswered(kept) })
+	if i < 0 {
+		return nil, nil, err
+	}
+	mail, found, err := g.deps.said(ctx, j, job.Messages(j)[i])
+	if !found {
+		return nil, nil, err
+	}
+	return &j, &mail, nil
 }
 
 // origin reads the completion's event, because the view does not keep where mail came from.
@@ -234,7 +265,7 @@ func (g *gathering) post(ctx context.Context) error {
 		return nil
 	}
 	for _, id := range slices.Backward(last.Mail()) {
-		for _, kind := range []string{"", "apology"} {
+		for _, kind := range []string{"", "apology", "person"} {
 			for part, label := 1, kind; part <= maxPostParts; part, label = part+1, fmt.Sprintf("%s+%d", kind, part) {
 				step, err := g.deps.Posts.LastReplyStep(ctx, events.ReplyBody{Handle: last.Handle, EventID: id, Kind: label})
 				if err != nil {

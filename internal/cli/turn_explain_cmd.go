@@ -207,7 +207,11 @@ func explainedJob(j explain.ExplainedJob) string {
 	}
 	var how phrases
 	how.add("%s", cmp.Or(j.Outcome, j.State, new("unknown")))
-	if how.add("decided by %s", j.By); j.State != nil && *j.State == string(events.JobWaiting) {
+	by := "decided by %s"
+	if j.Kind != nil && *j.Kind == string(events.JobConversation) {
+		by = "taken by %s"
+	}
+	if how.add(by, j.By); j.State != nil && *j.State == string(events.JobWaiting) {
 		how[0] += " for " + plain.Text(*cmp.Or(j.To, new("an operator")))
 	}
 	return p.String() + ": " + how.String()

@@ -35,7 +35,7 @@ func stamped(t time.Time) *time.Time {
 func Explain(f WorkFacts) TurnExplanation {
 	x := TurnExplanation{Mail: mailOf(f.Turns[0]), Cost: costOf(f), Answer: answerOf(f), Gaps: gapsOf(f)}
 	for i, t := range f.Turns {
-		if i > 0 && t.neverRan() && t.JobID() != "" { // the mail answered a job's question, and the job says so
+		if i > 0 && t.neverRan() && t.JobID() != "" && t.Kept == nil { // the mail answered a job's question, and the job says so
 			continue
 		}
 		turn := ExplainedTurn{Handle: t.Handle, EventID: t.ID, Attempts: attemptsOf(f, t), Job: f.job(t.Handle, t.JobID())}
@@ -80,6 +80,12 @@ func triggerOf(id string) string {
 // state returns "" if the turn has no end on record. A failed attempt is none, since the mail is tried again.
 func (t TurnFacts) state() (_ outcome.State, why string) {
 	switch c := t.Completion; {
+	case t.Kept != nil:
+		return outcome.Waiting, "it is kept for " + t.Job.To + ", who has the conversation"
+	case c != nil && c.Detail != nil && c.Detail.Type == events.PersonReplied:
+		return outcome.Done, "this is a reply of " + c.Detail.Person + ", a person; no agent ran"
+	case c != nil && c.Detail != nil && outcome.IsPersonsReply(c.Next):
+		return outcome.Done, c.Detail.Person + ", a person, answered it in the agent's place"
 	case t.Next().ID != "":
 		return outcome.Suspended, ""
 	case c != nil:
@@ -192,7 +198,7 @@ func (f WorkFacts) beginningLost() bool {
 
 func answerOf(f WorkFacts) (a ExplainedAnswer) {
 	last := f.Last()
-	if state, _ := last.state(); state != outcome.Suspended && state != "" {
+	if state, _ := last.state(); state != outcome.Waiting && state != "" && last.Next().ID == "" {
 		a.Outcome, a.Text = text(state), text(outcome.Words(last.end().Output))
 		if c := last.Completion; c != nil {
 			a.Text = text(outcome.Words(c.Reply))
@@ -239,7 +245,7 @@ func gapsOf(f WorkFacts) []string {
 		add(stepless, "the steps of a turn of %s have expired, were erased or were never kept", t.Handle)
 		add(!stepless && state != "" && !t.Whole(), "an attempt of %s lacks steps: its node died, or they have expired", t.Handle)
 		add(t.OnRecord() && !t.Whole() && t.Forgotten, "the memory of %s does not list a turn's outside calls, so some may be missing", t.Handle)
-		add(t.Completion == nil && t.Parked == nil && state != "", "a completion of %s has expired, and the record of its post with it", t.Handle)
+		add(t.Completion == nil && t.Parked == nil && t.Kept == nil && state != "", "a completion of %s has expired, and the record of its post with it", t.Handle)
 		add(t.JobID() != "" && t.Job == nil, "the record of %s has expired or was erased", t.JobID())
 		add(f.usedSandbox(t), "what the sandbox of %s spent is counted only in `tenure usage`", t.JobID())
 	}

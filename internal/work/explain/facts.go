@@ -32,7 +32,8 @@ type TurnFacts struct {
 	Origin     events.MailOrigin // from the completion's event
 	Parked     *projections.Parked
 	Attempts   []steps.Attempt
-	Job        *job.Record // that JobID names
+	Job        *job.Record  // that JobID names, or that keeps the mail
+	Kept       *events.Mail // the mail, while Job keeps it for a person
 
 	// These count only unless Whole.
 	Remembered []RememberedCall // the outside calls that the seat remembers, oldest first
@@ -48,7 +49,7 @@ type RememberedCall struct {
 
 // OnRecord reports whether anything is known of the turn.
 func (t TurnFacts) OnRecord() bool {
-	return t.Completion != nil || t.Parked != nil || len(t.Attempts) > 0
+	return t.Completion != nil || t.Parked != nil || t.Kept != nil || len(t.Attempts) > 0
 }
 
 // Erased reports whether an erasure has masked the turn's completion.
@@ -132,8 +133,13 @@ func (t TurnFacts) Next() MailRef {
 	return next
 }
 
-// JobID returns the job on which the turn suspended, or "".
-func (t TurnFacts) JobID() string { return outcome.JobResumedBy(t.Next().ID) }
+// JobID returns the job on which the turn suspended, or that keeps its mail, or "".
+func (t TurnFacts) JobID() string {
+	if t.Kept != nil {
+		return t.Job.ID()
+	}
+	return outcome.JobResumedBy(t.Next().ID)
+}
 
 // Sent lists the mail that the turn's steps sent to other seats, questions included.
 func (t TurnFacts) Sent() (sent []MailRef) {
@@ -155,8 +161,11 @@ func (t TurnFacts) Sent() (sent []MailRef) {
 	return sent
 }
 
-// mail returns the turn's own mail as its steps have it.
+// mail returns the turn's own mail as its steps or a taking have it.
 func (t TurnFacts) mail() (_ events.Mail, found bool) {
+	if t.Kept != nil {
+		return *t.Kept, true
+	}
 	for _, a := range slices.Backward(t.Attempts) {
 		mail, _ := outcome.MailOf(a)
 		if i := slices.IndexFunc(mail, func(m events.Mail) bool { return m.ID == t.ID }); i >= 0 {

@@ -82,7 +82,7 @@ func shownTo(who identity.Principal, c projections.Completion) projections.Compl
 	if c.Why != "" {
 		c.Why = "the work did not succeed; an operator can see why"
 	}
-	if c.Next != "" && outcome.JobResumedBy(c.Next) == "" {
+	if c.Next != "" && outcome.JobResumedBy(c.Next) == "" && !outcome.IsPersonsReply(c.Next) {
 		c.Reply = []byte(`{"asked":{}}`)
 		c.ReplyBytes = len(c.Reply)
 	}

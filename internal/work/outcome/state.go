@@ -22,7 +22,7 @@ const (
 	Queued    State = "queued" // it waits for a turn
 	Working   State = "working"
 	Waiting   State = "waiting"   // for a person
-	Suspended State = "suspended" // its turn asked a seat or began a job, and other mail continues the work
+	Suspended State = "suspended" // its turn asked a seat or began a job, or a person answered it; other mail continues the work
 )
 
 // The states of work that has ended.
