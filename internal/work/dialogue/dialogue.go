@@ -64,7 +64,7 @@ type Turn struct {
 	projections.Completion
 	Suspended  bool          // it was, although Next is not known
 	Mail       []events.Mail // as its record has it
-	Remembered string        // the beginning of its mail, for a turn without a record
+	Remembered string        // its mail as an episode has it, a line for each key; for a turn without a record
 }
 
 // Message is one message of a conversation.
@@ -201,7 +201,7 @@ func (c *composer) mailOf(t Turn, d events.TurnDetail, began time.Time) {
 		return
 	}
 	m := c.mail(events.Mail{ID: t.EventID, Type: d.Type, SenderName: d.Name}, began, t.Why)
-	if m.From, m.Text = cmp.Or(d.From...), t.Remembered; m.Text == "" {
+	if m.From, m.Text = cmp.Or(d.From...), strings.TrimPrefix(t.Remembered, "text: "); m.Text == "" {
 		m.Why = cmp.Or(m.Why, textGone)
 	}
 }

@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/plain/exit"
+)
+
+func TestConversationCommands(t *testing.T) {
+	const (
+		accepted = `{"data":{"done":{"__typename":"Accepted","position":"1","underWay":[{"kind":"CALL","text":"refund runs"}]}}}`
+		refused  = `{"data":{"done":{"__typename":"Refused","code":"NO_REPLY_ADDRESS","message":"no reply address"}}}`
+		lost     = `{"data":`
+		nothing  = `{"data":{"conversation":null}}`
+		empty    = `{"data":{"findConversations":{"edges":[],"openKnown":true,"pageInfo":{"hasNextPage":true,"endCursor":"next"}}}}`
+		listed   = `{"data":{"findConversations":{"openKnown":true,"pageInfo":{},"edges":[{"node":{"handle":"desk","conversation":"web:k",` +
+			`"state":"WAITING","customerName":"\u001b[2J","question":"where\u001b[0m?","taking":{"person":"ada"}}}]}}}`
+	)
+	shown := func(text, delivery string) string {
+		return `{"data":{"conversation":{"messages":[{"author":"PERSON","from":"ada","fromName":"\u001b","text":"` + text + `","delivery":"` + delivery + `"}]}}}`
+	}
+	for name, tc := range map[string]struct {
+		args    string
+		replies []string
+		code    int
+		want    string // in the output
+		asked   string // in the last request
+	}{
+		"take":          {"take desk k --for ada --yes", []string{accepted}, exit.Fine, "under way  refund runs", `"for":"ada"`},
+		"for nobody":    {"take desk k --for=", nil, exit.Usage, "--for", ""},
+		"dry run":       {"return desk k --dry-run", []string{`{"data":{"done":{"__typename":"Accepted","dryRun":{"would":"return it"}}}}`}, exit.Fine, "return it", `"dryRun":true`},
+		"delivered":     {"reply desk k --text -", []string{accepted, shown("hi", "SENDING"), shown("hi", "DELIVERED")}, exit.Fine, " delivered\n", ""},
+		"sending":       {"reply desk k --text hi --wait 1ns", append([]string{accepted}, slices.Repeat([]string{shown("hi", "SENDING")}, 50)...), exit.Fine, "still being sent", ""},
+		"given up":      {"reply desk k --text hi", []string{accepted, shown("hi", "FAILED")}, exit.Failed, "the reply was not delivered", ""},
+		"another reply": {"reply desk k --text hi", []string{accepted, shown("earlier", "DELIVERED")}, exit.Fine, "delivery not known", ""},
+		"refused":       {"reply desk k --text hi --id r1", []string{refused}, exit.Failed, "no reply address", `"id":"r1"`},
+		"a lost answer": {"reply desk k --text hi --id r1", []string{lost, refused}, exit.Failed, "no reply address", `"id":"r1"`},
+		"no text":       {"reply desk k", nil, exit.Usage, "--text is missing", ""},
+		"loose text":    {"reply desk k hi", nil, exit.Usage, "goes into --text", ""},
+		"an empty page": {"ls desk --channel web", []string{empty, listed}, exit.Fine, "desk  web:k  WAITING  ada", `"after":"next"`},
+		"escapes":       {"show desk k", []string{shown(`a\n\u001b[2J`, "UNKNOWN")}, exit.Fine, "delivery not known\n    a\n    \"\\x1b[2J\"", ""},
+		"unknown":       {"show desk k", []string{nothing, nothing}, exit.Failed, "has no conversation", `"eventId":"k"`},
+	} {
+		node := newRecordedNode(t)
+		for _, body := range tc.replies {
+			node.replies = append(node.replies, reply{200, body, body == lost})
+		}
+		var out bytes.Buffer
+		code := program().run(t.Context(), strings.Fields("--addr "+node.server.URL+" conversation "+tc.args), strings.NewReader("hi\n"), &out, &out)
+		if code != tc.code || !strings.Contains(out.String(), tc.want) || strings.Contains(out.String(), "\x1b") || len(node.asked) > len(tc.replies) {
+			t.Errorf("%s: exit code %d after %d requests:\n%s", name, code, len(node.asked), &out)
+		} else if tc.asked != "" && !strings.Contains(node.asked[len(node.asked)-1], tc.asked) {
+			t.Errorf("%s: the requests are %s", name, node.asked)
+		}
+	}
+}
