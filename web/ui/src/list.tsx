@@ -44,7 +44,7 @@ function Paged<T>({ title, none, query, variables, every, about, children }: Pro
           <button disabled={!page.pageInfo.hasNextPage} onClick={() => {
             if (cursors.length === 1) begin(page.asOf?.position)
             go([...cursors, page.pageInfo.endCursor])
-          }}>More</button>
+          }}>Next</button>
           {typeof page.totalCount === 'number' && <span class="soft">{count(page.totalCount, 'entry', 'entries')} in all</span>}
         </div>
       )}
