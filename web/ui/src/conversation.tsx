@@ -2,11 +2,13 @@
 import type { ComponentChildren, JSX, RefObject } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Button } from './act'
-import { useAnswer } from './answer'
+import { type Answer, useAnswer } from './answer'
 import { gql } from './api'
-import { Badge, SeatLink } from './badge'
-import { Avatar, channels, isSender, nameOf, states, titleOf } from './customer'
+import { Badge, SeatLink, type Status } from './badge'
+import { Block } from './block'
+import { Avatar, channels, isSender, nameOf, stateOf, titleOf } from './customer'
 import type { Erasable } from './erase'
+import { Spoken } from './exchange'
 import { param } from './filters'
 import { ended } from './fleet'
 import { JobById } from './job'
@@ -15,22 +17,30 @@ import { nodesOf } from './pages'
 import { link } from './place'
 import { LiveReply } from './preview'
 import { may } from './rights'
-import type { ConversationStatus, Message, Seat, Turn } from './schema'
+import type { ConversationMessage, ConversationStatus, Message, Seat, Turn } from './schema'
 import { Steps } from './steps'
-import { distinct, inOrder, jobOf, MessageView, progressOf, type Timed, TurnPager, TurnView } from './turn'
+import { StepIn } from './taking'
+import { distinct, inOrder, jobOf, MessageView, personReplied, progressOf, type Timed, timeOf, TurnPager, TurnView } from './turn'
 import { count } from './words'
 
 const message = `id type from fromName at data attachments { name type bytes leftOut path }`
+const basics = `handle conversation eventId customer customerName channel state mayReply taking { job person escalated reason waitingSince returnsAt }`
 const status = gql`query($handle: ID!, $conversation: String, $eventId: ID) {
   conversation(handle: $handle, conversation: $conversation, eventId: $eventId) {
-    handle conversation eventId customer customerName channel state lastTurn job openKnown unanswered { ${message} state why parked }
+    ${basics} lastTurn job openKnown unanswered { ${message} state why parked }
+  }
+}`
+const statusOfHers = gql`query($handle: ID!, $conversation: String, $eventId: ID) { conversation(handle: $handle, conversation: $conversation, eventId: $eventId) { ${basics} } }`
+const exchange = gql`query($handle: ID!, $conversation: String, $eventId: ID) {
+  conversation(handle: $handle, conversation: $conversation, eventId: $eventId) {
+    messages(last: 100) { id author from fromName at text attachments { name type bytes leftOut path } delivery why waitsForPerson eventId }
   }
 }`
 const history = gql`query($handle: ID!, $conversation: String, $eventId: ID, $after: String, $remembered: Boolean!) {
   conversation(handle: $handle, conversation: $conversation, eventId: $eventId) {
     turns(first: 20, after: $after) {
       edges { node {
-        position chains type from began tokens usd next retries { epoch end count why at } messages { ${message} }
+        chains type from began tokens usd next retries { epoch end count why at } messages { ${message} }
         completion { handle eventIds node epoch at outcome attempts reply replyBytes why }
         memory @include(if: $remembered) { expired mail tools calls { position tool to outcome began ended } }
       } }
@@ -65,37 +75,80 @@ function useConversation(which: Which): { shown: Shown | null; why: string | nul
 
 interface Props { which: Which; back: string; erase: (of: Erasable) => void }
 
-export function Conversation({ which, back, erase }: Props): JSX.Element {
-  const { shown, why } = useConversation(which)
-  const c = shown?.c
+export function Conversation(props: Props): JSX.Element {
+  return may('READ') ? <Whole {...props} /> : <Hers {...props} />
+}
+
+const useExchange = (which: Which): Answer<Answered> => useAnswer<Answered>(exchange, which, ended.value ? 0 : 1500)
+
+function Whole(props: Props): JSX.Element {
+  const { shown, why } = useConversation(props.which)
+  const said = useExchange(props.which)
+  const messages = said.got?.conversation?.messages ?? []
+  return (
+    <Frame {...props} c={shown?.c} why={why ?? said.why} messages={messages} none="Nothing is kept of this conversation: it has expired, was erased, or never existed.">
+      {shown?.c && <Log {...shown} c={shown.c} messages={messages} />}
+    </Frame>
+  )
+}
+
+/** Hers is for a person who may only decide. She reads what was said, and not how the agent worked. */
+function Hers(props: Props): JSX.Element {
+  const { got, why } = useAnswer<Answered>(statusOfHers, props.which, 1500)
+  const said = useExchange(props.which)
+  const messages = said.got?.conversation?.messages ?? []
+  const reason = got?.conversation?.taking?.reason
+  return (
+    <Frame {...props} c={got?.conversation} why={why ?? said.why} messages={messages} none="This conversation is not with you. It may have gone back to the agent.">
+      <div class="scroller" role="log" aria-label="Messages" tabIndex={0}>
+        <div>
+          <ol class="turns">{messages.map((m) => <Spoken key={m.id} message={m} handle={props.which.handle} />)}</ol>
+          {reason && <p class="reason verbatim"><b>Why it is with you:</b> <bdi>{reason}</bdi></p>}
+        </div>
+      </div>
+    </Frame>
+  )
+}
+
+/** In FrameProps, c is undefined until it is known. */
+interface FrameProps extends Props { c?: ConversationStatus | null; why: string | null; messages: ConversationMessage[]; none: string; children: ComponentChildren }
+
+function Frame({ c, why, messages, none, back, erase, children }: FrameProps): JSX.Element {
   return (
     <section class="conversation" aria-label="Conversation">
       <header>
         <a class="back" href={back} aria-label="Back to the list">‹</a>
-        {c && <Heading c={c} erase={erase} />}
+        {c && <Heading c={c} status={statusOf(c, messages)} erase={erase} />}
       </header>
-      <Unseen why={why} old={!!shown} />
-      {c ? <Log c={c} turns={shown.turns} earlier={shown.earlier} />
-        : <p class="nothing">{shown ? 'Nothing is kept of this conversation: it has expired, was erased, or never existed.' : !why && 'Loading'}</p>}
+      <Unseen why={why} old={!!c} />
+      {c ? <>{children}<StepIn c={c} /></> : <p class="nothing">{c === null ? none : !why && 'Loading'}</p>}
     </section>
   )
 }
 
-function Heading({ c, erase }: { c: ConversationStatus; erase: Props['erase'] }): JSX.Element {
+/** statusOf does not call a conversation done while its last reply has not reached the customer. */
+function statusOf(c: ConversationStatus, messages: ConversationMessage[]): Status {
+  const last = messages.findLast((m) => m.author === 'PERSON' || (m.author === 'AGENT' && m.delivery !== 'NOT_SENT'))
+  if (c.state !== 'DONE') return stateOf(c)
+  return last?.delivery === 'FAILED' ? ['bad', 'Not delivered'] : last?.delivery === 'SENDING' ? ['waits', 'Sending'] : stateOf(c)
+}
+
+function Heading({ c, status: state, erase }: { c: ConversationStatus; status: Status; erase: Props['erase'] }): JSX.Element {
   const { handle, conversation, customer } = c
   const name = titleOf(c)
   const sender = isSender(customer) ? customer : null
   const address = nameOf(sender ?? conversation)
-  const runs = conversation && c.unanswered.some((m) => m.state === 'WORKING')
+  const runs = conversation && may('OPERATE') && c.unanswered.some((m) => m.state === 'WORKING')
   return (
     <>
       <Avatar name={name} />
       <div class="whose">
-        <div><h2 class="ellipsis"><bdi>{name}</bdi></h2><Badge status={states[c.state]} /></div>
+        <div><h2 class="ellipsis"><bdi>{name}</bdi></h2><Badge status={state} /></div>
         <p class="meta"><span>{channels[c.channel] ?? c.channel} with <SeatLink handle={handle} /></span>{address !== name && <bdi class="ellipsis">{address}</bdi>}</p>
       </div>
       <div class="acts">
         {runs && <Button act={{ name: 'Stop', on: `the turn for ${name}`, mutation: 'stopConversation', args: { handle, conversation } }} />}
+        {sender && may('READ') && !ended.value && <Block sender={sender} name={name} />}
         {may('ADMIN') && (sender || conversation) && <button onClick={() => erase({ name, sender, conversation })}>Erase</button>}
       </div>
     </>
@@ -123,7 +176,27 @@ function useSteady(): RefObject<HTMLDivElement | null> {
 
 const maxUnanswered = 50 // that are shown
 
-function Log({ c, turns, earlier }: { c: ConversationStatus } & Omit<Shown, 'c'>): JSX.Element {
+interface LogProps extends Shown { c: ConversationStatus; messages: ConversationMessage[] }
+
+/** besideTurns returns the messages of the time on this page that no turn and no open mail shows. A person's always come from here, with their delivery. */
+function besideTurns({ c, turns, earlier, messages }: LogProps): ConversationMessage[] {
+  const shown = new Set([...turns.flatMap((t) => t.completion.eventIds), ...c.unanswered.map((m) => m.id)])
+  const times = turns.map((t) => Date.parse(timeOf(t)))
+  const [from, to] = [earlier ? Math.min(...times) : -Infinity, param('before') ? Math.max(...times) : Infinity]
+  const inPage = (m: ConversationMessage): boolean => (m.waitsForPerson || from <= Date.parse(m.at)) && Date.parse(m.at) <= to
+  return messages.filter((m) => (m.author === 'PERSON' && shown.has(m.eventId!)) || (inPage(m) && (m.author === 'NOTICE' || (m.author !== 'AGENT' && !shown.has(m.eventId ?? m.id)))))
+}
+
+/** sentBy returns the reply of a turn. Through the API, an answer without a reply address is read by who asked. */
+function sentBy(t: Turn, { c, messages }: LogProps): ConversationMessage | undefined {
+  const sent = messages.find((m) => m.author === 'AGENT' && t.completion.eventIds.includes(m.eventId!))
+  return sent?.delivery !== 'NOT_SENT' || ['web', 'email', 'slack'].includes(c.channel) ? sent : undefined
+}
+
+function Log(props: LogProps): JSX.Element {
+  const { c, turns, earlier } = props
+  const beside = besideTurns(props)
+  const repeats = (t: Turn): boolean => t.type === personReplied && beside.some((m) => m.author === 'PERSON' && t.completion.eventIds.includes(m.eventId!))
   const { handle, job } = c
   const log = useSteady()
   const withCustomer = isSender(c.customer) || turns.some((t) => t.from.some(isSender))
@@ -139,10 +212,11 @@ function Log({ c, turns, earlier }: { c: ConversationStatus } & Omit<Shown, 'c'>
         <TurnPager earlier={earlier} />
         <ol class="turns">
           {inOrder([
-            ...turns.map((t): Timed => [t.completion.at, <TurnView key={t.position} turn={t} withCustomer={withCustomer} />]),
+            ...turns.filter((t) => !repeats(t)).map((t): Timed => [timeOf(t), <TurnView key={`${t.completion.at} ${t.completion.eventIds[0]}`} turn={t} withCustomer={withCustomer} sent={sentBy(t, props)} />]),
+            ...beside.map((m): Timed => [m.at, <Spoken key={`said ${m.id}`} message={m} handle={handle} />]),
             ...open.filter((m) => m.parked).map((m): Timed => [m.at, item(m)]),
           ])}
-          {latest && job && !turns.some((t) => jobOf(t) === job) && <li class="turn"><div class="message"><JobById id={job} /></div></li>}
+          {latest && job && job !== c.taking?.job && !turns.some((t) => jobOf(t) === job) && <li class="turn"><div class="message"><JobById id={job} /></div></li>}
           {running.map(item)}
           {running.length > 0 && <li key={`live ${running[0].id}`} class="turn"><LiveReply handle={handle} eventId={running[0].id} /></li>}
           {waiting.slice(0, maxUnanswered).map(item)}

@@ -5,19 +5,20 @@ import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge } from './badge'
 import { Conversation } from './conversation'
-import { Avatar, channels, states, titleOf } from './customer'
+import { Avatar, channels, stateOf, states, titleOf } from './customer'
 import { type Erasable, EraseDialog } from './erase'
 import { Filter, param } from './filters'
 import { caller, ended, seats } from './fleet'
 import { Unseen } from './list'
 import { nodesOf, type Page } from './pages'
 import { link, note } from './place'
+import { may } from './rights'
 import type { ConversationState, ConversationStatus, ConversationStatusConnection, Seat } from './schema'
 import { clock, excerpt, span } from './words'
 
 const listing = gql`query($handle: ID, $state: ConversationState, $channel: String, $search: String, $after: String) {
   findConversations(handle: $handle, state: $state, channel: $channel, search: $search, after: $after) {
-    edges { node { handle conversation eventId customer customerName channel state at summary } }
+    edges { node { handle conversation eventId customer customerName channel state at summary question taking { person waitingSince } } }
     pageInfo { hasNextPage endCursor }
     working waiting queued openKnown
   }
@@ -44,7 +45,7 @@ export function ConversationsScreen({ now }: { now: number }): JSX.Element {
   }
   return (
     <div class={which ? 'desk reading' : 'desk'}>
-      {!ended.value && <ChannelErrors seat={filter.handle} />}
+      {!ended.value && may('READ') && <ChannelErrors seat={filter.handle} />}
       <Listing filter={filter} now={now} />
       {which ? <Conversation key={JSON.stringify(which)} which={which} back={here()} erase={setErasing} /> : <p class="conversation nothing">Choose a conversation to read it.</p>}
       {erasing && <EraseDialog of={erasing} close={closeErase} />}
@@ -80,12 +81,12 @@ function Listing({ filter, now }: ListingProps): JSX.Element {
   const narrowed = Object.values(filter).some(Boolean)
   return (
     <section class="listing" aria-label="Conversations">
-      <Filters state={filter.state} counts={counts} />
+      {may('READ') && <Filters state={filter.state} counts={counts} />}
       <div key={key + cursors.length} class="rows">
         <Unseen why={why} old={!!page} />
         {((!page && !why) || searching) && <p class="nothing">Loading</p>}
         {page?.edges.length === 0 && !next && (
-          <p class="nothing" role="status">{cursors.length > 1 ? 'There are no more.' : narrowed ? 'No conversation matches.' : 'No conversations yet.'} They are kept for seven days.</p>
+          <p class="nothing" role="status">{cursors.length > 1 ? 'There are no more.' : nothing(narrowed)}</p>
         )}
         <ul>{nodesOf(page).map((c) => <Row key={`${c.handle} ${c.conversation} ${c.eventId}`} c={c} now={now} />)}</ul>
         {page && !page.openKnown && !ended.value && <p class="warn">More messages wait or are set aside than this list reads, so some conversations are missing or seem done.</p>}
@@ -98,6 +99,11 @@ function Listing({ filter, now }: ListingProps): JSX.Element {
       </div>
     </section>
   )
+}
+
+function nothing(narrowed: boolean): string {
+  if (!may('READ')) return 'No conversation is with you.'
+  return narrowed ? 'No conversation matches. Messages are searched for as long as the records of turns are kept.' : 'No conversations yet.'
 }
 
 const maxOffered = 200 // seats in a menu
@@ -139,7 +145,7 @@ function Search(): JSX.Element {
     const timer = setTimeout(() => { note('search', typed); setTyped(null) }, 200)
     return () => clearTimeout(timer)
   }, [typed])
-  return <input class="search" type="search" aria-label="Search customers" placeholder="Search by name, address or id" value={typed ?? param('search') ?? ''} onInput={(e) => setTyped(e.currentTarget.value)} />
+  return <input class="search" type="search" aria-label="Search conversations" placeholder="Search messages and names" value={typed ?? param('search') ?? ''} onInput={(e) => setTyped(e.currentTarget.value)} />
 }
 
 function Row({ c, now }: { c: ConversationStatus; now: number }): JSX.Element {
@@ -151,8 +157,8 @@ function Row({ c, now }: { c: ConversationStatus; now: number }): JSX.Element {
         <Avatar name={name} />
         <b class="ellipsis"><bdi>{name}</bdi></b>
         <time dateTime={c.at} title={clock(c.at)}>{span(now - Date.parse(c.at)).replace(/ h .*/, ' h')}</time>
-        <span class="ellipsis said"><bdi>{excerpt(c.summary)}</bdi></span>
-        <span class="where"><span class="ellipsis">{channels[c.channel] ?? c.channel} · {c.handle}</span>{c.state !== 'DONE' && <Badge status={states[c.state]} />}</span>
+        <span class="ellipsis said"><bdi>{c.question ?? excerpt(c.summary)}</bdi></span>
+        <span class="where"><span class="ellipsis">{channels[c.channel] ?? c.channel} · {c.handle}</span>{c.state !== 'DONE' && <Badge status={stateOf(c)} />}</span>
       </a>
     </li>
   )

@@ -1,13 +1,22 @@
 // How a conversation is named and marked, in the list and above its messages.
 import type { JSX } from 'preact'
 import type { Status } from './badge'
-import type { ConversationState, ConversationStatus } from './schema'
+import { caller } from './fleet'
+import type { ConversationState, ConversationStatus, Taking } from './schema'
 
 export const channels: Record<string, string> = { web: 'Web chat', email: 'E-mail', slack: 'Slack', webhook: 'Webhook', schedule: 'Schedule', seat: 'Colleague', api: 'API' }
 
 export const states: Record<ConversationState, Status> = {
   WAITING: ['waits', 'Waiting for a person'], WORKING: ['good', 'Working'], QUEUED: ['plain', 'Queued'], FAILED: ['bad', 'Failed'],
   STOPPED: ['plain', 'Stopped'], DONE: ['plain', 'Done'],
+}
+
+export const holderOf = ({ person }: Taking): string => (person === caller.value?.name ? 'you' : person)
+
+/** stateOf tells a customer who waits for a person from one whom the person has answered. */
+export function stateOf({ state, taking }: ConversationStatus): Status {
+  if (!taking) return states[state]
+  return taking.waitingSince ? ['waits', `Waiting for ${holderOf(taking)}`] : ['plain', `With ${holderOf(taking)}`]
 }
 
 /** nameOf returns what to call a sender, or the conversation that has her id as its key. A search finds each of its words. */
@@ -22,7 +31,7 @@ export const titleOf = (c: ConversationStatus): string => nameOf(c.customer, c.c
 export const isSender = (from: string | null): from is string => !!from?.includes(':')
 
 export function Avatar({ name }: { name: string }): JSX.Element {
-  const initials = (name.replace(/@.*/, '').match(/(?<![\p{L}\p{M}\d])\p{L}/gu) ?? ['#']).slice(0, 2).join('').toUpperCase()
+  const initials = (name.replace(/@.*|(?<=^Visitor) .*/, '').match(/(?<![\p{L}\p{M}\d])\p{L}/gu) ?? ['#']).slice(0, 2).join('').toUpperCase()
   const hue = [...name].reduce((sum, c) => (31 * sum + c.codePointAt(0)!) % 9973, 0) % 4
   return <span class={`avatar tint-${hue}`} aria-hidden="true" data-initials={initials} />
 }

@@ -14,7 +14,7 @@ import { link } from './place'
 import { may, mayOpen, wholeCompany } from './rights'
 import type { Fleet, Job, Seat, SeatSchedule, Turn } from './schema'
 import { Caps, Totals, useSpending } from './spending'
-import { jobOf, questionOf, statusOf } from './turn'
+import { jobOf, personReplied, questionOf, replyOf, statusOf, wentToPerson } from './turn'
 import { clock, count, excerpt, span } from './words'
 
 const seatsPerPage = 10
@@ -30,7 +30,7 @@ const seatPage = gql`query($prefix: String, $first: Int, $after: String) {
   }
 }`
 const openJobs = gql`query($handle: ID) { jobs(handle: $handle, states: [RUNNING, WAITING, RESUMING, STUCK], first: 100) { edges { node { handle state to } } pageInfo { hasNextPage } } }`
-const latest = gql`query($handle: ID) { turns(handle: $handle, first: 10) { edges { node { position chains conversation tokens next completion { handle eventIds at outcome reply why } } } } }`
+const latest = gql`query($handle: ID) { turns(handle: $handle, first: 10) { edges { node { position chains conversation type tokens next completion { handle eventIds at outcome reply why } } } } }`
 const schedules = gql`query { nextSchedules(first: 5) { handle name next lastOutcome } }`
 
 export function HomeScreen({ now }: { now: number }): JSX.Element {
@@ -42,7 +42,7 @@ export function HomeScreen({ now }: { now: number }): JSX.Element {
       {all && <Needs now={now} />}
       <div class="home">
         <div class="stack">
-          <div><h2>{waiting}</h2><JobList title={waiting} none="No approval or question is waiting." states={['WAITING', 'STUCK']} first={5} /></div>
+          <div><h2>{waiting}</h2><JobList title={waiting} none="No customer, approval or question is waiting." states={['WAITING', 'STUCK']} first={5} /></div>
           {all && <LatestTurns />}
         </div>
         <div class="stack">{all && !ended.value && <Now people={people} now={now} />}<Seats people={people} now={now} />{all && <><Spending /><Schedules now={now} /></>}</div>
@@ -66,6 +66,7 @@ function Now(waits: Waits): JSX.Element {
 
 function summaryOf(t: Turn): ComponentChildren {
   const [job, question] = [jobOf(t), questionOf(t)]
+  if (t.type === personReplied) return excerpt(`${replyOf(t).name} replied: ${replyOf(t).text}`)
   if (job) return <JobSummary id={job} />
   return excerpt(question ? `Asked ${question.to}: ${question.text}` : t.completion.why ?? said(t.completion.reply)).trim() || 'Completed'
 }
@@ -78,7 +79,7 @@ function addressOf({ conversation, chains: [chain], completion: { handle, eventI
 
 export function LatestTurns({ handle: only }: { handle?: string }): JSX.Element {
   const { got, why } = useAnswer<{ turns: Page<Turn> }>(latest, { handle: only }, 1500)
-  const turns = nodesOf(got?.turns)
+  const turns = nodesOf(got?.turns).filter((t) => !wentToPerson(t))
   return (
     <Panel title="Latest turns" got={got} why={why}>
       {turns.length === 0 ? <p class="soft">No turn in the last seven days.</p> : (

@@ -9,8 +9,9 @@ import { Background, Fact } from './background'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
 import { List, More, Unseen } from './list'
 import { link } from './place'
-import { may, mayOpen } from './rights'
+import { may } from './rights'
 import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema'
+import { Taken } from './taken'
 import { clock, excerpt, took, toolName } from './words'
 
 const fields = `id handle kind state outcome end why to by brief question answer title tool argumentsText requestedArgumentsText rule requester { channel user issuer } exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }`
@@ -59,7 +60,7 @@ const titleOf = (job: Job): string => job.title || toolName(job.tool ?? '')
 /** JobSummary says in one line why a turn suspended. */
 export function JobSummary({ id }: { id: string }): JSX.Element {
   const job = useAnswer<{ job: Job | null }>(about, { id }).got?.job
-  const summary = job && { APPROVAL: `Asked for approval: ${titleOf(job)}`, QUESTION: `Asked ${job.to}: ${job.question}`, SANDBOX: `Started a job: ${job.brief}` }[job.kind]
+  const summary = job && { APPROVAL: `Asked for approval: ${titleOf(job)}`, QUESTION: `Asked ${job.to}: ${job.question}`, SANDBOX: `Started a job: ${job.brief}`, CONVERSATION: `Handed the conversation to ${job.to}` }[job.kind]
   return <bdi>{excerpt(summary ?? 'Started a job')}</bdi>
 }
 
@@ -93,6 +94,7 @@ function conversationOf({ id, handle, conversation, eventIds: [mail] }: Job): st
 
 /** JobCard shows what a person decides on as written: Markdown can hide text, as in the title of a link. */
 function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; standalone?: boolean }): JSX.Element {
+  if (job.kind === 'CONVERSATION') return <Taken job={job} standalone={standalone} />
   const asks = job.state === 'WAITING' ? 'asks' : 'asked'
   const call = <>{asks}{!job.title && ' for approval'}: <b class="wraps"><bdi>{titleOf(job)}</bdi></b></>
   const what = { APPROVAL: call, QUESTION: `${asks} a question`, SANDBOX: 'started a sandbox job' }[job.kind]
@@ -121,7 +123,7 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
           {job.node && <span>on {job.node}</span>}
           {job.exitCode !== null && <span>exit code {job.exitCode}</span>}
           {job.by && <span>{decisionOf(job)} by {job.by}</span>}
-          {standalone && mayOpen('conversations') && <a class="link" href={conversationOf(job)}>Conversation</a>}
+          {standalone && may('READ') && <a class="link" href={conversationOf(job)}>Conversation</a>}
           {standalone && <ThreadLink chain={job.chain} handle={job.handle} />}
         </p>
       </Decisions>

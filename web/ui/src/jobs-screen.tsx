@@ -10,7 +10,7 @@ export function JobsScreen(): JSX.Element {
   return (
     <div class="sheet">
       <div class="toolbar"><h2>Approvals and jobs</h2><Choice name="state" label="State" options={groups} /><Filter name="handle" label="Seat" /></div>
-      <p class="explains">Calls that need a person’s approval, questions to a person, and commands that run in a sandbox.</p>
+      <p class="explains">Calls that need a person’s approval, questions and conversations for a person, and commands that run in a sandbox.</p>
       <JobList title="Jobs" none="Nothing matches." first={15} states={states[chosen('state', groups)]} handle={param('handle')} />
     </div>
   )

@@ -9,7 +9,7 @@ import type { ConversationStatus, HourTurns, Job, Load, Seat, SeatState } from '
 import { clock, count, seconds, span } from './words'
 
 const waitingForPeople = gql`query($handle: ID) {
-  findConversations(handle: $handle, state: WAITING, first: 100) { edges { node { handle at } } pageInfo { hasNextPage } }
+  findConversations(handle: $handle, state: WAITING, first: 100) { edges { node { handle at taking { waitingSince } } } pageInfo { hasNextPage } }
 }`
 
 /** ForPeople has the conversations that wait for a person, which a seat's load leaves out. It is undefined if they are not known. */
@@ -25,7 +25,7 @@ interface FiguresProps { load: Load | null; people: ForPeople; now: number; hand
 /** figuresOf returns null for what is not known, and ends with a plus what may be more. */
 function figuresOf({ load, people, now, handle }: FiguresProps): Record<'running' | 'queued' | 'person' | 'wait', string | null> {
   const atLeast = (n: number | null, more: boolean): string | null => (n === null || (more && !n) ? null : n.toLocaleString('en') + (more ? '+' : ''))
-  const waits = nodesOf(people).filter((c) => !handle || c.handle === handle).map((c) => now - Date.parse(c.at))
+  const waits = nodesOf(people).filter((c) => !handle || c.handle === handle).flatMap((c) => (c.taking ? c.taking.waitingSince ?? [] : c.at)).map((at) => now - Date.parse(at))
   const morePeople = !people || people.pageInfo.hasNextPage // the list begins with the newest
   const person = atLeast(waits.length, morePeople)
   if (!load) return { running: null, queued: null, person, wait: null }

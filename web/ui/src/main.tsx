@@ -12,7 +12,7 @@ import { FleetScreen } from './fleet-screen'
 import { HomeScreen } from './home-screen'
 import { JobsScreen } from './jobs-screen'
 import { MailScreen } from './mail-screen'
-import { daily, Navigation, titles } from './menu'
+import { Navigation, titles } from './menu'
 import { PagesScreen } from './pages-screen'
 import { place, type Screen } from './place'
 import { finishSignIn } from './provider'
@@ -41,7 +41,7 @@ effect(() => { document.title = `${titles[place.value.screen]} · Tenure` })
 
 function Page() {
   if (!signedIn.value) return <Door />
-  const here = mayOpen(place.value.screen) ? place.value.screen : daily.find(mayOpen) ?? 'home'
+  const here = [place.value.screen, 'home' as const, 'jobs' as const].find(mayOpen) ?? 'home'
   const Shown = screens[here]
   return (
     <>

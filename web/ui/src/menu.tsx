@@ -11,14 +11,14 @@ export const titles: Record<Screen, string> = {
   fleet: 'Fleet', timeline: 'Timeline', mail: 'Inboxes', events: 'Events', seat: 'Seat', thread: 'What it led to',
 }
 
-export const daily: Screen[] = ['home', 'conversations', 'jobs', 'tasks', 'pages']
+const daily: Screen[] = ['home', 'conversations', 'jobs', 'tasks', 'pages']
 
 const others: [Screen, hint: string][] = [
   ['usage', 'What the agents cost'],
   ['company', 'Agents, people and their settings'],
   ['fleet', 'Which machine runs which agent'],
   ['timeline', 'Where each agent ran before'],
-  ['mail', 'Write to an agent, or see what it set aside'],
+  ['mail', 'Messages to agents, and those set aside'],
   ['events', 'The log of all that happened'],
 ]
 

@@ -26,5 +26,5 @@ const ofSeats: Screen[] = ['home', 'conversations', 'jobs', 'seat']
 /** mayOpen reports whether a screen has anything for the caller. */
 export function mayOpen(screen: Screen): boolean {
   if (may('READ')) return wholeCompany() || ofSeats.includes(screen)
-  return may('DECIDE') && screen === 'jobs'
+  return may('DECIDE') && (screen === 'jobs' || screen === 'conversations')
 }

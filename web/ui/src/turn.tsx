@@ -6,6 +6,7 @@ import { Attachments } from './attachments'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
 import { CallName, outcomes } from './calls'
 import { isSender, nameOf } from './customer'
+import { deliveryOf, forAgentOnly, Undelivered } from './exchange'
 import { param } from './filters'
 import { seats } from './fleet'
 import { JobById } from './job'
@@ -14,7 +15,7 @@ import { Markdown } from './markdown'
 import type { Page } from './pages'
 import { link, note } from './place'
 import { mayOpen } from './rights'
-import type { Message, ParkedMail, Turn, TurnMemory, WaitingMail, WaitingMailState } from './schema'
+import type { ConversationMessage, Message, ParkedMail, Turn, TurnMemory, WaitingMail, WaitingMailState } from './schema'
 import { Steps } from './steps'
 import { clock, count, dollars, took, toolName } from './words'
 
@@ -55,8 +56,21 @@ export function TurnPager({ earlier }: { earlier: string | null }): ComponentChi
 // These go by next, which the node writes: an agent can shape its reply like a job or a question.
 export const jobOf = (t: Turn): string | undefined => t.next?.match(/^(job-.+)\.finished$/)?.[1]
 
+/** wentToPerson reports whether a person answered the turn's mail, so that no agent ran. Her reply is a turn of its own. */
+export const wentToPerson = (t: Turn): boolean => /^job-.+\.reply$/.test(t.next ?? '')
+
+export const personReplied = 'person_replied'
+
+export function replyOf(t: Turn): { name: string; text: string } {
+  const { name, by, text } = (t.completion.reply ?? {}) as Record<string, unknown>
+  return { name: said(name) || said(by) || 'A person', text: said(text) || 'The reply is too long to show here.' }
+}
+
+/** timeOf is where a turn belongs among messages. Mail that went to a person completes with her reply, or even after it. */
+export const timeOf = (t: Turn): string => (wentToPerson(t) && t.messages?.[0]?.at) || t.completion.at
+
 export function questionOf(t: Turn): { to: string; text: string } | null {
-  if (!t.next || jobOf(t)) return null
+  if (!t.next || jobOf(t) || wentToPerson(t)) return null
   const asked = (t.completion.reply as { asked?: { to?: unknown; question?: unknown } } | null)?.asked
   return { to: said(asked?.to) || 'another seat', text: said(asked?.question) }
 }
@@ -109,7 +123,7 @@ export function MessageView({ message, status, withCustomer }: MessageProps): JS
     <div class={aside ? 'message aside' : 'message in'}>
       <p class="meta">
         <bdi class="handle">{nameOf(message.from, message.fromName) || 'Message'}</bdi><time>{clock(message.at)}</time>{status && <Badge status={status} />}
-        {aside && <Badge status={['waits', 'to the agent, not to the customer']} />}
+        {aside && <Badge status={forAgentOnly} />}
       </p>
       <Said message={message} />
       {message.attachments.length > 0 && <Attachments files={message.attachments} />}
@@ -150,31 +164,67 @@ function costOf({ began, tokens, usd, completion: c }: Turn): string {
   return [`${time}on ${c.node}`, tokens !== null && count(tokens, 'token'), usd !== null && dollars(usd)].filter(Boolean).join(' · ')
 }
 
-/** TurnView shows what a seat read, did and said. With quiet, the mail is on the page already. */
-export function TurnView({ turn, inThread, quiet, withCustomer }: { turn: Turn; inThread?: boolean; quiet?: boolean; withCustomer?: boolean }): JSX.Element {
-  const c = turn.completion
-  const aside = withCustomer && turn.from.length > 0 && turn.from.every((from) => isAside(turn.type, from))
-  const [job, question, status] = [jobOf(turn), questionOf(turn), statusOf(turn)]
-  if (c.erased) return <li class="turn"><p class="retry soft">{clock(c.at)}: the customer of this turn was erased.</p></li>
+interface TurnProps {
+  turn: Turn
+  inThread?: boolean
+  /** The mail is on the page already. */
+  quiet?: boolean
+  withCustomer?: boolean
+  /** The reply as the customer was to get it, where that is known. */
+  sent?: ConversationMessage
+}
+
+/** TurnView shows what a seat read, did and said. */
+export function TurnView({ quiet, ...props }: TurnProps): JSX.Element {
+  const { turn, withCustomer } = props
+  if (turn.completion.erased) return <li class="turn"><p class="retry soft">{clock(turn.completion.at)}: the customer of this turn was erased.</p></li>
+  if (turn.type === personReplied) return <li class="turn"><PersonsReply {...props} /></li>
   return (
     <li class="turn">
       {turn.type !== 'job_finished' && !quiet && (turn.messages?.map((m) => <MessageView message={m} withCustomer={withCustomer} />) ?? <Incoming turn={turn} />)}
       {turn.retries.map((r) => <p class="retry warn">{count(r.count, 'attempt')} {r.end === 'failed' ? 'failed' : 'did not finish'}{r.why && `: ${r.why}`}</p>)}
-      <div class={aside ? 'message aside' : 'message'}>
-        <p class="meta">
-          <span><SeatLink handle={c.handle} />{question && <> asks <bdi>{question.to}</bdi></>}</span>
-          {status && <Badge status={status} />}
-          {aside && <Badge status={['waits', 'not sent to the customer']} />}
-          <time>{clock(c.at)}</time>
-          {inThread && <span class="cost">{costOf(turn)}</span>}
-          {!inThread && mayOpen('thread') && <ThreadLink chain={turn.chains[0]} handle={c.handle} />}
-          {inThread && turn.chains[0] !== param('chain') && <span>It also answered another message. <ThreadLink chain={turn.chains[0]} handle={c.handle} /></span>}
-        </p>
-        {job ? <JobById id={job} /> : question ? <Markdown text={question.text} /> : c.reply !== null ? <Body data={c.reply} />
-          : <p class="soft verbatim">{c.why ?? (c.replyBytes && c.replyBytes > 'null'.length ? 'The reply is too long to show here.' : 'It gave no reply.')}</p>}
-        <More title={stepsTitle(turn)}>{() => <Steps handle={c.handle} eventId={c.eventIds[0]}>{turn.memory && <Tools memory={turn.memory} />}</Steps>}</More>
-      </div>
+      {!wentToPerson(turn) && <AgentsReply {...props} />}
     </li>
+  )
+}
+
+function PersonsReply({ turn }: TurnProps): JSX.Element {
+  const { name, text } = replyOf(turn)
+  return (
+    <div class="message person">
+      <p class="meta"><bdi class="handle">{name}</bdi><time>{clock(turn.completion.at)}</time><Badge status={['plain', 'delivery not shown here']} /></p>
+      <p class="verbatim" dir="auto">{text}</p>
+    </div>
+  )
+}
+
+function AgentsReply({ turn, inThread, withCustomer, sent }: TurnProps): JSX.Element {
+  const c = turn.completion
+  const [job, question, status] = [jobOf(turn), questionOf(turn), statusOf(turn)]
+  const aside = withCustomer && turn.from.length > 0 && turn.from.every((from) => isAside(turn.type, from))
+  const delivery = sent?.delivery ?? (aside ? 'NOT_SENT' : null)
+  return (
+    <div class={aside ? 'message aside' : 'message'}>
+      <p class="meta">
+        <span><SeatLink handle={c.handle} />{question && <> asks <bdi>{question.to}</bdi></>}</span>
+        {status && <Badge status={status} />}
+        <time>{clock(c.at)}</time>
+        {delivery && <Badge status={deliveryOf(delivery)} />}
+        {inThread && <span class="cost">{costOf(turn)}</span>}
+        {inThread && turn.chains[0] !== param('chain') && <span>It also answered another message. <ThreadLink chain={turn.chains[0]} handle={c.handle} /></span>}
+      </p>
+      {job ? <JobById id={job} /> : question ? <Markdown text={question.text} /> : c.reply !== null ? <Body data={c.reply} />
+        : <p class="soft verbatim">{c.why ?? (c.replyBytes && c.replyBytes > 'null'.length ? 'The reply is too long to show here.' : 'It gave no reply.')}</p>}
+      <Undelivered message={sent} />
+      <More title={stepsTitle(turn)}>
+        {() => (
+          <>
+            <Steps handle={c.handle} eventId={c.eventIds[0]}>{turn.memory && <Tools memory={turn.memory} />}</Steps>
+            {!inThread && <p class="meta"><ThreadLink chain={turn.chains[0]} handle={c.handle} /></p>}
+          </>
+        )}
+      </More>
+    </div>
   )
 }
 

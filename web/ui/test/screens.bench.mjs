@@ -49,9 +49,10 @@ try {
   await page.evaluate(converse, [conversations, Math.min(seats, 10)])
   for (let i = 0; i < 20; i++) fleet.tenure('send', 'agent-0', '--data', '{"text":"hello"}', '--wait')
   await go(page, 'seat?handle=agent-0&part=chat')
+  await page.getByText(/^Steps/).last().click()
   const thread = await page.getByRole('link', { name: 'What it led to' }).last().getAttribute('href')
   const rows = {
-    home: ['home', 'No approval', 'agent-1', 'in 24 h', 'of $50.00', 'Latest turnsagent-0', 'report'],
+    home: ['home', 'No customer', 'agent-1', 'in 24 h', 'of $50.00', 'Latest turnsagent-0', 'report'],
     conversations: ['conversations', 'hello'],
     seat: ['seat?handle=agent-0', 'hello', 'in 24 h', 'no prompt'],
     chat: ['seat?handle=agent-0&part=chat', 'hello'],

@@ -248,7 +248,7 @@ test('what an operator writes into a customer’s conversation does not pass for
 
 const whole = ['Home', 'Conversations', 'Approvals', 'Tasks', 'Pages', 'Usage', 'Company', 'Fleet', 'Timeline', 'Inboxes', 'Events']
 const deciding = ['Approve', 'Deny']
-const operating = ['Answer', 'Cancel job', 'Pause', 'Release', 'Fence', 'Send', 'Drop', 'Stop']
+const operating = ['Answer', 'Cancel job', 'Pause', 'Release', 'Fence', 'Send', 'Drop', 'Stop', 'Take over', 'Block']
 const managing = ['Move', 'Drain', 'Cordon', 'New task', 'Edit']
 const changing = new RegExp(`^(${[...deciding, ...operating, ...managing, 'Erase'].join('|')})$`)
 
@@ -258,7 +258,7 @@ const allowed = {
   olga: [whole, [...operating.slice(1), ...managing]],
   rita: [whole, []],
   sam: [['Home', 'Conversations', 'Approvals'], operating.slice(2)],
-  ada: [['Approvals'], [...deciding, 'Answer']],
+  ada: [['Conversations', 'Approvals'], [...deciding, 'Answer']],
 }
 
 for (const [name, [menu, buttons]] of Object.entries(allowed)) {
@@ -271,7 +271,8 @@ for (const [name, [menu, buttons]] of Object.entries(allowed)) {
     const found = new Set()
     for (const [hash, ...texts] of Object.values(screens())) {
       const asked = open.includes(screenOf(hash))
-      await visit(page, [hash, ...(!asked ? ['stoneware teapot'] : menu === whole ? texts : texts.slice(0, 1))]) // or else the first screen
+      const shows = name === 'ada' && screenOf(hash) === 'conversations' ? ['No conversation is with you'] : menu === whole ? texts : texts.slice(0, 1)
+      await visit(page, [hash, ...(asked ? shows : ['stoneware teapot'])]) // or else the first screen
       for (const text of await page.getByRole('button').allInnerTexts()) if (changing.test(text)) found.add(asked && hash === 'company' ? `${text} company` : text)
       const links = await page.locator('a[href^="#"]:not(.name)').evaluateAll((all) => all.map((a) => a.getAttribute('href')))
       assert.deepEqual(links.filter((href) => !open.includes(screenOf(href))), [], hash)

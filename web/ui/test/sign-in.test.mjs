@@ -95,7 +95,7 @@ test('a person signs in and answers her job; signing out and removing her role e
   await signIn(page, 'ada')
   await page.getByText('Which teapots shall I order?').first().waitFor()
   assert.equal(page.url(), addr + '/#jobs')
-  assert.deepEqual(await page.locator('nav a, main a').allInnerTexts(), ['Approvals'])
+  assert.deepEqual(await page.locator('nav a, main a').allInnerTexts(), ['Conversations', 'Approvals'])
   await page.getByLabel('Your answer to buyer').fill('The blue ones')
   await button(page, 'Answer').click()
   const dialog = page.getByRole('dialog')

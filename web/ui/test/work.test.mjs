@@ -58,7 +58,7 @@ async function screenshot(name) {
 }
 
 test('a refund is approved on Home, and its thread shows all that the message caused', async () => {
-  await see('No approval or question is waiting.')
+  await see('No customer, approval or question is waiting.')
   await screenshot('empty')
   send('support', { text: 'The teapot of order A-17 arrived broken.' }, '--from', 'chat:mia', '--conversation', 'ticket-17')
   await reads(region('Waiting for you'), /chat:mia.*arrived broken.*Looked up.*ask.*sold out until March.*eur64\.9/s) // the message of the turn before
@@ -233,5 +233,5 @@ test('what has expired or cannot be read is not shown as empty', async () => {
   await go(page, 'home')
   for (const name of ['Waiting for you', 'Latest turns', 'Spending']) await see('This cannot be seen now', region(name))
   await see('between turns', region('Seats'))
-  assert.equal(await page.getByText(/No approval|No turn|\$0|idle/).count(), 0)
+  assert.equal(await page.getByText(/No customer|No turn|\$0|idle/).count(), 0)
 })

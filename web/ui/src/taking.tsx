@@ -1,0 +1,89 @@
+// Stepping into a conversation: who has it, taking it and giving it back, and replying to the customer.
+import type { ComponentChildren, JSX } from 'preact'
+import { useRef, useState } from 'preact/hooks'
+import { refreshAnswers } from './answer'
+import { ask, gql, Refused } from './api'
+import { holderOf, titleOf } from './customer'
+import { may } from './rights'
+import type { ConversationStatus, OperationResult, Taking, UnderWay } from './schema'
+import { newId } from './send'
+import { clock } from './words'
+
+const result = `__typename ... on Accepted { underWay { text } } ... on Refused { message }`
+const take = gql`mutation($handle: ID!, $conversation: String!) { done: takeConversation(handle: $handle, conversation: $conversation) { ${result} } }`
+const giveBack = gql`mutation($handle: ID!, $conversation: String!) { done: returnConversation(handle: $handle, conversation: $conversation) { ${result} } }`
+const reply = gql`mutation($handle: ID!, $conversation: String!, $text: String!, $keepAgent: Boolean, $id: ID) {
+  done: replyToConversation(handle: $handle, conversation: $conversation, text: $text, keepAgent: $keepAgent, id: $id) { ${result} }
+}`
+
+/** Operate reports whether the node has accepted. All three mutations are safe to repeat. */
+type Operate = (mutation: string, more?: object) => Promise<boolean>
+
+export function StepIn({ c }: { c: ConversationStatus }): ComponentChildren {
+  const { handle, conversation, taking } = c
+  const [busy, setBusy] = useState(false)
+  const [failed, fail] = useState('')
+  const [underWay, setUnderWay] = useState<UnderWay[]>([])
+  const operate: Operate = async (mutation, more) => {
+    setBusy(true)
+    fail('')
+    try {
+      const { done } = await ask<{ done: OperationResult }>(mutation, { handle, conversation, ...more })
+      if (done.__typename === 'Accepted') setUnderWay(done.underWay ?? [])
+      else fail(done.message)
+      return done.__typename === 'Accepted'
+    } catch (e) {
+      fail(e instanceof Refused ? e.message : `It is not known whether that worked: ${(e as Error).message}. Try again unchanged, and it is done only once.`)
+      return false
+    } finally {
+      setBusy(false)
+      refreshAnswers()
+    }
+  }
+  if (!conversation || !(taking || may('DECIDE'))) return null
+  return (
+    <section class={taking ? 'step-in taken' : 'step-in'} aria-label="Who answers">
+      <div class="who-answers">
+        <p role="status">{taking ? <Holder taking={taking} /> : 'The agent answers.'}</p>
+        {may('OPERATE') && <button disabled={busy} onClick={() => operate(taking ? giveBack : take)}>{taking ? 'Give back' : 'Take over'}</button>}
+      </div>
+      {taking && underWay.length > 0 && (
+        <div class="mark" role="status"><b>Still under way when you took it:</b><ul>{underWay.map((u) => <li class="verbatim">{u.text}</li>)}</ul></div>
+      )}
+      {failed && <p class="warn" role="alert">{failed}</p>}
+      {c.mayReply && may('DECIDE') && <ReplyBox c={c} busy={busy} operate={operate} />}
+    </section>
+  )
+}
+
+function Holder({ taking }: { taking: Taking }): JSX.Element {
+  const { returnsAt } = taking
+  return <><b>With <bdi>{holderOf(taking)}</bdi>.</b> {returnsAt ? `Without a reply, the agent goes on at ${clock(returnsAt, {})}.` : 'The agent is silent.'}</>
+}
+
+function ReplyBox({ c, busy, operate }: { c: ConversationStatus; busy: boolean; operate: Operate }): JSX.Element {
+  const [text, setText] = useState('')
+  const [keepAgent, setKeepAgent] = useState(false)
+  const tried = useRef({ text: '', id: '' }) // sent again after a lost answer, the same words reach the customer once
+  const submit = async (e: Event): Promise<void> => {
+    e.preventDefault()
+    if (busy || !text.trim()) return
+    if (tried.current.text !== text) tried.current = { text, id: newId() }
+    if (!await operate(reply, { ...tried.current, keepAgent: keepAgent && !c.taking })) return
+    tried.current = { text: '', id: '' }
+    setText('')
+  }
+  return (
+    <form class="composer" onSubmit={submit}>
+      <textarea aria-label="Your reply to the customer" placeholder={`Reply to ${titleOf(c)}`} rows={2} dir="auto" readOnly={busy}
+        value={text} onInput={(e) => setText(e.currentTarget.value)} onKeyDown={(e) => { if (e.key === 'Enter' && (e.ctrlKey || e.metaKey)) void submit(e) }} />
+      <button class="do" disabled={busy || !text.trim()}>Reply</button>
+      {!c.taking && (
+        <label>
+          <input type="checkbox" checked={keepAgent} onChange={(e) => setKeepAgent(e.currentTarget.checked)} /> Keep the agent answering
+          {!keepAgent && <span class="soft roomy"> (otherwise your reply takes over)</span>}
+        </label>
+      )}
+    </form>
+  )
+}
