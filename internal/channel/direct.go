@@ -30,6 +30,7 @@ type Section struct {
 type Field struct {
 	Label, Text string
 	Block       bool // it has lines of its own, which are set apart
+	Link        bool // it is an address of ours, which the reader may click
 }
 
 // A Button sends its verb back.

@@ -93,7 +93,7 @@ func conversationFields(v View, n int) (all []channel.Field) {
 	case v.Outcome != "":
 		return []channel.Field{{Label: "Outcome", Text: v.Outcome}}
 	case c.URL != "":
-		all = append(all, channel.Field{Label: "Sign in to read and reply", Text: c.URL})
+		all = append(all, channel.Field{Label: "Sign in to read and reply", Text: c.URL, Link: true})
 	default:
 		key := c.Key
 		if !plainKey.MatchString(key) || unlinked(key) != key {

@@ -161,6 +161,11 @@ func TestACustomersWordsAreNeitherALinkNorOurs(t *testing.T) {
 		NoticeJob: events.NoticeJob{Seat: "desk"}, Conversation: &notify.Conversation{Key: "c", URL: "https://shop.example/#c"},
 		From: posing, Reason: posing, Request: posing + strings.Repeat("long ", 1000),
 	}
+	for _, f := range notify.Card("id", []notify.View{v}).Sections[0].Fields {
+		if f.Link != (f.Text == v.Conversation.URL) {
+			t.Errorf("the card has %+v", f)
+		}
+	}
 	letter := notify.Letter([]notify.View{v}, nil)
 	ours, theirs, _ := strings.Cut(letter, v.Conversation.URL)
 	lacks(t, ours, "evil")

@@ -99,7 +99,7 @@ func cardForm(at Address, p channel.Post) url.Values {
 	}
 }
 
-// blocksOf puts all text into the text elements of rich text, the one place where Slack reads no markup, mention,
+// blocksOf puts all text but our own links into the text elements of rich text, the one place where Slack reads no markup, mention,
 // emoji or link. A section takes at most three blocks.
 func blocksOf(card channel.Card) (blocks []object) {
 	for i, s := range card.Sections {
@@ -140,6 +140,8 @@ func richText(s channel.Section) (parts []object) {
 		switch {
 		case f.Label == "":
 			add("rich_text_section", plain(f.Text))
+		case f.Link:
+			add("rich_text_section", bold(f.Label+": "), object{"type": "link", "url": f.Text})
 		case f.Block:
 			add("rich_text_section", bold(f.Label+":"))
 			add("rich_text_preformatted", plain(f.Text))

@@ -19,6 +19,8 @@ func TestCardHasNoMarkup(t *testing.T) {
 	api := &slack.WebAPI{URL: slacktest.URL, Transport: proxy, Secret: nameAsSecret}
 	card := channel.Card{Title: markup, Sections: []channel.Section{{
 		Heading: markup, Fields: []channel.Field{{Label: "A", Text: markup, Block: true}, {Label: "B", Text: markup}, {Text: markup}},
+	}, {
+		Fields: []channel.Field{{Label: "C", Text: "https://shop.example", Link: true}},
 	}}}
 	p := channel.Post{Kind: channel.KindDirect, ID: "1", To: "slack:UADA", Card: &card, Role: company.Role{Slack: &company.SlackApp{Token: "BOT"}}}
 	if _, err := (slack.Direct{API: api}).Send(t.Context(), p); err != nil {
@@ -39,6 +41,9 @@ func TestCardHasNoMarkup(t *testing.T) {
 	}
 	if literal != 4 || strings.Count(string(m.Blocks), "evil") != 4 || strings.Contains(m.Text, "<") || strings.Contains(m.Text, "@here") {
 		t.Errorf("the message is %q, with %s", m.Text, m.Blocks)
+	}
+	if !strings.Contains(string(m.Blocks), `{"type":"link","url":"https://shop.example"}`) {
+		t.Errorf("our link is missing in %s", m.Blocks)
 	}
 
 	pasted := proxy.Say(t.Context(), "UADA", "DUADA", "", string(links.New("ada")))
