@@ -6,10 +6,10 @@ import (
 )
 
 // newIntake returns a way in for mail that somebody waits for, as a channel needs it.
-func (n *Node) newIntake(previews *live.Hub) *intake.Intake {
+func (n *Node) newIntake(previews *live.Hub, jobs jobReader) *intake.Intake {
 	a := answers{n}
 	return &intake.Intake{
 		Self: n.self, Subjects: n.Store.Subjects(), Company: a, Mail: n.shell, Completions: a, Events: a, View: a.View,
-		Jobs: n.newJobReader(), Previews: previews, Resent: intake.MaybeResent(n.shell, newInboxReader(n).mailAfter),
+		Jobs: jobs, Previews: previews, Resent: intake.MaybeResent(n.shell, newInboxReader(n).mailAfter),
 	}
 }

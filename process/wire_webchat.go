@@ -37,10 +37,11 @@ func (n *Node) wireWebChat(
 	if n.Hooks == nil {
 		return m
 	}
+	jobs := n.newJobReader()
 	server := webchat.NewServer(webchat.Deps{
-		Store: store, Files: files, Intake: n.newIntake(previews), Company: n.roster.Current, Secret: secrets,
+		Store: store, Files: files, Intake: n.newIntake(previews, jobs), Company: n.roster.Current, Secret: secrets,
 		Parties: allowances.Registry, Spent: meter.Allows, Blocked: blocks.Has,
-		Escalate:  n.askForPerson,
+		Escalate: n.askForPerson, Taken: jobs.Taken,
 		Withdrawn: func() bool { return posture.State().Withdrawn() },
 		Proxies:   n.Config.Web.Networks(), Count: n.Metrics.HookRequest, Log: n.Log,
 	})

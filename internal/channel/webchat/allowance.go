@@ -29,12 +29,22 @@ func (s *Server) partyOf(r *request, v Visitor) (allowance.Party, *refusal) {
 	return party, nil
 }
 
-// checkBudget refuses the message of a party that has spent its share, which would only be parked.
-func (s *Server) checkBudget(party allowance.Party) *refusal {
-	if over := s.deps.Spent(party); over != nil {
-		return &refusal{status: http.StatusTooManyRequests, text: texts.NoMoreMessages, cause: over}
+// checkBudget refuses the message of a party that has spent its share, which would only be parked. A message for a person
+// spends nothing.
+func (s *Server) checkBudget(ctx context.Context, v Visitor, party allowance.Party) *refusal {
+	over := s.deps.Spent(party)
+	if over == nil {
+		return nil
 	}
-	return nil
+	if s.deps.Taken != nil {
+		switch taken, err := s.deps.Taken(ctx, v.Seat, v.String()); {
+		case err != nil:
+			return unavailable(err)
+		case taken:
+			return nil
+		}
+	}
+	return &refusal{status: http.StatusTooManyRequests, text: texts.NoMoreMessages, cause: over}
 }
 
 // takeSlot takes one of the slots within the party's allowance of connections. It returns nil if there is no room.

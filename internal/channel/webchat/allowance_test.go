@@ -26,6 +26,8 @@ func TestVisitorsOfOneAddressAreOneParty(t *testing.T) {
 		r.expect(first.say("next", "hi"), "429")
 		r.expect(first.say("m", "hi"), "202") // a repeat
 		r.expect(one.user("support", "192.0.2.1", 42).say("m", "hi"), "202")
+		r.taken = true
+		r.expect(first.say("to-a-person", "hi"), "202")
 	})
 }
 

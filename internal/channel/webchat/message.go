@@ -198,7 +198,7 @@ func (s *Server) blocked(r *request, v Visitor) (bool, error) {
 }
 
 func (s *Server) store(ctx context.Context, r *request, who caller, party allowance.Party, m message) *refusal {
-	if refused := s.checkBudget(party); refused != nil {
+	if refused := s.checkBudget(ctx, who.Visitor, party); refused != nil {
 		return refused
 	}
 	if m.file == nil { // else it is counted with its first file

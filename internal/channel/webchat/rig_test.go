@@ -61,6 +61,7 @@ type rig struct {
 	room    int64 // of the store for files
 
 	spent    map[allowance.Kind]*allowance.Refusal
+	taken    bool
 	blocked  func(context.Context, string) (bool, error)
 	escalate func(context.Context, events.Mail) error
 
@@ -140,7 +141,7 @@ func (r *rig) bootWith(ctx context.Context, store func(context.Context, events.M
 	server := webchat.NewServer(webchat.Deps{
 		Store: n.chats, Intake: n, Company: current, Log: log, Count: func(string, int) {}, Withdrawn: func() bool { return false },
 		Parties: parties.New(n.conn, nil, log), Spent: func(p allowance.Party) *allowance.Refusal { return r.spent[p.Kind] },
-		Escalate: r.escalate, Blocked: r.blocked,
+		Taken: func(context.Context, string, string) (bool, error) { return r.taken, nil }, Escalate: r.escalate, Blocked: r.blocked,
 		Proxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")},
 		Secret: func(_ context.Context, name string) (string, error) {
 			return map[string]string{"site": siteSecret + "\n" + oldSecret + "\n", "short": "hunter2"}[name], nil

@@ -57,6 +57,8 @@ type Deps struct {
 	Log       *slog.Logger
 	// Blocked, if not nil, reports whether a sender's mail is to be dropped.
 	Blocked func(ctx context.Context, sender string) (bool, error)
+	// Taken, if not nil, reports whether a person has a conversation.
+	Taken func(ctx context.Context, seat, conversation string) (bool, error)
 	// Escalate, if not nil, gives the conversation of a mail that is not sent to the role's person, unless one has it.
 	// An error of package refusal means that nobody can be asked now; after any other, the visitor tries again.
 	Escalate func(ctx context.Context, from events.Mail) error

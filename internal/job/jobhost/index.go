@@ -28,8 +28,8 @@ type Index struct {
 	position follow.Position         // in MEMORIES, up to which jobs is current
 	listed   time.Time
 
-	kept   map[[2]string]bool // by seat and mail id; see Keeps
-	keptAt time.Time
+	takings   map[ofTaking]bool // as of takingsAt
+	takingsAt time.Time
 }
 
 // NewIndex returns an index that reads through r.
@@ -50,29 +50,44 @@ func (x *Index) Summaries(ctx context.Context) ([]*job.Summary, error) {
 	return x.sorted, nil
 }
 
-// keptFor is how old the answer of Keeps may be. Each caller who waits for mail asks once a second.
-const keptFor = 500 * time.Millisecond
+// takingsFor is how old the answers of Keeps and Taken may be. Each caller who waits for mail asks once a second.
+const takingsFor = 500 * time.Millisecond
+
+// ofTaking names a conversation of a seat that a person has, or mail that waits for her.
+type ofTaking struct{ handle, conversation, mail string }
 
 // Keeps reports whether some mail of a seat is kept for a person, who has not answered it.
 func (x *Index) Keeps(ctx context.Context, handle, mailID string) (bool, error) {
+	return x.hasTaking(ctx, ofTaking{handle: handle, mail: mailID})
+}
+
+// Taken reports whether a person has a conversation of a seat.
+func (x *Index) Taken(ctx context.Context, handle, conversation string) (bool, error) {
+	return x.hasTaking(ctx, ofTaking{handle: handle, conversation: conversation})
+}
+
+func (x *Index) hasTaking(ctx context.Context, key ofTaking) (bool, error) {
 	if err := x.lock.Acquire(ctx, 1); err != nil {
 		return false, err
 	}
 	defer x.lock.Release(1)
-	if time.Since(x.keptAt) > keptFor {
-		if err := x.refresh(ctx); err != nil {
-			return false, err
+	if time.Since(x.takingsAt) <= takingsFor {
+		return x.takings[key], nil
+	}
+	if err := x.refresh(ctx); err != nil {
+		return false, err
+	}
+	x.takings, x.takingsAt = map[ofTaking]bool{}, time.Now()
+	for _, s := range x.jobs {
+		if !s.Taken() {
+			continue
 		}
-		x.kept, x.keptAt = map[[2]string]bool{}, time.Now()
-		for _, s := range x.jobs {
-			if s.Taken() {
-				for _, id := range s.Taking.Kept {
-					x.kept[[2]string{s.Handle, id}] = true
-				}
-			}
+		x.takings[ofTaking{handle: s.Handle, conversation: s.Thread.Conversation}] = true
+		for _, id := range s.Taking.Kept {
+			x.takings[ofTaking{handle: s.Handle, mail: id}] = true
 		}
 	}
-	return x.kept[[2]string{handle, mailID}], nil
+	return x.takings[key], nil
 }
 
 // Erased takes out a job that a reader has found to be gone.
