@@ -24,6 +24,7 @@ var (
 	// replayedReads are arguments with which a replay of shopHistory answers. Words in capitals are looked up.
 	replayedReads = map[string]string{
 		"audit": "", "call ls": "SEAT", "company revisions": "", "company show": "", "duty ls": "", "erasure ls": "", "erasure show": "ERASURE", "estate status": "", "event export": "",
+		"conversation ls": "", "conversation show": "SEAT THREAD",
 		"file ls": "", "fleet": "", "inbox parked": "SEAT", "integration ls": "", "job logs": "JOB", "job ls": "--all", "job show": "JOB", "job wait": "JOB",
 		"mailbox ls": "", "mailbox show": "SEAT", "memory ls": "SEAT", "memory recall": "SEAT order", "memory show": "SEAT ROW", "memory skills": "",
 		"node ls": "", "page get": "PAGE", "page ls": "", "retention status": "", "saga ls": "", "schedule ls": "", "search": "order",
@@ -44,6 +45,7 @@ var (
 	// noReads change something, ask no node, or wait for what comes.
 	noReads = []string{
 		"backup create", "backup restore", "backup verify", "company apply", "company diff", "company schema", "company validate", "config check", "config print",
+		"conversation reply", "conversation return", "conversation take",
 		"dev", "erase", "estate evict", "estate readmit", "event tail", "file put", "file rm", "fleet upgrade", "inbox drop", "inbox replay", "init",
 		"integration run", "job answer", "job approve", "job cancel", "job deny", "job retry", "mailbox retire", "mcp", "memory draft",
 		"memory forget", "memory pin", "memory restore", "memory teach", "node cordon", "node drain", "node uncordon", "open", "page put",
@@ -90,6 +92,7 @@ func TestEveryReadCommandWorksInAReplay(t *testing.T) {
 	seat := find("job ls --all", `"handle":"([^"]+)"`)
 	words := strings.NewReplacer(
 		"SEAT", seat, "MAIL", find("turn ls "+seat, `"eventIds":\["([^" ]+)"`), "ROW", find("memory ls "+seat, `"id":"([^"]+)"`),
+		"THREAD", find("conversation ls "+seat, `"conversation":"([^" ]+)"`),
 		"JOB", find("job ls --all", `"id":"([^"]+)".*"end":"COMPLETED"`), "TASK", find("task ls", `"id":"([^"]+)"`),
 		"PAGE", find("page ls", `"path":"([^"]+)"`), "FILE", find("file ls", `"path":"([^"]+)"`), "ERASURE", find("erasure ls", `"id":"([^"]+)"`),
 	)
