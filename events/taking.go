@@ -45,6 +45,7 @@ type JobMessage struct {
 	Size       int    `json:"size,omitempty"`
 	Acted      bool   `json:"acted,omitempty"`       // its stopped turn may have acted without a call, so it never runs again
 	AnsweredBy string `json:"answered_by,omitempty"` // the id of the reply
+	Behind     uint64 `json:"behind,omitempty"`      // JobTaking.Resent before it was sent to the inbox again
 
 	// A reply.
 	Token  string `json:"token,omitempty"`  // a digest of the id by which its writer may repeat it

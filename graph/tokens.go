@@ -89,7 +89,7 @@ func (t *Tokens) add(number int, words []string) error {
 	}
 	digest := sha256.Sum256([]byte(secret))
 	if who.name = name; !named {
-		who.name = "token-" + hex.EncodeToString(digest[:4])
+		who.name = identity.UnnamedPrefix + hex.EncodeToString(digest[:4])
 	}
 	for i, other := range t.callers {
 		if other.name == who.name || t.digests[i] == digest {

@@ -3,6 +3,7 @@ package memory
 import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/knowledge"
+	"github.com/seat-tenure/tenure/tool"
 )
 
 // maxEpisodes is how many turns Episodes returns.
@@ -21,9 +22,9 @@ func (m *Memories) Episodes(handle, conversation string) (all []events.EpisodeRe
 }
 
 // CallsFor returns the calls that a seat on this node has on record for any of that mail.
-func (m *Memories) CallsFor(handle string, mail []string) (calls []knowledge.Called) {
+func (m *Memories) CallsFor(handle string, mail []string) (calls []tool.Past) {
 	if s := m.of(handle); s != nil && len(mail) > 0 {
-		s.ask(func(k *knowledge.Seat) { calls = k.Calls(mail...) })
+		s.ask(func(k *knowledge.Seat) { calls = s.before(k, mail) })
 	}
 	return calls
 }

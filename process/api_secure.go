@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
@@ -125,7 +126,7 @@ func (m *machine) ownToken() error {
 	if err != nil {
 		return fmt.Errorf("the API's token: %w", err)
 	}
-	tokens, err := graph.ParseTokens(path, "local:"+token)
+	tokens, err := graph.ParseTokens(path, identity.LocalToken+":"+token)
 	if err != nil {
 		return fmt.Errorf("the API's token: %w; delete the file, and the node makes a new one", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel/webchat"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/process"
 )
@@ -49,13 +50,23 @@ roles:
 		write("first", "Hello")
 		do("take", "", ":{}")
 		write("m", "It is torn")
-		w.front.stream(t, streamCompletion+"&follow=true&wait=5s", "", "").expect(`waiting {"for":"queue"}`, `waiting {"for":"person"}`)
+		for _, follow := range []string{"true", "false"} {
+			if got := w.front.stream(t, streamCompletion+"&wait=5s&follow="+follow, "", "").story(); !strings.Contains(got, "[waiting person]") {
+				t.Errorf("with follow=%s a caller is shown %s", follow, got)
+			}
+		}
 
 		promise := "You get a voucher. " + strings.Repeat("Really. ", 400) + "It is worth 20." // longer than memory keeps
 		do("replyTo", `text: " "`, "BAD_ARGUMENTS")
 		do("replyTo", fmt.Sprintf("text: %q", promise), ":{}")
 		d.api("GET /seats/support/completions/m?follow=true&wait=5s", "", `200 .*You get a voucher`)
 		write("last", "When?")
+		var chat []webchat.Entry
+		v, _ := webchat.ParseVisitor(visitor)
+		_, err := (&webchat.Store{Broker: w.Conn}).Read(t.Context(), v, 0, func(e webchat.Entry) error { chat = append(chat, e); return nil })
+		if len(chat) != 2 || chat[1].By != "Acme" { // the token has no name
+			t.Errorf("the visitor got %.200v, %v", chat, err)
+		}
 		do("return", "", ":{}")
 		d.api("GET /seats/support/completions/last?wait=1m", "", `200 .*At your service`)
 
@@ -65,7 +76,7 @@ roles:
 			read = append(read, string(m.Role)+" "+strings.TrimSpace(m.Content))
 		}
 		want := regexp.MustCompile(`Hello.*\nassistant At your service.\nuser .*It is torn.*\nassistant \(I did not answer.*\n` +
-			`user .*person_replied.*It is worth 20.*\nassistant \(\w+, a person of the company, wrote this.*\nuser .*When\?.*$`)
+			`user .*person_replied.*It is worth 20.*\nassistant \(\S+, a person of the company, wrote this.*\nuser .*When\?.*$`)
 		if got := strings.Join(read, "\n"); len(all) != 2 || !want.MatchString(got) {
 			t.Errorf("the model was asked %d times, last with\n%s", len(all), got)
 		}

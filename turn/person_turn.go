@@ -8,7 +8,6 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	replies "github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/tool"
@@ -117,9 +116,10 @@ func (p PersonTurn) exchange(t *Turn) events.ExchangeKept {
 // remembered returns the turn and its completion as memory is to word them. An episode has only texts, so these say who spoke.
 func (p PersonTurn) remembered(t Turn, c events.TurnCompleted) (Turn, events.TurnCompleted) {
 	if p.isReply() {
-		text, _ := replies.Text(p.Mail.Data)
+		var said struct{ Text string }
+		_ = json.Unmarshal(p.Mail.Data, &said) // a holder has encoded it
 		reply := t.Events[0]
-		reply.Data, _ = json.Marshal(fmt.Sprintf("%s, a person of the company, wrote to the customer: %s", p.Person, steps.Shorten(text, maxPastText)))
+		reply.Data, _ = json.Marshal(fmt.Sprintf("%s, a person of the company, wrote to the customer: %s", p.Person, steps.Shorten(said.Text, maxPastText)))
 		t.Events = []TriggerEvent{reply}
 	}
 	c.Reply, _ = json.Marshal(p.note()) // strings always encode

@@ -249,7 +249,7 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 	case r.Completion == nil && r.suspended:
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("after %s the work still waits for a job or another seat; `tenure job ls --seat %s` lists its jobs, and the same command with --id %s goes on waiting", human(wait), handle, plain.Text(r.ID))}
 	case r.Completion == nil && r.gone:
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail no longer waits, and this node knows of no turn that completed on it: the mail was dropped or parked (`tenure inbox parked %s` lists that), or this node has not read yet that its turn ended", handle)}
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail no longer waits, and this node knows of no turn that completed on it: the mail waits for a person who has its conversation (`tenure conversation ls %s` shows that), was dropped or parked (`tenure inbox parked %[1]s` lists that), or this node has not read yet that its turn ended", handle)}
 	case r.Completion == nil:
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the turn has not completed within %s; the mail is kept, and the same command with --id %s goes on waiting. `tenure inbox ls %[3]s` shows the mail, `tenure seat logs %[3]s` what the agent writes, and `tenure seat show %[3]s` who holds the seat and whether it is paused", human(wait), plain.Text(r.ID), handle)}
 	case r.Completion.Outcome != string(events.OutcomeDone) && r.Completion.Erased:

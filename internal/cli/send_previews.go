@@ -61,7 +61,7 @@ type turnView struct {
 }
 
 var waitsFor = map[string]string{
-	preview.ForPerson: "for a person; `tenure job ls` lists what to decide",
+	preview.ForPerson: "for a person; `tenure job ls` lists what waits for one",
 	preview.ForCap:    "for a budget or a rate limit",
 	preview.ForQueue:  "for the seat to begin the turn",
 }

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -148,11 +149,21 @@ func Claimant(takings []*Record, m events.JobMessage, stopped bool) *Record {
 	})
 }
 
-// has reports whether j keeps the mail already. It does not keep a copy that it may have sent to the inbox itself.
+// has reports whether j keeps the mail already, so that m is not needed.
 func has(j Record, m events.JobMessage) bool {
-	return slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool {
-		return kept.ID == m.ID && (kept.Seq == m.Seq || !runsAgain(j, kept) || Taken(j))
-	})
+	return slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return kept.ID == m.ID && !mayBeCopy(j, kept, m.Seq) })
+}
+
+// mayBeCopy reports whether the mail at seq, which has the id of kept, may be the copy that j has sent to the inbox. A sender's
+// repeat that passes for it is in the right place too: behind all that j has sent before.
+func mayBeCopy(j Record, kept events.JobMessage, seq uint64) bool {
+	switch {
+	case seq == kept.Seq || !runsAgain(j, kept):
+		return false
+	case kept.Done:
+		return seq > kept.Behind
+	}
+	return seq > j.Taking.Resent && slices.Contains(Due(j), Effect{Kind: Resend, N: kept.N})
 }
 
 // Untranscribed reports whether the seat's history still lacks a message of j.
@@ -260,7 +271,7 @@ func owedMessages(j Record) (owed []Effect) {
 		}
 	}
 	// The mail of a stopped turn may have been kept after newer mail.
-	slices.SortStableFunc(resend, func(a, b Effect) int { return Message(j, a.N).At.Compare(Message(j, b.N).At) })
+	slices.SortStableFunc(resend, func(a, b Effect) int { return cmp.Compare(Message(j, a.N).Seq, Message(j, b.N).Seq) })
 	return append(owed, resend...)
 }
 
@@ -271,7 +282,7 @@ func performedMessage(j Record, e Effect) Record {
 	if e.Kind == PostReply {
 		m.Posted = true
 	} else {
-		m.Done = true
+		m.Done, m.Behind = true, t.Resent
 	}
 	return j
 }

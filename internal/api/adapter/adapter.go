@@ -64,7 +64,7 @@ func Follow(ctx context.Context, api API, handle, id string, wait time.Duration,
 	c, found, waitsFor, err := await(ctx, api, intake.Ref{Handle: handle, ID: id, Follow: true, UntilPerson: true}, wait, show)
 	switch {
 	case errors.Is(err, intake.ErrPersonDecides):
-		return Progress{State: outcome.Waiting, Text: "This work waits for a person to decide, and goes on afterwards. There is no need to send it again."}, nil
+		return Progress{State: outcome.Waiting, Text: "This work waits for a person to decide or to answer, and goes on afterwards. There is no need to send it again."}, nil
 	case err != nil:
 		return Progress{}, err
 	case !found:

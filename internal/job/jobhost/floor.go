@@ -2,6 +2,8 @@ package jobhost
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync"
 
 	"golang.org/x/sync/semaphore"
@@ -69,13 +71,33 @@ func taking(jobs []*job.Record, conversation string) *job.Record {
 // that check, or after begin has returned.
 func (h *Host) UnlessTaken(ctx context.Context, handle, conversation string, begin func() error) error {
 	s := h.of(handle)
-	if s == nil || conversation == "" { // a retirement posts without the seat being up
+	if conversation == "" {
 		return begin()
 	}
+	if s == nil {
+		return h.unlessTakenInLog(ctx, handle, conversation, begin)
+	}
 	return s.floors.with(ctx, conversation, 1, func() error {
-		if taking(s.jobs(), conversation) != nil {
+		jobs := s.jobs()
+		switch {
+		case h.of(handle) != s: // jobs may be empty because the memory is down
+			return changingHands(handle)
+		case taking(jobs, conversation) != nil:
 			return job.ErrTaken
 		}
 		return begin()
 	})
+}
+
+// unlessTakenInLog is UnlessTaken for a seat whose lease this node has, but whose jobs are not up: it is being released, or
+// retired. No taking can be stored meanwhile.
+func (h *Host) unlessTakenInLog(ctx context.Context, handle, conversation string, begin func() error) error {
+	jobs := map[string]*job.Record{}
+	if _, err := (Reader{h.Store}).Scan(ctx, handle, func(j job.Record) { jobs[j.Key] = &j }); err != nil {
+		return err
+	}
+	if taking(slices.Collect(maps.Values(jobs)), conversation) != nil {
+		return job.ErrTaken
+	}
+	return begin()
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -114,8 +115,11 @@ func (d *Deps) performMessage(ctx context.Context, t commands.Tenure, j job.Reco
 	case job.PostReply:
 		c := completion(t, []string{m.ID}, 1)
 		c.Reply = m.Data
-		b := m.Baggage
-		return d.deliver(ctx, turn.Delivery{Tenure: t, ReplyTo: b.ReplyTo, For: b.ReplyFor, Conversation: m.Conversation, Chain: b.Chain, Completion: c, Person: kept.By})
+		b, name := m.Baggage, kept.By
+		if identity.Unnamed(name) { // it would mean nothing to a customer
+			name = cmp.Or(d.Company().Name, name)
+		}
+		return d.deliver(ctx, turn.Delivery{Tenure: t, ReplyTo: b.ReplyTo, For: b.ReplyFor, Conversation: m.Conversation, Chain: b.Chain, Completion: c, Person: name})
 	}
 	if err := d.answerWaiters(ctx, t, j, kept, m); err != nil {
 		return err

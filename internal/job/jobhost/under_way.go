@@ -6,7 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/knowledge"
+	"github.com/seat-tenure/tenure/tool"
 )
 
 // Turns is what a Host needs of the turns of the seats that this node holds.
@@ -14,7 +14,7 @@ type Turns interface {
 	// Episodes returns the remembered turns of a conversation, newest first.
 	Episodes(handle, conversation string) []events.EpisodeRecorded
 	// CallsFor returns the recorded calls of unfinished work on some mail.
-	CallsFor(handle string, mail []string) []knowledge.Called
+	CallsFor(handle string, mail []string) []tool.Past
 	// StopTaken is turn.Inboxes.StopTaken.
 	StopTaken(ctx context.Context, handle, conversation string) (mail []string, runs bool)
 }
@@ -47,12 +47,12 @@ func (s *seat) stopAgent(ctx context.Context, conversation string) (all []job.Un
 		return all
 	}
 	for _, c := range s.Turns.CallsFor(s.handle(), mail) {
-		switch {
+		switch to := (events.OutsideCall{Tool: c.Tool, Args: c.Args}).Recipient(); {
 		case c.Outcome == events.CallUnknown:
 			all = append(all, job.UnderWay{Kind: "CALL", Text: fmt.Sprintf("The call of %s has begun, and may still take effect.", c.Tool)})
 		case c.Outcome != events.CallMade:
-		case c.Recipient() != "":
-			all = append(all, job.UnderWay{Kind: "COLLEAGUE", Text: fmt.Sprintf("The agent has written to %s, who may be working on it.", c.Recipient())})
+		case to != "":
+			all = append(all, job.UnderWay{Kind: "COLLEAGUE", Text: fmt.Sprintf("The agent has written to %s, who may be working on it.", to)})
 		default:
 			all = append(all, job.UnderWay{Kind: "CALL", Text: fmt.Sprintf("The call of %s was made, and the customer has not been told.", c.Tool)})
 		}

@@ -205,3 +205,12 @@ func Recipient(address string) string {
 	}
 	return address
 }
+
+// Names of tokens that nobody has named.
+const (
+	LocalToken    = "local"  // the one that a node makes for the commands of its user
+	UnnamedPrefix = "token-" // and the beginning of the token's digest
+)
+
+// Unnamed reports whether a token's name says nothing of who holds it.
+func Unnamed(name string) bool { return name == LocalToken || strings.HasPrefix(name, UnnamedPrefix) }

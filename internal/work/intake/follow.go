@@ -155,16 +155,20 @@ func (in *Intake) Await(ctx context.Context, who identity.Principal, ref Ref) (p
 
 // await calls progress whenever it has looked at work that goes on.
 func (in *Intake) await(ctx context.Context, ref Ref, progress func(work)) (projections.Completion, error) {
-	if !ref.Follow {
-		return in.Completions.Await(ctx, ref.Handle, ref.ID)
-	}
 	for w := ref.work(); ; progress(w) {
 		waiting, cancel := context.WithTimeout(ctx, stallCheckInterval)
 		c, err := in.Completions.Await(waiting, ref.Handle, w.last.Next)
 		cancel()
 		quiet := errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil
-		if !quiet && (err != nil || c.Next == "") {
+		if !quiet && (err != nil || c.Next == "" || !ref.Follow) {
 			return c, err
+		}
+		if !ref.Follow {
+			w.job = ""
+			if in.isKept(ctx, ref.Handle, ref.ID) {
+				w.job = events.JobWaiting
+			}
+			continue
 		}
 		if err := in.View(ctx, w.advance); err != nil && !quiet { // else Await reports a view that stays unreadable
 			return projections.Completion{}, err

@@ -22,7 +22,7 @@ const (
 
 // What work waits for.
 const (
-	ForPerson = "person" // who is to approve a call, or answer a question
+	ForPerson = "person" // who is to approve a call, answer a question, or reply herself
 	ForCap    = "cap"    // a budget, or a provider's rate limit
 	ForQueue  = "queue"  // other mail, a retry, or a node that takes the seat
 )
