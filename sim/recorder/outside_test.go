@@ -119,6 +119,7 @@ var scripts = [][]string{
 	{"arrived broken", `shop__get_order {"order":"ORDER"}`, `remember {"text":"Order ORDER was reported broken."}`,
 		`shop__refund {"order":"ORDER","eur":90}`, "Refund of ORDER: OUTCOME."},
 	{"a discount", `ask {"to":"ada","question":"May I give a discount on ORDER?"}`, "You get ten percent."},
+	{"a real person", `escalate {"reason":"The customer wants to talk to a person about ORDER."}`, "I have asked for a person."},
 	{"Fix the cart", `add_task {"title":"Fix the cart"}`, `claim_task {"id":"TASK"}`, `run_sandbox {"brief":"Fix the cart"}`,
 		`update_task {"id":"TASK","state":"done","note":"branch fix-the-cart"}`, "See the branch fix-the-cart."},
 	{"slowly", `run_sandbox {"brief":"Redo the catalogue, slowly"}`, "It is under way."},

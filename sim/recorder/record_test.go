@@ -1,6 +1,7 @@
 package recorder_test
 
 import (
+	"bytes"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/json"
@@ -45,7 +46,7 @@ func TestRecordTheShop(t *testing.T) {
 		defer close(f.recorded)
 		f.start(nodeIDs...)
 		f.apply("we open", intern, temp)
-		for _, act := range []func(){f.refundThroughAKill, f.serveCustomers, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.blockSpammers, f.leaveWorkOpen} {
+		for _, act := range []func(){f.refundThroughAKill, f.serveCustomers, f.stepIn, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.blockSpammers, f.leaveTaken, f.leaveWorkOpen} {
 			act()
 		}
 		asked := f.other(nil)
@@ -63,6 +64,9 @@ func TestRecordTheShop(t *testing.T) {
 func (f *fleet) apply(reason string, roles ...string) {
 	example, err := os.ReadFile("../../examples/shop/company.yaml")
 	f.must(err)
+	if !strings.Contains(string(example), "escalate_to:") {
+		example = bytes.Replace(example, []byte("    remind_after:"), []byte("    escalate_to: ada\n    remind_after:"), 1)
+	}
 	doc, _ := json.Marshal(strings.NewReplacer(
 		"imaps://imap.shop.example", "imap://localhost", "smtps://smtp.shop.example", "smtp://localhost", // the stand-in has no public certificate
 		"    confine: bwrap", "    # confine: bwrap", // no program runs
@@ -130,11 +134,17 @@ func (f *fleet) refundThroughAKill() {
 	f.Advance(30 * time.Second)
 }
 
-func (f *fleet) serveCustomers() {
-	said := f.slack.Say(f.t.Context(), "U0BEN", "C0SUPPORT", "", "Order B-22 arrived broken.")
+// mention has somebody write to support on Slack, and returns the message's timestamp. thread is "" for a new one.
+func (f *fleet) mention(user, thread, text string) string {
+	said := f.slack.Say(f.t.Context(), user, "C0SUPPORT", thread, text)
 	event := slacktest.Event("app_mention", "C0SUPPORT", said)
 	_, err := f.other(nil).hooks.request("POST /slack/support", event, slacktest.Sign(signingSecret, event, time.Now()))
 	f.must(err)
+	return said.TS
+}
+
+func (f *fleet) serveCustomers() {
+	f.mention("U0BEN", "", "Order B-22 arrived broken.")
 	f.decide("ada", "deny", f.job("support", "C0SUPPORT", events.JobWaiting), `reason: "refunded by hand"`)
 	f.job("support", "C0SUPPORT", events.JobEnded)
 
@@ -149,6 +159,32 @@ func (f *fleet) serveCustomers() {
 	f.decide("ada", "approve", f.job("support", "emil", events.JobWaiting), `reason: "see the photo"`)
 	f.customer("finn", "Order F-66 arrived broken.") // nobody decides
 	f.job("support", "finn", events.JobWaiting)
+}
+
+// stepIn has the agent escalate a conversation, and ada answer it. The customer's last message waits for the return.
+func (f *fleet) stepIn() {
+	thread := f.mention("U0JANA", "", "Order J-10 is wrong, and I want a real person.")
+	f.job("support", thread, events.JobWaiting)
+	in := fmt.Sprintf(`handle: "support", conversation: "slack:C0SUPPORT:%s"`, thread)
+	f.mention("U0JANA", thread, "It is the wrong size.")
+	f.Advance(20 * time.Second)
+	f.mutate(f.other(nil), "ada", `replyToConversation(`+in+`, text: "We print it again today.", id: "reprint")`)
+	f.Advance(5 * time.Second)
+	f.mention("U0JANA", thread, "Thank you. When will it arrive?")
+	f.Advance(5 * time.Second)
+	posted := f.expect("reply-posted", "support")
+	f.do(`returnConversation(%s)`, in)
+	posted()
+}
+
+// leaveTaken leaves a conversation with ada, and a message that waits for her.
+func (f *fleet) leaveTaken() {
+	posted := f.expect("reply-posted", "support")
+	thread := f.mention("U0KARL", "", "Do you print on wood?")
+	posted()
+	f.do(`takeConversation(handle: "support", conversation: "slack:C0SUPPORT:%s", for: "ada")`, thread)
+	f.mention("U0KARL", thread, "Or on glass?")
+	f.Advance(5 * time.Second)
 }
 
 func (f *fleet) fixTheCart() {
