@@ -57,6 +57,9 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	if err := a.order(ctx, req, calls); err != nil {
 		return turn.Reply{}, err
 	}
+	if err := a.orderItems(ctx, req, calls); err != nil {
+		return turn.Reply{}, err
+	}
 	pause := 400 // a few turns take long: they are the ones that outlive their tenure
 	if draw.IntN(8) == 0 {
 		pause = 6000
@@ -81,6 +84,9 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 			return turn.Reply{}, err
 		}
 		plan.how = ""
+	}
+	if err := a.maybeEscalate(ctx, req, calls); err != nil {
+		return turn.Reply{}, err
 	}
 	if err := a.maybeSuspend(ctx, req, calls); err != nil {
 		return turn.Reply{}, err

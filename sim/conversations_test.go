@@ -47,7 +47,7 @@ func (w *world) conversationKeys(seat string) (keys string) {
 	if n, has := w.conversations.caps[seat]; has { // the broker's clock may jump into another day or month
 		keys += fmt.Sprintf(", budget: {turns: {week: %d}}", n)
 	}
-	if w.wide(seat) && slices.Index(w.script.Seats, seat)%4 < 2 {
+	if i := slices.Index(w.script.Seats, seat); w.wide(seat) && i%4 < 2 || w.hasCustomers(seat) && i%4 != 3 {
 		keys += ", when_broken: again"
 	}
 	return keys
@@ -144,12 +144,12 @@ func (p *process) orderTool() tool.Tool {
 	})
 }
 
-// order makes the outside calls of a turn on a wide seat or one with a lease_ttl: the same in each attempt, for every second mail.
+// order makes the outside calls of a turn on a seat that is wide, or has a lease_ttl or customers: the same in each attempt, for every second mail.
 func (a agent) order(ctx context.Context, req turn.Request, calls turn.Calls) error {
 	name := "order"
 	if a.p.w.has(sim.Lease, req.Seat) {
 		name = serverToolName
-	} else if !a.p.w.wide(req.Seat) {
+	} else if !a.p.w.wide(req.Seat) && !a.p.w.hasCustomers(req.Seat) {
 		return nil
 	}
 	for _, e := range req.Events {

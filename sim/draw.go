@@ -68,6 +68,9 @@ func Draw(seed uint64) Script {
 	if seed%4 == 0 {
 		s.Steps = append(s.Steps, d.leases(s)...)
 	}
+	if seed%11 >= 7 {
+		s.Steps = append(s.Steps, d.takings(s)...)
+	}
 	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	return s
 }

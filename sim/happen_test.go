@@ -20,6 +20,8 @@ import (
 func (w *world) happen(s sim.Step) {
 	p := w.nodes[s.Node]
 	switch s.Do {
+	case sim.Write, sim.Take, sim.Reply:
+		w.stepIn(s)
 	case sim.Build:
 		w.builds.old[s.Node] = s.How == "old"
 	case sim.Upgrade:
@@ -70,6 +72,11 @@ func (w *world) happen(s sim.Step) {
 			w.f.Conn.StepClock(s.For)
 		}
 	default:
+		if s.Node == "" {
+			lease, _ := w.f.Op.Lease(w.ctx, events.SeatLease(s.Seat))
+			s.Node = lease.Owner.NodeID()
+			p = w.nodes[s.Node]
+		}
 		if p != nil && p.running() {
 			w.befall(p, s)
 		}

@@ -71,8 +71,11 @@ func (w *world) decideJobs() {
 		draw := drawFor(w.script.Seed, "decide", i, time.Now().UnixNano())
 		verb := "answer"
 		switch {
-		case draw.IntN(80) == 0:
+		case draw.IntN(80) == 0 && (j.Taking == nil || j.Taking.Escalated): // a script says how long its takings last
 			verb = "cancel"
+		case j.Taking != nil:
+			w.attend(j)
+			continue
 		case j.State != events.JobWaiting || draw.IntN(3) != 0:
 			continue
 		case j.Kind == events.JobApproval:

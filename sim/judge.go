@@ -60,6 +60,8 @@ func (d Deed) String() string {
 //     with a reason; mail that can run a turn is parked only after all its attempts, by an operator,
 //     or as a question that timed out;
 //   - each question of a seat gets one answer;
+//   - while a person has a conversation, no launch, no post of the agent's and no call but an approved
+//     one is recorded as begun there; no mail is answered by both her and the agent, and a return keeps its order;
 //   - a turn begins with all that its seat was told is stored, on whichever node, and
 //     with nothing that was forgotten; each piece of work is remembered once.
 //
@@ -95,6 +97,8 @@ type Judge struct {
 	questions map[letter]*question
 	drops     map[uint64]time.Time // by position in MAIL: when a node confirmed the drop; zero until then
 
+	takings takings
+
 	overlaps      []overlap            // not judged yet
 	arrivals      map[uint64]time.Time // by position in MAIL
 	mails         map[uint64]letter    // the same
@@ -123,6 +127,7 @@ type Tally struct {
 	Overlaps                     int // turns that began beside another of their seat
 	Calls                        int // that reached outside
 	Capped                       int // seats that used up a cap
+	Takings                      TakingTally
 }
 
 type tenure struct {
@@ -168,7 +173,7 @@ func NewJudge(ttl time.Duration) *Judge {
 		questions: map[letter]*question{}, jobs: map[string]*jobHistory{}, drops: map[uint64]time.Time{},
 		arrivals: map[uint64]time.Time{}, mails: map[uint64]letter{}, failed: map[letter]bool{}, conversations: map[letter][]Deed{},
 		calls: map[letter]time.Time{}, caps: map[string]*turnCap{},
-		concurrency: map[uint64]map[string]int{}, adoptions: map[events.Incarnation][]adoption{},
+		concurrency: map[uint64]map[string]int{}, adoptions: map[events.Incarnation][]adoption{}, takings: newTakings(),
 	}
 }
 
@@ -228,6 +233,7 @@ const (
 	Unwritten = "unwritten"
 	Unread    = "unread"
 	Forgotten = "forgotten"
+	Repeated  = "repeated" // by its sender
 )
 
 // Look judges what was done since the last look; by now the judge has been told
@@ -247,6 +253,7 @@ func (j *Judge) Look() []string {
 	}
 	j.overlaps = j.overlaps[:0]
 	j.checkStops()
+	j.checkPosts()
 	for _, k := range j.knew {
 		if k.Stored {
 			j.stored(k)
@@ -268,6 +275,7 @@ func (j *Judge) Tally() Tally {
 // began judges that a turn began on what the cursor and the ledger say.
 func (j *Judge) began(d Deed) {
 	j.beganBesideJobs(d)
+	j.beganBesideTakings(d)
 	if d.Rerun {
 		j.tally.Reruns++
 	}
@@ -371,7 +379,7 @@ func (j *Judge) Finish(kept func(seq uint64) bool) []string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, m := range j.sent {
-		if _, done := j.done[m.letter]; done && j.given[m.letter].IsZero() && !j.stopped[m.letter] {
+		if _, done := j.done[m.letter]; done && j.given[m.letter].IsZero() && !j.stopped[m.letter] && j.takings.answered[m.letter].IsZero() {
 			j.fault("mail %s to %s, sent at %s as %d, is recorded as done, and no turn was given it", m.id, m.seat, clockOf(m.at), m.seq)
 		}
 		if !j.settled(m.letter) {
@@ -384,6 +392,7 @@ func (j *Judge) Finish(kept func(seq uint64) bool) []string {
 	}
 	j.forgotten()
 	j.checkAnswers()
+	j.checkAnsweredOnce()
 	return j.faults
 }
 

@@ -41,6 +41,12 @@ func (j *Judge) jobRecorded(e events.JobRecorded, at time.Time) {
 	if h.End != "" && e.End != h.End || h.Outcome != "" && e.Outcome != h.Outcome || h.Approved && !e.Approved {
 		j.fault("at %s %s went back on what was decided: from %+v to %+v", clockOf(at), e.ID(), h.JobRecorded, e)
 	}
+	if e.Sandbox.Launch > h.Sandbox.Launch {
+		j.checkNotTaken(e.Handle, e.Conversation, "a launch of "+e.ID(), at)
+	}
+	if e.Taking != nil {
+		j.takingRecorded(h.JobRecorded, e, at)
+	}
 	if h.State != e.State {
 		h.changed = at
 	}
@@ -68,7 +74,7 @@ func (j *Judge) beganBesideJobs(d Deed) {
 		if h.ranAt(d.At) && (d.Conversation != "" && d.Conversation == h.Conversation || j.widest(d, time.Time{}) == 1) {
 			j.fault("%v while %s was running", d, id)
 		}
-		if h.created.Before(d.At) && slices.ContainsFunc(d.Mails, func(m string) bool { return slices.Contains(h.Mail[0].EventIDs, m) }) {
+		if h.created.Before(d.At) && len(h.Mail) > 0 && slices.ContainsFunc(d.Mails, func(m string) bool { return slices.Contains(h.Mail[0].EventIDs, m) }) {
 			j.fault("%v, and %s had consumed that mail", d, id)
 		}
 	}
@@ -99,7 +105,7 @@ func (j *Judge) OpenJobs() (open []events.JobRecorded) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, h := range j.jobs {
-		if !h.Closed || len(h.Stop) > 0 {
+		if !h.Closed || len(h.Stop) > 0 || owesMessages(h.JobRecorded) {
 			open = append(open, h.JobRecorded)
 		}
 	}

@@ -41,10 +41,13 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 		}
 		j.done[l] = at
 		j.checkNotOvertaken(e, at)
-		j.stopped[l] = e.Outcome == events.OutcomeStopped
-		if job := j.resumedJob(e.EventID); e.WorkKey != "" && (e.Attempts > 0 || e.Next == "") && (job == nil || !j.stopped[l]) { // a cancellation and an answer by mail have no turn
+		j.takings.byAgent[l] = e.Detail == nil || e.Detail.Person == ""
+		j.stopped[l] = e.Outcome == events.OutcomeStopped && (j.takings.byAgent[l] || !j.given[l].IsZero())
+		if j.hadTurn(e) {
 			j.works[l] = e.WorkKey
 		}
+	case events.ReplyAttempted:
+		j.takings.attempts[r.Seq] = at
 	case events.MailParked:
 		if e.Reason == "" {
 			j.fault("%s on %s was parked without a reason", e.EventID, e.Handle)
@@ -59,6 +62,7 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 		j.jobRecorded(e, at)
 	case events.CallBegun:
 		j.callBegun(e, at)
+		j.callBesideTakings(e, at)
 	case events.CursorEvent:
 		j.cursor(e, at)
 	default:
@@ -66,6 +70,16 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 			j.remembered(r, at)
 		}
 	}
+}
+
+// hadTurn reports whether a completion is that of a turn. A cancellation, an answer by mail and the end of a taking in
+// which a person had the last word have none.
+func (j *Judge) hadTurn(e events.TurnCompleted) bool {
+	l := letter{e.Handle, e.EventID}
+	if job := j.resumedJob(e.EventID); job != nil && (j.stopped[l] || job.Taking != nil && (e.Attempts == 0 || !j.takings.byAgent[l])) {
+		return false
+	}
+	return e.WorkKey != "" && (e.Attempts > 0 || e.Next == "")
 }
 
 func (j *Judge) claimed(e events.LeaseClaimed, at time.Time) {

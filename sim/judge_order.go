@@ -2,6 +2,7 @@ package sim
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -20,10 +21,16 @@ func (j *Judge) checkOrder(d Deed) {
 		return
 	}
 	conversation := letter{d.Seat, d.Conversation}
+	if d = j.placed(d); len(d.Seqs) == 0 {
+		return
+	}
 	for i, seq := range d.Seqs {
 		mail := letter{d.Seat, d.Mails[i]}
 		if j.failed[mail] || j.unrecorded(mail) {
 			continue
+		}
+		if i > 0 && seq < d.Seqs[i-1] {
+			j.fault("%v, and a return has changed the order of that mail, which was %v", d, d.Seqs)
 		}
 		for _, before := range j.conversations[conversation] {
 			if before.Seqs[len(before.Seqs)-1] > seq && !slices.Contains(before.Mails, mail.id) {
@@ -47,13 +54,15 @@ func (j *Judge) checkNotOvertaken(e events.TurnCompleted, at time.Time) {
 	}
 }
 
-// Called takes in an outside call that reached its witness. Agents make at most one for each mail, and never insist.
+// Called takes in an outside call that reached its witness. Agents make at most one for each mail, or for each
+// "mail#item", and never insist.
 func (j *Judge) Called(seat, mail string, at time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.tally.Calls++
 	l := letter{seat, mail}
-	if first, twice := j.calls[l]; twice && !j.unrecorded(l) {
+	id, _, _ := strings.Cut(mail, "#")
+	if first, twice := j.calls[l]; twice && !j.unrecorded(letter{seat, id}) {
 		j.fault("at %s the outside call of %s on %s was made again, after %s", clockOf(at), mail, seat, clockOf(first))
 	}
 	j.calls[l] = at

@@ -26,6 +26,9 @@ func (j *Judge) Mailed(m events.Mail, seq uint64, at time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.arrivals[seq], j.mails[seq] = at, letter{m.Handle, m.ID}
+	if l := j.mails[seq]; j.takings.first[l] == 0 {
+		j.takings.first[l], j.takings.in[l] = seq, m.Conversation
+	}
 	var data struct{ Question string }
 	if json.Unmarshal(m.Data, &data) != nil || data.Question == "" {
 		return

@@ -85,6 +85,7 @@ func (j *Judge) Ended(d Deed) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	over := j.turnOf(d)
+	j.endedBesideTakings(d)
 	j.running[string(d.Owner)+" "+d.Seat] = slices.DeleteFunc(j.turnsOf(d.Owner, d.Seat), func(r *running) bool { return r == over })
 }
 

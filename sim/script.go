@@ -28,8 +28,9 @@ type Script struct {
 type Step struct {
 	At     time.Duration
 	Do     Verb
-	Node   string
+	Node   string // for what befalls a node: without one, that which holds Seat
 	Seat   string
+	In     string        // a customer's conversation, in capitals and digits
 	To     string        // a node
 	Stream string        // FLEET, CURSOR, …
 	How    string        // a word that the verb knows
@@ -82,10 +83,14 @@ const (
 	Runs        Verb = "runs"        // nothing happens: seat has to run times turns now; for stories
 
 	Lease Verb = "lease" // a revision gives seat a lease_ttl of for, or without for the fleet's
+
+	Write Verb = "write" // a customer writes times mails to seat, in a conversation
+	Take  Verb = "take"  // a person takes that conversation, and returns it after for; how=escalate: the customer asks for her
+	Reply Verb = "reply" // she replies there, which takes it unless how=keep-agent, and returns it after for
 )
 
 var verbs = []Verb{
-	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease,
+	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease, Write, Take, Reply,
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
 	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }
@@ -95,7 +100,7 @@ func (s Step) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "at %v %s", s.At, s.Do)
 	for _, arg := range []struct{ key, value string }{
-		{"node", s.Node}, {"seat", s.Seat}, {"to", s.To}, {"stream", s.Stream}, {"how", s.How},
+		{"node", s.Node}, {"seat", s.Seat}, {"in", s.In}, {"to", s.To}, {"stream", s.Stream}, {"how", s.How},
 	} {
 		if arg.value != "" {
 			fmt.Fprintf(&b, " %s=%s", arg.key, arg.value)
@@ -200,6 +205,8 @@ func parseStep(args []datadriven.CmdArg) (s Step, err error) {
 			s.Node = value
 		case "seat":
 			s.Seat = value
+		case "in":
+			s.In = value
 		case "to":
 			s.To = value
 		case "stream":

@@ -149,7 +149,11 @@ func (s *sum) missing() (all []string) {
 		seen["post to Slack"] = s.tally.Posts
 		seen["turn that was run again"] = s.tally.Reruns
 		seen["pass of an integration"] = s.granted[sim.Unreadable]
-		for _, verb := range []sim.Verb{sim.Upgrade, sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Drop, sim.Cordon, sim.Drain, sim.Interrupt} {
+		taken := s.tally.Takings
+		seen["taking that met a running turn"], seen["escalation that nobody answered"] = taken.Stopping, taken.Lapsed
+		seen["taking that met a move"], seen["taking that met a kill"] = taken.Moved, taken.Orphaned
+		seen["mail that a person answered"], seen["turn on mail that was kept"] = taken.Answered, taken.Resent
+		for _, verb := range []sim.Verb{sim.Take, sim.Reply, sim.Upgrade, sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Drop, sim.Cordon, sim.Drain, sim.Interrupt} {
 			seen[string(verb)+" that a node accepted"] = s.granted[verb]
 		}
 	}
@@ -169,6 +173,7 @@ func (s *sum) add(o outcome) {
 	for verb, n := range o.granted {
 		s.granted[verb] += n
 	}
+	s.tally.Takings.Add(o.tally.Takings)
 	s.tally.Mails += o.tally.Mails
 	s.tally.Posts += o.tally.Posts
 	s.tally.Questions += o.tally.Questions
@@ -188,6 +193,6 @@ func (s *sum) add(o outcome) {
 func (s *sum) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return fmt.Sprintf("%d seeds: %d mails, %d questions (%d timed out), %d jobs, %d reflections, %d turns (%d beside another) with %d deeds and %d outside calls, %d caps used up, %d tenures, %d turns run again and reported, %d deeds duplicated by uncounted pauses; nodes accepted %v; at rest after %v at the latest",
-		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.AskTimeouts, s.tally.Jobs, s.tally.Reflections, s.tally.Turns, s.tally.Overlaps, s.tally.Deeds-s.tally.Turns, s.tally.Calls, s.tally.Capped, s.tally.Tenures, s.tally.Reruns, s.tally.Duplicated, s.granted, s.longest.Round(time.Millisecond))
+	return fmt.Sprintf("%d seeds: %d mails, %d questions (%d timed out), %d jobs, %d reflections, %d turns (%d beside another) with %d deeds and %d outside calls, %d caps used up, %d tenures, %d turns run again and reported, %d deeds duplicated by uncounted pauses; takings %+v; nodes accepted %v; at rest after %v at the latest",
+		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.AskTimeouts, s.tally.Jobs, s.tally.Reflections, s.tally.Turns, s.tally.Overlaps, s.tally.Deeds-s.tally.Turns, s.tally.Calls, s.tally.Capped, s.tally.Tenures, s.tally.Reruns, s.tally.Duplicated, s.tally.Takings, s.granted, s.longest.Round(time.Millisecond))
 }

@@ -1,7 +1,6 @@
 package sim_test
 
 import (
-	"encoding/json"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -17,11 +16,15 @@ import (
 	node "github.com/seat-tenure/tenure/process"
 )
 
-const schedulePeriod = 7 * time.Second
+const (
+	schedulePeriod  = 7 * time.Second
+	scheduleChannel = "C1"
+)
 
 // triggers give the first seat of every other seed a schedule whose replies go to a Slack that misbehaves.
 type triggers struct {
 	slack   *slacktest.Proxy
+	faulty  []string // its channels; the driver's
 	secrets string
 	healed  atomic.Bool
 
@@ -40,29 +43,39 @@ func newTriggers(t *testing.T, seed uint64) *triggers {
 	if err := os.WriteFile(filepath.Join(x.secrets, "bot"), []byte("BOT"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, method := range []string{"chat.postMessage", "conversations.history"} {
-		draw, faults := drawFor(seed, method), make([]slacktest.Fault, 100)
-		for i := range faults {
-			faults[i] = []slacktest.Fault{nil, nil, nil, slacktest.LoseResponse, slacktest.Hang, slacktest.RateLimit(3)}[draw.IntN(6)]
-		}
-		x.slack.Inject(method, "C1", faults...)
-	}
+	x.misbehave(seed, scheduleChannel, 6)
 	return x
+}
+
+// misbehave has three of every so many requests in a channel go wrong.
+func (x *triggers) misbehave(seed uint64, channel string, of int) {
+	kinds := append(make([]slacktest.Fault, of-3), slacktest.LoseResponse, slacktest.Hang, slacktest.RateLimit(3))
+	x.faulty = append(x.faulty, channel)
+	for _, method := range []string{"chat.postMessage", "conversations.history"} {
+		draw, faults := drawFor(seed, method, channel), make([]slacktest.Fault, 100)
+		for i := range faults {
+			faults[i] = kinds[draw.IntN(of)]
+		}
+		x.slack.Inject(method, channel, faults...)
+	}
 }
 
 func (x *triggers) heal() {
 	x.healed.Store(true)
-	x.slack.Inject("chat.postMessage", "C1")
-	x.slack.Inject("conversations.history", "C1")
+	for _, channel := range x.faulty {
+		x.slack.Inject("chat.postMessage", channel)
+		x.slack.Inject("conversations.history", channel)
+	}
 }
 
 func (w *world) triggerKeys(seat string) string {
-	if seat != w.script.Seats[0] || w.script.Seed%2 == 1 || !w.upgraded() {
+	scheduled := seat == w.script.Seats[0] && w.script.Seed%2 == 0
+	if !scheduled && !w.hasCustomers(seat) || !w.upgraded() {
 		return ""
 	}
 	keys := ", slack: {token: bot, signing_secret: bot, allow: []}"
-	if !w.triggers.healed.Load() { // else the fleet would never come to rest
-		keys += ", schedules: [{name: s, post_to: C1, catchup: 10s, every: " + schedulePeriod.String() + "}]"
+	if scheduled && !w.triggers.healed.Load() { // else the fleet would never come to rest
+		keys += ", schedules: [{name: s, post_to: " + scheduleChannel + ", catchup: 10s, every: " + schedulePeriod.String() + "}]"
 	}
 	return keys
 }
@@ -84,7 +97,7 @@ func (l slackLink) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func (w *world) triggerMailed(m events.Mail, seq uint64) {
-	if m.Baggage.ReplyTo == "" || m.Mailbox != events.Inbox {
+	if m.Baggage.ReplyTo != (slack.Address{Channel: scheduleChannel}).String() || m.Mailbox != events.Inbox {
 		return
 	}
 	if m.Type == events.TaskAssigned {
@@ -121,19 +134,9 @@ func (w *world) checkTriggers() (unposted string, posts int) {
 			w.fault("%+v has no mail", e)
 		}
 	}
-	type post struct{ ID, Kind string }
-	posted := map[post]bool{}
-	for _, m := range x.slack.Posts(w.ctx, "BOT", "C1", "") {
-		var metadata struct {
-			Post post `json:"event_payload"`
-		}
-		if json.Unmarshal(m.Metadata, &metadata); posted[metadata.Post] {
-			w.fault("%s was posted twice", m.Metadata)
-		}
-		posted[metadata.Post] = true
-	}
+	posted := w.postsIn(scheduleChannel)
 	for id := range x.mailed {
-		if (x.ended[id] || x.dropped[id]) && !posted[post{id, channel.KindReply}] && !posted[post{id, channel.KindApology}] {
+		if (x.ended[id] || x.dropped[id]) && posted[slackPost{id, channel.KindReply}] == "" && posted[slackPost{id, channel.KindApology}] == "" {
 			unposted = id
 		}
 	}

@@ -57,6 +57,7 @@ type world struct {
 	leaseTTLs     map[string]time.Duration // by seat; 0 for the fleet's
 	timeline      timeline
 	conversations conversations
+	people        people
 
 	mu      sync.Mutex
 	history map[events.Stream][]events.Message // guarded by mu
@@ -89,6 +90,7 @@ func play(t *testing.T, s sim.Script) outcome {
 		conversations: conversations{concurrency: map[string]int{}, caps: map[string]int{}},
 	}
 	w.triggers = newTriggers(t, s.Seed)
+	w.openDesks()
 	defer func() {
 		w.heal()
 		w.acts.Wait()
@@ -259,13 +261,16 @@ func (w *world) send() {
 }
 
 func (w *world) post(seat, id, kind, conversation string) {
-	seq, err := w.f.Op.Send(w.ctx, events.Mail{
+	w.store(events.Mail{
 		Handle: seat, Mailbox: events.Inbox, ID: id, Type: kind, Time: time.Now(), Data: []byte(`"work"`), Conversation: conversation,
 	})
-	if err != nil {
-		w.fault("mail %s to %s was not stored: %v", id, seat, err)
+}
+
+func (w *world) store(m events.Mail) {
+	if seq, err := w.f.Op.Send(w.ctx, m); err != nil {
+		w.fault("mail %s to %s was not stored: %v", m.ID, m.Handle, err)
 	} else {
-		w.judge.Sent(seat, id, seq, time.Now())
+		w.judge.Sent(m.Handle, m.ID, seq, time.Now())
 	}
 }
 
@@ -287,7 +292,7 @@ func (w *world) roleKeys(seat string) string {
 	if seat == person {
 		return "kind: human"
 	}
-	keys := "runner: {exec: [simulated]}" + w.jobKeys(seat) + w.conversationKeys(seat) + w.leaseKeys(seat)
+	keys := "runner: {exec: [simulated]}" + w.jobKeys(seat) + w.conversationKeys(seat) + w.leaseKeys(seat) + w.takingKeys(seat)
 	if i := slices.Index(w.script.Seats, seat); i%2 == 0 || i >= busySeats {
 		keys += ", learning: {by: runner}"
 	}
@@ -371,6 +376,9 @@ func (w *world) unsettled() string {
 	}
 	if open := w.judge.OpenJobs(); len(open) > 0 {
 		return fmt.Sprintf("%d jobs are open; %s of %s is %s", len(open), open[0].ID(), open[0].Handle, open[0].State)
+	}
+	if text := w.checkReplies(); text != "" {
+		return fmt.Sprintf("%q was accepted, and has no post", text)
 	}
 	if live := w.boxes.Live(); len(live) > 0 {
 		return fmt.Sprintf("the sandbox of %s is left", live[0].Job)

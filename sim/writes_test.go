@@ -86,6 +86,12 @@ func (p *process) wrote(st events.Stream, w events.Write, seq uint64) {
 		if e, is := r.Event.(events.CursorEvent); err == nil && is {
 			p.wire.turns.cursor(e, p.w.mailAt)
 		}
+	case events.StreamWork:
+		if r, err := events.Decode(p.w.f.Subjects, msg); err == nil {
+			if e, is := r.Event.(events.ReplyAttempted); is {
+				p.attempted(e, seq)
+			}
+		}
 	default: // the judge reads it in the log
 	}
 }
