@@ -64,5 +64,5 @@ func describeIntervention(in job.Intervention, handle string) string {
 	case in.Verb == job.Write:
 		return fmt.Sprintf("write to the customer as %s; %s answers nothing there until the conversation is given back", in.By, handle)
 	}
-	return fmt.Sprintf("give the conversation to %s, and stop the turn that %s is running there", cmp.Or(in.For, in.By), handle)
+	return fmt.Sprintf("give the conversation to %s, and stop any turn that %s is running there", cmp.Or(in.For, in.By), handle)
 }
