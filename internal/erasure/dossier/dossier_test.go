@@ -78,6 +78,10 @@ func TestRecordsLeaveOutWhatMayBeAnotherCustomers(t *testing.T) {
 	marks.Add(events.Recorded{Seq: 1, Event: events.ErasureFound{Mail: []string{events.MailToken("desk", "m")}, WorkUpTo: 9}})
 	archive := export(t, marks,
 		turnWith(events.TurnStep{Kind: events.StepInstructions, Text: "secret"}, events.TurnStep{Kind: events.StepAnswer, Text: "the answer"}),
+		turnWith(
+			events.TurnStep{Kind: events.StepCall, Tool: "recall", Output: []byte(`"secret"`)},
+			events.TurnStep{Kind: events.StepCall, Tool: "shop__order", Output: []byte(`"her order"`)},
+		),
 		events.TurnCompleted{Handle: "desk", EventID: "m", Epoch: 1, Owner: "a:00000000", Outcome: events.OutcomeDone, Reply: []byte(`"secret"`)},
 		events.JobRecorded{
 			Handle: "desk", Key: events.RowKey("j"), Change: "c", Epoch: 1, Owner: "a:00000000", Kind: events.JobQuestion, State: events.JobWaiting,
@@ -89,7 +93,7 @@ func TestRecordsLeaveOutWhatMayBeAnotherCustomers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for text, want := range map[string]bool{"the answer": true, "the question": true, "in the chat": true, "secret": false, `"context"`: false} {
+	for text, want := range map[string]bool{"the answer": true, "her order": true, "the question": true, "in the chat": true, "secret": false, `"context"`: false} {
 		if strings.Contains(string(records), text) != want {
 			t.Errorf("having %s should be %t: %s", text, want, records)
 		}

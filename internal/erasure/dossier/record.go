@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -84,7 +85,11 @@ func (w *writer) mail(m events.Mail) mailRecord {
 	return mailRecord{m.ID, m.Type, m.Conversation, m.Sender, m.SenderName, m.Attachments, readable(m.Data)}
 }
 
-// turn returns steps without the agent's instructions, which quote what the seat remembers of other customers too.
+// memoryTools return what the seat remembers. Her own part of that has records of its own.
+var memoryTools = []string{"recall", "conversation", "person", "skill"}
+
+// turn returns steps without the agent's instructions and the results of memoryTools. Both can quote what the seat
+// remembers of other customers.
 func (w *writer) turn(e events.TurnRecorded) events.TurnRecorded {
 	for i, step := range e.Steps {
 		var mail struct{ Attachments []events.Attachment }
@@ -93,6 +98,9 @@ func (w *writer) turn(e events.TurnRecorded) events.TurnRecorded {
 		}
 		if step.Kind == events.StepInstructions {
 			e.Steps[i].Text = ""
+		}
+		if step.Kind == events.StepCall && slices.Contains(memoryTools, step.Tool) {
+			e.Steps[i].Output = nil
 		}
 	}
 	return e
