@@ -101,6 +101,18 @@ func TestAReplyWithoutMarkdownHasOnePart(t *testing.T) {
 	})
 }
 
+func TestAPersonsReplyIsSentAsTypedAndFiled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newFilingDesk(t)
+		d.send(channel.KindPerson)
+		advance(time.Second)
+		raw := string(d.Sent()[0].Raw)
+		if _, c := parse(raw); strings.Contains(raw, "multipart") || c.Text != d.post("").Text || len(d.Copies()) != 1 {
+			t.Errorf("filed %d copies of %s", len(d.Copies()), raw)
+		}
+	})
+}
+
 func TestTheLimitsAreToldInTheRolesLanguage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newFilingDesk(t)

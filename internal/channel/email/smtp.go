@@ -64,7 +64,7 @@ func (m *Mailer) Send(ctx context.Context, p channel.Post) (string, error) {
 	account, text := p.Role.EmailAccount, rendering{plain: p.Text}
 	// The links in other posts decide jobs, so those are neither rendered nor filed. Nor is a reply that quotes such a link.
 	reply := p.HasWords() && links.Without(p.Text) == p.Text
-	if reply {
+	if reply && p.Kind != channel.KindPerson { // a person types plain text, in which 2*3*4 must keep its stars
 		text.plain, text.html = markdown.Render(p.Text)
 	}
 	if !markdown.IsFormatted(text.html) {

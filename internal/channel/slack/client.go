@@ -190,7 +190,7 @@ func (b bot) page(ctx context.Context, at Address, oldest time.Time, cursor stri
 }
 
 // post sends p once, and returns the message's timestamp. Slack expands Markdown into blocks and refuses more than 50,
-// so what it refuses is sent as plain text.
+// so what it refuses is sent as plain text. So is a person's reply, which is no Markdown.
 func (b bot) post(ctx context.Context, p channel.Post) (string, error) {
 	to, _ := ParseAddress(p.To)
 	payload := map[string]any{"id": p.ID}
@@ -205,10 +205,15 @@ func (b bot) post(ctx context.Context, p channel.Post) (string, error) {
 		common = slackgo.MsgOptionCompose(common, slackgo.MsgOptionTS(to.TS))
 	}
 	markdown, fallback := render(p.Text)
+	plain := slackgo.MsgOptionText(escape(markdown), false)
+	if p.Kind == channel.KindPerson {
+		_, ts, err := b.PostMessageContext(ctx, to.Channel, common, plain)
+		return ts, err
+	}
 	_, ts, err := b.PostMessageContext(ctx, to.Channel, common,
 		slackgo.MsgOptionBlocks(slackgo.NewMarkdownBlock("", markdown)), slackgo.MsgOptionText(fallback, false))
 	if slices.Contains(blockCodes, codeOf(err)) {
-		_, ts, err = b.PostMessageContext(ctx, to.Channel, common, slackgo.MsgOptionText(escape(markdown), false))
+		_, ts, err = b.PostMessageContext(ctx, to.Channel, common, plain)
 	}
 	return ts, err
 }

@@ -155,6 +155,17 @@ func TestRefusedBlocksBecomePlainText(t *testing.T) {
 	}
 }
 
+func TestAPersonsReplyIsNoMarkdown(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		p := d.post("a", channel.KindPerson, "m")
+		p.Text = "2*3*4 <!here>"
+		err := d.deliver(p)
+		if posts := d.Posts(t.Context(), "U1", "C1", d.thread.TS); err != nil || len(posts) != 1 || posts[0].Blocks != nil || posts[0].Text != "2*3*4 &lt;\u200b!here&gt;" {
+			t.Errorf("got %+v, %v", posts, err)
+		}
+	})
+}
+
 // shelf keeps a file's content as its digest.
 type shelf struct{ err error }
 
