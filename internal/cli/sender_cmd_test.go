@@ -42,7 +42,7 @@ func TestSenderCommands(t *testing.T) {
 		"ls":         {"ls", 200, `{"data":{"senderBlocks":[` + blocked + `]}}`, exit.Fine, "d1", false},
 		"export":     {"export kim -f FILE", 200, archiveWith(t, `{"shared":{"jobs":2}}`), exit.Fine, "shared, so left out  jobs 2", true},
 		"a stranger": {"export kim -f FILE", 200, archiveWith(t, `{}`), exit.Fine, "nothing matched the sender kim", true},
-		"no archive": {"export kim -f FILE", 200, "<html>", exit.Failed, "is damaged", true},
+		"no archive": {"export kim -f FILE", 200, "<html>", exit.Failed, "not a whole archive", false},
 		"refused":    {"export kim -f FILE", 400, `{"errors":[{"message":"kim is a seat","extensions":{"code":"BAD_REQUEST"}}]}`, exit.Failed, "kim is a seat", false},
 		"to stdout":  {"export kim -f -", 200, "", exit.Usage, "name a file", false},
 	} {

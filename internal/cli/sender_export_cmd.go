@@ -45,21 +45,25 @@ func (c *cli) exportSender(cmd *cobra.Command, id, file string) error {
 	if err != nil {
 		return err
 	}
+	var summary erasure.Summary
 	err = replaceFile(file, func(w io.Writer) error {
 		body, err := cl.ExportSender(cmd.Context(), id)
 		if err != nil {
 			return err
 		}
 		defer body.Close()
-		_, err = io.Copy(w, body)
-		return err
+		size, err := io.Copy(w, body)
+		if err != nil {
+			return err
+		}
+		summary, err = readSummary(w.(io.ReaderAt), size) // w is the temporary file
+		if err != nil {
+			return fmt.Errorf("the answer is not a whole archive, so nothing was written; export again: %w", err)
+		}
+		return nil
 	})
 	if err != nil {
 		return err
-	}
-	summary, err := readSummary(file)
-	if err != nil {
-		return fmt.Errorf("%s is damaged; export again: %w", file, err)
 	}
 	if len(summary.Written)+len(summary.Shared)+len(summary.Unwritten) == 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "nothing matched the sender %s; %s\n", plain.Text(id), spellings["sender"])
@@ -67,12 +71,11 @@ func (c *cli) exportSender(cmd *cobra.Command, id, file string) error {
 	return c.output(cmd).senderExport(file, summary)
 }
 
-func readSummary(file string) (s erasure.Summary, _ error) {
-	archive, err := zip.OpenReader(file)
+func readSummary(r io.ReaderAt, size int64) (s erasure.Summary, _ error) {
+	archive, err := zip.NewReader(r, size)
 	if err != nil {
 		return s, err
 	}
-	defer archive.Close()
 	f, err := archive.Open(erasure.SummaryFile)
 	if err != nil {
 		return s, err
