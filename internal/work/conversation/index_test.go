@@ -3,6 +3,7 @@ package conversation_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -225,6 +226,30 @@ func TestRunIndexesAndExpiresUnasked(t *testing.T) {
 		d.pass(keep + 2*time.Hour)
 		if !indexed || d.disk() != "" {
 			d.t.Errorf("indexed: %v; left: %q", indexed, d.disk())
+		}
+	})
+}
+
+// slowErasures keeps an index from getting up to date.
+type slowErasures struct{ conversation.Erasures }
+
+func (slowErasures) Read(ctx context.Context) (uint64, error) {
+	<-ctx.Done()
+	return 0, ctx.Err()
+}
+
+func TestRecentConversationIsDescribedWhileTheIndexIsBehind(t *testing.T) {
+	inBubble(t, func(d *desk) {
+		d.talk("shop", in("old", "chat:tom"), "hello", "Hi")
+		d.pass(8 * day)
+		d.talk("shop", in("recent", "chat:mia"), "hello", "Hi")
+		d.mail("queued", "q", outcome.Queued, 0)
+		index := conversation.NewIndex(conversation.Options{Store: d.store, Erasures: slowErasures{}, Records: func() (time.Duration, bool) { return keep, true }})
+		for key, customer := range map[string]string{"recent": "chat:mia", "queued": "chat:queued", "old": ""} {
+			s, _, err := index.Get(d.t.Context(), d.views, d.open, conversation.ID{Handle: "shop", Key: key})
+			if s.Customer != customer || errors.Is(err, events.ErrUnavailable) != (customer == "") {
+				d.t.Errorf("%s is %v, %v", key, s, err)
+			}
 		}
 	})
 }

@@ -146,15 +146,22 @@ func (x *Index) complete(v View, s Status) (Status, error) {
 }
 
 // Get describes one conversation. It reports false if nothing is kept of it.
+//
+// A person must be able to take a conversation while the index is being built, or cannot be read. Then one that has open
+// work or a completion is described by those alone, and may lack its Question.
 func (x *Index) Get(ctx context.Context, views Views, open Open, id ID) (s Status, found bool, err error) {
-	err = x.read(ctx, func() error {
+	describeWith := func(index *Index) error {
 		return views(ctx, func(v View) (err error) {
 			s, err = cmp.Or(open.work[id], &work{}).status(v, id)
 			if err == nil {
-				s, err = x.complete(v, s)
+				s, err = index.complete(v, s)
 			}
 			return err
 		})
-	})
+	}
+	err = x.read(ctx, func() error { return describeWith(x) })
+	if err != nil && ctx.Err() == nil && describeWith(&Index{}) == nil && s.State != "" {
+		err = nil
+	}
 	return s, s.State != "", err
 }
