@@ -15,7 +15,7 @@ import (
 const (
 	// gatherFor lets many turns share one read and one write. A request reads what is left.
 	gatherFor = 2 * time.Second
-	idleEvery = time.Hour // records expire while nothing happens
+	idleEvery = 5 * time.Minute // no event tells that a record has expired, or that `memory forget` has erased it
 	lookEvery = time.Second
 	retryIn   = 30 * time.Second
 	patience  = 8 * time.Second // of a request, until the index is up to date

@@ -230,6 +230,23 @@ func TestRunIndexesAndExpiresUnasked(t *testing.T) {
 	})
 }
 
+func TestRunRemovesAForgottenTurnUnasked(t *testing.T) {
+	inBubble(t, func(d *desk) {
+		work := events.DigestAll(d.talk("shop", in("c"), "secret", ""))
+		ctx, stop := context.WithCancel(d.t.Context())
+		defer stop()
+		go d.index.Run(ctx)
+		synctest.Wait()
+		indexed := strings.Contains(d.disk(), "secret")
+		d.must(d.records().Erase(ctx, "shop", work))
+		d.must(steps.NewWriter(d.shell(), nil).Tombstone(ctx, "shop", work, owner))
+		d.pass(5*time.Minute + time.Second)
+		if !indexed || strings.Contains(d.disk(), "secret") {
+			d.t.Errorf("indexed: %v; left: %q", indexed, d.disk())
+		}
+	})
+}
+
 // slowErasures keeps an index from getting up to date.
 type slowErasures struct{ conversation.Erasures }
 
