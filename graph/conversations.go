@@ -3,7 +3,6 @@ package graph
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -247,10 +246,12 @@ func (r conversationResolver) Turns(ctx context.Context, c *model.ConversationSt
 func (r conversationResolver) withOlderTurns(
 	ctx context.Context, id conversation.ID, page projections.Page[projections.Completion], before uint64, size int, after *string,
 ) (*model.TurnConnection, error) {
-	if err := r.deps.recorded(ctx); errors.Is(err, errNoRecords) || refusal.Is(err, refusal.NeedsUpgrade) {
-		return queryResolver(r).turnPage(ctx, page, after)
-	} else if err != nil {
+	recorded, err := r.deps.hasRecords(ctx)
+	if err != nil {
 		return nil, err
+	}
+	if !recorded {
+		return queryResolver(r).turnPage(ctx, page, after)
 	}
 	completed := len(page.Items)
 	older, next, err := conversation.OlderTurns(ctx, r.deps.viewTurns, r.deps.Records, id, before, size-completed)

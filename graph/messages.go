@@ -22,7 +22,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/projections"
-	"github.com/seat-tenure/tenure/refusal"
 )
 
 func messageOf(m conversation.Message) *model.Message {
@@ -55,9 +54,7 @@ var isDigest = regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString
 
 // addMessages gives turns their mail, as far as that is recorded.
 func (q queryResolver) addMessages(ctx context.Context, turns []*model.TurnEdge, completions []projections.Completion) error {
-	if err := q.deps.recorded(ctx); errors.Is(err, errNoRecords) || refusal.Is(err, refusal.NeedsUpgrade) {
-		return nil
-	} else if err != nil {
+	if recorded, err := q.deps.hasRecords(ctx); !recorded {
 		return err
 	}
 	var size atomic.Int64
