@@ -69,14 +69,14 @@ func TestConversationsOfTheCallersSeats(t *testing.T) {
 // The records stand for turns whose completions have expired.
 func TestOlderConversationIsFoundOpenedAndErased(t *testing.T) {
 	atFrontDesk(t, "", func(t *testing.T, d *frontDesk) {
-		for _, id := range []string{"old1", "old2"} {
-			work := events.DigestAll(id)
+		for i, id := range []string{"old1", "old2"} {
+			work, at := events.DigestAll(id), time.Now().Add(time.Duration(i-9)*24*time.Hour)
 			record, bad := events.Encode(d.node.Store.Subjects(), events.Meta{ID: id, Command: id, Source: "n1:00000001", Time: time.Now()}, events.TurnRecorded{
 				Handle: "support", Thread: events.TurnToken("c"), Work: events.TurnToken(work), Part: events.PartEnded,
-				TurnAttempt: events.TurnAttempt{Run: id, Attempt: 1, Epoch: 1, Owner: "n1:00000001", WorkKey: work, EventIDs: []string{id}, Conversation: "c", Sender: "chat:mia"},
+				TurnAttempt: events.TurnAttempt{Run: id, Attempt: 1, Epoch: 1, Owner: "n1:00000001", WorkKey: work, EventIDs: []string{id}, Conversation: "c", Sender: "chat:mia", Began: at},
 				Steps: []events.TurnStep{
 					{Number: 1, Kind: events.StepMail, Input: []byte(`{"id":"` + id + `","type":"task_assigned","sender":"chat:mia","data":"wedding ` + id + `"}`)},
-					{Number: 2, Kind: events.StepEnded, At: time.Now().Add(-8 * 24 * time.Hour), Outcome: "completed", Output: []byte(`"re ` + id + `"`)},
+					{Number: 2, Kind: events.StepEnded, At: at, Outcome: "completed", Output: []byte(`"re ` + id + `"`)},
 				},
 			})
 			if _, err := d.node.Store.Stream(events.StreamTurns).Append(t.Context(), record); err != nil {
@@ -96,6 +96,8 @@ func TestOlderConversationIsFoundOpenedAndErased(t *testing.T) {
 		turns("first: 5 after: "+next, `"wedding old2".*"re old2".*"wedding old1".*"re old1".*"hasNextPage":false`)
 		next = turns("first: 2", `"again".*"wedding old2".*`+more)[1]
 		turns("first: 2 after: "+next, `"edges":\[{"node":{"messages":\[{"data":"wedding old1"}\].*"hasNextPage":false`)
+
+		d.expectDialogue("c", "CUSTOMER wedding old1", "AGENT re old1 UNKNOWN", "CUSTOMER wedding old2", "AGENT re old2 UNKNOWN", "CUSTOMER again", "AGENT re: again NOT_SENT")
 
 		d.graphql(`mutation {erase(sender: "chat:mia", reason: "a test") {__typename}}`, `"Erasure"`)
 		d.graphql(search, `"edges":\[\]`)

@@ -5,10 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"mime/multipart"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/channel"
 )
 
 // expectDialogue checks a conversation's messages: the author, the beginning of the text, and what became of it.
@@ -70,6 +73,44 @@ func TestMessagesOfAConversation(t *testing.T) {
 		d.chat(v, "send")
 		d.expectDialogue(key, append(said, "CUSTOMER send", fmt.Sprintf("NOTICE %.12s DELIVERED", slackNotice))...)
 	})
+}
+
+// Without records the text comes from the seat's memory and from the taking.
+func TestMessagesOfAnEscalation(t *testing.T) {
+	for name, retention := range map[string]string{"with records": "", "without records": "retention: {turns: 0s}\n"} {
+		t.Run(name, func(t *testing.T) {
+			atFrontDesk(t, webChatKeys+"    escalate_to: ada\n"+retention, func(t *testing.T, d *frontDesk) {
+				v := d.newVisitor()
+				d.chat(v, "hello")
+				key := d.graphql(`{findConversations {edges {node {conversation}}}}`, `"conversation":"([^"]+)"`)[1]
+				act := func(mutation, more string) {
+					d.graphql(fmt.Sprintf(`mutation {%s(handle: "support", conversation: %q%s) {__typename}}`, mutation, key, more), "Accepted")
+					d.Advance(2 * time.Second)
+				}
+				notice := fmt.Sprintf("NOTICE %.12s DELIVERED", channel.Notice(channel.KindEscalated))
+				askForPerson := func(id string) {
+					h := http.Header(v).Clone()
+					h.Set("Idempotency-Key", id)
+					if got := d.node.Hooks.(*memoryListener).request("POST /chat/support/person", "", h); !strings.HasPrefix(got, "20") {
+						t.Fatalf("the button got %s", got)
+					}
+					d.Advance(2 * time.Second)
+				}
+				askForPerson("first")
+				d.chat(v, "anybody")
+				said := []string{"CUSTOMER hello", "AGENT re: hello DELIVERED", notice}
+				d.expectDialogue(key, append(said, "CUSTOMER anybody waits")...)
+				act("replyToConversation", `, text: "I am here"`)
+				act("returnConversation", "")
+				said = append(said, "CUSTOMER anybody", "PERSON I am here DELIVERED")
+				d.expectDialogue(key, said...)
+
+				askForPerson("second")
+				act("returnConversation", "") // nobody has replied, so the agent is told, and answers
+				d.expectDialogue(key, append(said, notice, "AGENT re:  DELIVERED")...)
+			})
+		})
+	}
 }
 
 func TestWhoDecidesSeesOnlyTheConversationsThatAreWithHer(t *testing.T) {
