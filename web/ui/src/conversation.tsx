@@ -16,7 +16,7 @@ import { More, Unseen } from './list'
 import { nodesOf } from './pages'
 import { link } from './place'
 import { LiveReply } from './preview'
-import { may } from './rights'
+import { may, wholeCompany } from './rights'
 import type { ConversationMessage, ConversationStatus, Message, Seat, Turn } from './schema'
 import { Steps } from './steps'
 import { StepIn } from './taking'
@@ -129,8 +129,9 @@ function Frame({ c, why, messages, none, back, erase, children }: FrameProps): J
 /** statusOf does not call a conversation done while its last reply has not reached the customer. */
 function statusOf(c: ConversationStatus, messages: ConversationMessage[]): Status {
   const last = messages.findLast((m) => m.author === 'PERSON' || (m.author === 'AGENT' && m.delivery !== 'NOT_SENT'))
-  if (c.state !== 'DONE') return stateOf(c)
-  return last?.delivery === 'FAILED' ? ['bad', 'Not delivered'] : last?.delivery === 'SENDING' ? ['waits', 'Sending'] : stateOf(c)
+  if (c.state !== 'DONE' || !last) return stateOf(c)
+  if (last.delivery === 'FAILED' || last.delivery === 'NOT_SENT') return ['bad', 'Not delivered']
+  return last.delivery === 'SENDING' ? ['waits', 'Sending'] : stateOf(c)
 }
 
 function Heading({ c, status: state, erase }: { c: ConversationStatus; status: Status; erase: Props['erase'] }): JSX.Element {
@@ -148,7 +149,7 @@ function Heading({ c, status: state, erase }: { c: ConversationStatus; status: S
       </div>
       <div class="acts">
         {runs && <Button act={{ name: 'Stop', on: `the turn for ${name}`, mutation: 'stopConversation', args: { handle, conversation } }} />}
-        {sender && may('READ') && !ended.value && <Block sender={sender} name={name} />}
+        {sender && wholeCompany() && !ended.value && <Block sender={sender} name={name} />}
         {may('ADMIN') && (sender || conversation) && <button onClick={() => erase({ name, sender, conversation })}>Erase</button>}
       </div>
     </>

@@ -1,7 +1,7 @@
 // The page for those who are not signed in.
 import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { signIn } from './api'
 import { SignInButton } from './provider'
 
@@ -20,7 +20,7 @@ async function exchange(token: string): Promise<string | null> {
 
 export function Door(): JSX.Element {
   const [busy, setBusy] = useState(false)
-  useEffect(() => { // `tenure open` signs in another tab, and this one may have the address that a notice led to
+  useLayoutEffect(() => { // `tenure open` signs in another tab, and this one may have the address that a notice led to
     const stop = new AbortController()
     addEventListener('storage', (e) => e.newValue && location.reload(), { signal: stop.signal })
     return () => stop.abort()

@@ -17,7 +17,7 @@ export const deliveryOf = (delivery: Delivery | null | undefined): Status => del
 export const forAgentOnly: Status = ['waits', 'to the agent, not to the customer']
 
 export const Undelivered = ({ message: m }: { message?: ConversationMessage }): ComponentChildren =>
-  m?.why && m.delivery !== 'DELIVERED' && <p class="warn verbatim">{m.why}</p>
+  m?.why && m.delivery !== 'DELIVERED' && <p class="undelivered verbatim">{m.why}</p>
 
 const looks: Record<MessageAuthor, string> = { CUSTOMER: 'in', OPERATOR: 'aside', COLLEAGUE: 'aside', AGENT: '', PERSON: 'person', NOTICE: 'notice' }
 

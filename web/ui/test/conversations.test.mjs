@@ -104,6 +104,9 @@ const step = (hasText) => page.locator('summary.step-row', { hasText }).first()
 const lists = (...names) => page.waitForFunction((want) => !document.querySelector('.rows')?.textContent.includes('Loading')
   && [...document.querySelectorAll('.rows li b')].map((b) => b.textContent).join() === want, names.join())
 
+/** listed waits until the list previews a customer's question, in that state or else done. */
+const listed = (hasText, state) => rows().filter({ hasText }).filter(state ? { hasText: state } : { hasNot: page.locator('.badge') }).waitFor()
+
 async function open(name) {
   await go(page, 'conversations')
   await rows().getByRole('link', { name }).click()
@@ -135,15 +138,14 @@ const photo = async () => Buffer.from(await page.evaluate(() => {
 
 test('conversations are listed by state, channel, seat and customer', async () => {
   await see('No conversations yet', region('Conversations'))
-  const done = (text) => see(text, region('Conversations'))
   write('email:tom@example.org', 'Tom Becker', { subject: 'Mugs', text: 'Can the mugs go in the dishwasher?' })
-  await done('dishwasher safe')
+  await listed('Can the mugs go')
   write('email:mia@example.org', 'Mia Müller', { subject: 'Order A-17', text: 'My teapot came today, but its lid is broken.' }, ...attach('lid.png', await photo()))
-  await done('I am sorry')
+  await listed('My teapot came today')
   write('slack:U042', 'Priya Nair', { text: 'Please book invoice 1042.' })
-  await done('Failed')
+  await listed('invoice 1042', 'Failed')
   write('email:noah@example.org', 'Noah Okafor', { subject: 'Order A-23', text: 'It came too late. I would like a refund.' })
-  await done('Needs approval')
+  await listed('I would like a refund', 'Waiting for a person')
   write('web:support:user:88', 'Sofia Rossi', { text: 'Where is my order?' })
   write('web:support:visitor:3fa9c1d2e4', '', { text: 'Do you offer gift wrapping?' })
   await button('Working 2').waitFor()
@@ -161,6 +163,8 @@ test('conversations are listed by state, channel, seat and customer', async () =
   await lists('Mia Müller')
   await page.reload()
   await lists('Mia Müller')
+  await page.getByLabel('Search conversations').fill('dishwasher')
+  await lists('Tom Becker')
   await page.getByLabel('Seat').selectOption('books')
   await see('No conversation matches', region('Conversations'))
 })
@@ -204,7 +208,7 @@ test('a running turn shows its preview, and can be stopped', async () => {
   await page.getByLabel('Reason').fill('it hangs')
   await button('Stop', page.getByRole('dialog')).click()
   await see(/^stopped$/)
-  await see('from ten to four', region('Conversations')) // the queued customer got its lane
+  await listed('open on Saturday') // the queued customer got its lane
   await open('Sofia Rossi')
   await see('left our warehouse')
   await page.getByText('Steps so far').click()

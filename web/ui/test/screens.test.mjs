@@ -124,7 +124,7 @@ after(async () => {
 /** screens has the address of each screen, and the texts or elements that it shows once it has loaded. */
 const screens = () => ({
   'home': ['home', 'stoneware teapot', 'daily-report', 'of $50.00', 'No alarms', 'Asked for approval', 'of 2'],
-  'conversations': ['conversations', 'gift wrap', 'We ship'],
+  'conversations': ['conversations', 'gift wrap', 'When do you ship?'],
   'conversation': ['conversations?handle=support&conversation=noah', 'stoneware teapot', 'I will tell the owner'],
   'conversation-working': ['conversations?handle=support&conversation=omar', (main) => main.getByRole('heading', { name: 'omar' })],
   'jobs': ['jobs', 'stoneware teapot', 'approved and made'],
@@ -248,7 +248,7 @@ test('what an operator writes into a customer’s conversation does not pass for
 
 const whole = ['Home', 'Conversations', 'Approvals', 'Tasks', 'Pages', 'Usage', 'Company', 'Fleet', 'Timeline', 'Inboxes', 'Events']
 const deciding = ['Approve', 'Deny']
-const operating = ['Answer', 'Cancel job', 'Pause', 'Release', 'Fence', 'Send', 'Drop', 'Stop', 'Take over', 'Block']
+const operating = ['Answer', 'Cancel job', 'Pause', 'Release', 'Fence', 'Send', 'Drop', 'Stop', 'Take over']
 const managing = ['Move', 'Drain', 'Cordon', 'New task', 'Edit']
 const changing = new RegExp(`^(${[...deciding, ...operating, ...managing, 'Erase'].join('|')})$`)
 
@@ -277,6 +277,7 @@ for (const [name, [menu, buttons]] of Object.entries(allowed)) {
       const links = await page.locator('a[href^="#"]:not(.name)').evaluateAll((all) => all.map((a) => a.getAttribute('href')))
       assert.deepEqual(links.filter((href) => !open.includes(screenOf(href))), [], hash)
       assert.doesNotMatch(await page.locator('main').innerText(), /cannot be seen|may only|Sign in with/, hash)
+      if (!buttons.includes('Move')) assert.equal(await button(page, 'Block').count(), 0, hash) // a block is for the whole company
       if (name === 'rita') assert.equal(await page.locator('main textarea').count(), 0, hash)
     }
     assert.deepEqual(found, new Set(buttons))
@@ -300,6 +301,17 @@ test('the signed-out page signs in with a token, and keeps none', async (t) => {
   await signIn(tokenOf('web'))
   await see(page, 'web may only send mail')
   assert.equal(await page.locator('nav a').count(), 0)
+})
+
+test('a signed-out tab keeps its address when another tab signs in', async (t) => {
+  const context = await browser.newContext()
+  t.after(() => context.close())
+  context.setDefaultTimeout(patience)
+  const page = await context.newPage()
+  await page.goto(addr + '/#conversations?conversation=lena&handle=support')
+  await page.getByLabel('API token').waitFor()
+  await (await context.newPage()).goto(await root('open'))
+  await see(region(page, 'Conversation'), 'We ship within two days.')
 })
 
 test('hostile text in prompts, messages, steps and arguments runs nothing and loads nothing', async (t) => {
