@@ -9841,7 +9841,7 @@ type Completion {
 
 "A completed turn. Records of older builds lack chains, conversation, type, from, began, usage and retries."
 type Turn {
-  "Position of its record among the completions."
+  "Position of its record among the completions; 0 if the completion has expired, and then next and retries are not known."
   position: Position!
   "Its seat, node, outcome and reply."
   completion: Completion!
@@ -10159,11 +10159,11 @@ type ExplainedTurn {
   eventId: ID!
   "Oldest first; empty if none is on record."
   attempts: [ExplainedAttempt!]!
-  "done, failed, stopped, suspended or parked; null if it has no end on record."
+  "done, failed, stopped, suspended or parked, or waiting while its mail is kept for a person; null if it has no end on record."
   outcome: String
-  "Why it failed, or was stopped or parked."
+  "Why it failed, or was stopped or parked, or which person had it."
   why: String
-  "The job on which it suspended."
+  "The job on which it suspended, or that keeps its mail for a person."
   job: ExplainedJob
 }
 

@@ -1608,7 +1608,7 @@ type TenureEdge struct {
 
 // A completed turn. Records of older builds lack chains, conversation, type, from, began, usage and retries.
 type Turn struct {
-	// Position of its record among the completions.
+	// Position of its record among the completions; 0 if the completion has expired, and then next and retries are not known.
 	Position Position `json:"position"`
 	// Its seat, node, outcome and reply.
 	Completion *Completion `json:"completion"`
