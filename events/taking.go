@@ -15,8 +15,9 @@ type JobTaking struct {
 	Messages []JobMessage `json:"messages,omitempty"`
 	// Answer is the newest reply that stands in for the agent's. It is zero before the first.
 	Answer JobAnswer `json:"answer,omitzero"`
-	// Resent is a position in MAIL behind all mail that the job has sent to the inbox again.
-	Resent uint64 `json:"resent,omitempty"`
+	// Resent is a position in MAIL behind all mail that the job has sent to the inbox again, as of ResentAt.
+	Resent   uint64    `json:"resent,omitempty"`
+	ResentAt time.Time `json:"resent_at,omitzero"`
 }
 
 // JobAnswer says which mail a person's reply has answered: all of its conversation that was stored before it.
@@ -35,6 +36,8 @@ type JobMessage struct {
 	Sender string    `json:"sender,omitempty"`
 	Chain  string    `json:"chain,omitempty"`
 	Body   JobData   `json:"body"` // the whole mail, with its headers
+	// Addressed says that it has a reply address. A reply goes to that of the newest such message, or else to the job's.
+	Addressed bool `json:"addressed,omitempty"`
 	// By is the person who wrote the reply, or who has answered the mail.
 	By string `json:"by,omitempty"`
 	// Done says that it needs nothing more: it is in the seat's history, or in its inbox again.

@@ -49,7 +49,8 @@ var rootRules = map[string][]rule{
 	},
 	"Mutation": {
 		{filtered, RoleSend, "sendMessage"},
-		{filtered, RoleDecide, "answerJob approveJob approveChangedJob denyJob replyToConversation"},
+		{filtered, RoleDecide, "answerJob approveJob approveChangedJob denyJob"},
+		{ofSeat, RoleDecide, "replyToConversation"}, // the holder refuses those that are not with her
 		{filtered, 0, "cancelJob retryJob"},
 		{ofSeat, 0, `runSchedule moveSeat releaseSeat fenceSeat pauseSeat resumeSeat stopConversation replayParked dropParked
 			dropWaiting forgetMemory pinSkill teachSkill restoreSkill takeConversation returnConversation`},

@@ -98,7 +98,7 @@ func (q queryResolver) customerOf(ctx context.Context, id conversation.ID) (*job
 	c := job.Customer{Sender: s.Customer, Name: s.Name}
 	for _, m := range s.Unanswered {
 		if m.Baggage.ReplyTo != "" {
-			c = job.CustomerOf(m.Mail)
+			c = job.CustomerOf(m.Mail, m.At)
 		}
 	}
 	return &c, nil

@@ -251,6 +251,8 @@ func (m *rightsMatrix) selection(name string, path []string, prefix string) stri
 		}
 		if all += f.Name; f.Arguments.ForName("first") != nil {
 			all += "(first: 1)"
+		} else if f.Arguments.ForName("last") != nil {
+			all += "(last: 2)"
 		}
 		all += m.selection(f.Type.Name(), append(slices.Clip(path), name), "")
 	}

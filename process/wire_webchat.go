@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
@@ -52,7 +53,7 @@ func (n *Node) wireWebChat(
 // askForPerson escalates the conversation of a visitor. It sends no mail, so it also works while the seat is paused or at a cap.
 func (n *Node) askForPerson(ctx context.Context, from events.Mail) error {
 	from.Baggage.Chain = from.ChainAt(0)
-	in := job.Intervention{Verb: job.AskForPerson, Conversation: from.Conversation, Customer: new(job.CustomerOf(from))}
+	in := job.Intervention{Verb: job.AskForPerson, Conversation: from.Conversation, Customer: new(job.CustomerOf(from, time.Now()))}
 	_, err := n.operator.Operate(ctx, graph.Act{Actor: "web"}, graph.Intervene{Handle: from.Handle, Intervention: in})
 	if refusal.Is(err, refusal.NoHolder, refusal.HolderUnavailable) { // the visitor is to try again
 		return fmt.Errorf("%w: %s", events.ErrUnavailable, err.Error())

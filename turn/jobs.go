@@ -123,7 +123,7 @@ func (w *Worker) control(ctx context.Context, b *mailbox, found batch) dispositi
 	if v := w.admit(ctx, b); v != proceed {
 		return v
 	}
-	return w.settleControl(ctx, b, seq, w.launch(ctx, b, due))
+	return w.settleControl(ctx, b, seq, due.Launch(ctx))
 }
 
 // settleControl settles a control message, unless the change that it asked for failed.

@@ -50,11 +50,10 @@ func (w *Worker) Transcribe(ctx context.Context, tenure commands.Tenure, p Perso
 		r.End(p.lastStep(c), false)
 		r.Sync(ctx)
 	}
-	if w.Memory != nil {
-		told, said := p.remembered(*t, c)
-		if err := w.Memory.Record(ctx, tenure, told, said); err != nil {
-			return err
-		}
+	told, said := p.remembered(*t, c)
+	w.remember(ctx, tenure, &told, said)
+	if ctx.Err() != nil { // the next holder remembers it, unless it is completed
+		return context.Cause(ctx)
 	}
 	return w.Ledger.Complete(ctx, tenure, c)
 }

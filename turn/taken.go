@@ -23,7 +23,6 @@ type takings interface {
 
 // deferrableJob is a DueJob that can wait for a person to give its conversation back.
 type deferrableJob interface {
-	Conversation() string
 	// Defer makes the job's control mail stale. The job sends new mail when its conversation returns.
 	Defer(ctx context.Context) error
 }
@@ -164,18 +163,4 @@ func (w *Worker) skipKept(ctx context.Context, in *mailbox, b batch, all []trigg
 		return nil, v
 	}
 	return rest, proceed
-}
-
-// launch starts the next launch of a job, or has that wait while a person has its conversation.
-func (w *Worker) launch(ctx context.Context, b *mailbox, due DueJob) error {
-	people, ok := w.Jobs.(takings)
-	waits, can := due.(deferrableJob)
-	if !ok || !can {
-		return due.Launch(ctx)
-	}
-	err := people.UnlessTaken(ctx, b.seat(), waits.Conversation(), func() error { return due.Launch(ctx) })
-	if errors.Is(err, job.ErrTaken) {
-		return insist(ctx, waits.Defer)
-	}
-	return err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
@@ -59,7 +60,7 @@ type Post struct {
 }
 
 // WhyTaken is why a post of the agent's is given up when a person has taken its conversation. That is no failure.
-const WhyTaken = "a person has taken the conversation"
+const WhyTaken = job.WhyTaken
 
 // HasWords reports whether the agent or a person wrote the post, which is so neither a fixed text nor a notice to the staff.
 func (p Post) HasWords() bool { return p.Kind == KindReply || p.Kind == KindPerson }

@@ -234,7 +234,7 @@ func (p *posting) begin(ctx context.Context) error {
 	}
 	err := p.unlessTaken(ctx, record)
 	if errors.Is(err, job.ErrTaken) {
-		return Permanent(errors.New(WhyTaken))
+		return Permanent(job.ErrTaken)
 	}
 	return err
 }

@@ -24,8 +24,11 @@ const clockSlack = time.Minute
 // ErrFull means that a taking has no room for another message.
 var ErrFull = errors.New("too many messages of this conversation wait for a person")
 
+// WhyTaken is the text of ErrTaken. Posts that were given up have it in the event log, so its words must stay.
+const WhyTaken = "a person has taken the conversation"
+
 // ErrTaken means that the agent may begin nothing in a conversation.
-var ErrTaken = errors.New("a person has taken the conversation")
+var ErrTaken = errors.New(WhyTaken)
 
 // An Arrival is inbox mail that a taking may keep.
 type Arrival struct {
@@ -41,10 +44,35 @@ type Customer struct {
 	Sender  string         `json:"sender,omitempty"`
 	Name    string         `json:"name,omitempty"`
 	Baggage events.Baggage `json:"baggage,omitzero"`
+	At      time.Time      `json:"at,omitzero"` // of the mail that says so
 }
 
-// CustomerOf returns the customer who wrote m.
-func CustomerOf(m events.Mail) Customer { return Customer{m.Sender, m.SenderName, m.Baggage} }
+// CustomerOf returns the customer who wrote m at that time.
+func CustomerOf(m events.Mail, at time.Time) Customer {
+	return Customer{m.Sender, m.SenderName, m.Baggage, at}
+}
+
+// Newest returns the newest of several sightings of a conversation's customer that has a reply address, or else the first that
+// has a chain, by which an erasure finds her. A person's reply has no sender, so that and the name come from the others.
+func Newest(all []Customer) (c Customer) {
+	for _, other := range all {
+		hasAddress := c.Baggage.ReplyTo != ""
+		if other.Baggage.ReplyTo != "" && (!hasAddress || other.At.After(c.At)) || !hasAddress && c.Baggage.Chain == "" {
+			c = other
+		}
+	}
+	for _, other := range all {
+		if c.Sender == "" && other.Baggage.Chain == c.Baggage.Chain {
+			c.Sender = other.Sender
+		}
+	}
+	for _, other := range all {
+		if other.Sender == c.Sender {
+			c.Name = cmp.Or(c.Name, other.Name)
+		}
+	}
+	return c
+}
 
 // Taken reports whether j has given its conversation to a person, and she still has it.
 func Taken(j Record) bool { return j.Kind == events.JobConversation && j.State == events.JobWaiting }
@@ -112,10 +140,12 @@ func add(t *events.JobTaking, m events.JobMessage) error {
 	return nil
 }
 
-// answers reports whether m was stored before the reply a. The time guards against a MAIL whose positions began anew.
-func answers(a events.JobAnswer, m events.JobMessage) bool {
-	return m.Seq <= a.MailEnd && m.At.Before(a.At.Add(clockSlack))
+// storedBy reports whether MAIL had m when it had reached a position. The time guards against a stream that has begun anew.
+func storedBy(m events.JobMessage, position uint64, at time.Time) bool {
+	return m.Seq <= position && m.At.Before(at.Add(clockSlack))
 }
+
+func answers(a events.JobAnswer, m events.JobMessage) bool { return storedBy(m, a.MailEnd, a.At) }
 
 // Claimant returns the taking that mail belongs to, or nil if it is to have a turn. takings are those of its conversation,
 // the one that a person has first, then the newest. stopped says that one of them has stopped the mail's turn.
@@ -145,7 +175,7 @@ func Claimant(takings []*Record, m events.JobMessage, stopped bool) *Record {
 		return nil
 	}
 	return find(func(j Record) bool {
-		return m.Seq < j.Taking.Resent || slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return !kept.Done })
+		return storedBy(m, j.Taking.Resent, j.Taking.ResentAt) || slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return !kept.Done })
 	})
 }
 
@@ -183,8 +213,9 @@ func runsAgain(j Record, m events.JobMessage) bool {
 	return !m.IsReply() && m.AnsweredBy == "" && !m.Acted && j.End != events.JobSeatRemoved
 }
 
-// Keep adds mail to the taking j, unless j has it already. Replies go to the newest reply address.
-func Keep(j Record, m events.JobMessage, from Customer) (_ Record, changed bool, err error) {
+// Keep adds mail to the taking j, unless j has it already. The job's own sender and baggage stay, because its agent may
+// resume with them.
+func Keep(j Record, m events.JobMessage) (_ Record, changed bool, err error) {
 	if has(j, m) {
 		return j, false, nil
 	}
@@ -201,10 +232,17 @@ func Keep(j Record, m events.JobMessage, from Customer) (_ Record, changed bool,
 	if answers(t.Answer, m) {
 		m.AnsweredBy, m.By = t.Answer.ID, t.Answer.By
 	}
-	if from.Baggage.ReplyTo != "" && Taken(j) {
-		j.Sender, j.SenderName, j.Baggage = from.Sender, from.Name, from.Baggage
-	}
 	return j, true, add(t, m)
+}
+
+// Addressee returns the newest message of j that has a reply address.
+func Addressee(j Record) (_ events.JobMessage, found bool) {
+	for _, m := range slices.Backward(Messages(j)) {
+		if m.Addressed {
+			return m, true
+		}
+	}
+	return events.JobMessage{}, false
 }
 
 // NextReplyID returns the id that the next reply in j is to have.
@@ -212,18 +250,43 @@ func NextReplyID(j Record) string { return fmt.Sprintf("%s.%d.reply", j.ID(), j.
 
 // AddReply adds a person's reply. In a conversation that she has, it answers the mail up to the position mailEnd.
 func AddReply(j Record, reply events.JobMessage, mailEnd uint64) (Record, error) {
-	j, t := edit(j)
-	for i, m := range t.Messages {
+	for _, m := range j.Taking.Messages {
 		reply.At = timing.Later(reply.At, m.At.Add(time.Millisecond)) // the history is ordered by time, and mail has the broker's
-		if Unanswered(m) && m.Seq <= mailEnd && Taken(j) {
-			t.Messages[i].AnsweredBy, t.Messages[i].By = reply.ID, reply.By
-		}
 	}
 	if Taken(j) {
-		t.Answer = events.JobAnswer{ID: reply.ID, By: reply.By, At: reply.At, MailEnd: mailEnd}
+		j = answered(j, events.JobAnswer{ID: reply.ID, By: reply.By, At: reply.At, MailEnd: mailEnd})
 	}
+	j, t := edit(j)
 	return j, add(t, reply)
 }
+
+func answered(j Record, a events.JobAnswer) Record {
+	j, t := edit(j)
+	t.Answer = a
+	for i, m := range t.Messages {
+		if Unanswered(m) && m.Seq <= a.MailEnd {
+			t.Messages[i].AnsweredBy, t.Messages[i].By = a.ID, a.By
+		}
+	}
+	return j
+}
+
+// AnswerEarlier applies a reply to an earlier taking of its conversation. That may be an escalation that has lapsed, and whose
+// agent has not had its turn yet.
+func AnswerEarlier(j Record, a events.JobAnswer, now time.Time) (_ Record, changed bool) {
+	if j.Taking == nil || j.Taking.Answer == a || !Open(j) && !slices.ContainsFunc(j.Taking.Messages, Unanswered) {
+		return j, false
+	}
+	j = answered(j, a)
+	if j.State == events.JobReady || j.State == events.JobStuck {
+		j = End(j, events.JobCompleted, "", now)
+	}
+	return j, true
+}
+
+// Counts reports whether j uses room that is for open jobs. A conversation that a person has answered, or has taken herself,
+// stays open until she gives it back, and has a limit of its own.
+func Counts(j Record) bool { return Open(j) && (j.Taking == nil || unheard(j)) }
 
 // unheard reports whether the customer of j has asked for a person, and has had no reply.
 func unheard(j Record) bool { return j.Taking != nil && j.Taking.Escalated && j.Taking.Answer.ID == "" }
@@ -287,11 +350,18 @@ func performedMessage(j Record, e Effect) Record {
 	return j
 }
 
-// ResentUpTo notes a position in MAIL that lies behind the mail that j has sent again.
-func ResentUpTo(j Record, position uint64) Record {
-	j, t := edit(j)
-	t.Resent = position
-	return j
+// Resent is Performed for a Resend. then is the record from which it began, and position lies behind the copy in MAIL. It
+// reports false if another message may have been due meanwhile: the copy was then taken for a repeat, and must be sent again.
+func Resent(j, then Record, e Effect, position uint64, now time.Time) (_ Record, done bool) {
+	goesFirst := func(m events.JobMessage) bool {
+		return m.N > then.Taking.Count && (!runsAgain(j, m) || m.Seq < Message(j, e.N).Seq)
+	}
+	if !slices.Contains(Due(j), e) || j.Round != then.Round || slices.ContainsFunc(j.Taking.Messages, goesFirst) {
+		return j, false
+	}
+	j = performedMessage(j, e)
+	j.Taking.Resent, j.Taking.ResentAt = position, now
+	return j, true
 }
 
 // A TakingSummary is what lists and notices need of a taking.

@@ -31,7 +31,7 @@ func written(t *testing.T, j job.Record, text string, now time.Time) job.Record 
 	data, _ := json.Marshal(map[string]string{"text": text})
 	n := j.Taking.Count + 1
 	m := events.JobMessage{ID: fmt.Sprint(n), Seq: uint64(n), At: now, Sender: j.Sender, Body: events.JobData{Bytes: data}}
-	j, _, err := job.Keep(j, m, job.Customer{})
+	j, _, err := job.Keep(j, m)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -157,7 +157,7 @@ func (f *fleet) reply(m events.Mail, text string) turn.Delivery {
 
 // personsReply is what a taking delivers. Its id is the job's, and no channel has seen it.
 func (f *fleet) personsReply(m events.Mail, text string) turn.Delivery {
-	m.ID = job.NextReplyID(job.NewTaking(f.Role.Handle, events.RowKey("taking"), m.Conversation, job.CustomerOf(m), "olga", "olga", time.Now()))
+	m.ID = job.NextReplyID(job.NewTaking(f.Role.Handle, events.RowKey("taking"), m.Conversation, job.CustomerOf(m, m.Time), "olga", "olga", time.Now()))
 	d := f.reply(m, "")
 	d.Person, d.Completion.Reply = "olga", fmt.Appendf(nil, `{"text":%q,"by":"olga"}`, text)
 	return d

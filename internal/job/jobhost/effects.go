@@ -92,19 +92,9 @@ func (s *seat) insist(ctx context.Context, key string, e job.Effect) {
 		if !slices.Contains(job.Due(j), e) {
 			return
 		}
-		var resent uint64
 		err := s.perform(ctx, j, e)
-		if err == nil && e.Kind == job.Resend {
-			resent, err = s.mailEnd(ctx)
-		}
 		if err == nil {
-			_, err = s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
-				j, changed := job.Performed(j, e)
-				if changed && resent > 0 {
-					j = job.ResentUpTo(j, resent)
-				}
-				return j, changed, nil
-			})
+			err = s.performed(ctx, j, e)
 		}
 		if err == nil || errors.Is(err, turn.ErrFenced) || !retry.Sleep(ctx, pauses.NextBackOff()) {
 			return
@@ -113,6 +103,18 @@ func (s *seat) insist(ctx context.Context, key string, e job.Effect) {
 			s.log(j).Warn("job_effect_delayed", "effect", e.Kind, "err", err)
 		}
 	}
+}
+
+// performed records an effect that was performed from the record then. After an error it is performed again.
+func (s *seat) performed(ctx context.Context, then job.Record, e job.Effect) error {
+	if e.Kind == job.Resend {
+		return s.resent(ctx, then, e)
+	}
+	_, err := s.update(ctx, then.Key, func(j job.Record) (job.Record, bool, error) {
+		j, changed := job.Performed(j, e)
+		return j, changed, nil
+	})
+	return err
 }
 
 // perform is Perform with a bound on the stops under way.

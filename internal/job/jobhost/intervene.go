@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
@@ -92,13 +91,7 @@ func (s *seat) intervene(ctx context.Context, in job.Intervention) (position uin
 			return 0, refusal.New(refusal.WrongState, "%s", full)
 		}
 	}
-	var mailEnd uint64
-	if in.Verb == job.Write {
-		if mailEnd, err = s.mailEnd(ctx); err != nil {
-			return 0, err
-		}
-	}
-	return s.update(ctx, open.Key, func(j job.Record) (_ job.Record, changed bool, err error) {
+	position, err = s.update(ctx, open.Key, func(j job.Record) (_ job.Record, changed bool, err error) {
 		if j.Kind == "" && fresh.Kind != "" {
 			j, changed = fresh, true
 		} else if !job.Taken(j) {
@@ -106,7 +99,7 @@ func (s *seat) intervene(ctx context.Context, in job.Intervention) (position uin
 		}
 		switch to := cmp.Or(in.For, in.By); {
 		case in.Verb == job.Write:
-			j, err = s.addReply(j, in, mailEnd)
+			j, err = s.addReply(ctx, j, in)
 			changed = true
 		case in.Verb == job.Take && (j.To != to || j.By == ""):
 			j.To, j.By, changed = to, in.By, true
@@ -116,6 +109,24 @@ func (s *seat) intervene(ctx context.Context, in job.Intervention) (position uin
 		}
 		return j, changed, err
 	})
+	if err == nil && in.Verb == job.Write {
+		s.answerEarlier(ctx, all, s.get(open.Key))
+	}
+	return position, err
+}
+
+// answerEarlier applies the newest reply of j to the other takings of its conversation. If that fails, their mail goes to the
+// agent later, so nothing is lost.
+func (s *seat) answerEarlier(ctx context.Context, all []*job.Record, j job.Record) {
+	if !job.Taken(j) {
+		return
+	}
+	for _, other := range all {
+		_, _ = s.update(ctx, other.Key, func(other job.Record) (job.Record, bool, error) {
+			other, changed := job.AnswerEarlier(other, j.Taking.Answer, utcNow())
+			return other, changed, nil
+		})
+	}
 }
 
 // giveBack ends the takings of a conversation. There are two only if the agent escalated while a person took it.
@@ -154,8 +165,9 @@ func (s *seat) newTaking(ctx context.Context, c company.Company, in job.Interven
 		if to, by = role.EscalateTo, ""; to == "" {
 			return job.Record{}, refusal.New(refusal.WrongState, "seat %q has no escalate_to", s.handle())
 		}
-	} else if n := s.countTaken(); n >= job.MaxOpen && !in.KeepAgent {
-		return job.Record{}, refusal.New(refusal.WrongState, "people have %d conversations of seat %q, which is the limit; give some back first", n, s.handle())
+	}
+	if s.allTaken() && !in.KeepAgent {
+		return job.Record{}, refusal.New(refusal.WrongState, "people have %d conversations of seat %q, which is the limit; give some back first", job.MaxOpen, s.handle())
 	}
 	j := job.NewTaking(s.handle(), events.RowKey(rand.Text()), in.Conversation, customer, to, by, utcNow())
 	if in.KeepAgent {
@@ -170,24 +182,34 @@ func UnknownConversation(handle string) error {
 	return refusal.New(refusal.UnknownConversation, "seat %q has no such conversation; `tenure conversation ls %[1]s` lists those that it has", handle)
 }
 
-func (s *seat) countTaken() (n int) {
+// allTaken reports whether people have as many of the seat's conversations as they may.
+func (s *seat) allTaken() bool {
+	n := 0
 	for _, j := range s.jobs() {
 		if job.Taken(*j) {
 			n++
 		}
 	}
-	return n
+	return n >= job.MaxOpen
 }
 
 // addReply adds the reply of an intervention to j.
-func (s *seat) addReply(j job.Record, in job.Intervention, mailEnd uint64) (job.Record, error) {
+func (s *seat) addReply(ctx context.Context, j job.Record, in job.Intervention) (job.Record, error) {
+	to, err := s.customerIn(ctx, j)
+	if err != nil {
+		return j, err
+	}
 	role, _ := s.Company().Role(s.handle())
-	if j.Baggage.ReplyTo == "" || s.Reaches != nil && !s.Reaches(role, j.Baggage.ReplyTo) {
+	if to.Baggage.ReplyTo == "" || s.Reaches != nil && !s.Reaches(role, to.Baggage.ReplyTo) {
 		return j, refusal.New(refusal.NoReplyAddress, "nothing was sent, because this conversation has no reply address that seat %q can post to", s.handle())
 	}
 	data, _ := plainjson.Marshal(map[string]string{"text": in.Text, "by": in.By}) // strings always encode
-	b := j.Baggage.Audience()
-	b.Chain = j.Baggage.Chain // by which an erasure of the customer finds it
+	mailEnd, err := s.mailEnd(ctx)
+	if err != nil {
+		return j, err
+	}
+	b := to.Baggage.Audience()
+	b.Chain = to.Baggage.Chain // by which an erasure of the customer finds it
 	m, err := s.messageOf(events.Mail{
 		Handle: j.Handle, Mailbox: events.Inbox, ID: job.NextReplyID(j), Type: events.PersonReplied, Time: utcNow(),
 		Conversation: j.Conversation, Actor: in.By, Data: data, Baggage: b,
@@ -200,65 +222,4 @@ func (s *seat) addReply(j job.Record, in job.Intervention, mailEnd uint64) (job.
 		err = refusal.New(refusal.WrongState, "nothing was sent, because too many earlier replies are not delivered yet")
 	}
 	return j, err
-}
-
-// customerOf finds out whom a conversation is with: from mail that no turn has read, or else from the newest job or turn
-// that had a reply address.
-func (s *seat) customerOf(ctx context.Context, in job.Intervention) (c job.Customer, known bool, _ error) {
-	if in.Customer != nil {
-		if c, known = *in.Customer, true; c.Baggage.ReplyTo != "" {
-			c.Baggage.Scope = s.scopeOf(c, in.Conversation)
-			return c, true, nil
-		}
-	}
-	var newest time.Time
-	consider := func(other job.Customer, at time.Time) {
-		if known = true; other.Baggage.ReplyTo != "" && at.After(newest) || c.Baggage.Chain == "" && c.Baggage.ReplyTo == "" {
-			if other.Sender == c.Sender {
-				other.Name = cmp.Or(other.Name, c.Name)
-			}
-			if other.Sender = cmp.Or(other.Sender, c.Sender); other.Baggage.ReplyTo != "" {
-				newest = at
-			}
-			c = other
-		}
-	}
-	for _, j := range s.jobs() {
-		if j.Conversation == in.Conversation {
-			consider(job.Customer{Sender: j.Sender, Name: j.SenderName, Baggage: j.Baggage}, j.Created)
-		}
-	}
-	for i, e := range s.Turns.Episodes(s.handle(), in.Conversation) {
-		b := events.Baggage{Scope: e.Origin.Scope, ReplyTo: e.ReplyTo, ReplyFor: e.ReplyFor, Chain: cmp.Or(e.Chains...)}
-		if b.ReplyTo == "" && c.Baggage.ReplyTo == "" && i < maxOldTurns {
-			var err error
-			if b.ReplyTo, err = s.postedTo(ctx, e.EventIDs); err != nil {
-				return c, false, err
-			}
-		}
-		consider(job.Customer{Sender: cmp.Or(e.People...), Baggage: b}, e.Began)
-	}
-	c.Baggage.Scope = s.scopeOf(c, in.Conversation)
-	return c, known, nil
-}
-
-func (s *seat) scopeOf(c job.Customer, conversation string) string {
-	if s.Worker.Scope == nil {
-		return c.Baggage.Scope
-	}
-	return s.Worker.Scope(events.Mail{Handle: s.handle(), Sender: c.Sender, Conversation: conversation, Baggage: c.Baggage})
-}
-
-// maxOldTurns is for how many turns postedTo is asked.
-const maxOldTurns = 3
-
-// postedTo returns where the reply to some mail was posted, or "". The episodes of earlier releases have no reply address.
-func (s *seat) postedTo(ctx context.Context, mail []string) (string, error) {
-	for _, id := range slices.Backward(mail) {
-		step, err := s.Shell.LastReplyStep(ctx, events.ReplyBody{Handle: s.handle(), EventID: id})
-		if end, posted := step.(events.ReplyPosted); posted || err != nil {
-			return end.To, err
-		}
-	}
-	return "", nil
 }

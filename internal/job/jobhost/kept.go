@@ -32,7 +32,9 @@ func (d *Deps) messageOf(m events.Mail, at time.Time) (events.JobMessage, error)
 		return events.JobMessage{}, err
 	}
 	data, err := plainjson.Marshal(body{w.Header, string(w.Data), m.Baggage.Requester})
-	return events.JobMessage{ID: m.ID, At: at.UTC(), Sender: m.Sender, Chain: m.Baggage.Chain, Body: events.JobData{Bytes: data}}, err
+	return events.JobMessage{
+		ID: m.ID, At: at.UTC(), Sender: m.Sender, Chain: m.Baggage.Chain, Body: events.JobData{Bytes: data}, Addressed: m.Baggage.ReplyTo != "",
+	}, err
 }
 
 // Said returns a message of the taking j as mail. A person's reply has the type events.PersonReplied.
@@ -94,7 +96,7 @@ func (h *Host) Keep(ctx context.Context, a job.Arrival) (kept bool, _ error) {
 		if kept = j.Taking != nil && j.Conversation != ""; !kept { // it has just expired, or was erased
 			return j, false, nil
 		}
-		return job.Keep(j, m, job.CustomerOf(a.Mail))
+		return job.Keep(j, m)
 	})
 	return kept && err == nil, err
 }
@@ -137,6 +139,24 @@ func (d *Deps) resend(ctx context.Context, t commands.Tenure, m events.Mail) err
 	return err
 }
 
+var errOvertaken = errors.New("an earlier message has to go first")
+
+// resent records that kept mail is in the inbox again.
+func (s *seat) resent(ctx context.Context, then job.Record, e job.Effect) error {
+	position, err := s.mailEnd(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = s.update(ctx, then.Key, func(j job.Record) (job.Record, bool, error) {
+		j, done := job.Resent(j, then, e, position, utcNow())
+		if !done {
+			return j, false, errOvertaken
+		}
+		return j, true, nil
+	})
+	return err
+}
+
 func (d *Deps) erased(m events.Mail) bool {
 	e := d.Worker.Erasures
 	return e != nil && (e.HasMail(m.Handle, m.ID) || e.HasChain(m.Baggage.Chain))
@@ -164,9 +184,6 @@ func (d *Deps) answerWaiters(ctx context.Context, t commands.Tenure, j job.Recor
 	c.Detail.Person = kept.By
 	return d.Worker.Ledger.Complete(ctx, t, c) // it is write-once, so later replies change nothing
 }
-
-// Conversation returns that of the job.
-func (d *dueJob) Conversation() string { return d.j.Conversation }
 
 // Defer has the job wait until a person gives its conversation back.
 func (d *dueJob) Defer(ctx context.Context) error {

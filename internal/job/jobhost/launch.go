@@ -81,12 +81,19 @@ func (d *dueJob) Launch(ctx context.Context) error {
 	in.Reseeded = last.Launch > 0 && !reuse
 	writing, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	current, err := d.change(writing, func(j job.Record) job.Record {
-		if reuse {
-			j.Spec = spec
-			return job.Launch(j, last.ID, last.Node, utcNow())
-		}
-		return d.inNewSandbox(j)
+	var current bool
+	err = d.floors.with(writing, d.j.Conversation, 1, func() (err error) {
+		current, err = d.change(writing, func(j job.Record) job.Record {
+			switch {
+			case taking(d.jobs(), j.Conversation) != nil:
+				return job.Defer(j, utcNow())
+			case reuse:
+				j.Spec = spec
+				return job.Launch(j, last.ID, last.Node, utcNow())
+			}
+			return d.inNewSandbox(j)
+		})
+		return err
 	})
 	if current {
 		d.start(ctx, d.j.Key, in)

@@ -67,12 +67,21 @@ func (h *Host) prune(ctx context.Context) (err error) {
 			}
 		}
 		for _, key := range job.Expired(s.jobs(), time.Now()) {
-			if err == nil {
+			if err == nil && !s.answersWaitingMail(ctx, s.get(key)) {
 				err = s.drop(ctx, key)
 			}
 		}
 	}
 	return err
+}
+
+// answersWaitingMail reports whether the inbox may still have mail that a person's reply in j has answered. Only j knows that.
+func (s *seat) answersWaitingMail(ctx context.Context, j job.Record) bool {
+	if j.Taking == nil || j.Taking.Answer.ID == "" {
+		return false
+	}
+	oldest, err := s.Store.Stream(events.StreamMail).Next(ctx, s.Store.Subjects().Mail(j.Handle, events.Inbox), 1)
+	return !errors.Is(err, events.ErrNotFound) && oldest.Seq <= j.Taking.Answer.MailEnd
 }
 
 func (h *Host) sweepContinuations(ctx context.Context) error {

@@ -335,6 +335,72 @@ func TestEscalationThatNobodyAnswers(t *testing.T) {
 	})
 }
 
+// The seat is paused, so the agent has not been told yet that nobody came.
+func TestReplyAfterALapseAnswersWhatTheEscalationKept(t *testing.T) {
+	inChat(t, func(r *rig) {
+		r.chat(zelda, "help", callEscalate)
+		r.chat(zelda, "anybody?")
+		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.Advance(6 * time.Minute)
+		r.reply("Sorry, I am late.")
+		r.giveBack()
+		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.wantRan("help")
+		r.wantChat(willAnswer, "Sorry, I am late.")
+	})
+}
+
+func TestEscalationResumesAsTheCustomerWhoAsked(t *testing.T) {
+	inChat(t, func(r *rig) {
+		r.chat(zelda, "help", callEscalate)
+		r.post(events.Mail{ID: "his", Sender: boris, Conversation: zelda, Data: asJSON("mine"), Baggage: events.Baggage{ReplyTo: boris}})
+		r.Advance(6 * time.Minute)
+		r.wantRan("help", "help+", "his")
+		if got := r.requests()[1].Baggage; got.ReplyTo != zelda || got.Scope != "sender:"+zelda {
+			r.t.Errorf("her work resumed with %+v", got)
+		}
+	})
+}
+
+func TestReplyGoesToTheNewestAddress(t *testing.T) {
+	inChat(t, func(r *rig) {
+		parked := &job.Customer{Sender: boris, Baggage: events.Baggage{ReplyTo: boris}, At: time.Now()}
+		r.Advance(time.Second)
+		r.chat(zelda, "hello")
+		r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "For her.", ID: "1", Customer: parked}))
+		r.post(events.Mail{ID: "his", Sender: boris, Conversation: zelda, Data: asJSON("mine"), Baggage: events.Baggage{ReplyTo: boris}})
+		r.post(events.Mail{ID: "an operator's", Conversation: zelda, Data: asJSON("note")})
+		r.reply("For him.")
+		r.wantChat("hello", "For her.")
+		if got := r.transcript(boris); !slices.Equal(got, []string{"For him."}) {
+			r.t.Errorf("he got %q", got)
+		}
+	})
+}
+
+// A seat keeps only its newest ended jobs.
+func TestAnswerOutlastsOtherJobsWhileItsMailWaits(t *testing.T) {
+	withRig(t, 15*time.Second, func(r *rig) {
+		r.apply(chatCompany())
+		r.takeOver()
+		r.chat(zelda, "hello")
+		r.chat(boris, "hi")
+		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.Advance(time.Second)
+		r.chat(zelda, "answered")
+		r.reply("Yes.")
+		r.giveBack()
+		for i := range 101 {
+			r.Advance(time.Millisecond)
+			r.must(r.intervene(job.Intervention{Verb: job.Write, Conversation: boris, Text: "Note.", ID: fmt.Sprint(i), KeepAgent: true}))
+		}
+		r.Advance(r.TTL)
+		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.wantRan("hello", "hi")
+		r.until("it has expired", func() bool { return len(r.jobs()) == 100 })
+	})
+}
+
 func TestEscalationsCountAsJobs(t *testing.T) {
 	inChat(t, func(r *rig) {
 		for i := range job.MaxOpenVisitor {

@@ -88,6 +88,9 @@ func (a *attempt) escalate(role company.Role) tool.Tool {
 		if a.due != nil && a.due.j.Taking != nil { // or the two would go round without the customer
 			return nil, tool.Refuse(nameEscalate, "no person has answered just now: reply to the customer yourself")
 		}
+		if a.allTaken() {
+			return nil, tool.Refuse(nameEscalate, "people have too many conversations already: finish with what you know")
+		}
 		reason := cmp.Or(strings.TrimSpace(args.Reason), "The agent gave no reason.")
 		return a.request(ctx, nameEscalate, "reason", reason, job.Record{Kind: events.JobConversation, To: role.EscalateTo})
 	})
@@ -173,7 +176,7 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 func (s *seat) openJobs(b events.Baggage, except string) job.Load {
 	open := job.LoadFor(b)
 	for _, j := range s.jobs() {
-		if job.Open(*j) && j.Key != except {
+		if job.Counts(*j) && j.Key != except {
 			open.Add(j.Baggage)
 		}
 	}

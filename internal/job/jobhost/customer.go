@@ -1,0 +1,68 @@
+package jobhost
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+// maxOldTurns is for how many turns postedTo is asked.
+const maxOldTurns = 3
+
+// customerOf finds out whom a conversation is with, from mail that no turn has read, from its jobs and from its turns. known is
+// false if there are none.
+func (s *seat) customerOf(ctx context.Context, in job.Intervention) (_ job.Customer, known bool, _ error) {
+	var all []job.Customer
+	if in.Customer != nil {
+		all = append(all, *in.Customer)
+	}
+	for _, j := range s.jobs() {
+		if j.Conversation != in.Conversation || j.State == events.JobEnded && len(job.Owed(*j)) == 0 {
+			continue // the turns have what an ended job had
+		}
+		c, err := s.customerIn(ctx, *j)
+		if err != nil {
+			return c, false, err
+		}
+		all = append(all, c)
+	}
+	for i, e := range s.Turns.Episodes(s.handle(), in.Conversation) {
+		b := events.Baggage{Scope: e.Origin.Scope, ReplyTo: e.ReplyTo, ReplyFor: e.ReplyFor, Chain: cmp.Or(e.Chains...)}
+		if b.ReplyTo == "" && i < maxOldTurns {
+			var err error
+			if b.ReplyTo, err = s.postedTo(ctx, e.EventIDs); err != nil {
+				return job.Customer{}, false, err
+			}
+		}
+		all = append(all, job.Customer{Sender: cmp.Or(e.People...), Baggage: b, At: e.Began})
+	}
+	c := job.Newest(all)
+	if s.Worker.Scope != nil {
+		c.Baggage.Scope = s.Worker.Scope(events.Mail{Handle: s.handle(), Sender: c.Sender, Conversation: in.Conversation, Baggage: c.Baggage})
+	}
+	return c, len(all) > 0, nil
+}
+
+// customerIn returns whom a reply in j would reach.
+func (s *seat) customerIn(ctx context.Context, j job.Record) (job.Customer, error) {
+	newest, found := job.Addressee(j)
+	if !found {
+		return job.Customer{Sender: j.Sender, Name: j.SenderName, Baggage: j.Baggage, At: j.Created}, nil
+	}
+	m, err := Reader{s.Store}.Said(ctx, j, newest)
+	return job.CustomerOf(m, newest.At), err
+}
+
+// postedTo returns where the reply to some mail was posted, or "". The episodes of earlier releases have no reply address.
+func (s *seat) postedTo(ctx context.Context, mail []string) (string, error) {
+	for _, id := range slices.Backward(mail) {
+		step, err := s.Shell.LastReplyStep(ctx, events.ReplyBody{Handle: s.handle(), EventID: id})
+		if end, posted := step.(events.ReplyPosted); posted || err != nil {
+			return end.To, err
+		}
+	}
+	return "", nil
+}
