@@ -3,6 +3,7 @@ package turn
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/seat-tenure/tenure/commands"
@@ -20,6 +21,7 @@ func (w *Worker) skipBlocked(ctx context.Context, in *mailbox, all []trigger, se
 	for _, t := range all {
 		switch dropped, err := w.dropIfBlocked(ctx, in.m.Tenure, t); {
 		case err != nil:
+			in.log().Warn(logMailUnread, "mail_seq", t.seq, keyErr, fmt.Errorf("find out whether its sender is blocked: %w", err))
 			return nil, unasked
 		case dropped:
 			ack = append(ack, t.seq)
@@ -30,11 +32,7 @@ func (w *Worker) skipBlocked(ctx context.Context, in *mailbox, all []trigger, se
 	if len(ack) == 0 {
 		return all, proceed
 	}
-	v = w.record(ctx, in.m, commands.Settlement{Ack: ack, Seen: upTo(slices.Max(ack), slices.Concat(seen, seqsOf(all)))}, acked)
-	if v != acked || len(rest) == 0 {
-		return nil, v
-	}
-	return rest, proceed
+	return w.settleDropped(ctx, in, ack, slices.Concat(seen, seqsOf(all)), rest)
 }
 
 // dropIfBlocked completes a trigger if its sender is blocked, so that nobody waits for it. Mail that continues work is

@@ -162,8 +162,12 @@ func (w *Worker) skipErased(ctx context.Context, in *mailbox, all []trigger, rea
 	if Discard(ctx, w.Ledger, in.m.Tenure, idsOf(gone)) != nil {
 		return nil, unasked
 	}
-	ack := seqsOf(gone)
-	if v = w.record(ctx, in.m, commands.Settlement{Ack: ack, Seen: upTo(slices.Max(ack), slices.Clone(read))}, acked); v != acked || len(rest) == 0 {
+	return w.settleDropped(ctx, in, seqsOf(gone), read, rest)
+}
+
+// settleDropped settles the mail at ack, which gets no turn, and returns rest with proceed. read lists all that was read for their batch.
+func (w *Worker) settleDropped(ctx context.Context, in *mailbox, ack, read []uint64, rest []trigger) ([]trigger, disposition) {
+	if v := w.record(ctx, in.m, commands.Settlement{Ack: ack, Seen: upTo(slices.Max(ack), slices.Clone(read))}, acked); v != acked || len(rest) == 0 {
 		return nil, v
 	}
 	return rest, proceed

@@ -8813,11 +8813,11 @@ type Mutation {
     handle: ID!
     "The conversation, as its mail names it."
     conversation: String!
-    "At most 64 KiB. Channels show it as they show the agent's Markdown."
+    "Plain text of at most 64 KiB."
     text: String!
     "Do not take the conversation: the agent goes on answering."
     keepAgent: Boolean = false
-    "Any name for this reply, of at most 256 bytes. If the caller repeats it in this conversation, nothing more is sent."
+    "Any name for this reply, of at most 256 bytes. If the caller repeats it in this conversation, nothing more is sent, for as long as the job that has the reply is kept."
     id: ID
     "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false

@@ -33,3 +33,6 @@ func (p Post) notice() texts.Key {
 	}
 	return notices[p.Kind]
 }
+
+// Wording returns the fixed text that p says in the language of p.Role, for whoever shows a notice that was posted.
+func (p Post) Wording() string { return p.Role.Texts.Get(p.notice()) }

@@ -12,11 +12,13 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
+// GiveUpAfter is for how long a post is tried.
+const GiveUpAfter = 24 * time.Hour
+
 const (
 	journalTimeout = 4 * time.Second
 	sendTimeout    = 10 * time.Second
 	searchTimeout  = 5 * time.Minute
-	giveUpAfter    = 24 * time.Hour
 	firstBackoff   = time.Second
 	maxBackoff     = 5 * time.Minute
 	maxWhy         = 500
@@ -54,7 +56,7 @@ func (p progress) next(resend Resend, now time.Time) action {
 	switch {
 	case p.ended:
 		return actRecord
-	case now.Sub(p.since) >= giveUpAfter:
+	case now.Sub(p.since) >= GiveUpAfter:
 		return actExpire
 	case resend == MayDuplicate && p.unknown >= maxUnknown:
 		return actGiveUp
@@ -94,7 +96,7 @@ func (p *posting) run(ctx context.Context) bool {
 		case ctx.Err() != nil || p.fence() != nil || errors.Is(err, ErrOutdated):
 			return false
 		default:
-			wait := min(max(pauses.NextBackOff(), failureOf(err).retryAfter), giveUpAfter)
+			wait := min(max(pauses.NextBackOff(), failureOf(err).retryAfter), GiveUpAfter)
 			p.lastErr = err
 			p.task.delay.Store(new(fmt.Sprintf("%s cannot post to %s, and keeps trying: %v", p.Seat, p.traits.Name, err)))
 			p.outbox.log.Warn("chat_reply_delayed", "seat", p.Seat, "event", p.ID, "err", err)

@@ -16,8 +16,8 @@ type keptMail struct {
 // mail in it. Unlike the mail of other jobs, each message stays its sender's alone: when one customer is erased, the mail
 // of the others goes back to the inbox.
 func (t *Trace) taking(j events.JobRecorded) {
-	t.several, t.Scope = true, "" // the job has the scope of its newest mail
-	t.newest = j.Sender
+	t.several, t.Scope = true, "" // its messages may have other scopes than the job
+	t.first = j.Sender
 	for _, m := range j.Taking.Messages {
 		own := events.Mail{Handle: t.Seat, ID: m.ID}.ChainAt(m.Seq)
 		t.kept = append(t.kept, keptMail{id: m.ID, sender: m.Sender, chain: m.Chain, root: m.Chain == own})
@@ -31,11 +31,11 @@ func (t *Trace) taking(j events.JobRecorded) {
 	}
 }
 
-// ownChains returns the chains that a taking makes the customer's. Its Chains has only that of its newest mail, which
+// ownChains returns the chains that a taking makes the customer's. Its Chains has only that of the mail with which it began, which
 // may be somebody else's.
 func (s *Search) ownChains(t Trace) (chains []string) {
 	whole := s.kind == events.EraseConversation
-	if whole || s.is(events.EraseSender, t.newest) || s.is(events.EraseSender, t.asker) {
+	if whole || s.is(events.EraseSender, t.first) || s.is(events.EraseSender, t.asker) {
 		chains = slices.Clone(t.Chains)
 	}
 	for _, m := range t.kept {

@@ -49,8 +49,8 @@ type Trace struct {
 	sources []link   // it belongs to whom all of these do
 	work    []string // keys of the rows, jobs and work that belong to whom it does
 
-	kept   []keptMail // of a taking
-	newest string     // the sender of a taking's newest mail
+	kept  []keptMail // of a taking
+	first string     // the sender with whose mail a taking began
 }
 
 // A link is a token of an events.ErasureFound, behind a letter for its kind. Senders choose the ids of mail, so the kinds must

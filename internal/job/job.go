@@ -11,6 +11,7 @@ package job
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -71,7 +72,7 @@ func Ready(j Record, now time.Time) Record {
 // Wait makes j wait for a person.
 func Wait(j Record, now time.Time) Record {
 	j.State, j.Since, j.By = events.JobWaiting, now, ""
-	return post(j, fmt.Sprintf("%s.%d%s", j.ID(), j.Sandbox.Launch, waitingSuffix))
+	return post(j, WaitingID(j.ID(), strconv.Itoa(j.Sandbox.Launch)))
 }
 
 // Ask makes j wait for an answer. Only mail past mailEnd can give it.

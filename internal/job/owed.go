@@ -34,6 +34,9 @@ type Effect struct {
 
 const waitingSuffix = ".waiting"
 
+// WaitingID returns the id of a notice that a job waits. The occasion tells several of them apart.
+func WaitingID(jobID, occasion string) string { return jobID + "." + occasion + waitingSuffix }
+
 // Notice reports whether e posts that the job waits for a person.
 func (e Effect) Notice() bool { return strings.HasSuffix(e.ID, waitingSuffix) }
 

@@ -14,6 +14,9 @@ const (
 	MaxOpenWeb = MaxOpen / 5
 	// MaxOpenVisitor is how many may be for one of them.
 	MaxOpenVisitor = 5
+	// MaxAskedByButton is how many may be escalations that no turn asked for. They cost a stranger nothing, and must leave
+	// room for the approvals of other visitors.
+	MaxAskedByButton = MaxOpenWeb / 2
 )
 
 // visitorPattern is strict, because callers of the API may name senders of their own web:NAME.

@@ -291,6 +291,9 @@ func Counts(j Record) bool { return Open(j) && (j.Taking == nil || unheard(j)) }
 // unheard reports whether the customer of j has asked for a person, and has had no reply.
 func unheard(j Record) bool { return j.Taking != nil && j.Taking.Escalated && j.Taking.Answer.ID == "" }
 
+// AskedByButton reports whether j is an unanswered escalation that no turn asked for.
+func AskedByButton(j Record) bool { return Open(j) && unheard(j) && len(j.Mail) == 0 }
+
 // Return gives the conversation back to the agent. If an escalation has had no reply, the agent resumes and reads why.
 func Return(j Record, why string, now time.Time) Record {
 	if !unheard(j) {

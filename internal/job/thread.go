@@ -61,7 +61,7 @@ func Join(j Record, m events.JobMail, q events.Questions, replyTo string) Record
 	j.Mail = append(slices.Clip(j.Mail), m)
 	j.Questions, j.Baggage.ReplyTo = j.Questions.And(q), cmp.Or(j.Baggage.ReplyTo, replyTo)
 	if j.State == events.JobWaiting && j.Post == "" && replyTo != "" { // a person who wrote again hears that it still waits
-		j.Post = j.ID() + "." + events.DigestAll(m.EventIDs...) + waitingSuffix
+		j.Post = WaitingID(j.ID(), events.DigestAll(m.EventIDs...))
 	}
 	return j
 }

@@ -25,8 +25,6 @@ const (
 	MaxParts = 100
 	// onePart is a number of bytes that no channel splits.
 	onePart = 1000
-	// triedFor is how long the outbox tries a post.
-	triedFor = 24 * time.Hour
 	// stepsKept is for how long WORK certainly has the steps of a post.
 	stepsKept = 7*24*time.Hour - time.Hour
 )
@@ -78,7 +76,7 @@ func (m Message) delivery(now time.Time) (_ Delivery, why string) {
 	last := p.Steps[len(p.Steps)-1]
 	attempt, _ := last.(events.ReplyAttempted)
 	switch end, ended := last.(events.ReplyPosted); {
-	case !ended && (p.Owed || now.Sub(attempt.Since) < triedFor):
+	case !ended && (p.Owed || now.Sub(attempt.Since) < channel.GiveUpAfter):
 		return Sending, ""
 	case !ended:
 		return Unknown, "the end of its delivery is not on record"

@@ -39,6 +39,7 @@ type Facts struct {
 	Role    company.Role // of the seat
 	Channel string
 	Open    []OpenMail
+	Partial bool // not all open mail was read, so a turn may owe a post unseen
 	Jobs    []Job
 	Turns   []Turn
 	// Before is the position of a completion that was stored before Open was read. Later ones may owe a post unseen.
@@ -167,14 +168,14 @@ func (c *composer) turn(t Turn) {
 	}
 	c.mailOf(t, *d, began)
 	at := timing.Later(t.At, began) // the one is by the broker's clock, and the other by a node's
-	post := Post{IDs: t.EventIDs, Owed: c.owes(t), Lost: t.Position == 0}
+	post := Post{IDs: t.EventIDs, Owed: c.owes(t), Lost: t.Position == 0 || c.Partial}
 	switch state := outcome.Of(t.Completion); {
 	case d.Person != "" || t.Suspended:
 	case state == outcome.Suspended:
 		if id := outcome.JobResumedBy(t.Next); id != "" {
-			c.notice(channel.KindNotice, at, "", waitingID(id, "0"))
-			c.notice(channel.KindEscalated, at, "", waitingID(id, "0"))
-			c.notice(channel.KindNotice, at, "", waitingID(id, events.DigestAll(t.EventIDs...))) // its mail joined a job that waits
+			c.notice(channel.KindNotice, at, "", job.WaitingID(id, "0"))
+			c.notice(channel.KindEscalated, at, "", job.WaitingID(id, "0"))
+			c.notice(channel.KindNotice, at, "", job.WaitingID(id, events.DigestAll(t.EventIDs...))) // its mail joined a job that waits
 		}
 	case state != outcome.Done:
 		c.notice(channel.KindApology, at, t.Why, t.EventIDs...)

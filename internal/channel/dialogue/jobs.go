@@ -10,15 +10,12 @@ import (
 // maxLaunches is for how many questions of one sandbox a notice is looked for.
 const maxLaunches = 5
 
-// waitingID returns the id of a notice that a job waits; see job.Wait.
-func waitingID(jobID, occasion string) string { return jobID + "." + occasion + ".waiting" }
-
 func (c *composer) job(j Job) {
 	if j.Taking != nil && j.Taking.Escalated {
-		c.notice(channel.KindEscalated, j.Created, "", waitingID(j.ID(), "0"))
+		c.notice(channel.KindEscalated, j.Created, "", job.WaitingID(j.ID(), "0"))
 	}
 	for n := max(j.Sandbox.Launch-maxLaunches, 0) + 1; n <= j.Sandbox.Launch; n++ {
-		c.notice(channel.KindNotice, j.Created, "", waitingID(j.ID(), strconv.Itoa(n)))
+		c.notice(channel.KindNotice, j.Created, "", job.WaitingID(j.ID(), strconv.Itoa(n)))
 	}
 	for _, kept := range job.Messages(j.Record) {
 		switch m, read := j.Said[kept.N]; {

@@ -165,8 +165,11 @@ func (s *seat) newTaking(ctx context.Context, c company.Company, in job.Interven
 		if to, by = role.EscalateTo, ""; to == "" {
 			return job.Record{}, refusal.New(refusal.WrongState, "seat %q has no escalate_to", s.handle())
 		}
+		if s.count(job.AskedByButton) >= job.MaxAskedByButton {
+			return job.Record{}, refusal.New(refusal.WrongState, "%d visitors wait for a person already", job.MaxAskedByButton)
+		}
 	}
-	if s.allTaken() && !in.KeepAgent {
+	if s.count(job.Taken) >= job.MaxOpen && !in.KeepAgent {
 		return job.Record{}, refusal.New(refusal.WrongState, "people have %d conversations of seat %q, which is the limit; give some back first", job.MaxOpen, s.handle())
 	}
 	j := job.NewTaking(s.handle(), events.RowKey(rand.Text()), in.Conversation, customer, to, by, utcNow())
@@ -182,15 +185,13 @@ func UnknownConversation(handle string) error {
 	return refusal.New(refusal.UnknownConversation, "seat %q has no such conversation; `tenure conversation ls %[1]s` lists those that it has", handle)
 }
 
-// allTaken reports whether people have as many of the seat's conversations as they may.
-func (s *seat) allTaken() bool {
-	n := 0
+func (s *seat) count(matches func(job.Record) bool) (n int) {
 	for _, j := range s.jobs() {
-		if job.Taken(*j) {
+		if matches(*j) {
 			n++
 		}
 	}
-	return n >= job.MaxOpen
+	return n
 }
 
 // addReply adds the reply of an intervention to j.

@@ -88,7 +88,7 @@ func (a *attempt) escalate(role company.Role) tool.Tool {
 		if a.due != nil && a.due.j.Taking != nil { // or the two would go round without the customer
 			return nil, tool.Refuse(nameEscalate, "no person has answered just now: reply to the customer yourself")
 		}
-		if a.allTaken() {
+		if a.count(job.Taken) >= job.MaxOpen {
 			return nil, tool.Refuse(nameEscalate, "people have too many conversations already: finish with what you know")
 		}
 		reason := cmp.Or(strings.TrimSpace(args.Reason), "The agent gave no reason.")
