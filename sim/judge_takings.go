@@ -37,7 +37,7 @@ type takings struct {
 	all      []*taking
 	in       map[letter]string    // the conversation of each mail
 	first    map[letter]uint64    // the first position that a mail had in MAIL
-	kept     map[letter]string    // the first taking that has stored a mail
+	kept     map[letter]bool      // mail that a taking has stored
 	answered map[letter]time.Time // by a person
 	byAgent  map[letter]bool      // its completion is an agent's
 	attempts map[uint64]time.Time // to post, by position in WORK
@@ -46,7 +46,7 @@ type takings struct {
 
 func newTakings() takings {
 	return takings{
-		in: map[letter]string{}, first: map[letter]uint64{}, kept: map[letter]string{}, answered: map[letter]time.Time{},
+		in: map[letter]string{}, first: map[letter]uint64{}, kept: map[letter]bool{}, answered: map[letter]time.Time{},
 		byAgent: map[letter]bool{}, attempts: map[uint64]time.Time{},
 	}
 }
@@ -105,14 +105,10 @@ func (j *Judge) takingRecorded(before, e events.JobRecorded, at time.Time) {
 	}
 	for _, m := range e.Taking.Messages {
 		l := letter{e.Handle, m.ID}
-		switch first := j.takings.kept[l]; {
-		case first == "":
-			if j.takings.kept[l] = e.ID(); m.IsReply() {
-				tally.Replies++
-			}
-		case first != e.ID():
-			j.excused[Repeated+" "+l.seat+" "+l.id] = true
+		if !j.takings.kept[l] && m.IsReply() {
+			tally.Replies++
 		}
+		j.takings.kept[l] = true
 		if m.AnsweredBy != "" && j.takings.answered[l].IsZero() {
 			j.takings.answered[l] = at
 			tally.Answered++
@@ -192,7 +188,7 @@ func (j *Judge) beganBesideTakings(d Deed) {
 		if at := j.takings.answered[l]; !at.IsZero() && at.Before(d.At) {
 			j.fault("%v, and a person had answered %s at %s", d, id, clockOf(at))
 		}
-		if j.takings.kept[l] != "" {
+		if j.takings.kept[l] {
 			j.tally.Takings.Resent++
 		}
 	}
@@ -208,13 +204,13 @@ func (j *Judge) checkAnsweredOnce() {
 }
 
 // placed returns a turn with the places that its mail has in its conversation. Mail that a return has sent again keeps its
-// first place. It has none if its sender repeated it, or a second taking kept it: the product may reorder those.
+// first place. It has none if its sender repeated it, because a taking cannot tell that copy from its own.
 func (j *Judge) placed(d Deed) Deed {
 	mails, seqs := d.Mails, d.Seqs
 	d.Mails, d.Seqs = nil, nil
 	for i, id := range mails {
 		switch l := (letter{d.Seat, id}); {
-		case j.takings.kept[l] == "":
+		case !j.takings.kept[l]:
 			d.Mails, d.Seqs = append(d.Mails, id), append(d.Seqs, seqs[i])
 		case !j.excused[Repeated+" "+l.seat+" "+l.id]:
 			d.Mails, d.Seqs = append(d.Mails, id), append(d.Seqs, j.takings.first[l])
