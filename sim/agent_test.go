@@ -129,6 +129,9 @@ func (a agent) plan(ctx context.Context, plan trouble, req turn.Request, calls t
 	case "break":
 		err := a.call(ctx, calls, "b", tool.NameSend, `{"to":"`+req.Seat+`","data":"sent on"}`)
 		return errors.Join(err, errors.New("the program breaks"))
+	case "ask":
+		err := a.call(ctx, calls, "q", tool.NameAsk, fmt.Sprintf(`{"to":%q,"question":"%s?"}`, a.p.w.script.Seats[len(a.p.w.script.Seats)-1], req.Events[0].ID))
+		return errors.Join(err, pass(ctx, plan.for_))
 	case "hang":
 		return pass(ctx, plan.for_)
 	case "steady":

@@ -72,7 +72,7 @@ const (
 	Upgrade Verb = "upgrade" // an operator asks to raise the feature level
 	Lull    Verb = "lull"    // only the first five seats get mail for that long
 	Holds   Verb = "holds"   // nothing happens: node has to hold seat now, with a TTL of for if that is given; for stories
-	Turns   Verb = "turns"   // the next times turns of seat: how=fail, panic, break, hang, stubborn or steady, for
+	Turns   Verb = "turns"   // the next times turns of seat: how=fail, panic, break, hang, stubborn, steady or ask (the last seat, and hang), for
 
 	Unreadable Verb = "unreadable" // a new revision fails to apply on node, or on all, for that long
 
