@@ -233,7 +233,6 @@ const (
 	Unwritten = "unwritten"
 	Unread    = "unread"
 	Forgotten = "forgotten"
-	Repeated  = "repeated" // by its sender
 )
 
 // Look judges what was done since the last look; by now the judge has been told

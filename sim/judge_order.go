@@ -21,9 +21,7 @@ func (j *Judge) checkOrder(d Deed) {
 		return
 	}
 	conversation := letter{d.Seat, d.Conversation}
-	if d = j.placed(d); len(d.Seqs) == 0 {
-		return
-	}
+	d.Seqs = j.places(d)
 	for i, seq := range d.Seqs {
 		mail := letter{d.Seat, d.Mails[i]}
 		if j.failed[mail] || j.unrecorded(mail) {

@@ -203,20 +203,15 @@ func (j *Judge) checkAnsweredOnce() {
 	}
 }
 
-// placed returns a turn with the places that its mail has in its conversation. Mail that a return has sent again keeps its
-// first place. It has none if its sender repeated it, because a taking cannot tell that copy from its own.
-func (j *Judge) placed(d Deed) Deed {
-	mails, seqs := d.Mails, d.Seqs
-	d.Mails, d.Seqs = nil, nil
-	for i, id := range mails {
-		switch l := (letter{d.Seat, id}); {
-		case !j.takings.kept[l]:
-			d.Mails, d.Seqs = append(d.Mails, id), append(d.Seqs, seqs[i])
-		case !j.excused[Repeated+" "+l.seat+" "+l.id]:
-			d.Mails, d.Seqs = append(d.Mails, id), append(d.Seqs, j.takings.first[l])
+// places returns where the mail of a turn stands in its conversation. Mail that a return has sent again keeps its first place.
+func (j *Judge) places(d Deed) []uint64 {
+	places := slices.Clone(d.Seqs)
+	for i, id := range d.Mails {
+		if l := (letter{d.Seat, id}); j.takings.kept[l] {
+			places[i] = j.takings.first[l]
 		}
 	}
-	return d
+	return places
 }
 
 // owesMessages reports whether a taking has yet to deal with some mail or reply.

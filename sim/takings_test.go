@@ -89,7 +89,6 @@ func (w *world) write(d desk) {
 	}
 	w.store(m)
 	if drawFor(w.script.Seed, "twice", m.ID).IntN(12) == 0 {
-		w.judge.Excuse(sim.Repeated, d.seat, m.ID)
 		w.store(m)
 	}
 }
