@@ -44,7 +44,8 @@ type JobMessage struct {
 	Done bool `json:"done,omitempty"`
 
 	// Mail.
-	Seq        uint64 `json:"seq,omitempty"` // the position in MAIL that it had
+	Seq        uint64 `json:"seq,omitempty"`   // the position in MAIL that it had
+	Place      uint64 `json:"place,omitempty"` // the position that it had first, if it is a copy from an earlier taking
 	Size       int    `json:"size,omitempty"`
 	Acted      bool   `json:"acted,omitempty"`       // its stopped turn may have acted without a call, so it never runs again
 	AnsweredBy string `json:"answered_by,omitempty"` // the id of the reply

@@ -28,3 +28,11 @@ func (m *Memories) CallsFor(handle string, mail []string) (calls []tool.Past) {
 	}
 	return calls
 }
+
+// Epoch returns that of the tenure in which this node has a seat's memory, or 0.
+func (m *Memories) Epoch(handle string) uint64 {
+	if s := m.of(handle); s != nil {
+		return s.fence.Tenure.Epoch
+	}
+	return 0
+}

@@ -244,8 +244,12 @@ func TestForgottenRowKeepsOnlyADigestOfItsScope(t *testing.T) {
 		if left := s.holding("zelda"); len(left) > 0 || tombstones() != 2 {
 			t.Errorf("%d tombstones of %s, and her name is in %q", tombstones(), rows, left)
 		}
+		s.write("boris", "support", "hello", "hello")
+		his := regexp.MustCompile(`episode-\w+`).FindString(s.graphql("a", `{ memory(handle: "support", kinds: [EPISODE]) { edges { node { id } } } }`))
+		s.mutate("a", fmt.Sprintf(`forgetMemory(handle: "support", id: %q, reason: "asked") { ... on Accepted { position } }`, his))
+		s.expectLegal() // each has left a tombstone in TURNS too
 		s.Conn.Stream(events.StreamWork).Purge(t.Context(), s.Subjects.Completions(), 1<<30)
-		if s.mutate("a", `erase(sender: "email:zelda@c.example", `+sagaReceipt); tombstones() != 0 {
+		if s.mutate("a", `erase(sender: "email:zelda@c.example", `+sagaReceipt); tombstones() != 1 { // his
 			t.Errorf("%d tombstones are left", tombstones())
 		}
 	})

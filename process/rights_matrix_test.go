@@ -282,6 +282,8 @@ func (m *rightsMatrix) arguments(f *ast.FieldDefinition, a aim) string {
 			value = "{handle: " + values["handle"] + "}"
 		case arg.Name == "after" && f.Type.Name() == "EventEdge":
 			value = fmt.Sprintf("%q", m.cursor)
+		case arg.Name == "first" && f.Name == "findConversations": // the messages of more would cost too much
+			value = "3"
 		case arg.Name == "conversation" && f.Name == "conversation":
 			value = cmp.Or(value, `"x"`)
 		case arg.Name == "dryRun", arg.Name == "first", !required && arg.Name == "handle" && a["bare"] == "":

@@ -36,11 +36,12 @@ func (n *Node) wireRecords(memories *memory.Memories) (*steps.Writer, module) {
 		if n.shell.Level() < level.Three {
 			return nil
 		}
+		epoch := memories.Epoch(handle)
 		writer.Sync(ctx)
 		if err := reader.Erase(ctx, handle, workKey); err != nil {
 			return err
 		}
-		return writer.Tombstone(ctx, handle, workKey, n.self)
+		return writer.Tombstone(ctx, handle, workKey, n.self, epoch) // it is refused if the seat has left
 	}
 	return writer, module{
 		loops: []task{writer.Run, trimmer.Run}, worker: workerHooks{records: records}, retain: trimmer.Trim,

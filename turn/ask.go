@@ -88,6 +88,14 @@ func (a *asking) askedBefore(calls []tool.Past) bool {
 	})
 }
 
+// callsForAllMail returns the earlier calls that were made for all of the turn's mail. A conversation's return can bring
+// the mail of a stopped turn together with mail that no agent has read.
+func (t *Turn) callsForAllMail() []tool.Past {
+	return slices.DeleteFunc(slices.Clone(t.Before), func(p tool.Past) bool {
+		return len(p.Mail) > 0 && slices.ContainsFunc(t.Events, func(e TriggerEvent) bool { return !slices.Contains(p.Mail, e.ID) })
+	})
+}
+
 // Fence implements Calls.
 func (a *asking) Fence() error {
 	a.mu.Lock()

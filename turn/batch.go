@@ -200,7 +200,13 @@ func (g *gathering) full() bool { return g.shut || len(g.msgs) >= lane.MaxBatch 
 // take adds the message if it belongs to the batch and fits.
 func (g *gathering) take(ctx context.Context, msg events.Message) bool {
 	mail, err := g.worker.decode(msg)
-	if err != nil || mail.Conversation != g.mail.Conversation || !g.worker.takes(mail.Type) || g.ids[mail.ID] {
+	if err != nil || mail.Conversation != g.mail.Conversation || !g.worker.takes(mail.Type) {
+		return false
+	}
+	if g.ids[mail.ID] {
+		// After a taking this may be the copy that runs, and the batch may have only its sender's repeat.
+		people, ok := g.worker.Jobs.(takings)
+		g.shut = ok && people.WasTaken(mail.Handle, mail.Conversation)
 		return false
 	}
 	g.bytes += len(mail.Data)

@@ -14,6 +14,8 @@ import (
 type takings interface {
 	// Taken reports whether a person has the conversation. It must not block.
 	Taken(handle, conversation string) bool
+	// WasTaken reports whether a taking of the conversation is still on record. It must not block.
+	WasTaken(handle, conversation string) bool
 	// UnlessTaken calls begin, or returns job.ErrTaken. A taking is stored either before that check, or after begin has returned.
 	UnlessTaken(ctx context.Context, handle, conversation string, begin func() error) error
 	// Keep stores mail for the person who has its conversation, and reports whether it has. Then the mail needs no turn.

@@ -274,7 +274,7 @@ func (w *Worker) invoke(ctx context.Context, a *attempt) (reply Reply, err error
 	countCalls(fenced.tools, taken)
 	defer func() { a.reached, a.calls, t.Called = fenced.reached(), fenced.made(), fenced.tools.Called() }()
 	calls := &asking{Calls: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx), flight: t.flight}
-	if !calls.askedBefore(t.Before) {
+	if !calls.askedBefore(t.callsForAllMail()) {
 		a.ran = true // also if it panics
 		a.reply, err = a.agent.Runner.Run(ctx, req, calls)
 		a.ran = !errors.Is(err, errNotStarted)

@@ -179,6 +179,19 @@ func Claimant(takings []*Record, m events.JobMessage, stopped bool) *Record {
 	})
 }
 
+// place orders the mail of a conversation.
+func place(m events.JobMessage) uint64 { return cmp.Or(m.Place, m.Seq) }
+
+// FirstPlace returns the position that mail had before one of the takings sent it to the inbox again, or 0.
+func FirstPlace(takings []*Record, id string) uint64 {
+	for _, j := range takings {
+		if i := slices.IndexFunc(j.Taking.Messages, func(m events.JobMessage) bool { return m.ID == id }); i >= 0 {
+			return place(j.Taking.Messages[i])
+		}
+	}
+	return 0
+}
+
 // has reports whether j keeps the mail already, so that m is not needed.
 func has(j Record, m events.JobMessage) bool {
 	return slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return kept.ID == m.ID && !mayBeCopy(j, kept, m.Seq) })
@@ -337,7 +350,7 @@ func owedMessages(j Record) (owed []Effect) {
 		}
 	}
 	// The mail of a stopped turn may have been kept after newer mail.
-	slices.SortStableFunc(resend, func(a, b Effect) int { return cmp.Compare(Message(j, a.N).Seq, Message(j, b.N).Seq) })
+	slices.SortStableFunc(resend, func(a, b Effect) int { return cmp.Compare(place(Message(j, a.N)), place(Message(j, b.N))) })
 	return append(owed, resend...)
 }
 
@@ -357,7 +370,7 @@ func performedMessage(j Record, e Effect) Record {
 // reports false if another message may have been due meanwhile: the copy was then taken for a repeat, and must be sent again.
 func Resent(j, then Record, e Effect, position uint64, now time.Time) (_ Record, done bool) {
 	goesFirst := func(m events.JobMessage) bool {
-		return m.N > then.Taking.Count && (!runsAgain(j, m) || m.Seq < Message(j, e.N).Seq)
+		return m.N > then.Taking.Count && (!runsAgain(j, m) || place(m) < place(Message(j, e.N)))
 	}
 	if !slices.Contains(Due(j), e) || j.Round != then.Round || slices.ContainsFunc(j.Taking.Messages, goesFirst) {
 		return j, false

@@ -57,6 +57,11 @@ func (h *Host) Taken(handle, conversation string) bool {
 	return taking(h.Records.Jobs(handle), conversation) != nil
 }
 
+// WasTaken reports whether a conversation of a seat that this node holds has a taking, also one that has ended.
+func (h *Host) WasTaken(handle, conversation string) bool {
+	return len(takingsOf(h.Records.Jobs(handle), conversation)) > 0
+}
+
 // taking returns the job by which a person has a conversation, or nil.
 func taking(jobs []*job.Record, conversation string) *job.Record {
 	for _, j := range jobs {

@@ -87,7 +87,7 @@ func (h *Host) Keep(ctx context.Context, a job.Arrival) (kept bool, _ error) {
 	if err != nil { // so that it is parked
 		return false, fmt.Errorf("%w: %w", job.ErrFull, err)
 	}
-	m.Seq, m.Size, m.Acted = a.Seq, len(m.Body.Bytes), a.Acted
+	m.Seq, m.Place, m.Size, m.Acted = a.Seq, job.FirstPlace(all, m.ID), len(m.Body.Bytes), a.Acted
 	claimant := job.Claimant(all, m, a.Stopped)
 	if claimant == nil {
 		return false, nil

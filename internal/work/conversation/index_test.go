@@ -204,7 +204,7 @@ func TestForgottenTurnIsNotFound(t *testing.T) {
 	d.talk("shop", in("c", "chat:mia"), "hello", "")
 	d.finds("secret", "c")
 	d.must(d.records().Erase(t.Context(), "shop", work))
-	d.must(steps.NewWriter(d.shell(), nil).Tombstone(t.Context(), "shop", work, owner))
+	d.must(steps.NewWriter(d.shell(), nil).Tombstone(t.Context(), "shop", work, owner, 1))
 	d.restart()
 	d.finds("secret", "")
 	d.finds("hello", "c")
@@ -239,7 +239,7 @@ func TestRunRemovesAForgottenTurnUnasked(t *testing.T) {
 		synctest.Wait()
 		indexed := strings.Contains(d.disk(), "secret")
 		d.must(d.records().Erase(ctx, "shop", work))
-		d.must(steps.NewWriter(d.shell(), nil).Tombstone(ctx, "shop", work, owner))
+		d.must(steps.NewWriter(d.shell(), nil).Tombstone(ctx, "shop", work, owner, 1))
 		d.pass(5*time.Minute + time.Second)
 		if !indexed || strings.Contains(d.disk(), "secret") {
 			d.t.Errorf("indexed: %v; left: %q", indexed, d.disk())

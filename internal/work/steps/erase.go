@@ -2,6 +2,8 @@ package steps
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/follow"
@@ -23,11 +25,12 @@ func (r Reader) Erase(ctx context.Context, handle, workKey string) error {
 }
 
 // Tombstone tells those who follow TURNS that the records of a piece of work were erased. It is a record without steps
-// that joins the work to itself, which readers of all releases pass over.
-func (w *Writer) Tombstone(ctx context.Context, handle, workKey string, by events.Incarnation) error {
+// that joins the work to itself, which readers of all releases pass over. Their audits need it to name a tenure, and a run
+// of its own.
+func (w *Writer) Tombstone(ctx context.Context, handle, workKey string, by events.Incarnation, epoch uint64) error {
 	write, err := w.shell.TurnWrite(events.TurnRecorded{
 		Handle: handle, Thread: events.TurnToken(""), Work: events.TurnToken(workKey), Part: events.PartJoined,
-		TurnAttempt: events.TurnAttempt{Run: tombstoneRun, Epoch: 1, Owner: by, WorkKey: workKey},
+		TurnAttempt: events.TurnAttempt{Run: fmt.Sprint(tombstoneRun, epoch, "-", workKey), Epoch: epoch, Owner: by, WorkKey: workKey},
 	})
 	if err != nil {
 		return err
@@ -35,9 +38,9 @@ func (w *Writer) Tombstone(ctx context.Context, handle, workKey string, by event
 	return w.shell.AppendTurns(ctx, []events.Write{write})
 }
 
-const tombstoneRun = "erased"
+const tombstoneRun = "erased-"
 
 // IsTombstone reports whether Writer.Tombstone wrote a record.
 func IsTombstone(e events.TurnRecorded) bool {
-	return e.Part == events.PartJoined && e.Run == tombstoneRun
+	return e.Part == events.PartJoined && strings.HasPrefix(e.Run, tombstoneRun)
 }
