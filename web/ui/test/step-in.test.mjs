@@ -82,8 +82,8 @@ async function asAda(query) {
 }
 
 const holder = () => until(async () => {
-  const seat = (await asAda('{ seat(handle: "support") { state owner } }'))?.seat
-  return seat?.state === 'HELD' && seat.owner.split(':')[0]
+  const seat = (await asAda('{ seat(handle: "support") { state owner handoff { id } } }'))?.seat
+  return seat?.state === 'HELD' && !seat.handoff && seat.owner.split(':')[0]
 })
 
 async function chatThrough(node) {
@@ -116,7 +116,8 @@ before(async () => {
   process.kill(third)
   await until(() => hasEnded(third))
   api = await fleet.bringBack('node-3', dir + '/tokens')
-  fleet.tenure('node', 'cordon', 'node-3', '--reason', 'it serves the console')
+  const cordon = 'mutation { cordonNode(id: "node-3", reason: "it serves the console") { __typename } }'
+  await until(async () => (await asAda(cordon))?.cordonNode.__typename === 'Accepted') // refused until it has joined
   if (await holder() === 'node-3') fleet.tenure('seat', 'release', 'support', '--reason', 'its node serves the console')
   await chatThrough('node-1')
 }, { timeout: 3 * patience })
