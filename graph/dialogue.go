@@ -79,7 +79,7 @@ func (d *dialogueReader) readOpen(ctx context.Context) error {
 		return nil
 	}
 	err := cmp.Or(r.readWaiting(ctx, seat), r.readParked(ctx, seat))
-	d.facts.Partial = r.partial
+	d.facts.Partial = r.partial && d.deps.Ended.IsZero() // a replay has no inbox, and answers as its fleet did
 	for _, m := range r.open.Mail(d.id) {
 		d.facts.Open = append(d.facts.Open, dialogue.OpenMail{Mail: m.Mail, At: m.At, Why: m.Why, Parked: m.Parked > 0})
 	}

@@ -142,9 +142,9 @@ func (q queryResolver) isWithCaller(ctx context.Context, s *job.Summary) bool {
 }
 
 // mayReply reports whether the caller may reply in a conversation that she can see.
-func (q queryResolver) mayReply(ctx context.Context, handle string, taken bool) bool {
+func mayReply(ctx context.Context, handle string, taken bool) bool {
 	who := principalOf(ctx)
-	return q.deps.Ended.IsZero() && who.Seats.Has(handle) && (who.Has(identity.Operate) || who.Has(identity.Decide) && taken)
+	return who.Seats.Has(handle) && (who.Has(identity.Operate) || who.Has(identity.Decide) && taken)
 }
 
 func takingCosts(c *generated.ComplexityRoot) {
