@@ -1,9 +1,10 @@
 // Stepping into a conversation: who has it, taking it and giving it back, and replying to the customer.
 import type { ComponentChildren, JSX } from 'preact'
-import { useRef, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { refreshAnswers } from './answer'
 import { ask, gql, Refused } from './api'
 import { holderOf, titleOf } from './customer'
+import { useDraft } from './draft'
 import { may } from './rights'
 import type { ConversationStatus, OperationResult, Taking, UnderWay } from './schema'
 import { newId } from './send'
@@ -40,12 +41,15 @@ export function StepIn({ c }: { c: ConversationStatus }): ComponentChildren {
       refreshAnswers()
     }
   }
+  const toggle = (e: MouseEvent): void => {
+    if (e.detail < 2) void operate(taking ? giveBack : take) // the second click of a double one may find the opposite button
+  }
   if (!conversation || !(taking || may('DECIDE'))) return null
   return (
     <section class={taking ? 'step-in taken' : 'step-in'} aria-label="Who answers">
       <div class="who-answers">
         <p role="status">{taking ? <Holder taking={taking} /> : 'The agent answers.'}</p>
-        {may('OPERATE') && <button disabled={busy} onClick={() => operate(taking ? giveBack : take)}>{taking ? 'Give back' : 'Take over'}</button>}
+        {may('OPERATE') && <button disabled={busy} onClick={toggle}>{taking ? 'Give back' : 'Take over'}</button>}
       </div>
       {taking && underWay.length > 0 && (
         <div class="mark" role="status"><b>Still under way when you took it:</b><ul>{underWay.map((u) => <li class="verbatim">{u.text}</li>)}</ul></div>
@@ -61,17 +65,21 @@ function Holder({ taking }: { taking: Taking }): JSX.Element {
   return <><b>With <bdi>{holderOf(taking)}</bdi>.</b> {returnsAt ? `Without a reply, the agent goes on at ${clock(returnsAt, {})}.` : 'The agent is silent.'}</>
 }
 
+interface Reply { text: string; id: string }
+
+/** Draft keeps what was last tried: sent again after a lost answer, also after a reload, the same words reach the customer once. */
+interface Draft extends Reply { tried?: Reply }
+
 function ReplyBox({ c, busy, operate }: { c: ConversationStatus; busy: boolean; operate: Operate }): JSX.Element {
-  const [text, setText] = useState('')
+  const [draft, keep] = useDraft<Draft>(`reply ${c.handle} ${c.conversation}`)
+  const { text, id, tried } = draft ?? { text: '', id: '' }
   const [keepAgent, setKeepAgent] = useState(false)
-  const tried = useRef({ text: '', id: '' }) // sent again after a lost answer, the same words reach the customer once
+  const setText = (typed: string): void => keep(typed ? { text: typed, id: typed === tried?.text ? tried.id : newId(), tried } : null)
   const submit = async (e: Event): Promise<void> => {
     e.preventDefault()
     if (busy || !text.trim()) return
-    if (tried.current.text !== text) tried.current = { text, id: newId() }
-    if (!await operate(reply, { ...tried.current, keepAgent: keepAgent && !c.taking })) return
-    tried.current = { text: '', id: '' }
-    setText('')
+    keep({ text, id, tried: { text, id } })
+    if (await operate(reply, { text, id, keepAgent: keepAgent && !c.taking })) keep(null)
   }
   return (
     <form class="composer" onSubmit={submit}>

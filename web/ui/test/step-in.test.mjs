@@ -197,6 +197,7 @@ test('a visitor asks for a person, the owner replies, a node dies, and the agent
   await reply(owner, promise)
   await see(visitor, promise)
   await message(owner, promise).getByText('delivered', { exact: true }).waitFor()
+  await owner.locator('.top .count').waitFor({ state: 'detached' }) // nobody waits
   await look(owner, '3-replied')
   await look(visitor, '4-visitor')
 
@@ -225,7 +226,7 @@ async function find(page, words) {
   await page.getByRole('region', { name: 'Conversations' }).getByRole('link', { name: words }).tap()
 }
 
-test('a reply can leave the agent answering, and is sent once though its answer was lost', async (t) => {
+test('a reply can leave the agent answering, and is kept and sent once though its answer was lost', async (t) => {
   const visitor = await visit(t, 'The lid of my jug is missing.')
   const owner = await signIn(t, 'ada', site)
   await find(owner, 'The lid of my jug')
@@ -238,8 +239,16 @@ test('a reply can leave the agent answering, and is sent once though its answer 
   await reply(owner, hostile)
   await see(owner, 'It is not known whether that worked')
   await owner.unrouteAll({ behavior: 'ignoreErrors' })
+  await find(owner, 'What was I promised')
+  await message(owner, promise).waitFor()
+  const box = owner.getByLabel('Your reply to the customer')
+  assert.equal(await box.inputValue(), '', 'the draft went to another customer')
+  await find(owner, 'The lid of my jug')
+  await owner.locator('.message.person').waitFor()
+  assert.equal(await box.inputValue(), hostile)
+  await owner.getByLabel('Keep the agent answering').check()
   await button(owner, 'Reply').tap()
-  await owner.getByRole('alert').waitFor({ state: 'detached' })
+  await until(async () => await box.inputValue() === '')
   await say(visitor, 'And now?')
   await message(owner, 'offer you a repair').nth(1).waitFor()
   await see(whoAnswers(owner), 'The agent answers.')
@@ -256,6 +265,12 @@ test('taking over says what is still under way', async (t) => {
   await button(owner, 'Take over').tap()
   await whoAnswers(owner).filter({ hasText: /With you\..*Still under way when you took it:.*send/ }).waitFor()
   await look(owner, 'under-way')
+  const disabled = await button(owner, 'Give back').evaluate(async (b) => {
+    b.dispatchEvent(new MouseEvent('click', { detail: 2 }))
+    await new Promise((resolve) => { window.setTimeout(resolve) })
+    return b.disabled
+  })
+  assert.equal(disabled, false, 'a double click on Take over gave the conversation back')
   await button(owner, 'Give back').tap()
   await see(whoAnswers(owner), 'The agent answers.')
   assert.doesNotMatch(await whoAnswers(owner).innerText(), /under way/)
