@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX, RefObject } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Button } from './act'
-import { type Answer, useAnswer } from './answer'
+import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge, SeatLink, type Status } from './badge'
 import { Block } from './block'
@@ -24,7 +24,7 @@ import { distinct, inOrder, jobOf, MessageView, personReplied, progressOf, type 
 import { count } from './words'
 
 const message = `id type from fromName at data attachments { name type bytes leftOut path }`
-const basics = `handle conversation eventId customer customerName channel state mayReply taking { job person escalated reason waitingSince returnsAt }`
+const basics = `handle conversation eventId customer customerName channel state at question mayReply taking { job person escalated reason waitingSince returnsAt }`
 const status = gql`query($handle: ID!, $conversation: String, $eventId: ID) {
   conversation(handle: $handle, conversation: $conversation, eventId: $eventId) {
     ${basics} lastTurn job openKnown unanswered { ${message} state why parked }
@@ -40,7 +40,7 @@ const history = gql`query($handle: ID!, $conversation: String, $eventId: ID, $af
   conversation(handle: $handle, conversation: $conversation, eventId: $eventId) {
     turns(first: 20, after: $after) {
       edges { node {
-        chains type from began tokens usd next retries { epoch end count why at } messages { ${message} }
+        position chains type from began tokens usd next retries { epoch end count why at } messages { ${message} }
         completion { handle eventIds node epoch at outcome attempts reply replyBytes why }
         memory @include(if: $remembered) { expired mail tools calls { position tool to outcome began ended } }
       } }
@@ -79,15 +79,29 @@ export function Conversation(props: Props): JSX.Element {
   return may('READ') ? <Whole {...props} /> : <Hers {...props} />
 }
 
-const useExchange = (which: Which): Answer<Answered> => useAnswer<Answered>(exchange, which, ended.value ? 0 : 1500)
+const settlesWithin = 10_000 // milliseconds after a change of status in which a notice may follow it
+
+/** useExchange reads the messages, which costs the node much. So it does that often only while one is being sent, or the status has just changed. */
+function useExchange(which: Which, c: ConversationStatus | null | undefined): { messages?: ConversationMessage[]; why: string | null } {
+  const [quiet, setQuiet] = useState(false)
+  const { got, why } = useAnswer<Answered>(exchange, which, ended.value ? 0 : quiet ? 15_000 : 1500)
+  const messages = got?.conversation?.messages
+  const unsettled = !got || messages?.some((m) => m.delivery === 'SENDING')
+  useEffect(() => {
+    setQuiet(false)
+    if (unsettled) return
+    const timer = setTimeout(() => setQuiet(true), settlesWithin)
+    return () => clearTimeout(timer)
+  }, [JSON.stringify(c), unsettled])
+  return { messages, why }
+}
 
 function Whole(props: Props): JSX.Element {
   const { shown, why } = useConversation(props.which)
-  const said = useExchange(props.which)
-  const messages = said.got?.conversation?.messages ?? []
+  const { messages, why: unread } = useExchange(props.which, shown?.c)
   return (
-    <Frame {...props} c={shown?.c} why={why ?? said.why} messages={messages} none="Nothing is kept of this conversation: it has expired, was erased, or never existed.">
-      {shown?.c && <Log {...shown} c={shown.c} messages={messages} />}
+    <Frame {...props} c={shown?.c} why={why ?? unread} messages={messages} none="Nothing is kept of this conversation: it has expired, was erased, or never existed.">
+      {shown?.c && <Log {...shown} c={shown.c} messages={messages ?? []} />}
     </Frame>
   )
 }
@@ -95,14 +109,13 @@ function Whole(props: Props): JSX.Element {
 /** Hers is for a person who may only decide. She reads what was said, and not how the agent worked. */
 function Hers(props: Props): JSX.Element {
   const { got, why } = useAnswer<Answered>(statusOfHers, props.which, 1500)
-  const said = useExchange(props.which)
-  const messages = said.got?.conversation?.messages ?? []
+  const { messages, why: unread } = useExchange(props.which, got?.conversation)
   const reason = got?.conversation?.taking?.reason
   return (
-    <Frame {...props} c={got?.conversation} why={why ?? said.why} messages={messages} none="This conversation is not with you. It may have gone back to the agent.">
+    <Frame {...props} c={got?.conversation} why={why ?? unread} messages={messages} none="This conversation is not with you. It may have gone back to the agent.">
       <div class="scroller" role="log" aria-label="Messages" tabIndex={0}>
         <div>
-          <ol class="turns">{messages.map((m) => <Spoken key={m.id} message={m} handle={props.which.handle} />)}</ol>
+          <ol class="turns">{messages?.map((m) => <Spoken key={m.id} message={m} handle={props.which.handle} />)}</ol>
           {reason && <p class="reason verbatim"><b>Why it is with you:</b> <bdi>{reason}</bdi></p>}
         </div>
       </div>
@@ -110,8 +123,8 @@ function Hers(props: Props): JSX.Element {
   )
 }
 
-/** In FrameProps, c is undefined until it is known. */
-interface FrameProps extends Props { c?: ConversationStatus | null; why: string | null; messages: ConversationMessage[]; none: string; children: ComponentChildren }
+/** In FrameProps, c and messages are undefined until they are known. */
+interface FrameProps extends Props { c?: ConversationStatus | null; why: string | null; messages?: ConversationMessage[]; none: string; children: ComponentChildren }
 
 function Frame({ c, why, messages, none, back, erase, children }: FrameProps): JSX.Element {
   return (
@@ -126,15 +139,16 @@ function Frame({ c, why, messages, none, back, erase, children }: FrameProps): J
   )
 }
 
-/** statusOf does not call a conversation done while its last reply has not reached the customer. */
-function statusOf(c: ConversationStatus, messages: ConversationMessage[]): Status {
-  const last = messages.findLast((m) => m.author === 'PERSON' || (m.author === 'AGENT' && m.delivery !== 'NOT_SENT'))
+/** statusOf does not call a conversation done while its last reply has not reached the customer, or before that was read. */
+function statusOf(c: ConversationStatus, messages?: ConversationMessage[]): Status | null {
+  if (c.state === 'DONE' && !messages) return null
+  const last = messages?.findLast((m) => m.author === 'PERSON' || (m.author === 'AGENT' && m.delivery !== 'NOT_SENT'))
   if (c.state !== 'DONE' || !last) return stateOf(c)
   if (last.delivery === 'FAILED' || last.delivery === 'NOT_SENT') return ['bad', 'Not delivered']
   return last.delivery === 'SENDING' ? ['waits', 'Sending'] : stateOf(c)
 }
 
-function Heading({ c, status: state, erase }: { c: ConversationStatus; status: Status; erase: Props['erase'] }): JSX.Element {
+function Heading({ c, status: state, erase }: { c: ConversationStatus; status: Status | null; erase: Props['erase'] }): JSX.Element {
   const { handle, conversation, customer } = c
   const name = titleOf(c)
   const sender = isSender(customer) ? customer : null
@@ -144,7 +158,7 @@ function Heading({ c, status: state, erase }: { c: ConversationStatus; status: S
     <>
       <Avatar name={name} />
       <div class="whose">
-        <div><h2 class="ellipsis"><bdi>{name}</bdi></h2><Badge status={state} /></div>
+        <div><h2 class="ellipsis"><bdi>{name}</bdi></h2>{state && <Badge status={state} />}</div>
         <p class="meta"><span>{channels[c.channel] ?? c.channel} with <SeatLink handle={handle} /></span>{address !== name && <bdi class="ellipsis">{address}</bdi>}</p>
       </div>
       <div class="acts">

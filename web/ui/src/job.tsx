@@ -8,6 +8,8 @@ import { Arguments, ArgumentsForm, type Field, fieldsOf, isValid, objectOf } fro
 import { Background, Fact } from './background'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
 import { List, More, Unseen } from './list'
+import { useForPeople } from './load'
+import { nodesOf } from './pages'
 import { link } from './place'
 import { may } from './rights'
 import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema'
@@ -24,12 +26,14 @@ const result = gql`query($id: ID!) { job(id: $id) { result } }`
 const log = gql`query($id: ID!) { jobLog(id: $id) }`
 const waiting = gql`query { jobs(states: [WAITING, STUCK], first: 1) { totalCount } }`
 
-/** WaitingCount tells how many jobs wait for a person. */
+/** WaitingCount tells how many jobs wait for a person. A conversation that she has answered is a job too, but nobody waits in it. */
 export function WaitingCount(): ComponentChildren {
   const { got, why, again } = useAnswer<{ jobs: { totalCount: number | null } }>(waiting, {}, 15_000)
   useEffect(() => { if (accepted.value) again() }, [accepted.value])
-  if (!got?.jobs.totalCount) return null
-  return <span class="badge count">{why ? '?' : got.jobs.totalCount}<span class="unseen"> waiting</span></span>
+  const answered = nodesOf(useForPeople(undefined, 15_000)).filter((c) => c.taking && !c.taking.waitingSince).length
+  const n = (got?.jobs.totalCount ?? 0) - answered
+  if (n <= 0) return null
+  return <span class="badge count">{why ? '?' : n}<span class="unseen"> waiting</span></span>
 }
 
 interface ListProps { title: string; none: string; first: number; states?: JobState[]; handle?: string | null }

@@ -40,7 +40,7 @@ function WithPerson({ job }: { job: Job }): JSX.Element {
       {c?.question && <p class="quoted verbatim" dir="auto">{c.question}</p>}
       {job.brief && <Fact label="Why"><p class="verbatim prose" dir="auto" tabIndex={0}>{job.brief}</p></Fact>}
       <div class="line">
-        <p class="meta">{since && <span>waits since {clock(since, {})}</span>}</p>
+        <p class="meta">{since && <span>waiting since {clock(since, {})}</span>}</p>
         <div class="acts"><a class="button do" href={link('conversations', { handle, conversation })}>Open the conversation</a></div>
       </div>
     </div>

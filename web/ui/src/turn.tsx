@@ -198,6 +198,13 @@ function PersonsReply({ turn }: TurnProps): JSX.Element {
   )
 }
 
+function whyNoReply({ position, completion: { why, replyBytes } }: Turn): string {
+  if (why) return why
+  if (replyBytes && replyBytes > 'null'.length) return 'The reply is too long to show here.'
+  const expired = Number(position) === 0 // so it is not known whether its mail went to a person or a job
+  return expired ? 'No reply is on record for this step. A person may have answered, or the agent later.' : 'It gave no reply.'
+}
+
 function AgentsReply({ turn, inThread, withCustomer, sent }: TurnProps): JSX.Element {
   const c = turn.completion
   const [job, question, status] = [jobOf(turn), questionOf(turn), statusOf(turn)]
@@ -214,7 +221,7 @@ function AgentsReply({ turn, inThread, withCustomer, sent }: TurnProps): JSX.Ele
         {inThread && turn.chains[0] !== param('chain') && <span>It also answered another message. <ThreadLink chain={turn.chains[0]} handle={c.handle} /></span>}
       </p>
       {job ? <JobById id={job} /> : question ? <Markdown text={question.text} /> : c.reply !== null ? <Body data={c.reply} />
-        : <p class="soft verbatim">{c.why ?? (c.replyBytes && c.replyBytes > 'null'.length ? 'The reply is too long to show here.' : 'It gave no reply.')}</p>}
+        : <p class="soft verbatim">{whyNoReply(turn)}</p>}
       <Undelivered message={sent} />
       <More title={stepsTitle(turn)}>
         {() => (
