@@ -39,6 +39,7 @@ type takings struct {
 	first    map[letter]uint64    // the first position that a mail had in MAIL
 	kept     map[letter]bool      // mail that a taking has stored
 	answered map[letter]time.Time // by a person
+	replied  map[letter]time.Time // when a person's reply was recorded
 	byAgent  map[letter]bool      // its completion is an agent's
 	attempts map[uint64]time.Time // to post, by position in WORK
 	posts    []Posting            // not judged yet
@@ -47,7 +48,7 @@ type takings struct {
 func newTakings() takings {
 	return takings{
 		in: map[letter]string{}, first: map[letter]uint64{}, kept: map[letter]bool{}, answered: map[letter]time.Time{},
-		byAgent: map[letter]bool{}, attempts: map[uint64]time.Time{},
+		replied: map[letter]time.Time{}, byAgent: map[letter]bool{}, attempts: map[uint64]time.Time{},
 	}
 }
 
@@ -106,13 +107,23 @@ func (j *Judge) takingRecorded(before, e events.JobRecorded, at time.Time) {
 	for _, m := range e.Taking.Messages {
 		l := letter{e.Handle, m.ID}
 		if !j.takings.kept[l] && m.IsReply() {
+			j.takings.replied[l] = at
 			tally.Replies++
 		}
 		j.takings.kept[l] = true
 		if m.AnsweredBy != "" && j.takings.answered[l].IsZero() {
 			j.takings.answered[l] = at
+			j.checkWrittenBefore(l, m.AnsweredBy)
 			tally.Answered++
 		}
+	}
+}
+
+// checkWrittenBefore checks that a reply does not stand for mail that came after it. Nobody would ever answer that mail.
+func (j *Judge) checkWrittenBefore(l letter, reply string) {
+	written, replied := j.arrivals[j.takings.first[l]], j.takings.replied[letter{l.seat, reply}]
+	if !replied.IsZero() && written.After(replied) {
+		j.fault("mail %s to %s came at %s, and counts as answered by a reply of %s", l.id, l.seat, clockOf(written), clockOf(replied))
 	}
 }
 

@@ -63,6 +63,11 @@ func TestJudgeOfTakings(t *testing.T) {
 			c.taking(3, events.JobEnded, answered)
 			c.log(4, events.StreamWork, events.TurnCompleted{Handle: "dev", EventID: "m2"})
 		}, "and the agent completed it"},
+		"answered before it came": {func(c court) {
+			c.taking(3, events.JobWaiting, events.JobMessage{ID: "r"})
+			c.Mailed(events.Mail{Handle: "dev", ID: "m4", Conversation: "a"}, 4, c.at(4))
+			c.taking(5, events.JobWaiting, events.JobMessage{ID: "m4", Seq: 4, AnsweredBy: "r"})
+		}, "counts as answered"},
 		"a return in order":      {func(c court) { c.taking(3, events.JobEnded, m2, m3); c.again(4, 4, "m2"); c.again(5, 5, "m3") }, ""},
 		"a return that reorders": {func(c court) { c.taking(3, events.JobEnded, m2, m3); c.again(4, 4, "m3"); c.again(5, 5, "m2") }, "had been overtaken"},
 	} {

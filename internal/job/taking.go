@@ -172,10 +172,23 @@ func Claimant(takings []*Record, m events.JobMessage, stopped bool) *Record {
 		return slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return kept.ID == m.ID })
 	}
 	if find(isCopy) != nil {
-		return nil
+		return find(func(j Record) bool { return overtakes(j, m) })
 	}
 	return find(func(j Record) bool {
 		return storedBy(m, j.Taking.Resent, j.Taking.ResentAt) || slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return !kept.Done })
+	})
+}
+
+// overtakes reports whether the copy m could run before earlier mail of j, which j has yet to send or may have sent behind m.
+// That happens when a conversation is taken again before all of its mail has run.
+func overtakes(j Record, m events.JobMessage) bool {
+	all := j.Taking.Messages
+	return slices.ContainsFunc(all, func(earlier events.JobMessage) bool {
+		if !runsAgain(j, earlier) || place(earlier) >= place(m) {
+			return false
+		}
+		sentAfterIt := func(kept events.JobMessage) bool { return kept.ID == m.ID && kept.Behind > earlier.Behind }
+		return !earlier.Done || storedBy(m, j.Taking.Resent, j.Taking.ResentAt) && !slices.ContainsFunc(all, sentAfterIt)
 	})
 }
 
