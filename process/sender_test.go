@@ -208,9 +208,33 @@ func TestErasingOneOfATakenConversationSparesTheOther(t *testing.T) {
 			s.Until(s.erased)
 			s.Advance(time.Minute)
 			s.expectGone("a", "zelda")
+			if s.runs(sagaID("boris", "2")) > 0 { // it would have read her turns, which were not removed yet
+				t.Error("his mail ran although a person had the conversation")
+			}
+			s.expectAnswer("a", `mutation { returnConversation(handle: "support", conversation: "thread") { __typename } }`, "Accepted")
+			s.Advance(time.Minute)
 			if hers, his := s.runs(sagaID("zelda", "2")), s.runs(sagaID("boris", "2")); hers != 0 || his != 1 {
 				t.Errorf("her kept mail ran %d times, and his %d", hers, his)
 			}
 		})
 	}
+}
+
+func TestAReplyToOneCustomerOutlastsTheErasureOfAnother(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSagaShop(t, 1, "conversation")
+		s.write("zelda", "support", "1", "before", func(m *events.Mail) { m.Conversation = "thread" })
+		s.take()
+		s.write("zelda", "support", "2", "waiting", inThread)
+		s.write("boris", "support", "2", "waiting", inThread)
+		s.expectAnswer("a", `mutation { replyToConversation(handle: "support", conversation: "thread", text: "Dear boris") { __typename } }`, "Accepted")
+		s.Advance(time.Second)
+		s.mutate("a", `erase(sender: "zelda@c.example", `+sagaReceipt)
+		s.Until(s.erased)
+		s.Advance(time.Minute)
+		s.expectGone("a", "zelda")
+		s.expectAnswer("a", `{ conversation(handle: "support", conversation: "thread") { messages { author text } } }`, `{"author":"PERSON","text":"Dear boris"}`)
+		s.expectAnswer("a", `{ findConversations(search: "Dear") { edges { node { conversation } } } }`, "thread")
+	})
 }

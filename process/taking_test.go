@@ -73,7 +73,7 @@ roles:
 		var read []string
 		all := model.Requests()
 		for _, m := range all[len(all)-1].Messages {
-			read = append(read, string(m.Role)+" "+strings.TrimSpace(m.Content))
+			read = append(read, m.Role+" "+strings.TrimSpace(m.Content))
 		}
 		want := regexp.MustCompile(`Hello.*\nassistant At your service.\nuser .*It is torn.*\nassistant \(I did not answer.*\n` +
 			`user .*person_replied.*It is worth 20.*\nassistant \(\S+, a person of the company, wrote this.*\nuser .*When\?.*$`)

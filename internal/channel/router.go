@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/texts"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/turn"
@@ -175,8 +176,14 @@ func (r *Router) notify(ctx context.Context, p Post) bool {
 	return task != nil
 }
 
-// ofAgent has the kinds of post in which the agent speaks.
-var ofAgent = []string{KindReply, KindApology, KindNotice, KindDelayed}
+// speaksForAgent reports whether a person who takes the conversation stops p. She does not stop a program from learning that
+// its mail was parked, because she had no room for it.
+func (p Post) speaksForAgent(t Traits) bool {
+	if t.Machine && p.Kind == KindApology && p.Completion.Why == job.ErrFull.Error() {
+		return false
+	}
+	return slices.Contains([]string{KindReply, KindApology, KindNotice, KindDelayed}, p.Kind)
+}
 
 // route completes p, and returns its channel, or nil if it is not to be sent.
 func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
@@ -204,7 +211,7 @@ func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
 	if t := c.Traits(); p.By != "" && !t.ShowsName && !t.Machine {
 		p.Text = p.Role.Texts.Get(texts.PersonWrites, "name", p.By) + "\n\n" + p.Text
 	}
-	if seat, conversation := p.Seat, p.Conversation; r.UnlessTaken != nil && slices.Contains(ofAgent, p.Kind) {
+	if seat, conversation := p.Seat, p.Conversation; r.UnlessTaken != nil && p.speaksForAgent(c.Traits()) {
 		p.unlessTaken = func(ctx context.Context, begin func() error) error {
 			return r.UnlessTaken(ctx, seat, conversation, begin)
 		}

@@ -162,8 +162,9 @@ type sendResult struct {
 	// Failures are the attempts that failed while the command waited.
 	Failures []client.LastError `json:"failures,omitempty"`
 
-	gone      bool // the mail waits no more
-	suspended bool // its turn has completed, and the work goes on
+	person    string // who has its conversation
+	gone      bool   // the mail waits no more
+	suspended bool   // its turn has completed, and the work goes on
 }
 
 type completion model.Completion

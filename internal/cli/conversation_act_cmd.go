@@ -152,7 +152,7 @@ The command waits briefly, and says whether the reply was delivered or is still 
 seat goes on trying by itself, so do not send it again. The exit code is 1 if the reply was
 refused or given up. A repeat with the same --id sends nothing more.`,
 		Example: `  tenure conversation reply support order-17 --text 'Your parcel leaves today.'
-  tenure conversation reply support order-17 --text "Your parcel has left." --keep-agent`,
+  tenure conversation reply support order-17 --text 'Your parcel has left.' --keep-agent`,
 	}
 	s := newStepIn(cmd, "replyToConversation")
 	cmd.Flags().StringVar(&text, "text", "", "what to write; - reads it from stdin")

@@ -57,3 +57,16 @@ func TestConversationCommands(t *testing.T) {
 		}
 	}
 }
+
+func TestSendSaysWhoHasTheConversation(t *testing.T) {
+	node := newRecordedNode(t)
+	node.replies = []reply{{200, `{"data":{"sendMessage":{"id":"m","mailSequence":"7"}}}`, false}}
+	for range 50 { // each answer serves both of the questions that are asked in turn
+		node.replies = append(node.replies, reply{200, `{"data":{"waitingMail":{"edges":[]},"conversation":{"taking":{"person":"ada"}}}}`, false})
+	}
+	var out bytes.Buffer
+	code := program().run(t.Context(), strings.Fields("--addr "+node.server.URL+" send desk --conversation k --data 1 --wait=1ms"), strings.NewReader(""), &out, &out)
+	if code != exit.TimedOut || strings.Count(out.String(), "waits for ada, who has its conversation") != 2 {
+		t.Errorf("exit code %d:\n%s", code, &out)
+	}
+}

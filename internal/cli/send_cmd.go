@@ -149,7 +149,7 @@ func (c *cli) submit(cmd *cobra.Command, handle string, f sendFlags, mutation st
 	}
 	var unseen error
 	if f.wait > 0 {
-		w := turnWait{cli: c, client: cl, handle: handle, sent: &got.SendMessage, stderr: cmd.ErrOrStderr(), limit: f.wait, follow: f.follow}
+		w := turnWait{cli: c, client: cl, handle: handle, sent: &got.SendMessage, stderr: cmd.ErrOrStderr(), limit: f.wait, follow: f.follow, conversation: f.conversation}
 		unseen = w.run(cmd.Context())
 	}
 	if done := got.SendMessage.Completion; done != nil && noTurn != "" {
@@ -246,10 +246,12 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail is sent and kept, but its result cannot be read: %w; the same command with --id %s goes on waiting", unseen, plain.Text(r.ID))}
 	case wait == 0:
 		return nil
+	case r.Completion == nil && r.person != "":
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("after %s the mail still waits for %s, who has its conversation; the same command with --id %s goes on waiting", human(wait), plain.Text(r.person), plain.Text(r.ID))}
 	case r.Completion == nil && r.suspended:
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("after %s the work still waits for a job or another seat; `tenure job ls --seat %s` lists its jobs, and the same command with --id %s goes on waiting", human(wait), handle, plain.Text(r.ID))}
 	case r.Completion == nil && r.gone:
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail no longer waits, and this node knows of no turn that completed on it: the mail waits for a person who has its conversation (`tenure conversation ls %s` shows that), was dropped or parked (`tenure inbox parked %[1]s` lists that), or this node has not read yet that its turn ended", handle)}
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail no longer waits, and this node knows of no turn that completed on it: the mail was dropped or parked (`tenure inbox parked %s` lists that), or this node has not read yet that its turn ended", handle)}
 	case r.Completion == nil:
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the turn has not completed within %s; the mail is kept, and the same command with --id %s goes on waiting. `tenure inbox ls %[3]s` shows the mail, `tenure seat logs %[3]s` what the agent writes, and `tenure seat show %[3]s` who holds the seat and whether it is paused", human(wait), plain.Text(r.ID), handle)}
 	case r.Completion.Outcome != string(events.OutcomeDone) && r.Completion.Erased:

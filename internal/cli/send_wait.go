@@ -71,6 +71,8 @@ type turnWait struct {
 	limit  time.Duration
 	follow bool // through jobs and questions
 
+	conversation string // of the mail, if it has one
+
 	began    time.Time
 	hindered string // what was last said to keep the seat from starting a turn
 }
@@ -100,6 +102,12 @@ func (w *turnWait) run(ctx context.Context) error {
 		}
 		w.sent.suspended = now.First != nil
 		w.sent.gone = now.WaitingMail != nil && !w.waits(now)
+		if person := w.person(ctx, now); person != w.sent.person {
+			w.sent.person = person
+			if person != "" {
+				view.say("the mail waits for " + plain.Text(person) + ", who has its conversation")
+			}
+		}
 		if last || err != nil && !client.Passing(err) {
 			return err
 		}
@@ -116,6 +124,20 @@ func (w *turnWait) run(ctx context.Context) error {
 		case <-time.After(pause):
 		}
 	}
+}
+
+const takingQuery = `query($handle: ID!, $conversation: String) { conversation(handle: $handle, conversation: $conversation) { taking { person } } }`
+
+// person returns who has the conversation of mail that has left the inbox without a turn, or "" if that is nobody or not known.
+func (w *turnWait) person(ctx context.Context, now turnProgress) string {
+	if w.conversation == "" || now.WaitingMail == nil || w.waits(now) {
+		return ""
+	}
+	type answer struct {
+		Conversation struct{ Taking struct{ Person string } }
+	}
+	got, _, _ := askPart[answer](ctx, w.client, takingQuery, map[string]any{"handle": w.handle, "conversation": w.conversation}) // the wait does not depend on it
+	return got.Conversation.Taking.Person
 }
 
 // waits tells whether the mail that was sent is still in the inbox.

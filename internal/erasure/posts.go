@@ -13,7 +13,8 @@ import (
 func (t *Trace) post(p events.ReplyBody) {
 	t.Mail, t.about = []string{p.EventID}, identity.Recipient(p.To)
 	t.linkMail(p.EventID)
-	if id, _, _ := strings.Cut(p.EventID, "."); strings.HasPrefix(id, "job-") {
+	// A person's reply is to one customer, although its job may be shared.
+	if id, _, _ := strings.Cut(p.EventID, "."); strings.HasPrefix(id, "job-") && !job.IsReplyID(p.EventID) {
 		t.linkMail(job.FinishedID(id))
 	}
 }

@@ -10,9 +10,10 @@ import (
 
 func TestATakingIsFoundByEachMessageAndGivesAwayOnlyHers(t *testing.T) {
 	const kim, lee = "email:kim@c.example", "email:lee@c.example"
+	reply := "job-" + events.RowKey("j") + ".2.reply"
 	messages := []events.JobMessage{
 		{N: 1, Seq: 1, ID: "k", Sender: kim, Chain: "k"},
-		{N: 2, ID: "reply", Chain: "k"},
+		{N: 2, ID: reply, Chain: "k"},
 		{N: 3, Seq: 2, ID: "colleague", Chain: "elsewhere"},
 		{N: 4, Seq: 3, ID: "l", Sender: lee, Chain: "l"},
 	}
@@ -21,10 +22,10 @@ func TestATakingIsFoundByEachMessageAndGivesAwayOnlyHers(t *testing.T) {
 		name         string
 		chains, mail []string
 	}{
-		{events.EraseSender, kim, []string{"k"}, []string{"k", "reply"}},
+		{events.EraseSender, kim, []string{"k"}, []string{"k", reply}},
 		{events.EraseSender, lee, []string{"l"}, []string{"l"}},
 		{events.EraseSender, "email:eve@c.example", []string{"elsewhere"}, []string{"colleague"}},
-		{events.EraseConversation, "thread", []string{"k", "l"}, []string{"k", "reply", "colleague", "l"}},
+		{events.EraseConversation, "thread", []string{"k", "l"}, []string{"k", reply, "colleague", "l"}},
 	} {
 		s := newStore()
 		s.turn("", "books", "e", "email:eve@c.example", "e", "", "elsewhere")
@@ -32,6 +33,7 @@ func TestATakingIsFoundByEachMessageAndGivesAwayOnlyHers(t *testing.T) {
 			Handle: "desk", Key: events.RowKey("j"), Change: "c", Epoch: 1, Owner: "a:00000000", Kind: events.JobConversation, State: events.JobWaiting, To: "ada",
 			Conversation: "thread", Sender: lee, Baggage: events.Baggage{Chain: "l", Scope: "sender:" + lee}, Taking: &events.JobTaking{Count: 4, Messages: messages},
 		})
+		s.add("", events.StreamWork, events.ReplyPosted{ReplyBody: events.ReplyBody{Handle: "desk", Key: "1", EventID: reply, Kind: "person", To: "callback:desk"}})
 		_, _, e := s.search(t, rand.New(rand.NewPCG(1, 1)), nil, c.kind, c.name)
 		if e.Counts["jobs"] != 1 {
 			t.Errorf("%s: found %v, want the taking", c.name, e.Counts)

@@ -95,8 +95,9 @@ func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, chang
 			return j, false, nil
 		}
 		return j, false, wrongState(j, "only a stuck job can be retried")
+	default:
+		return j, false, refusal.New(refusal.BadArguments, "%q is not a decision about a job", d.Verb)
 	}
-	return j, false, refusal.New(refusal.BadArguments, "%q is not a decision about a job", d.Verb)
 }
 
 func wrongState(j Record, hint string) error {

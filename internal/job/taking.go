@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -272,7 +273,18 @@ func Addressee(j Record) (_ events.JobMessage, found bool) {
 }
 
 // NextReplyID returns the id that the next reply in j is to have.
-func NextReplyID(j Record) string { return fmt.Sprintf("%s.%d.reply", j.ID(), j.Taking.Count+1) }
+func NextReplyID(j Record) string {
+	return fmt.Sprintf("%s.%d%s", j.ID(), j.Taking.Count+1, replySuffix)
+}
+
+const replySuffix = ".reply"
+
+// IsReplyID reports whether id is that of a person's reply.
+func IsReplyID(id string) bool {
+	jobID, _, _ := strings.Cut(id, ".")
+	_, isJob := events.JobKey(jobID)
+	return isJob && strings.HasSuffix(id, replySuffix)
+}
 
 // AddReply adds a person's reply. In a conversation that she has, it answers the mail up to the position mailEnd.
 func AddReply(j Record, reply events.JobMessage, mailEnd uint64) (Record, error) {

@@ -179,11 +179,11 @@ func (s *Server) charge(ctx context.Context, r *request, v Visitor, more count) 
 }
 
 // mail returns the mail of a message, without its files.
-func (who caller) mail(party allowance.Party, m message) events.Mail {
+func (c caller) mail(party allowance.Party, m message) events.Mail {
 	return events.Mail{
-		Handle: who.Seat, Type: events.ExternalNotification, ID: who.mailID(m.id), Data: hook.Marshal(mailData{m.text, who.user}),
-		Conversation: who.String(), Sender: who.String(), SenderName: who.name,
-		Baggage: events.Baggage{ReplyTo: who.String(), Party: party.String(), Requester: who.requester()},
+		Handle: c.Seat, Type: events.ExternalNotification, ID: c.mailID(m.id), Data: hook.Marshal(mailData{m.text, c.user}),
+		Conversation: c.String(), Sender: c.String(), SenderName: c.name,
+		Baggage: events.Baggage{ReplyTo: c.String(), Party: party.String(), Requester: c.requester()},
 	}
 }
 

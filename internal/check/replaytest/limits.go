@@ -10,9 +10,10 @@ var Refused = map[string]string{
 
 // Unknown lists the fields that a replay answers with null or UNKNOWN, or otherwise than a node, each with its reason.
 var Unknown = map[string]string{
-	"Query.asOf":    "it describes who answers",
-	"Query.caller":  "it describes who asks",
-	"Job.mayDecide": "it describes who asks",
+	"Query.asOf":                  "it describes who answers",
+	"Query.caller":                "it describes who asks",
+	"Job.mayDecide":               "it describes who asks",
+	"ConversationStatus.mayReply": "it describes who asks",
 
 	"Erasure.masked":    "it is the wording of the build that answers",
 	"Erasure.unreached": "it is the wording of the build that answers",

@@ -55,9 +55,10 @@ func Write(ctx context.Context, out io.Writer, from Stores, found erasure.Findin
 		shared.add(t)
 	}
 	for _, t := range found.Own {
-		if t.Place == streams.Sessions { // in its program's own format, with the agent's instructions
+		switch t.Place {
+		case streams.Sessions: // in its program's own format, with the agent's instructions
 			unwritten.add(t)
-		} else if t.Place == streams.Attachments {
+		case streams.Attachments:
 			if err := w.files(ctx, t); err != nil {
 				return err
 			}

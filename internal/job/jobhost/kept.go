@@ -122,11 +122,12 @@ func (d *Deps) performMessage(ctx context.Context, t commands.Tenure, j job.Reco
 			name = cmp.Or(d.Company().Name, name)
 		}
 		return d.deliver(ctx, turn.Delivery{Tenure: t, ReplyTo: b.ReplyTo, For: b.ReplyFor, Conversation: m.Conversation, Chain: b.Chain, Completion: c, Person: name})
+	default:
+		if err := d.answerWaiters(ctx, t, j, kept, m); err != nil {
+			return err
+		}
+		return d.Worker.Transcribe(ctx, t, turn.PersonTurn{Mail: m, At: kept.At, Person: cmp.Or(kept.By, j.To), AnsweredBy: kept.AnsweredBy})
 	}
-	if err := d.answerWaiters(ctx, t, j, kept, m); err != nil {
-		return err
-	}
-	return d.Worker.Transcribe(ctx, t, turn.PersonTurn{Mail: m, At: kept.At, Person: cmp.Or(kept.By, j.To), AnsweredBy: kept.AnsweredBy})
 }
 
 // resend puts kept mail into the inbox again. It has no completion yet, so it runs under its own id, which its files, the

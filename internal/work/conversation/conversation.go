@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
@@ -158,7 +159,7 @@ func stateAfter(c projections.Completion) outcome.State {
 	switch state := outcome.Of(c); {
 	case state != outcome.Suspended:
 		return state
-	case outcome.JobResumedBy(c.Next) == "" && !outcome.IsPersonsReply(c.Next): // it has asked a colleague
+	case outcome.JobResumedBy(c.Next) == "" && !job.IsReplyID(c.Next): // it has asked a colleague
 		return outcome.Working
 	}
 	return outcome.Done
@@ -173,7 +174,7 @@ func after(v View, c projections.Completion) (Status, error) {
 	} else if c.Next == "" {
 		s.Summary = summary(cmp.Or(wordsOf(c.Reply), c.Why))
 	}
-	if err == nil && outcome.IsPersonsReply(c.Next) {
+	if err == nil && job.IsReplyID(c.Next) {
 		reply, _, err := v.Completion(c.Handle, c.Next)
 		s.Summary = summary(wordsOf(reply.Reply))
 		return s, err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -84,7 +85,7 @@ func (t TurnFacts) state() (_ outcome.State, why string) {
 		return outcome.Waiting, "it is kept for " + t.Job.To + ", who has the conversation"
 	case c != nil && c.Detail != nil && c.Detail.Type == events.PersonReplied:
 		return outcome.Done, "this is a reply of " + c.Detail.Person + ", a person; no agent ran"
-	case c != nil && c.Detail != nil && outcome.IsPersonsReply(c.Next):
+	case c != nil && c.Detail != nil && job.IsReplyID(c.Next):
 		return outcome.Done, c.Detail.Person + ", a person, answered it in the agent's place"
 	case t.Next().ID != "":
 		return outcome.Suspended, ""

@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
@@ -82,7 +83,7 @@ func shownTo(who identity.Principal, c projections.Completion) projections.Compl
 	if c.Why != "" {
 		c.Why = "the work did not succeed; an operator can see why"
 	}
-	if c.Next != "" && outcome.JobResumedBy(c.Next) == "" && !outcome.IsPersonsReply(c.Next) {
+	if c.Next != "" && outcome.JobResumedBy(c.Next) == "" && !job.IsReplyID(c.Next) {
 		c.Reply = []byte(`{"asked":{}}`)
 		c.ReplyBytes = len(c.Reply)
 	}

@@ -84,13 +84,6 @@ func JobResumedBy(mailID string) string {
 	return id
 }
 
-// IsPersonsReply reports whether an id is that of a person's reply. Mail that she has answered has it as its Next.
-func IsPersonsReply(id string) bool {
-	jobID, _, _ := strings.Cut(id, ".")
-	_, isJob := events.JobKey(jobID)
-	return isJob && strings.HasSuffix(id, ".reply")
-}
-
 // Settlement returns the completion of a mail, or else its record among the seat's newest parked mail, of which it reads
 // limit. Both are nil while the work goes on, as it does after parked mail was replayed.
 func Settlement(r projections.Reader, handle, id string, limit int) (*projections.Completion, *projections.Parked, error) {
