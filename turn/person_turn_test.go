@@ -9,6 +9,8 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -24,6 +26,12 @@ func (m *episodes) Record(_ context.Context, _ commands.Tenure, t turn.Turn, c e
 	m.then()
 	return nil
 }
+
+func (*episodes) Open(t *turn.Turn) { t.Recollection = wholeSeat{} }
+
+type wholeSeat struct{ turn.Recollection }
+
+func (wholeSeat) Scope() string { return "" }
 
 // erasedMail is an erasure that has named one mail.
 type erasedMail string
@@ -86,6 +94,36 @@ func TestATranscriptionThatTheTenureCutsShortCompletesNothing(t *testing.T) {
 		err := d.worker.Transcribe(ctx, d.tenure, personTurn("m", events.TaskAssigned, "r"))
 		if _, done := completed(t, d.f, "m"); done || err == nil {
 			t.Errorf("it is completed: %t; %v", done, err)
+		}
+	})
+}
+
+func TestATranscribedMailHasARecordAndAnExchange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := fleetOf(t)
+		leveltest.Raise(t, f.Conn)
+		d := sit(t, f, &agent{}, func(w *turn.Worker) {
+			w.Memory = &episodes{then: func() {}}
+			w.Records = &turn.Records{Writer: steps.NewWriter(f.Op, w.Log), Revision: func() (uint64, bool) { return 1, true }}
+			go w.Records.Writer.Run(t.Context())
+		})
+		p := personTurn("m", events.TaskAssigned, "")
+		p.Mail.Sender, p.Mail.SenderName = "kim", "Kim"
+		if err := d.worker.Transcribe(t.Context(), d.tenure, p); err != nil {
+			t.Fatal(err)
+		}
+		var exchange string
+		var last events.TurnStep
+		for _, r := range f.History(events.StreamTurns) {
+			switch e := r.Event.(type) {
+			case events.ExchangeKept:
+				exchange = string(e.Messages)
+			case events.TurnRecorded:
+				last = e.Steps[len(e.Steps)-1]
+			}
+		}
+		if c, _ := completed(t, f, "m"); last.Outcome != string(turn.EndStopped) || !strings.Contains(exchange, "I did not answer this") || c.Detail.Name != "Kim" {
+			t.Errorf("the record ends with %+v; the exchange is %s, and the completion has %+v", last, exchange, c.Detail)
 		}
 	})
 }

@@ -143,13 +143,13 @@ func sendOn(ctx context.Context, calls turn.Calls) error {
 }
 
 func TestTakenMailRunsNoTurnAndHoldsUpNobody(t *testing.T) {
-	atHelpDesk(t, []string{"first", "no-room", "last"}, func(t *testing.T, d helpDesk) {
+	atHelpDesk(t, []string{"first", "no-room", "nor-here", "last"}, func(t *testing.T, d helpDesk) {
 		d.jobs.taken.Store(true)
-		d.jobs.failures = map[string][]error{"first": {events.ErrUnavailable}, "no-room": {job.ErrFull}}
+		d.jobs.failures = map[string][]error{"first": {events.ErrUnavailable}, "no-room": {job.ErrFull}, "nor-here": {job.ErrFull}}
 		sayIn(t, d.f, "elsewhere", "other")
 		d.open()
 		d.want("other", "first", "last")
-		if got := parked(d.f); len(got) != 1 || got[0].EventID != "no-room" || got[0].Reason != job.ErrFull.Error() {
+		if got := parked(d.f); len(got) != 2 || got[0].EventID != "no-room" || got[0].Reason != job.ErrFull.Error() {
 			t.Errorf("parked: %+v", got)
 		}
 	})
@@ -158,22 +158,21 @@ func TestTakenMailRunsNoTurnAndHoldsUpNobody(t *testing.T) {
 func TestATakingStopsTheTurnOfItsConversation(t *testing.T) {
 	for name, c := range map[string]struct {
 		acts, again, returned bool
-		failure               error
+		failures              []error
 		kept                  string
 	}{
-		"an agent that only calls":   {kept: "m stopped"},
-		"one that acts on its own":   {acts: true, kept: "m stopped acted"},
-		"one that may act again":     {acts: true, again: true, kept: "m stopped"},
-		"it is given back at once":   {returned: true, kept: "m stopped"},
-		"the store does not answer":  {acts: true, failure: events.ErrUnavailable, kept: "m stopped acted"},
-		"the store refuses it, once": {failure: errors.New("no"), kept: "m"},
+		"an agent that only calls":      {kept: "m stopped"},
+		"one that acts on its own":      {acts: true, kept: "m stopped acted"},
+		"one that may act again":        {acts: true, again: true, kept: "m stopped"},
+		"it is given back at once":      {returned: true, kept: "m stopped"},
+		"the store does not answer":     {acts: true, failures: []error{events.ErrUnavailable}, kept: "m stopped acted"},
+		"the store refuses it, once":    {failures: []error{errors.New("no")}, kept: "m"},
+		"its taking is not found, once": {failures: []error{nil}, kept: "m"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			atHelpDesk(t, []string{"m"}, func(t *testing.T, d helpDesk) {
 				d.agent.acts, d.agent.again = c.acts, c.again
-				if c.failure != nil {
-					d.jobs.failures = map[string][]error{"m": {c.failure}}
-				}
+				d.jobs.failures = map[string][]error{"m": c.failures}
 				d.agent.set(func(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
 					<-ctx.Done()
 					return turn.Reply{}, context.Cause(ctx)
@@ -260,4 +259,24 @@ func TestAStoppedTurnsQuestionDoesNotStandForNewerMail(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAnAgentThatHasNotStartedHasNotActed(t *testing.T) {
+	atHelpDesk(t, []string{"m"}, func(_ *testing.T, d helpDesk) {
+		d.agent.acts = true
+		d.jobs.open = func(context.Context, func(string, json.RawMessage) (tool.Past, error)) error {
+			d.jobs.taken.Store(true)
+			return nil
+		}
+		d.open()
+		d.want("", "m stopped")
+	})
+}
+
+func TestStoppingATurnOfASeatThatIsNotHere(t *testing.T) {
+	atHelpDesk(t, nil, func(t *testing.T, d helpDesk) {
+		if mail, runs := d.inboxes.StopTaken(t.Context(), "ops", "c"); len(mail) > 0 || runs {
+			t.Errorf("got %q, %t", mail, runs)
+		}
+	})
 }

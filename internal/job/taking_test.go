@@ -138,6 +138,7 @@ func TestClaimant(t *testing.T) {
 		"a repeat of mail that is not due":   {j: resending, m: copyAt(2, 9), claimed: true, repeated: true},
 		"a repeat before the previous copy":  {j: resentUpTo(resending, 10), m: copyAt(2, 9), claimed: true, repeated: true},
 		"the same, read after its own":       {j: resent, m: copyAt(2, 9), claimed: true, repeated: true},
+		"a repeat of mail that was answered": {j: settled(returned(replied(keeping(takenBy("ada"), mailAt(1)), 1))), m: copyAt(1, 9), claimed: true, repeated: true},
 		"the copy":                           {j: resent, m: copyAt(2, 20)},
 		"stored before the last copy":        {j: resent, m: mailAt(15), claimed: true},
 		"stored after the last copy":         {j: resent, m: mailAt(21)},
@@ -204,6 +205,7 @@ func TestAnswerEarlier(t *testing.T) {
 		owed    string
 	}{
 		"a lapsed escalation":  {lapsed, true, "transcribe1"},
+		"one without mail":     {job.Lapse(settled(takenBy("")), "1h", now), true, ""},
 		"a stuck one":          {job.Stick(lapsed, "", now), true, "transcribe1"},
 		"mail on its way back": {returned(keeping(takenBy("ada"), mailAt(1))), true, "transcribe1"},
 		"a finished taking":    {j: settled(returned(keeping(takenBy("ada"), mailAt(1))))},
@@ -227,6 +229,7 @@ func TestOnlyAnUnansweredEscalationLapsesAndCounts(t *testing.T) {
 		"the button":       {takenBy(""), true, true, true},
 		"the agent's tool": {byTool, true, false, true},
 		"answered":         {j: replied(takenBy(""), 0)},
+		"given to her":     {j: takenBy("bob")},
 		"taken":            {j: takenBy("ada")},
 		"cancelled":        {j: job.End(takenBy(""), events.JobCancelled, "", now)},
 	} {
@@ -285,6 +288,7 @@ func TestOnlyFinishedMessagesMakeRoom(t *testing.T) {
 	if !errors.Is(err, job.ErrFull) || job.Message(j, 1).N != 1 {
 		t.Fatalf("%d replies wait to be posted; %v", j.Taking.Count, err)
 	}
+	j.Taking.Messages[0].Done, j.Taking.Messages[0].Posted = false, true // the history lacks it
 	j, _ = job.Performed(j, job.Effect{Kind: job.PostReply, N: 2})
 	if j, err = job.AddReply(j, events.JobMessage{}, 0); err != nil || job.Message(j, 1).N != 1 || job.Message(j, 2).N != 0 {
 		t.Errorf("the posted reply has not made room: %v", err)
@@ -319,10 +323,13 @@ func TestNewest(t *testing.T) {
 		all  []job.Customer
 		want job.Customer
 	}{
-		"the newest address":          {[]job.Customer{kim, lee, kim}, lee},
-		"newer mail without one":      {[]job.Customer{kim, seen("ops", "", "", "3", 3)}, kim},
-		"no address, but a chain":     {[]job.Customer{{}, seen("kim", "", "", "1", 1), seen("lee", "", "", "2", 2)}, seen("kim", "", "", "1", 1)},
-		"a person's reply to someone": {[]job.Customer{seen("", "", "a", "1", 3), lee, kim}, seen("kim", "Kim", "a", "1", 3)},
+		"the newest address":              {[]job.Customer{kim, lee, kim}, lee},
+		"an address of unknown age":       {[]job.Customer{seen("ops", "", "", "3", 3), kim}, kim},
+		"one chain of two senders":        {[]job.Customer{kim, seen("lee", "", "", "1", 2)}, kim},
+		"a newer address without a chain": {[]job.Customer{seen("kim", "", "a", "", 2), seen("lee", "", "b", "", 1)}, seen("kim", "", "a", "", 2)},
+		"newer mail without one":          {[]job.Customer{kim, seen("ops", "", "", "3", 3)}, kim},
+		"no address, but a chain":         {[]job.Customer{{}, seen("kim", "", "", "1", 1), seen("lee", "", "", "2", 2)}, seen("kim", "", "", "1", 1)},
+		"a person's reply to someone":     {[]job.Customer{seen("", "", "a", "1", 3), lee, kim}, seen("kim", "Kim", "a", "1", 3)},
 	} {
 		if got := job.Newest(c.all); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
@@ -363,5 +370,18 @@ func TestADeferredSandboxHoldsNobody(t *testing.T) {
 	done := job.Finish(running, job.Exit{Outcome: events.JobDone}, now)
 	if !job.Holds(done) || job.Holds(job.Defer(done, now)) {
 		t.Errorf("it holds its seat: %t, and when deferred: %t", job.Holds(done), job.Holds(job.Defer(done, now)))
+	}
+}
+
+func TestOtherJobsAreNoTakings(t *testing.T) {
+	question, _, _ := fresh()
+	if job.Taken(question) || job.Summarize(question, "").Taken() || job.AskedByButton(question) || !job.Counts(question) {
+		t.Error("a question passes for a taking")
+	}
+	if !job.Overdue(question, time.Hour, now.Add(time.Hour)) {
+		t.Error("a question never lapses")
+	}
+	if !job.Summarize(takenBy("ada"), "").Taken() || job.Summarize(returned(takenBy("ada")), "").Taken() {
+		t.Error("a summary does not say who has the conversation")
 	}
 }

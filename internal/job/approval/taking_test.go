@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 )
@@ -19,6 +20,10 @@ roles:
   - {handle: support, runner: {exec: [agent]}, supervisor: ada, escalate_to: bob, deputies: [dee]}
   - {handle: sales, runner: {exec: [agent]}, supervisor: ada}
 `)
+	pay := job.Wait(job.Record{Handle: "support", Kind: events.JobApproval, To: "cy"}, time.Time{})
+	if got := approval.Rights(c, pay); got.Decider != "ada" || len(got.Deputies) != 1 {
+		t.Errorf("an approval has the rights %+v", got)
+	}
 	for name, x := range map[string]struct {
 		seat, to, by, want string
 		deputies           []string

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
@@ -190,4 +191,27 @@ func TestATakingFindsWhereAnOldTurnHasPosted(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestADryRunStoresNothing(t *testing.T) {
+	withFloorHost(t, func(h *floorHost) {
+		close(h.mayWrite)
+		for _, verb := range []job.Verb{job.Take, job.GiveBack} {
+			before, in := h.stored.Load(), job.Intervention{Verb: verb, Conversation: "c", By: "ada", Customer: &job.Customer{}, DryRun: true}
+			if _, err := h.Intervene(h.t.Context(), "dev", 0, in); !errors.Is(err, commands.ErrDryRun) || h.stored.Load() != before {
+				h.t.Errorf("%s gives %v, and leaves %+v", verb, err, h.stored.Load())
+			}
+			if err := <-h.take(h.t.Context()); err != nil {
+				h.t.Fatal(err)
+			}
+		}
+	})
+}
+
+func TestOnlyTheHolderIntervenes(t *testing.T) {
+	withFloorHost(t, func(h *floorHost) {
+		if _, err := h.Intervene(h.t.Context(), "dev", 7, job.Intervention{Verb: job.Take, Conversation: "c"}); !refusal.Is(err, refusal.HolderUnavailable) {
+			h.t.Errorf("at another epoch it gives %v", err)
+		}
+	})
 }

@@ -487,3 +487,103 @@ func TestTakingSurvivesACrashAfterEveryWrite(t *testing.T) {
 		})
 	}
 }
+
+func TestTakingAgainChangesThePersonAndNothingElse(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.chat(zelda, "help", callEscalate)
+		r.wantChat(willAnswer)
+		for _, step := range []struct {
+			in job.Intervention
+			to string
+		}{
+			{job.Intervention{Verb: job.Take}, "ada"}, // she takes up her escalation
+			{job.Intervention{Verb: job.Take, For: "bob"}, "bob"},
+			{job.Intervention{Verb: job.Write, Text: "From a deputy."}, "bob"},
+		} {
+			r.must(r.intervene(step.in))
+			if jobs := r.jobs(); len(jobs) != 1 || jobs[0].To != step.to || jobs[0].By != "ada" {
+				r.t.Errorf("after %+v the jobs are %+v", step.in, jobs)
+			}
+		}
+	})
+}
+
+func TestASecondReturnDoesNotResumeAnEscalationAgain(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.chat(zelda, "help", callEscalate)
+		for range 2 {
+			r.giveBack()
+			r.wantRan("help", "help+")
+			if j := r.jobs()[0]; j.Round != 1 || job.Open(j) {
+				r.t.Errorf("it is %s, in round %d", j.State, j.Round)
+			}
+		}
+	})
+}
+
+func TestOnlyATakingStopsTheTurn(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.chat(zelda, "hello")
+		r.onTurn(func(ctx context.Context, _ turn.Request, _ turn.Calls) error {
+			select {
+			case <-ctx.Done():
+			case <-time.After(5 * time.Second):
+			}
+			return context.Cause(ctx)
+		})
+		r.chat(zelda, "slow")
+		r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "A note.", KeepAgent: true}))
+		r.giveBack()
+		r.wantRan("hello", "slow")
+		r.wantChat("hello", "A note.", "slow")
+	})
+}
+
+func TestMailGoesToTheNewestTaking(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.chat(zelda, "hello")
+		for range 2 {
+			r.take()
+			r.giveBack()
+			r.Advance(time.Second)
+		}
+		r.stall()
+		r.chat(zelda, "stopped")
+		r.take()
+		r.wantRan("hello", "stopped")
+		for _, j := range r.jobs() {
+			if job.Taken(j) != (j.Taking.Count == 1) {
+				r.t.Errorf("a taking that is %s has kept %d messages", j.State, j.Taking.Count)
+			}
+		}
+	})
+}
+
+func TestASeatWhoseQuestionAPersonHasTakenOverGetsAnAnswer(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.post(events.Mail{ID: "hello", Conversation: "c", Data: asJSON("hi"), Baggage: events.Baggage{ReplyTo: zelda}})
+		r.must(r.intervene(job.Intervention{Verb: job.Take, Conversation: "c"}))
+		r.ask("q")
+		r.must(r.intervene(job.Intervention{Verb: job.Write, Conversation: "c", Text: "Mine."}))
+		r.wantRan("hello")
+		if answers, _ := r.atBank(); len(answers) != 1 || !strings.Contains(string(answers[0].Data), "ada, a person, has taken") {
+			r.t.Errorf("bank got %+v", answers)
+		}
+	})
+}
+
+func TestATokenWithoutANameWritesAsTheCompany(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.chat(zelda, "hello")
+		reply := graph.Intervene{Handle: "dev", Intervention: job.Intervention{Verb: job.Write, Conversation: zelda, Text: "From us."}}
+		r.must(r.node().Up().Operator().Operate(r.t.Context(), graph.Act{Actor: "local"}, reply))
+		r.wantChat("hello", "From us.")
+		v, _ := webchat.ParseVisitor(zelda)
+		r.must((&webchat.Store{Broker: r.Conn}).Read(r.t.Context(), v, 0, func(e webchat.Entry) error {
+			if got := string(asJSON(e)); e.Text == "From us." && !strings.Contains(got, `"Acme"`) {
+				r.t.Errorf("the visitor got %s", got)
+			}
+			return nil
+		}))
+	})
+}
