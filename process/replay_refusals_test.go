@@ -90,6 +90,9 @@ func checkReplayedQueries(t *testing.T, ask replaytest.Asker) {
 		if f.Arguments.ForName("tool") != nil {
 			args = `(handle: "support", tool: "send")`
 		}
+		if f.Arguments.ForName("id") != nil {
+			args = `(id: "kim@c.example")`
+		}
 		if got, _ := ask("{" + f.Name + args + " {__typename}}"); !bytes.Contains(got, []byte(`"UNAVAILABLE"`)) {
 			t.Errorf("Query.%s is listed as refused: got %s", f.Name, got)
 		}

@@ -247,7 +247,7 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 	case wait == 0:
 		return nil
 	case r.Completion == nil && r.person != "":
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("after %s the mail still waits for %s, who has its conversation; the same command with --id %s goes on waiting", human(wait), plain.Text(r.person), plain.Text(r.ID))}
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("after %s the mail still waits for %s, who has its conversation, unless it was parked (`tenure inbox parked %s` lists that); the same command with --id %s goes on waiting", human(wait), plain.Text(r.person), handle, plain.Text(r.ID))}
 	case r.Completion == nil && r.suspended:
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("after %s the work still waits for a job or another seat; `tenure job ls --seat %s` lists its jobs, and the same command with --id %s goes on waiting", human(wait), handle, plain.Text(r.ID))}
 	case r.Completion == nil && r.gone:

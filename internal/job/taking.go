@@ -91,6 +91,14 @@ func NewTaking(handle, key, conversation string, c Customer, to, by string, now 
 	return j
 }
 
+// Successor returns a taking that goes on where j is, for another of its customers. It has none of the messages of j.
+func Successor(j Record, c Customer, now time.Time) Record {
+	next := NewTaking(j.Handle, events.RowKey("after/"+j.Key), j.Conversation, c, j.To, j.To, now)
+	next.By, next.Since = j.By, j.Since
+	next.Taking = &events.JobTaking{Escalated: j.Taking.Escalated, Answer: j.Taking.Answer}
+	return next
+}
+
 // Escalate makes j wait for its person, and owes the customer a notice of that.
 func Escalate(j Record, now time.Time) Record {
 	j.Taking = &events.JobTaking{Escalated: true}

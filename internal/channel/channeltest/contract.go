@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -61,6 +62,7 @@ func Run(t *testing.T, subject func(*testing.T) Subject) {
 	play("notices", notices)
 	play("foreign addresses", foreignAddresses)
 	play("taken", taken)
+	play("taken and full", overflow)
 	for step := 1; step <= 6; step++ { // an attempt, a send and an end
 		play(fmt.Sprintf("taken after a kill at %d", step), func(f *fleet) { takenMeanwhile(f, step) })
 	}
@@ -176,6 +178,17 @@ func taken(f *fleet) {
 	}
 	f.deliver(f.reply(f.receive(2), "back again"))
 	f.expect("back again")
+}
+
+// overflow checks that only a program hears of mail that was parked because too much waits for a person.
+func overflow(f *fleet) {
+	parked := f.reply(f.receive(1), "")
+	parked.Completion.Outcome, parked.Completion.Why = events.OutcomeFailed, job.ErrFull.Error()
+	f.give(parked.Conversation)
+	f.deliver(parked)
+	if got, machine := f.journal.attempts(), f.traits.Machine; (got > 0) != machine {
+		f.t.Errorf("it made %d attempts, and that a program reads the posts is %t", got, machine)
+	}
 }
 
 // takenMeanwhile checks that the successor of a node that was posting for the agent sends only the person's reply.

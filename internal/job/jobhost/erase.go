@@ -119,7 +119,7 @@ func (d *dueJob) Erase(ctx context.Context) error { return d.endErased(ctx, d.j.
 // endErased ends a job that has an erased customer's mail. It cannot go on for others: nothing says which part of its
 // context or of its request is hers.
 func (s *seat) endErased(ctx context.Context, key string) error {
-	if err := s.takeForOthers(ctx, s.get(key)); err != nil {
+	if err := s.takeForOthers(ctx, key); err != nil {
 		return err
 	}
 	if err := s.tellOthers(ctx, s.tenure, s.get(key)); err != nil {
@@ -134,24 +134,29 @@ func (s *seat) endErased(ctx context.Context, key string) error {
 
 // takeForOthers leaves a shared conversation with its person when one of its customers is erased. A new taking then keeps the
 // mail that j sends to the inbox again. Otherwise that would start a turn which reads what the erasure has yet to remove.
-func (s *seat) takeForOthers(ctx context.Context, j job.Record) error {
-	if !job.Taken(j) {
+func (s *seat) takeForOthers(ctx context.Context, key string) error {
+	c := s.Company()
+	ofOther := func(m events.JobMessage) bool {
+		_, ofCompany := c.Role(m.Sender)
+		return m.Sender != "" && !ofCompany && !s.erased(events.Mail{Handle: s.handle(), ID: m.ID, Baggage: events.Baggage{Chain: m.Chain}})
+	}
+	return s.floors.with(ctx, s.get(key).Conversation, wholeFloor, func() error {
+		j := s.get(key)
+		for _, m := range slices.Backward(job.Messages(j)) {
+			if !job.Taken(j) || !ofOther(m) {
+				continue
+			}
+			said, err := Reader{s.Store}.Said(ctx, j, m)
+			if errors.Is(err, events.ErrNotFound) {
+				continue
+			}
+			if err != nil {
+				return err
+			}
+			return s.create(ctx, job.Successor(j, job.CustomerOf(said, m.At), utcNow()))
+		}
 		return nil
-	}
-	for _, m := range slices.Backward(job.Messages(j)) {
-		if m.IsReply() || m.Sender == "" || s.erased(events.Mail{Handle: j.Handle, ID: m.ID, Baggage: events.Baggage{Chain: m.Chain}}) {
-			continue
-		}
-		said, err := Reader{s.Store}.Said(ctx, j, m)
-		if errors.Is(err, events.ErrNotFound) {
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		return s.create(ctx, job.NewTaking(j.Handle, events.RowKey("after/"+j.Key), j.Conversation, job.CustomerOf(said, m.At), j.To, j.To, utcNow()))
-	}
-	return nil
+	})
 }
 
 // tellOthers tells those who wait for an erased job on behalf of other customers. It is safe to repeat.

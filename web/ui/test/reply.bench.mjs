@@ -34,8 +34,9 @@ try {
   const { token } = JSON.parse(Buffer.concat(await (await call('POST', '/visitor', '')).toArray()))
   await (await call('POST', '/messages', token, '{"text":"Where is my order?"}')).toArray()
   const stream = (await call('GET', '/events', token)).on('error', () => {}).setMaxListeners(0)
-  await firstMatch(stream, /"from":"(agent)"/)
-  const { findConversations } = await page.evaluate(ask, '{ findConversations { edges { node { conversation } } } }')
+  await firstMatch(stream, /event: (ready)/)
+  fleet.tenure('send', 'support', '--wait') // so her turn is over
+  const { findConversations } = await page.evaluate(ask, '{ findConversations(channel: "web") { edges { node { conversation } } } }')
   const where = `handle: "support", conversation: "${findConversations.edges[0].node.conversation}"`
   const times = { 'taking the conversation': [], 'in a taken conversation': [] }
   for (let i = 0; i < replies; i++) {
