@@ -15,9 +15,8 @@ type JobTaking struct {
 	Messages []JobMessage `json:"messages,omitempty"`
 	// Answer is the newest reply that stands in for the agent's. It is zero before the first.
 	Answer JobAnswer `json:"answer,omitzero"`
-	// Resent is a position in MAIL behind all mail that the job has sent to the inbox again, as of ResentAt.
-	Resent   uint64    `json:"resent,omitempty"`
-	ResentAt time.Time `json:"resent_at,omitzero"`
+	// Resent is a position in MAIL behind all mail that the job has sent to the inbox again.
+	Resent uint64 `json:"resent,omitempty"`
 }
 
 // JobAnswer says which mail a person's reply has answered: all of its conversation that was stored before it.

@@ -19,9 +19,6 @@ const (
 	maxListed    = 150     // messages in all; the oldest finished ones leave the record
 )
 
-// clockSlack is how far the broker's clock may be ahead of a holder's.
-const clockSlack = time.Minute
-
 // ErrFull means that a taking has no room for another message.
 var ErrFull = errors.New("too many messages of this conversation wait for a person")
 
@@ -149,12 +146,24 @@ func add(t *events.JobTaking, m events.JobMessage) error {
 	return nil
 }
 
-// storedBy reports whether MAIL had m when it had reached a position. The time guards against a stream that has begun anew.
-func storedBy(m events.JobMessage, position uint64, at time.Time) bool {
-	return m.Seq <= position && m.At.Before(at.Add(clockSlack))
-}
+func answers(a events.JobAnswer, m events.JobMessage) bool { return m.Seq <= a.MailEnd }
 
-func answers(a events.JobAnswer, m events.JobMessage) bool { return storedBy(m, a.MailEnd, a.At) }
+// Reach returns the highest position in MAIL up to which the taking j claims mail.
+func Reach(j Record) uint64 { return max(j.Taking.Answer.MailEnd, j.Taking.Resent) }
+
+// Rewind makes j forget its positions if MAIL ends before them. That stream has then begun anew, and j would claim mail that
+// no person has seen.
+func Rewind(j Record, mailEnd uint64) (_ Record, changed bool) {
+	if j.Taking == nil || Reach(j) <= mailEnd {
+		return j, false
+	}
+	j, t := edit(j)
+	t.Answer.MailEnd, t.Resent = 0, 0
+	for i := range t.Messages {
+		t.Messages[i].Behind = 0
+	}
+	return j, true
+}
 
 // Claimant returns the taking that mail belongs to, or nil if it is to have a turn. takings are those of its conversation,
 // the one that a person has first, then the newest. stopped says that one of them has stopped the mail's turn.
@@ -184,7 +193,7 @@ func Claimant(takings []*Record, m events.JobMessage, stopped bool) *Record {
 		return find(func(j Record) bool { return overtakes(j, m) })
 	}
 	return find(func(j Record) bool {
-		return storedBy(m, j.Taking.Resent, j.Taking.ResentAt) || slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return !kept.Done })
+		return m.Seq <= j.Taking.Resent || slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return !kept.Done })
 	})
 }
 
@@ -197,7 +206,7 @@ func overtakes(j Record, m events.JobMessage) bool {
 			return false
 		}
 		sentAfterIt := func(kept events.JobMessage) bool { return kept.ID == m.ID && kept.Behind > earlier.Behind }
-		return !earlier.Done || storedBy(m, j.Taking.Resent, j.Taking.ResentAt) && !slices.ContainsFunc(all, sentAfterIt)
+		return !earlier.Done || m.Seq <= j.Taking.Resent && !slices.ContainsFunc(all, sentAfterIt)
 	})
 }
 
@@ -401,7 +410,7 @@ func performedMessage(j Record, e Effect) Record {
 
 // Resent is Performed for a Resend. then is the record from which it began, and position lies behind the copy in MAIL. It
 // reports false if another message may have been due meanwhile: the copy was then taken for a repeat, and must be sent again.
-func Resent(j, then Record, e Effect, position uint64, now time.Time) (_ Record, done bool) {
+func Resent(j, then Record, e Effect, position uint64) (_ Record, done bool) {
 	goesFirst := func(m events.JobMessage) bool {
 		return m.N > then.Taking.Count && (!runsAgain(j, m) || place(m) < place(Message(j, e.N)))
 	}
@@ -409,7 +418,7 @@ func Resent(j, then Record, e Effect, position uint64, now time.Time) (_ Record,
 		return j, false
 	}
 	j = performedMessage(j, e)
-	j.Taking.Resent, j.Taking.ResentAt = position, now
+	j.Taking.Resent = position
 	return j, true
 }
 

@@ -151,7 +151,7 @@ func (p *play) resend(j *job.Record, s *resending) {
 	delete(p.sending, j)
 	if p.draw.IntN(8) > 0 {
 		var done bool
-		*j, done = job.Resent(*j, s.then, s.e, p.end, p.now())
+		*j, done = job.Resent(*j, s.then, s.e, p.end)
 		p.tell("%s has resent: %t", j.Key, done)
 	}
 }

@@ -48,7 +48,7 @@ func returned(j job.Record) job.Record { return job.Return(j, "", now) }
 
 // resentUpTo records that the mail which is due is in the inbox again.
 func resentUpTo(j job.Record, position uint64) job.Record {
-	j, _ = job.Resent(j, j, job.Due(j)[0], position, now)
+	j, _ = job.Resent(j, j, job.Due(j)[0], position)
 	return j
 }
 
@@ -119,7 +119,6 @@ func TestClaimant(t *testing.T) {
 	answered := settled(returned(replied(takenBy("ada"), 5)))
 	resending := returned(keeping(takenBy("ada"), mailAt(1), mailAt(2)))
 	resent := resentUpTo(resentUpTo(resending, 10), 20)
-	anew := events.JobMessage{ID: "new", Seq: 3, At: now.Add(time.Hour)}
 	for name, c := range map[string]struct {
 		j                 job.Record
 		m                 events.JobMessage
@@ -131,7 +130,6 @@ func TestClaimant(t *testing.T) {
 		"answered before it was read":        {j: answered, m: mailAt(5), claimed: true},
 		"written after the answer":           {j: answered, m: mailAt(6)},
 		"its turn was stopped":               {j: answered, m: mailAt(6), stopped: true, claimed: true},
-		"answered in a stream that is gone":  {j: answered, m: anew},
 		"kept mail is on its way":            {j: resending, m: mailAt(9), claimed: true},
 		"the original is read again":         {j: resending, m: mailAt(1), claimed: true, repeated: true},
 		"the copy is read before its record": {j: resending, m: copyAt(1, 10)},
@@ -142,7 +140,6 @@ func TestClaimant(t *testing.T) {
 		"the copy":                           {j: resent, m: copyAt(2, 20)},
 		"stored before the last copy":        {j: resent, m: mailAt(15), claimed: true},
 		"stored after the last copy":         {j: resent, m: mailAt(21)},
-		"resent in a stream that is gone":    {j: resent, m: anew},
 	} {
 		all := []*job.Record{&c.j}
 		c.m.Place = job.FirstPlace(all, c.m.ID)
@@ -172,7 +169,7 @@ func TestACopyThatWasOvertakenIsSentAgain(t *testing.T) {
 		"another round":             {retried, false},
 		"it is recorded already":    {resentUpTo(then, 9), false},
 	} {
-		if _, done := job.Resent(c.j, then, job.Effect{Kind: job.Resend, N: 1}, 10, now); done != c.done {
+		if _, done := job.Resent(c.j, then, job.Effect{Kind: job.Resend, N: 1}, 10); done != c.done {
 			t.Errorf("%s: done is %t", name, done)
 		}
 	}
@@ -383,5 +380,16 @@ func TestOtherJobsAreNoTakings(t *testing.T) {
 	}
 	if !job.Summarize(takenBy("ada"), "").Taken() || job.Summarize(returned(takenBy("ada")), "").Taken() {
 		t.Error("a summary does not say who has the conversation")
+	}
+}
+
+func TestATakingForgetsThePositionsOfAnEarlierMAIL(t *testing.T) {
+	j, _ := job.AddReply(job.NewTaking("dev", "k", "c", job.Customer{}, "ada", "ada", now), events.JobMessage{ID: "r", By: "ada"}, 50)
+	for end, stale := range map[uint64]bool{49: true, 50: false} {
+		got, changed := job.Rewind(j, end)
+		got, _, _ = job.Keep(got, events.JobMessage{ID: "m", Seq: 3})
+		if changed != stale || job.Unanswered(job.Message(got, 2)) != stale {
+			t.Errorf("with MAIL at %d, changed is %t and it has %+v", end, changed, got.Taking)
+		}
 	}
 }

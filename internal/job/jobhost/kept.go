@@ -83,6 +83,10 @@ func (h *Host) Keep(ctx context.Context, a job.Arrival) (kept bool, _ error) {
 	if len(all) == 0 || s == nil {
 		return false, nil
 	}
+	all, err := s.rewind(ctx, all, a)
+	if err != nil {
+		return false, err
+	}
 	m, err := s.messageOf(a.Mail, a.At)
 	if err != nil { // so that it is parked
 		return false, fmt.Errorf("%w: %w", job.ErrFull, err)
@@ -99,6 +103,23 @@ func (h *Host) Keep(ctx context.Context, a job.Arrival) (kept bool, _ error) {
 		return job.Keep(j, m)
 	})
 	return kept && err == nil, err
+}
+
+// rewind returns the takings of a mail's conversation, once those that would claim it by its position are known to mean this MAIL.
+func (s *seat) rewind(ctx context.Context, all []*job.Record, a job.Arrival) ([]*job.Record, error) {
+	if !slices.ContainsFunc(all, func(j *job.Record) bool { return a.Seq <= job.Reach(*j) }) {
+		return all, nil
+	}
+	end, err := s.mailEnd(ctx)
+	for _, j := range all {
+		if err == nil && job.Reach(*j) > end { // as it was before end was read: a newer position may lie behind that
+			_, err = s.update(ctx, j.Key, func(j job.Record) (job.Record, bool, error) {
+				j, changed := job.Rewind(j, end)
+				return j, changed, nil
+			})
+		}
+	}
+	return takingsOf(s.jobs(), a.Mail.Conversation), err
 }
 
 // performMessage makes one try at an effect that a message of j owes.
@@ -149,7 +170,7 @@ func (s *seat) resent(ctx context.Context, then job.Record, e job.Effect) error 
 		return err
 	}
 	_, err = s.update(ctx, then.Key, func(j job.Record) (job.Record, bool, error) {
-		j, done := job.Resent(j, then, e, position, utcNow())
+		j, done := job.Resent(j, then, e, position)
 		if !done {
 			return j, false, errOvertaken
 		}

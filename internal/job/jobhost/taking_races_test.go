@@ -100,3 +100,20 @@ func TestASandboxThatIsRequestedDuringATakingWaits(t *testing.T) {
 		r.until("it is launched", func() bool { return len(r.boxes.Launches()) == 1 })
 	})
 }
+
+// Positions alone say which mail a reply has answered, because the broker's clock may be far from a node's.
+func TestAnswerHoldsWhateverTheBrokersClockSays(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.chat(zelda, "hello")
+		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.Advance(time.Second)
+		r.take()
+		r.Conn.StepClock(time.Hour)
+		r.Advance(5 * r.TTL)
+		r.chat(zelda, "answered")
+		r.reply("Yes.")
+		r.giveBack()
+		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.wantRan("hello")
+	})
+}
