@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -199,9 +200,14 @@ Mail without a conversation is shown by its own id.`,
 func openConversation(ctx context.Context, cl *client.Client, handle, id string, last int) (*openedConversation, error) {
 	for _, by := range []string{"conversation", "eventId"} {
 		got, err := ask[struct{ Conversation *openedConversation }](ctx, cl, conversationQuery, map[string]any{"handle": handle, by: id, "last": last})
-		if got.Conversation != nil || err != nil {
+		if err != nil || got.Conversation != nil && got.Conversation.Messages != nil {
 			return got.Conversation, err
 		}
+	}
+	// An older node leaves out the fields that it lacks, so its conversations would seem to be empty.
+	schema, err := client.Ask[struct{ Message *struct{ Name string } }](ctx, cl, `{ message: __type(name: "ConversationMessage") { name } }`, nil)
+	if err == nil && schema.Message == nil {
+		return nil, errors.New("the node is too old for this command (its API has no ConversationMessage); upgrade it, or name a newer node with --addr")
 	}
 	return nil, fmt.Errorf("seat %s has no conversation %q that you may read; `tenure conversation ls %[1]s` lists them", handle, id)
 }

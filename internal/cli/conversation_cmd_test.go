@@ -42,7 +42,8 @@ func TestConversationCommands(t *testing.T) {
 		"loose text":    {"reply desk k hi", nil, exit.Usage, "goes into --text", ""},
 		"an empty page": {"ls desk --channel web", []string{empty, listed}, exit.Fine, "desk  web:k  WAITING  ada", `"after":"next"`},
 		"escapes":       {"show desk k", []string{shown(`a\n\u001b[2J`, "UNKNOWN")}, exit.Fine, "delivery not known\n    a\n    \"\\x1b[2J\"", ""},
-		"unknown":       {"show desk k", []string{nothing, nothing}, exit.Failed, "has no conversation", `"eventId":"k"`},
+		"unknown":       {"show desk k", []string{nothing, nothing, `{"data":{"message":{}}}`}, exit.Failed, "has no conversation", ""},
+		"an older node": {"show desk k", []string{`{"data":{"conversation":{}}}`, nothing, `{"data":{"message":null}}`}, exit.Failed, "too old", ""},
 	} {
 		node := newRecordedNode(t)
 		for _, body := range tc.replies {

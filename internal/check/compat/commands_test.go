@@ -317,6 +317,9 @@ func TestNewCommandsAgainstAnOlderNode(t *testing.T) {
 			if strings.HasPrefix(command, "page ") || strings.HasPrefix(command, "file ") {
 				examples = regexp.MustCompile(` --file \S+|/`).ReplaceAllString(examples, "") // use stdin and stdout
 			}
+			if strings.HasPrefix(command, "sender ") { // the pattern below takes no e-mail address
+				examples = regexp.MustCompile(`email:\S+`).ReplaceAllString(examples, "ada")
+			}
 			example := regexp.MustCompile(`(?m)^  tenure (` + command + `[^|<>$@/:\n]*)$`).FindStringSubmatch(examples)
 			if example == nil {
 				t.Errorf("%s needs an example without pipes, paths or addresses, or a place in offline", command)
