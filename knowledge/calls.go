@@ -34,11 +34,18 @@ func called(r Row) Called {
 // Calls lists the calls on record for any of this mail, in the order in which they were made. Without mail
 // it lists all.
 func (s *Seat) Calls(mail ...string) []Called {
-	ids := s.calls
-	if len(mail) > 0 && len(ids) > 0 {
-		ids = s.callsFor(mail)
+	if len(mail) == 0 {
+		return s.inOrder(s.calls)
 	}
-	var all []Called
+	return s.CallsIn("", mail)
+}
+
+// CallsIn lists the calls on record that have this Thread or are for any of this mail, in the order in which they were made.
+func (s *Seat) CallsIn(thread string, mail []string) []Called {
+	return s.inOrder(s.callsWith(callKeys(thread, mail)))
+}
+
+func (s *Seat) inOrder(ids map[events.RowID]bool) (all []Called) {
 	for id := range ids {
 		all = append(all, called(s.rows[id]))
 	}

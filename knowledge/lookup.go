@@ -24,6 +24,7 @@ const (
 	byConversation                  // of an episode
 	byPerson                        // of an episode
 	byMail                          // of a call
+	byThread                        // of a call
 )
 
 // lookup lists rows by their keys, so that a turn does not pay for the rows of other turns.
@@ -80,8 +81,9 @@ func (s *Seat) list(r Row, change func(lookup, key, events.RowID)) {
 		r.keys(func(k key) { change(s.listed, k, r.ID) })
 	}
 	if s.callsListed != nil {
-		for _, mail := range called(r).EventIDs {
-			change(s.callsListed, key{byMail, mail}, r.ID)
+		c := called(r)
+		for _, k := range callKeys(c.Thread, c.EventIDs) {
+			change(s.callsListed, k, r.ID)
 		}
 	}
 }
@@ -113,19 +115,34 @@ func (s *Seat) having(keys ...key) iter.Seq[Row] {
 	}
 }
 
-// callsFor returns the rows of the calls for any of this mail.
-func (s *Seat) callsFor(mail []string) map[events.RowID]bool {
+// callKeys returns the keys of the calls in a thread, which may be empty, and of those for some mail.
+func callKeys(thread string, mail []string) (keys []key) {
+	if thread != "" {
+		keys = append(keys, key{byThread, thread})
+	}
+	for _, id := range mail {
+		keys = append(keys, key{byMail, id})
+	}
+	return keys
+}
+
+// callsWith returns the rows of the calls that have one of the keys.
+func (s *Seat) callsWith(keys []key) map[events.RowID]bool {
+	if len(s.calls) == 0 {
+		return nil
+	}
 	if s.callsListed == nil {
 		s.callsListed = lookup{}
 		for id := range s.calls {
-			for _, m := range called(s.rows[id]).EventIDs {
-				s.callsListed.add(key{byMail, m}, id)
+			c := called(s.rows[id])
+			for _, k := range callKeys(c.Thread, c.EventIDs) {
+				s.callsListed.add(k, id)
 			}
 		}
 	}
 	ids := map[events.RowID]bool{}
-	for _, m := range mail {
-		for id := range s.callsListed[key{byMail, m}] {
+	for _, k := range keys {
+		for id := range s.callsListed[k] {
 			ids[id] = true
 		}
 	}

@@ -62,16 +62,17 @@ func (m *Memories) keepReturned(ctx context.Context, tenure commands.Tenure, c e
 	return err
 }
 
-// Unreturned returns the last call for this mail and the epoch that made it, if that was an earlier tenure, the call has a
-// Wait, and its outcome is unknown. It reads the call's row again, because that tenure may have recorded the result since.
-func (m *Memories) Unreturned(ctx context.Context, tenure commands.Tenure, mail []string) (_ events.OutsideCall, epoch uint64, ok bool) {
+// Unreturned returns the last call in this thread or for this mail, and the epoch that made it, if that was an earlier
+// tenure, the call has a Wait, and its outcome is unknown. It reads the call's row again, because that tenure may have
+// recorded the result since.
+func (m *Memories) Unreturned(ctx context.Context, tenure commands.Tenure, thread string, mail []string) (_ events.OutsideCall, epoch uint64, ok bool) {
 	s := m.in(tenure)
 	if s == nil {
 		return events.OutsideCall{}, 0, false // this node is giving the seat up, and starts no call
 	}
 	var last knowledge.Called
 	s.ask(func(k *knowledge.Seat) {
-		if calls := k.Calls(mail...); len(calls) > 0 {
+		if calls := k.CallsIn(thread, mail); len(calls) > 0 {
 			last = calls[len(calls)-1]
 		}
 	})

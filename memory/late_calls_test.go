@@ -14,7 +14,7 @@ import (
 func (d *desk) begins(wait events.Millis) (*turn.Turn, events.CallReturned) {
 	d.t.Helper()
 	t := d.attempt("r1")
-	call := events.OutsideCall{Run: t.Run, Number: 1, Tool: "shop__order", Same: "77", EventIDs: []string{"e-order"}, Began: time.Now(), Wait: wait}
+	call := events.OutsideCall{Run: t.Run, Number: 1, Tool: "shop__order", Same: "77", EventIDs: []string{"e-order"}, Began: time.Now(), Wait: wait, Thread: "ines"}
 	if _, err := d.Calling(d.t.Context(), t, call, false); err != nil {
 		d.t.Fatal(err)
 	}
@@ -22,7 +22,7 @@ func (d *desk) begins(wait events.Millis) (*turn.Turn, events.CallReturned) {
 }
 
 func (d *desk) awaitsCall() bool {
-	_, _, unknown := d.Unreturned(d.t.Context(), d.tenure, []string{"e-order"})
+	_, _, unknown := d.Unreturned(d.t.Context(), d.tenure, "", []string{"e-order"})
 	return unknown
 }
 
@@ -44,6 +44,19 @@ func TestSuccessorLearnsOfALateResult(t *testing.T) {
 		a.Returned(t.Context(), a.tenure, turn, result) // only a beginning is replaced
 		if b.awaitsCall() || b.outcomes() != "made" {
 			t.Errorf("after the result the successor knows %q", b.outcomes())
+		}
+	})
+}
+
+func TestOtherMailWaitsOnlyInTheCallsThread(t *testing.T) {
+	t.Parallel()
+	play(t, func(t *testing.T, f *seattest.Fleet) {
+		deskOf(t, f, "a").up().begins(45_000)
+		b := deskOf(t, f, "b").up()
+		for thread, want := range map[string]bool{"ines": true, "otto": false, "": false} {
+			if _, _, waits := b.Unreturned(t.Context(), b.tenure, thread, []string{"e-thanks"}); waits != want {
+				t.Errorf("mail in the thread %q waits: %v", thread, waits)
+			}
 		}
 	})
 }

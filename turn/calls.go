@@ -81,7 +81,8 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		value, _, err := c.do(ctx, t, name, args, nil)
 		return value, err
 	}
-	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: tool.SameCall(name, args), EventIDs: c.turn.mail(), Wait: c.outliving.wait(t), Totals: verdict.Totals}
+	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: tool.SameCall(name, args), EventIDs: c.turn.mail(), Totals: verdict.Totals}
+	call.Wait, call.Thread = c.outliving.wait(t)
 	if c.earlier.Again(t, call.Same) { // it has no second effect, and was charged the first time
 		call.Totals = nil
 	}

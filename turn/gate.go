@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/work/lane"
 	"github.com/seat-tenure/tenure/sagas"
 )
 
@@ -15,11 +16,11 @@ import (
 type gate struct {
 	mu       sync.Mutex
 	holds    sagas.Holds
-	busy     int                  // how many have entered
-	change   chan struct{}        // closed and replaced at every change
-	flights  []*flight            // the turns under way, from their first step, the oldest first
-	paused   paused               // the newest pause that was told here
-	awaiting map[uint64]time.Time // the mail that waits for a former holder's call, and until when that is known
+	busy     int                    // how many have entered
+	change   chan struct{}          // closed and replaced at every change
+	flights  []*flight              // the turns under way, from their first step, the oldest first
+	paused   paused                 // the newest pause that was told here
+	awaiting map[lane.Key]time.Time // the conversations that wait for a former holder's call, and until when that is known
 
 	opened time.Time  // when the tenure came up
 	late   *lateCalls // the node's

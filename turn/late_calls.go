@@ -20,9 +20,9 @@ import (
 type lateMemory interface {
 	// Returned is Memory.Called, but goes on after the tenure, until the result is stored or ctx ends.
 	Returned(ctx context.Context, tenure commands.Tenure, t *Turn, c events.CallReturned)
-	// Unreturned returns the last call for this mail and the epoch that made it, if that was an earlier tenure, the call
-	// has a Wait, and the log does not say what became of it.
-	Unreturned(ctx context.Context, tenure commands.Tenure, mail []string) (c events.OutsideCall, epoch uint64, ok bool)
+	// Unreturned returns the last call in this thread or for this mail, and the epoch that made it, if that was an earlier
+	// tenure, the call has a Wait, and the log does not say what became of it.
+	Unreturned(ctx context.Context, tenure commands.Tenure, thread string, mail []string) (c events.OutsideCall, epoch uint64, ok bool)
 }
 
 // lateCalls owns the goroutines of a node that make such calls, or record their results. A turn has at most two for each
@@ -101,12 +101,20 @@ func (o *outliving) start(ctx context.Context, work func(context.Context)) *flig
 	return f
 }
 
-// wait returns the Wait of a call of the tool. It is 0 for our own tools, whose calls can be repeated at once.
-func (o *outliving) wait(t tool.Tool) events.Millis {
+// wait returns the Wait and the Thread of a call of the tool. Our own tools have neither: their calls can be repeated at once.
+func (o *outliving) wait(t tool.Tool) (_ events.Millis, thread string) {
 	if o == nil || t.Server() == "" {
-		return 0
+		return 0, ""
 	}
-	return events.MillisOf(max(o.worker.FleetTTL, t.Timeout))
+	return events.MillisOf(max(o.worker.FleetTTL, t.Timeout)), threadOf(o.turn.Conversation())
+}
+
+// threadOf returns the Thread of the calls in a conversation. Mail without a conversation shares none.
+func threadOf(conversation string) string {
+	if conversation == "" {
+		return ""
+	}
+	return events.TurnToken(conversation)
 }
 
 // outlive is doRecorded. But if the tenure ends meanwhile, it returns an ErrFenced at once and leaves the call running.

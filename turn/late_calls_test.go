@@ -104,7 +104,7 @@ func (s *stuckCall) Returned(ctx context.Context, _ commands.Tenure, _ *turn.Tur
 	}
 }
 
-func (s *stuckCall) Unreturned(context.Context, commands.Tenure, []string) (c events.OutsideCall, epoch uint64, ok bool) {
+func (s *stuckCall) Unreturned(context.Context, commands.Tenure, string, []string) (c events.OutsideCall, epoch uint64, ok bool) {
 	if s.looks != nil {
 		s.looks()
 	}

@@ -43,7 +43,7 @@ func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
 		return proceed
 	}
 	pause := w.awaitCall(ctx, a)
-	a.box.gate.awaits(a.todo[0].seq, pause)
+	a.box.gate.awaits(a.lane(), pause)
 	if pause > 0 {
 		a.box.yield(a.todo, time.Now().Add(pause))
 		return w.record(ctx, a.box.m, commands.Settlement{Seen: slices.Concat(seqsOf(a.todo), a.batch.seen)}, held)
@@ -57,8 +57,10 @@ func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
 	return w.mayStart(a.box) // these reads can take as long as an election
 }
 
-// awaitCall returns 0 unless a former holder's call for this mail may still be under way. Then it returns when to look
-// again: that holder records the result if it lives.
+func (a *attempt) lane() lane.Key { return lane.KeyOf(a.todo[0].mail.Conversation, a.todo[0].seq) }
+
+// awaitCall returns 0 unless a former holder's call in this conversation, or for a copy of this mail, may still be under
+// way. Then it returns when to look again: that holder records the result if it lives.
 func (w *Worker) awaitCall(ctx context.Context, a *attempt) (pause time.Duration) {
 	memory, ok := w.Memory.(lateMemory)
 	if !ok {
@@ -66,7 +68,7 @@ func (w *Worker) awaitCall(ctx context.Context, a *attempt) (pause time.Duration
 	}
 	g, tenure := a.box.gate, a.box.m.Tenure
 	reading, cancel := context.WithTimeout(ctx, readFor)
-	call, epoch, unknown := memory.Unreturned(reading, tenure, idsOf(a.todo))
+	call, epoch, unknown := memory.Unreturned(reading, tenure, threadOf(a.todo[0].mail.Conversation), idsOf(a.todo))
 	cancel()
 	if !unknown {
 		return 0
@@ -81,31 +83,31 @@ func (w *Worker) awaitCall(ctx context.Context, a *attempt) (pause time.Duration
 	if left <= 0 {
 		return 0
 	}
-	if !g.hasAwaited(a.todo[0].seq) {
+	if !g.hasAwaited(a.lane()) {
 		a.log.Warn(logAwaitsCall, "tool", call.Tool, "called_at_epoch", epoch, "at_most", left.Round(time.Second),
 			"do", "nothing: the conversation goes on when the result is recorded or the time is over, and the others go on now")
 	}
 	return min(max(age/8, readAgain), maxLookAgain, left)
 }
 
-// awaits notes that the mail at seq waits for a call, and is looked at again after pause. With 0 it waits no longer.
-func (g *gate) awaits(seq uint64, pause time.Duration) {
+// awaits notes that a conversation waits for a call, and is looked at again after pause. With 0 it waits no longer.
+func (g *gate) awaits(key lane.Key, pause time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if pause == 0 {
-		delete(g.awaiting, seq)
+		delete(g.awaiting, key)
 		return
 	}
 	if g.awaiting == nil {
-		g.awaiting = map[uint64]time.Time{}
+		g.awaiting = map[lane.Key]time.Time{}
 	}
-	g.awaiting[seq] = time.Now().Add(pause + readFor) // the look itself may take that long
+	g.awaiting[key] = time.Now().Add(pause + readFor) // the look itself may take that long
 }
 
-func (g *gate) hasAwaited(seq uint64) bool {
+func (g *gate) hasAwaited(key lane.Key) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	_, has := g.awaiting[seq]
+	_, has := g.awaiting[key]
 	return has
 }
 

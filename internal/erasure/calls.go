@@ -28,7 +28,7 @@ func Blank(e events.Event, position uint64) (c events.CallReturned, ok bool) {
 		return c, false
 	}
 	c.Origin = events.Origin{By: c.Origin.By, WorkKey: c.Origin.WorkKey, Run: c.Origin.Run, Trust: c.Origin.Trust}
-	c.Args, c.Totals, c.Value, c.Why = nil, nil, nil, WhyBlanked
+	c.Args, c.Totals, c.Thread, c.Value, c.Why = nil, nil, "", nil, WhyBlanked
 	return c, true
 }
 

@@ -30,6 +30,7 @@ func TestBlankKeepsOnlyWhatIdentifiesACall(t *testing.T) {
 	o := turnOf(zelda, "w")
 	o.Scope = "sender:" + zelda
 	begun := callIn(o, "1", "2")
+	begun.Thread = "digest of zelda"
 	failed := events.CallReturned{RowBody: begun.RowBody, OutsideCall: begun.OutsideCall, Outcome: events.CallFailed, Value: []byte(`"zelda"`), Why: erasure.WhyBlanked} // a tool may fail in any words
 	for outcome, call := range map[events.CallOutcome]events.Event{events.CallMade: begun, events.CallFailed: failed} {
 		blank, ok := erasure.Blank(call, 7)
