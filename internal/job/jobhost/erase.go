@@ -83,7 +83,7 @@ func (d *Deps) dropUnfinished(ctx context.Context, t commands.Tenure, needed fun
 	})
 }
 
-// EraseUnheld is Erase on a borrowed lease, except that it changes no record: the caller removes them. shell must write as its owner.
+// EraseUnheld is Erase on a borrowed lease, except that it stores no record. shell must write as the lease's owner.
 func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t commands.Tenure, erased func(key string) bool) error {
 	x, err := (&Retirer{host: h, shell: shell}).open(ctx, t)
 	if err != nil {
@@ -108,6 +108,9 @@ func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t command
 			if err == nil {
 				err = x.deps.Perform(ctx, t, j, e)
 			}
+		}
+		if err == nil { // the erasure itself finds only the versions that have her mail, and would revive an earlier one
+			err = eraseJob(ctx, h.Store, j.Handle, j.Key)
 		}
 	}
 	return err

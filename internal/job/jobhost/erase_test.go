@@ -218,6 +218,22 @@ func TestErasureEndsASharedJob(t *testing.T) {
 	}
 }
 
+// The versions of the job from before she joined it do not name her.
+func TestErasureRevivesNoJobOfASeatWithoutAHolder(t *testing.T) {
+	onOneNode(t, func(r *rig) {
+		r.model.Store(true)
+		r.completion(r.writeAs("boris", "c", callPay))
+		r.completion(r.writeAs("zelda", "c", callPay))
+		r.node().kill()
+		r.revise("    supervisor: ada\n", "    supervisor: ada\n    placement: {node: nowhere}\n")
+		r.boot(nil)
+		r.until("she is erased", r.erase("chat:zelda"))
+		if left := r.jobs(); len(left) > 0 {
+			t.Errorf("left: %+v", left)
+		}
+	})
+}
+
 // dev asks a colleague once for each customer, and the colleague answers both questions with one job.
 func TestErasureAnswersTheOtherQuestionOfASharedJob(t *testing.T) {
 	for _, order := range [][]string{{"zelda", "boris"}, {"boris", "zelda"}} {

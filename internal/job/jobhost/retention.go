@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
@@ -162,13 +163,18 @@ func (d *Deps) dropOrphans(ctx context.Context, seat string, skip func(handle, k
 	return nil
 }
 
-// drop erases a record and its parts. The newest version goes last, so a crash cannot revive the job.
+// eraseJob erases a record and its parts. The newest version goes last, so a crash cannot revive the job.
+func eraseJob(ctx context.Context, store broker.Store, handle, key string) error {
+	if err := erase(ctx, store, store.Subjects().Job(handle, key)); err != nil {
+		return err
+	}
+	return erase(ctx, store, store.Subjects().JobPart(handle, key, "*"))
+}
+
+// drop erases a job, and forgets it.
 func (s *seat) drop(ctx context.Context, key string) error {
-	subjects := s.Store.Subjects()
-	for _, subject := range []string{subjects.Job(s.handle(), key), subjects.JobPart(s.handle(), key, "*")} {
-		if err := erase(ctx, s.Store, subject); err != nil {
-			return err
-		}
+	if err := eraseJob(ctx, s.Store, s.handle(), key); err != nil {
+		return err
 	}
 	s.Records.JobDropped(s.handle(), key)
 	s.mu.Lock()
