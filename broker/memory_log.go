@@ -252,6 +252,9 @@ func (l *memoryLog) endBefore(ago time.Duration) uint64 {
 
 // nextOf is the first sequence under filter at or after from, 0 for none.
 func (l *memoryLog) nextOf(filter string, from uint64) uint64 {
+	if i := l.at(from); i < len(l.msgs) && l.msgs[i].Subject != "" && covered(filter, l.msgs[i].Subject) { // no walk over all subjects
+		return l.msgs[i].Seq
+	}
 	var next uint64
 	l.matching(filter, func(_ string, seqs []uint64) {
 		i, _ := slices.BinarySearch(seqs, from)
