@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
@@ -56,6 +57,10 @@ func (q queryResolver) FindConversations(ctx context.Context, handle *string, st
 	if query.Search != "" {
 		kept = job.MaxKept
 	}
+	before, err := q.newestTurn(ctx)
+	if err != nil {
+		return nil, err
+	}
 	open, known, err := q.openWorkWith(ctx, query.Seats, nil, kept)
 	if err != nil {
 		return nil, err
@@ -71,9 +76,15 @@ func (q queryResolver) FindConversations(ctx context.Context, handle *string, st
 		Edges: []*model.ConversationStatusEdge{}, OpenKnown: known,
 		Working: found.Open[outcome.Working], Waiting: found.Open[outcome.Waiting], Queued: found.Open[outcome.Queued],
 	}
+	if out.Answered, err = q.countAnswered(ctx, query.Seats); err != nil {
+		return nil, err
+	}
 	var cursors []string
 	for _, item := range found.Items {
 		node, err := q.conversationOf(ctx, item.Status, known)
+		if node != nil && selects(ctx, "edges.node.delivery") {
+			node.Delivery, err = q.lastDelivery(ctx, item.Status, open, known, before)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -86,6 +97,21 @@ func (q queryResolver) FindConversations(ctx context.Context, handle *string, st
 		out.PageInfo.EndCursor = new(cursorOf(cursorConversation, string(found.Next)))
 	}
 	return out, nil
+}
+
+// countAnswered counts the conversations that are with a person who owes no answer.
+func (q queryResolver) countAnswered(ctx context.Context, seats func(string) bool) (n int, _ error) {
+	if q.deps.Jobs == nil || !selects(ctx, "answered") {
+		return 0, nil
+	}
+	all, err := jobinfo.Summaries(ctx, q.deps.Jobs)
+	hersOnly := callerOf(ctx).role == RoleDecide
+	for _, s := range all {
+		if s.Taken() && s.Taking.WaitingSince.IsZero() && seats(s.Handle) && (!hersOnly || q.isWithCaller(ctx, s)) {
+			n++
+		}
+	}
+	return n, err
 }
 
 func conversationQuery(ctx context.Context, handle *string, state *model.ConversationState, channel, search *string, first *int, after *string) (conversation.Query, error) {
@@ -140,6 +166,10 @@ func (q queryResolver) Conversation(ctx context.Context, handle string, key, eve
 			return nil, err
 		}
 	}
+	before, err := q.newestTurn(ctx)
+	if err != nil {
+		return nil, err
+	}
 	open, known, err := q.openWork(ctx, func(h string) bool { return h == handle }, &id)
 	if err != nil {
 		return nil, err
@@ -148,7 +178,11 @@ func (q queryResolver) Conversation(ctx context.Context, handle string, key, eve
 	if err != nil || !found {
 		return nil, err
 	}
-	return q.conversationOf(ctx, s, known)
+	out, err := q.conversationOf(ctx, s, known)
+	if out != nil && selects(ctx, "delivery") {
+		out.Delivery, err = q.lastDelivery(ctx, s, open, known, before)
+	}
+	return out, err
 }
 
 // conversationOf returns nil for a conversation that is known only by a job that has just been erased.
@@ -286,6 +320,7 @@ func conversationCosts(c *generated.ComplexityRoot) {
 	}
 	c.Query.Conversation = func(child int, _ string, _, _ *string) int { return child + costDocument }
 	c.ConversationStatus.Messages = func(child int, last *int) int { return listCost(child+costLogRead, last, 50) + costDocument }
+	c.ConversationStatus.Delivery = func(int) int { return lastTurns * costLogRead }
 	takingCosts(c)
 	c.ConversationStatus.Turns = func(child int, first *int, _ *string) int { return listCost(child+costLogRead, first, 20) }
 	c.Turn.Messages = func(child int) int { return child + costReply/2 }

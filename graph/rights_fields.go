@@ -25,11 +25,11 @@ var openFields = map[string]string{
 	"ConversationEdge":       "cursor node",
 
 	"ConversationStatus": `handle conversation eventId customer customerName channel state at summary lastTurn job
-		unanswered openKnown turns question taking messages mayReply`,
+		unanswered openKnown turns question taking messages mayReply delivery`,
 	"ConversationMessage":          "id author from fromName at text attachments delivery why waitsForPerson eventId",
 	"Taking":                       "job person by escalated reason since waitingSince returnsAt",
 	"UnderWay":                     "kind id text",
-	"ConversationStatusConnection": "edges pageInfo working waiting queued openKnown",
+	"ConversationStatusConnection": "edges pageInfo working waiting answered queued openKnown",
 	"ConversationStatusEdge":       "cursor node",
 	"Attachment":                   "name type bytes leftOut path",
 	"Message":                      "id type from fromName at data attachments state why parked",

@@ -257,6 +257,7 @@ type ComplexityRoot struct {
 		Conversation func(childComplexity int) int
 		Customer     func(childComplexity int) int
 		CustomerName func(childComplexity int) int
+		Delivery     func(childComplexity int) int
 		EventID      func(childComplexity int) int
 		Handle       func(childComplexity int) int
 		Job          func(childComplexity int) int
@@ -273,6 +274,7 @@ type ComplexityRoot struct {
 	}
 
 	ConversationStatusConnection struct {
+		Answered  func(childComplexity int) int
 		Edges     func(childComplexity int) int
 		OpenKnown func(childComplexity int) int
 		PageInfo  func(childComplexity int) int
@@ -2458,6 +2460,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatus.CustomerName(childComplexity), true
+	case "ConversationStatus.delivery":
+		if e.ComplexityRoot.ConversationStatus.Delivery == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Delivery(childComplexity), true
 	case "ConversationStatus.eventId":
 		if e.ComplexityRoot.ConversationStatus.EventID == nil {
 			break
@@ -2547,6 +2555,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.ConversationStatus.Unanswered(childComplexity), true
 
+	case "ConversationStatusConnection.answered":
+		if e.ComplexityRoot.ConversationStatusConnection.Answered == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatusConnection.Answered(childComplexity), true
 	case "ConversationStatusConnection.edges":
 		if e.ComplexityRoot.ConversationStatusConnection.Edges == nil {
 			break
@@ -9919,6 +9933,8 @@ type ConversationStatus {
   openKnown: Boolean!
   "The beginning of the customer's newest message; null when that is not kept."
   question: String
+  "What became of its last reply, if its state is DONE: that state says nothing of delivery. An agent's answer to mail without a reply address does not count. Null in other states, and if its newest three turns have no reply; in the web chat, e-mail and Slack it is then UNKNOWN if there are older turns."
+  delivery: Delivery
   "Null unless a person has it. Then its state is WAITING."
   taking: Taking
   "Whether the caller may use replyToConversation here."
@@ -10069,6 +10085,8 @@ type ConversationStatusConnection {
   working: Int!
   "How many wait for a person."
   waiting: Int!
+  "How many conversations of these seats are with a person who owes no answer."
+  answered: Int!
   "How many wait for a turn."
   queued: Int!
   "As in ConversationStatus. If it is false, the counts may be too low."
@@ -12031,6 +12049,8 @@ func (ec *executionContext) childFields_ConversationStatus(ctx context.Context, 
 		return ec.fieldContext_ConversationStatus_openKnown(ctx, field)
 	case "question":
 		return ec.fieldContext_ConversationStatus_question(ctx, field)
+	case "delivery":
+		return ec.fieldContext_ConversationStatus_delivery(ctx, field)
 	case "taking":
 		return ec.fieldContext_ConversationStatus_taking(ctx, field)
 	case "mayReply":
@@ -12053,6 +12073,8 @@ func (ec *executionContext) childFields_ConversationStatusConnection(ctx context
 		return ec.fieldContext_ConversationStatusConnection_working(ctx, field)
 	case "waiting":
 		return ec.fieldContext_ConversationStatusConnection_waiting(ctx, field)
+	case "answered":
+		return ec.fieldContext_ConversationStatusConnection_answered(ctx, field)
 	case "queued":
 		return ec.fieldContext_ConversationStatusConnection_queued(ctx, field)
 	case "openKnown":
@@ -21032,6 +21054,29 @@ func (ec *executionContext) fieldContext_ConversationStatus_question(_ context.C
 	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "String")
 }
 
+func (ec *executionContext) _ConversationStatus_delivery(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_delivery(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Delivery, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Delivery) graphql.Marshaler {
+			return ec.marshalODelivery2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDelivery(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_delivery(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "Delivery")
+}
+
 func (ec *executionContext) _ConversationStatus_taking(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -21282,6 +21327,29 @@ func (ec *executionContext) _ConversationStatusConnection_waiting(ctx context.Co
 	)
 }
 func (ec *executionContext) fieldContext_ConversationStatusConnection_waiting(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatusConnection", field, false, false, "Int")
+}
+
+func (ec *executionContext) _ConversationStatusConnection_answered(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatusConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatusConnection_answered(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Answered, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatusConnection_answered(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("ConversationStatusConnection", field, false, false, "Int")
 }
 
@@ -45280,6 +45348,11 @@ func (ec *executionContext) _ConversationStatus(ctx context.Context, sel ast.Sel
 			if out.Values[i] == graphql.RequiredNull {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
+		case "delivery":
+			out.Values[i] = ec._ConversationStatus_delivery(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
 		case "taking":
 			out.Values[i] = ec._ConversationStatus_taking(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
@@ -45347,6 +45420,11 @@ func (ec *executionContext) _ConversationStatusConnection(ctx context.Context, s
 			}
 		case "waiting":
 			out.Values[i] = ec._ConversationStatusConnection_waiting(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "answered":
+			out.Values[i] = ec._ConversationStatusConnection_answered(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}

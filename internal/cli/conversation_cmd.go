@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	conversationFields = `handle conversation eventId customer customerName channel state at summary question ` +
+	conversationFields = `handle conversation eventId customer customerName channel state delivery at summary question ` +
 		`taking { job person by escalated reason since waitingSince returnsAt }`
 	dialogueFields     = `id author from fromName at text attachments { name type bytes leftOut path } delivery why waitsForPerson eventId`
 	conversationsQuery = `query($handle: ID, $state: ConversationState, $channel: String, $search: String, $first: Int, $after: String) {
@@ -41,6 +41,14 @@ func (s listedConversation) MarshalJSON() ([]byte, error)  { return marshalModel
 
 // key returns what the other verbs take as its ID.
 func (s listedConversation) key() string { return given(cmp.Or(s.Conversation, s.EventID)) }
+
+// state does not call a conversation done whose last reply is not known to have arrived.
+func (s listedConversation) state() string {
+	if s.Delivery == nil || *s.Delivery == model.DeliveryDelivered {
+		return cell(s.State)
+	}
+	return becameOf(s.Delivery, nil)
+}
 
 // with returns who answers the customer.
 func (s listedConversation) with() string {
@@ -160,7 +168,7 @@ func (c *cli) listConversations(cmd *cobra.Command, variables map[string]any, li
 		header: []string{"SEAT", "ID", "STATE", "WITH", "LAST", "CUSTOMER", "QUESTION"},
 		row: func(s listedConversation) []string {
 			customer := brief(*cmp.Or(s.CustomerName, s.Customer, new(unknown)))
-			return []string{plain.Text(s.Handle), s.key(), cell(s.State), s.with(), ago(&s.At, c.now()), customer, brief(*cmp.Or(s.Question, new(none)))}
+			return []string{plain.Text(s.Handle), s.key(), s.state(), s.with(), ago(&s.At, c.now()), customer, brief(*cmp.Or(s.Question, new(none)))}
 		},
 	}.write(c.output(cmd))
 }
@@ -219,7 +227,7 @@ func (o output) conversation(s *openedConversation) error {
 	head := listedConversation(s.ConversationStatus)
 	rows := [][]string{
 		{"seat", plain.Text(s.Handle)}, {"id", head.key()}, {"customer", remarked(s.Customer, s.CustomerName)},
-		{"channel", plain.Text(s.Channel)}, {"state", cell(s.State)}, {"with", head.with()},
+		{"channel", plain.Text(s.Channel)}, {"state", head.state()}, {"with", head.with()},
 	}
 	if t := s.Taking; t != nil {
 		rows = append(rows, []string{"since", wallTime(&t.Since)})

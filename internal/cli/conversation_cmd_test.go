@@ -22,6 +22,9 @@ func TestConversationCommands(t *testing.T) {
 	shown := func(text, delivery string) string {
 		return `{"data":{"conversation":{"messages":[{"author":"PERSON","from":"ada","fromName":"\u001b","text":"` + text + `","delivery":"` + delivery + `"}]}}}`
 	}
+	done := func(delivery string) []string {
+		return []string{strings.Replace(listed, `"WAITING"`, `"DONE","delivery":`+delivery, 1)}
+	}
 	for name, tc := range map[string]struct {
 		args    string
 		replies []string
@@ -41,6 +44,9 @@ func TestConversationCommands(t *testing.T) {
 		"no text":       {"reply desk k", nil, exit.Usage, "--text is missing", ""},
 		"loose text":    {"reply desk k hi", nil, exit.Usage, "goes into --text", ""},
 		"an empty page": {"ls desk --channel web", []string{empty, listed}, exit.Fine, "desk  web:k  WAITING  ada", `"after":"next"`},
+		"done":          {"ls", done(`"DELIVERED"`), exit.Fine, "web:k  DONE", ""},
+		"not done":      {"ls", done(`"FAILED"`), exit.Fine, "web:k  not delivered", ""},
+		"maybe done":    {"ls", done(`"UNKNOWN"`), exit.Fine, "web:k  delivery not known", ""},
 		"escapes":       {"show desk k", []string{shown(`a\n\u001b[2J`, "UNKNOWN")}, exit.Fine, "delivery not known\n    a\n    \"\\x1b[2J\"", ""},
 		"unknown":       {"show desk k", []string{nothing, nothing, `{"data":{"message":{}}}`}, exit.Failed, "has no conversation", ""},
 		"an older node": {"show desk k", []string{`{"data":{"conversation":{}}}`, nothing, `{"data":{"message":null}}`}, exit.Failed, "too old", ""},

@@ -2,6 +2,8 @@ package dialogue
 
 import (
 	"cmp"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -58,6 +60,30 @@ func Settle(all []Message, now time.Time) (settled []Message) {
 		}
 	}
 	return settled
+}
+
+// Last returns what became of the newest reply that was meant for the customer, or "" if there is none. read fills in the
+// steps of a post, and is called only as far back as needed. earlier says that there are turns before those of f.
+func Last(f Facts, earlier bool, now time.Time, read func(Message) error) (Delivery, error) {
+	for _, m := range slices.Backward(Compose(f, math.MaxInt)) {
+		if m.Author != Agent && m.Author != Person {
+			continue
+		}
+		if earlier && m.At.Before(f.Turns[0].began()) { // a job has kept it, and an earlier turn may have a newer one
+			break
+		}
+		if err := read(m); err != nil {
+			return Unknown, err
+		}
+		// An answer that was never posted is read by who asked, such as an operator.
+		if d, _ := m.delivery(now); d != NotSent || len(m.Post.Steps) > 0 {
+			return d, nil
+		}
+	}
+	if earlier && f.withStranger() {
+		return Unknown, nil
+	}
+	return "", nil
 }
 
 // delivery judges by the last part that was begun: the outbox begins one only when those before have arrived. It does

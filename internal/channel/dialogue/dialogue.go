@@ -68,6 +68,8 @@ type Turn struct {
 	Remembered string        // its mail as an episode has it, a line for each key; for a turn without a record
 }
 
+func (t Turn) began() time.Time { return cmp.Or(cmp.Or(t.Detail, &events.TurnDetail{}).Began, t.At) }
+
 // Message is one message of a conversation.
 type Message struct {
 	ID             string
@@ -122,7 +124,8 @@ func (c *composer) add(m Message) *Message {
 		i, c.all = len(c.all), append(c.all, m)
 		c.index[m.ID] = i
 	} else if there := &c.all[i]; there.Post == nil && there.Mail.Data == nil && m.Mail.Data != nil {
-		if there.Mail, there.Text, there.From = m.Mail, m.Text, m.From; there.Why == textGone {
+		there.Mail, there.Text, there.From = m.Mail, m.Text, m.From
+		if there.Why == textGone {
 			there.Why = ""
 		}
 	}
@@ -143,14 +146,18 @@ func (c *composer) mail(m events.Mail, at time.Time, why string) *Message {
 	return c.add(out)
 }
 
+// withStranger reports whether the customer is on a channel where she gets only what is posted to her.
+func (f Facts) withStranger() bool {
+	return slices.Contains([]string{"web", "email", "slack"}, f.Channel)
+}
+
 // nameOperators finds the mail that came into a customer's conversation by another way than hers.
 func (c *composer) nameOperators() {
 	scheme := c.Channel + ":"
-	stranger := slices.Contains([]string{"web", "email", "slack"}, c.Channel)
 	named := slices.ContainsFunc(c.all, func(m Message) bool { return m.Author == Customer && m.Mail.Sender != "" })
 	for i, m := range c.all {
 		other := named && m.Mail.Sender == "" && m.Mail.Actor != ""
-		if stranger {
+		if c.withStranger() {
 			other = !strings.HasPrefix(m.From, scheme) && !strings.HasPrefix(m.EventID, scheme)
 		}
 		if m.Author == Customer && other {
@@ -161,7 +168,7 @@ func (c *composer) nameOperators() {
 
 func (c *composer) turn(t Turn) {
 	d := cmp.Or(t.Detail, &events.TurnDetail{})
-	began := cmp.Or(d.Began, t.At)
+	began := t.began()
 	if d.Type == events.PersonReplied {
 		c.reply(t.EventID, t.Reply, began).Post.Lost = true
 		return

@@ -1,6 +1,7 @@
 package dialogue_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -51,6 +52,57 @@ func TestDelivery(t *testing.T) {
 		m.Author = dialogue.Notice
 		if shown := len(dialogue.Settle([]dialogue.Message{m}, now)) == 1; shown != (len(tc.steps) > 0 && tc.want != dialogue.NotSent) {
 			t.Errorf("%s: a notice is shown: %t", name, shown)
+		}
+	}
+}
+
+func TestLast(t *testing.T) {
+	// A turn is named by how its post ends.
+	steps := map[string][]events.Event{
+		"posted":   {events.ReplyPosted{}},
+		"given up": {events.ReplyPosted{Why: "gone"}},
+		"withheld": {events.ReplyPosted{ReplyBody: events.ReplyBody{Key: "1"}, Why: channel.WhyTaken}},
+	}
+	for name, tc := range map[string]struct {
+		channel, turns string
+		earlier        bool
+		want           dialogue.Delivery
+		reads          int
+	}{
+		"it has arrived":            {"web", "given up,posted", true, dialogue.Delivered, 1},
+		"it was given up":           {"web", "posted,given up", false, dialogue.Failed, 1},
+		"a taking kept it back":     {"web", "posted,withheld", false, dialogue.NotSent, 1},
+		"an aside does not hide it": {"api", "given up,aside", false, dialogue.Failed, 2},
+		"a person's has no steps":   {"web", "posted,person", false, dialogue.Unknown, 1},
+		"there is none":             {"web", "aside", false, "", 1},
+		"it may be further back":    {"web", "aside", true, dialogue.Unknown, 1},
+		"callers read the answers":  {"api", "aside", true, "", 1},
+		"it cannot be read":         {"web", "posted,unread", false, dialogue.Unknown, 1},
+	} {
+		f := dialogue.Facts{Channel: tc.channel, Before: 1}
+		for id := range strings.SplitSeq(tc.turns, ",") {
+			c := projections.Completion{EventID: id, EventIDs: []string{id}, Position: 1, At: now, Outcome: events.OutcomeDone, Reply: []byte(`"yes"`)}
+			if id == "person" {
+				c.Detail = &events.TurnDetail{Type: events.PersonReplied}
+			}
+			f.Turns = append(f.Turns, dialogue.Turn{Completion: c})
+		}
+		if tc.earlier {
+			f.Jobs = []dialogue.Job{{Said: map[int]events.Mail{1: {}}, Record: job.Record{Taking: &events.JobTaking{
+				Messages: []events.JobMessage{{N: 1, ID: "long ago", At: now.Add(-time.Hour), Posted: true}},
+			}}}}
+		}
+		reads := 0
+		got, err := dialogue.Last(f, tc.earlier, now, func(m dialogue.Message) error {
+			reads++
+			if m.EventID == "unread" {
+				return errors.New("no leader")
+			}
+			m.Post.Steps = steps[m.EventID]
+			return nil
+		})
+		if got != tc.want || reads != tc.reads || (err != nil) != strings.HasSuffix(tc.turns, "unread") {
+			t.Errorf("%s: %q after %d reads, error %v; want %q after %d", name, got, reads, err, tc.want, tc.reads)
 		}
 	}
 }

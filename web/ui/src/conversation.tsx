@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { Button } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
-import { Badge, SeatLink, type Status } from './badge'
+import { Badge, SeatLink } from './badge'
 import { Block } from './block'
 import { Avatar, channels, isSender, nameOf, stateOf, titleOf } from './customer'
 import type { Erasable } from './erase'
@@ -24,7 +24,7 @@ import { distinct, inOrder, jobOf, MessageView, personReplied, progressOf, type 
 import { count } from './words'
 
 const message = `id type from fromName at data attachments { name type bytes leftOut path }`
-const basics = `handle conversation eventId customer customerName channel state at question mayReply taking { job person escalated reason waitingSince returnsAt }`
+const basics = `handle conversation eventId customer customerName channel state delivery at question mayReply taking { job person escalated reason waitingSince returnsAt }`
 const status = gql`query($handle: ID!, $conversation: String, $eventId: ID) {
   conversation(handle: $handle, conversation: $conversation, eventId: $eventId) {
     ${basics} lastTurn job openKnown unanswered { ${message} state why parked }
@@ -100,7 +100,7 @@ function Whole(props: Props): JSX.Element {
   const { shown, why } = useConversation(props.which)
   const { messages, why: unread } = useExchange(props.which, shown?.c)
   return (
-    <Frame {...props} c={shown?.c} why={why ?? unread} messages={messages} none="Nothing is kept of this conversation: it has expired, was erased, or never existed.">
+    <Frame {...props} c={shown?.c} why={why ?? unread} none="Nothing is kept of this conversation: it has expired, was erased, or never existed.">
       {shown?.c && <Log {...shown} c={shown.c} messages={messages ?? []} />}
     </Frame>
   )
@@ -112,7 +112,7 @@ function Hers(props: Props): JSX.Element {
   const { messages, why: unread } = useExchange(props.which, got?.conversation)
   const reason = got?.conversation?.taking?.reason
   return (
-    <Frame {...props} c={got?.conversation} why={why ?? unread} messages={messages} none="This conversation is not with you. It may have gone back to the agent.">
+    <Frame {...props} c={got?.conversation} why={why ?? unread} none="This conversation is not with you. It may have gone back to the agent.">
       <div class="scroller" role="log" aria-label="Messages" tabIndex={0}>
         <div>
           <ol class="turns">{messages?.map((m) => <Spoken key={m.id} message={m} handle={props.which.handle} />)}</ol>
@@ -123,15 +123,15 @@ function Hers(props: Props): JSX.Element {
   )
 }
 
-/** In FrameProps, c and messages are undefined until they are known. */
-interface FrameProps extends Props { c?: ConversationStatus | null; why: string | null; messages?: ConversationMessage[]; none: string; children: ComponentChildren }
+/** In FrameProps, c is undefined until it is known. */
+interface FrameProps extends Props { c?: ConversationStatus | null; why: string | null; none: string; children: ComponentChildren }
 
-function Frame({ c, why, messages, none, back, erase, children }: FrameProps): JSX.Element {
+function Frame({ c, why, none, back, erase, children }: FrameProps): JSX.Element {
   return (
     <section class="conversation" aria-label="Conversation">
       <header>
         <a class="back" href={back} aria-label="Back to the list">‹</a>
-        {c && <Heading c={c} status={statusOf(c, messages)} erase={erase} />}
+        {c && <Heading c={c} erase={erase} />}
       </header>
       <Unseen why={why} old={!!c} />
       {c ? <>{children}<StepIn c={c} /></> : <p class="nothing">{c === null ? none : !why && 'Loading'}</p>}
@@ -139,16 +139,7 @@ function Frame({ c, why, messages, none, back, erase, children }: FrameProps): J
   )
 }
 
-/** statusOf does not call a conversation done while its last reply has not reached the customer, or before that was read. */
-function statusOf(c: ConversationStatus, messages?: ConversationMessage[]): Status | null {
-  if (c.state === 'DONE' && !messages) return null
-  const last = messages?.findLast((m) => m.author === 'PERSON' || (m.author === 'AGENT' && m.delivery !== 'NOT_SENT'))
-  if (c.state !== 'DONE' || !last) return stateOf(c)
-  if (last.delivery === 'FAILED' || last.delivery === 'NOT_SENT') return ['bad', 'Not delivered']
-  return last.delivery === 'SENDING' ? ['waits', 'Sending'] : stateOf(c)
-}
-
-function Heading({ c, status: state, erase }: { c: ConversationStatus; status: Status | null; erase: Props['erase'] }): JSX.Element {
+function Heading({ c, erase }: { c: ConversationStatus; erase: Props['erase'] }): JSX.Element {
   const { handle, conversation, customer } = c
   const name = titleOf(c)
   const sender = isSender(customer) ? customer : null
@@ -158,7 +149,7 @@ function Heading({ c, status: state, erase }: { c: ConversationStatus; status: S
     <>
       <Avatar name={name} />
       <div class="whose">
-        <div><h2 class="ellipsis"><bdi>{name}</bdi></h2>{state && <Badge status={state} />}</div>
+        <div><h2 class="ellipsis"><bdi>{name}</bdi></h2><Badge status={stateOf(c)} /></div>
         <p class="meta"><span>{channels[c.channel] ?? c.channel} with <SeatLink handle={handle} /></span>{address !== name && <bdi class="ellipsis">{address}</bdi>}</p>
       </div>
       <div class="acts">

@@ -18,7 +18,7 @@ import { clock, excerpt, span } from './words'
 
 const listing = gql`query($handle: ID, $state: ConversationState, $channel: String, $search: String, $after: String) {
   findConversations(handle: $handle, state: $state, channel: $channel, search: $search, after: $after) {
-    edges { node { handle conversation eventId customer customerName channel state at summary question taking { person waitingSince } } }
+    edges { node { handle conversation eventId customer customerName channel state delivery at summary question taking { person waitingSince } } }
     pageInfo { hasNextPage endCursor }
     working waiting queued openKnown
   }
@@ -149,7 +149,7 @@ function Search(): JSX.Element {
 }
 
 function Row({ c, now }: { c: ConversationStatus; now: number }): JSX.Element {
-  const name = titleOf(c)
+  const [name, status] = [titleOf(c), stateOf(c)]
   const open = c.handle === param('handle') && (c.conversation === null ? c.eventId === param('mail') : c.conversation === param('conversation'))
   return (
     <li>
@@ -158,7 +158,7 @@ function Row({ c, now }: { c: ConversationStatus; now: number }): JSX.Element {
         <b class="ellipsis"><bdi>{name}</bdi></b>
         <time dateTime={c.at} title={clock(c.at)}>{span(now - Date.parse(c.at)).replace(/ h .*/, ' h')}</time>
         <span class="ellipsis said"><bdi>{c.question ?? excerpt(c.summary)}</bdi></span>
-        <span class="where"><span class="ellipsis">{channels[c.channel] ?? c.channel} · {c.handle}</span>{c.state !== 'DONE' && <Badge status={stateOf(c)} />}</span>
+        <span class="where"><span class="ellipsis">{channels[c.channel] ?? c.channel} · {c.handle}</span>{status !== states.DONE && <Badge status={status} />}</span>
       </a>
     </li>
   )

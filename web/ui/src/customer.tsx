@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import type { Status } from './badge'
 import { caller } from './fleet'
-import type { ConversationState, ConversationStatus, Taking } from './schema'
+import type { ConversationState, ConversationStatus, Delivery, Taking } from './schema'
 
 export const channels: Record<string, string> = { web: 'Web chat', email: 'E-mail', slack: 'Slack', webhook: 'Webhook', schedule: 'Schedule', seat: 'Colleague', api: 'API' }
 
@@ -13,9 +13,16 @@ export const states: Record<ConversationState, Status> = {
 
 export const holderOf = ({ person }: Taking): string => (person === caller.value?.name ? 'you' : person)
 
-/** stateOf tells a customer who waits for a person from one whom the person has answered. */
-export function stateOf({ state, taking }: ConversationStatus): Status {
-  if (!taking) return states[state]
+const undelivered: Partial<Record<Delivery, Status>> = {
+  SENDING: ['waits', 'Sending'], FAILED: ['bad', 'Not delivered'], NOT_SENT: ['bad', 'Not delivered'], UNKNOWN: ['plain', 'Delivery not known'],
+}
+
+/**
+ * stateOf does not call a conversation done unless its last reply has reached the customer. And it tells a customer who
+ * waits for a person from one whom the person has answered.
+ */
+export function stateOf({ state, delivery, taking }: ConversationStatus): Status {
+  if (!taking) return (delivery && undelivered[delivery]) ?? states[state]
   return taking.waitingSince ? ['waits', `Waiting for ${holderOf(taking)}`] : ['plain', `With ${holderOf(taking)}`]
 }
 

@@ -8,8 +8,6 @@ import { Arguments, ArgumentsForm, type Field, fieldsOf, isValid, objectOf } fro
 import { Background, Fact } from './background'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
 import { List, More, Unseen } from './list'
-import { useForPeople } from './load'
-import { nodesOf } from './pages'
 import { link } from './place'
 import { may } from './rights'
 import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema'
@@ -25,15 +23,16 @@ const about = gql`query($id: ID!) { job(id: $id) { kind to title tool brief ques
 const result = gql`query($id: ID!) { job(id: $id) { result } }`
 const log = gql`query($id: ID!) { jobLog(id: $id) }`
 const waiting = gql`query { jobs(states: [WAITING, STUCK], first: 1) { totalCount } }`
+const answered = gql`query { findConversations(state: WAITING, first: 1) { answered } }`
 
 /** WaitingCount tells how many jobs wait for a person. A conversation that she has answered is a job too, but nobody waits in it. */
 export function WaitingCount(): ComponentChildren {
   const { got, why, again } = useAnswer<{ jobs: { totalCount: number | null } }>(waiting, {}, 15_000)
   useEffect(() => { if (accepted.value) again() }, [accepted.value])
-  const answered = nodesOf(useForPeople(undefined, 15_000)).filter((c) => c.taking && !c.taking.waitingSince).length
-  const n = (got?.jobs.totalCount ?? 0) - answered
-  if (n <= 0) return null
-  return <span class="badge count">{why ? '?' : n}<span class="unseen"> waiting</span></span>
+  const taken = useAnswer<{ findConversations: { answered: number } }>(answered, {}, 15_000)
+  const n = (got?.jobs.totalCount ?? 0) - (taken.got?.findConversations.answered ?? 0)
+  if (n <= 0 || !(taken.got || taken.why)) return null
+  return <span class="badge count">{why || taken.why ? '?' : n}<span class="unseen"> waiting</span></span>
 }
 
 interface ListProps { title: string; none: string; first: number; states?: JobState[]; handle?: string | null }

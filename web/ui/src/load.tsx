@@ -15,8 +15,8 @@ const waitingForPeople = gql`query($handle: ID) {
 /** ForPeople has the conversations that wait for a person, which a seat's load leaves out. It is undefined if they are not known. */
 export type ForPeople = Page<ConversationStatus> | undefined
 
-export function useForPeople(handle?: string, every = 3000): ForPeople {
-  const { got, why } = useAnswer<{ findConversations: Page<ConversationStatus> }>(waitingForPeople, { handle }, every)
+export function useForPeople(handle?: string): ForPeople {
+  const { got, why } = useAnswer<{ findConversations: Page<ConversationStatus> }>(waitingForPeople, { handle }, 3000)
   return why ? undefined : got?.findConversations
 }
 

@@ -12,7 +12,7 @@ import type { ConversationStatus, Job } from './schema'
 import { clock } from './words'
 
 const about = gql`query($handle: ID!, $conversation: String) {
-  conversation(handle: $handle, conversation: $conversation) { conversation customer customerName state question taking { person waitingSince } }
+  conversation(handle: $handle, conversation: $conversation) { conversation customer customerName state delivery question taking { person waitingSince } }
 }`
 
 /** Taken stands alone in a list. In the conversation itself it only says what the agent did. */

@@ -3,6 +3,8 @@ import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
+import { setTimeout } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { chromium } from 'playwright-core'
 
 export const tenure = new URL('../../../bin/tenure', import.meta.url).pathname
@@ -18,6 +20,15 @@ export async function accessible(page, screen) {
   if (!await page.evaluate(() => 'axe' in window)) await page.evaluate(axe)
   const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ['violations'] }))
   assert.deepEqual(violations.map((v) => `${screen}: ${v.help}: ${v.nodes[0].html}`), [])
+}
+
+/** reads waits until a function returns that value, or until the elements of a locator have those texts. */
+export async function reads(from, want) {
+  const read = typeof from === 'function' ? from : () => from.allTextContents()
+  const end = Date.now() + patience
+  let got
+  while (!isDeepStrictEqual(got = await read(), want) && Date.now() < end) await setTimeout(50)
+  assert.deepEqual(got, want)
 }
 
 export const go = (page, hash) => page.evaluate((to) => { location.hash = to }, hash)

@@ -276,20 +276,6 @@ test('taking over says what is still under way', async (t) => {
   assert.doesNotMatch(await whoAnswers(owner).innerText(), /under way/)
 })
 
-test('a reply that was not delivered says why, and its conversation is not done', async (t) => {
-  const owner = await signIn(t, 'ada', site)
-  await owner.route('**/graphql', async (route) => {
-    if (!route.request().postData().includes('messages(last')) return route.continue()
-    const json = await (await route.fetch()).json()
-    for (const m of json.data.conversation.messages) if (m.delivery) Object.assign(m, { delivery: 'FAILED', why: 'the mailbox is full' })
-    return route.fulfill({ json })
-  })
-  await find(owner, 'And now?')
-  await owner.locator('.message.person', { hasText: /not delivered.*the mailbox is full/s }).waitFor()
-  await see(owner.locator('.whose'), 'Not delivered')
-  await owner.unrouteAll({ behavior: 'ignoreErrors' })
-})
-
 test('who may only decide reads and answers the conversation that was given to her, and no other', async (t) => {
   const visitor = await visit(t, 'Where is my invoice?')
   const owner = await signIn(t, 'ada', site)
