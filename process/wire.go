@@ -51,7 +51,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireSlack(slack, channels, files, notices, posture, blocks),
 		n.wireCallbacks(secrets, channels),
 		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture, blocks),
-		n.wireEmail(secrets, channels, files, allowances, blocks),
+		n.wireEmail(secrets, channels, files, allowances, blocks, jobs),
 		budgetModule, memoryModule, recordsModule, conversationsModule,
 		jobsModule, noticesModule, attachmentsModule,
 		n.wireLearning(memories, jobs),

@@ -71,9 +71,11 @@ func MailOf(handle string, h Heading, c Content) events.Mail {
 	data, _ := plainjson.Marshal(dataOf(h, c)) // strings always encode
 	return events.Mail{
 		Handle: handle, Mailbox: events.Inbox, Type: events.ExternalNotification, ID: h.mailID(),
-		Conversation: senderPrefix + digest(h.From, h.Thread), Sender: senderPrefix + h.From, SenderName: h.Name,
+		Conversation: h.conversation(), Sender: senderPrefix + h.From, SenderName: h.Name,
 		Data: data, Baggage: events.Baggage{ReplyTo: h.replyAddress()},
 	}
 }
+
+func (h Heading) conversation() string { return senderPrefix + digest(h.From, h.Thread) }
 
 func (h Heading) mailID() string { return scheme + ":" + h.Key }

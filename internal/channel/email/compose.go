@@ -66,7 +66,10 @@ func reportRoute(to, seat, text, key string) route {
 }
 
 // A rendering is the text of a message. Without html, the message is plain text.
-type rendering struct{ plain, html string }
+type rendering struct {
+	plain, html string
+	byPerson    bool // she wrote it herself, so it is no automatic reply (RFC 3834)
+}
 
 // compose returns a message and its Message-ID. Both are the same for each attempt.
 func compose(from *company.EmailAccount, r route, key string, text rendering, date time.Time) (raw []byte, id string, _ error) {
@@ -80,9 +83,12 @@ func compose(from *company.EmailAccount, r route, key string, text rendering, da
 		h.Set("Subject", encodeWords(r.subject))
 	}
 	h.SetMessageID(id)
-	h.Set("Auto-Submitted", "auto-replied")
-	if r.thread == digest(key) {
+	switch {
+	case text.byPerson:
+	case r.thread == digest(key):
 		h.Set("Auto-Submitted", "auto-generated")
+	default:
+		h.Set("Auto-Submitted", "auto-replied")
 	}
 	h.Set("X-Auto-Response-Suppress", "All")
 	var references []string

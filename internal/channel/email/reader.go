@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
@@ -224,12 +225,12 @@ func (r *reader) take(ctx context.Context, uid uint32) (acted bool, err error) {
 	if r.at.lost(m.listed, h) { // it counts for the day on which the lost fleet would have read it
 		now = time.Unix(m.arrived, 0)
 	}
-	sender := senderKey(h.From)
 	why, err := r.whySkip(ctx, h)
 	if err != nil {
 		return false, err
 	}
-	switch sent := r.at.counted(sender, now); {
+	counter, limit := r.quota(h, now)
+	switch sent := r.at.counted(counter, now); {
 	case uid <= r.at.Backlog:
 	case r.at.predates(m.listed, h): // its date will tell that again, so it needs no stamp
 		r.skipped(uid, h, skipOld)
@@ -241,21 +242,32 @@ func (r *reader) take(ctx context.Context, uid uint32) (acted bool, err error) {
 			return false, err
 		}
 		acted = true
-	case sent >= r.account.MaxReplies:
-		if r.skipped(uid, h, skipTooMany); sent == r.account.MaxReplies { // only once, or the notices would keep a loop going
+	case sent >= limit:
+		if r.skipped(uid, h, skipTooMany); sent == limit { // only once, or the notices would keep a loop going
 			r.refuse(ctx, m.listed, h, channel.KindTooMany)
 			acted = true
 		}
-		r.at.count(sender, 1, now)
+		r.at.count(counter, 1, now)
 	default:
 		if err := r.accept(ctx, m, h); err != nil {
 			return false, err
 		}
-		r.at.count(sender, 1, now)
+		r.at.count(counter, 1, now)
 		acted = true
 	}
 	r.at.remember(h.stamp(), arrived)
 	return acted, nil
+}
+
+// quota returns under which key a message counts, and how many may count there in a day. Messages for a person
+// count apart, as many as a taking keeps, so that a customer who is past max_replies can still answer her.
+func (r *reader) quota(h Heading, now time.Time) (key string, limit int) {
+	sender := senderKey(h.From)
+	toPerson := digest(sender, "to a person")
+	if r.Taken != nil && r.Taken(r.seat(), h.conversation()) && r.at.counted(toPerson, now) < job.MaxKept {
+		return toPerson, job.MaxKept
+	}
+	return sender, r.account.MaxReplies
 }
 
 // whySkip returns why a message gets no answer of any kind and is not counted, or "".

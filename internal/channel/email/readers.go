@@ -48,8 +48,10 @@ type Readers struct {
 	Party func(ctx context.Context, kind allowance.Kind, seat, name string) (allowance.Party, error)
 	// Blocked, if not nil, reports whether a sender's mail is to be dropped.
 	Blocked func(ctx context.Context, sender string) (bool, error)
-	Source  string // of the mail
-	Log     *slog.Logger
+	// Taken, if not nil, reports whether a person has a conversation of a seat that this node holds.
+	Taken  func(seat, conversation string) bool
+	Source string // of the mail
+	Log    *slog.Logger
 
 	mu    sync.Mutex // guards what follows
 	seats map[string]*reading

@@ -83,6 +83,7 @@ func (m *Mailer) Send(ctx context.Context, p channel.Post) (string, error) {
 	if p.Kind == channel.KindTooLarge {
 		text.plain += "\n\n" + p.Role.Texts.Get(texts.EmailLimits)
 	}
+	text.byPerson = p.Kind == channel.KindPerson
 	raw, id, err := compose(account, r, p.Key(), text, p.Since)
 	if err != nil {
 		return "", channel.Permanent(channel.NotSent(err))
