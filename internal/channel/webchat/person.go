@@ -44,7 +44,8 @@ func (s *Server) askForPerson(r *request) *refusal {
 	switch err := s.deps.Escalate(ctx, who.mail(party, message{id: id})); {
 	case errors.As(err, new(*refusals.Error)):
 		return &refusal{status: http.StatusTooManyRequests, text: texts.NoPerson, cause: err}
-	case err != nil:
+	case err != nil: // the widget tries again
+		_ = s.charge(r.Context(), r, who.Visitor, count{Messages: -1}) // if the refund fails, it counts until the day ends
 		return unavailable(err)
 	}
 	return r.respond(http.StatusAccepted, map[string]string{"id": id})

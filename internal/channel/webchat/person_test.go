@@ -68,6 +68,17 @@ func TestNoPersonIsAsked(t *testing.T) {
 	})
 }
 
+func TestARequestForAPersonCountsOnlyOnceItIsAnswered(t *testing.T) {
+	withRig(t, "limits: {visitor: 1}", func(r *rig) {
+		fails := map[string]error{"p1": errors.New("the seat moves")}
+		r.escalating(fails)
+		b := r.boot().visit("192.0.2.1")
+		r.expect(b.askForPerson("p1"), "503")
+		clear(fails)
+		r.expect(b.askForPerson("p1"), "202")
+	})
+}
+
 func TestABlockedVisitorCostsNothing(t *testing.T) {
 	withRig(t, "limits: {day: 1}", func(r *rig) {
 		asked := r.escalating(nil)
