@@ -56,7 +56,7 @@ func (m *Memories) Forget(ctx context.Context, w Wish, id events.RowID) (positio
 		}
 	}
 	if err == nil && !m.eraseRecords(ctx, w.Handle, row) {
-		copies = append(copies, "the record of the turn that it comes from, which could not be erased")
+		copies = append(copies, "the record of the turn that it comes from, or its text in the search of conversations, which could not be erased")
 	}
 	return position, copies, err
 }

@@ -147,7 +147,7 @@ func (x erasing) SettleUnheld(ctx context.Context, seat string, set erasure.Set,
 }
 
 // Forget implements eraser.Node.
-func (x erasing) Forget(ctx context.Context, set erasure.Set) {
+func (x erasing) Forget(ctx context.Context, set erasure.Set) error {
 	x.notices.StopEdits()
 	_ = x.outbox.Forget(ctx, set.HasMail) // the posts are stopped even if ctx ends before they have
 	x.memories.DropWarm()
@@ -155,9 +155,10 @@ func (x erasing) Forget(ctx context.Context, set erasure.Set) {
 	if x.n.SeatsDir != "" && set.HasSessions() {
 		x.sessions.Sweep(ctx)
 	}
-	if x.conversations != nil {
-		_ = x.conversations.Sync(ctx) // else the index does it in the background, and answers nobody before
+	if x.conversations == nil {
+		return nil
 	}
+	return x.conversations.Sync(ctx)
 }
 
 // Reread implements eraser.Node.

@@ -2,6 +2,7 @@ package process
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -11,6 +12,8 @@ import (
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/turn"
 )
+
+const tombstoneFor = 3 * time.Second
 
 // wireRecords records the steps of turns, and purges old records.
 func (n *Node) wireRecords(memories *memory.Memories) (*steps.Writer, module) {
@@ -38,10 +41,11 @@ func (n *Node) wireRecords(memories *memory.Memories) (*steps.Writer, module) {
 		}
 		epoch := memories.Epoch(handle)
 		writer.Sync(ctx)
-		if err := reader.Erase(ctx, handle, workKey); err != nil {
-			return err
-		}
-		return writer.Tombstone(ctx, handle, workKey, n.self, epoch) // it is refused if the seat has left
+		unerased := reader.Erase(ctx, handle, workKey)
+		// The indexes must hear of it even if time is up: nothing else tells them that a record is gone.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), tombstoneFor)
+		defer cancel()
+		return errors.Join(unerased, writer.Tombstone(ctx, handle, workKey, n.self, epoch)) // it is refused if the seat has left
 	}
 	return writer, module{
 		loops: []task{writer.Run, trimmer.Run}, worker: workerHooks{records: records}, retain: trimmer.Trim,

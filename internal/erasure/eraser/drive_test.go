@@ -24,6 +24,7 @@ type alone struct {
 	eraser.Views
 	self  events.Incarnation
 	fails error
+	keeps error           // of Forget
 	calls int             // of Reread
 	rows  map[string]bool // by key
 }
@@ -34,7 +35,7 @@ func (a *alone) Holder(context.Context, string) (string, uint64, error) {
 }
 func (*alone) IsSeat(string) bool                                         { return false }
 func (*alone) Stop(context.Context) error                                 { return nil }
-func (*alone) Forget(context.Context, erasure.Set)                        {}
+func (a *alone) Forget(context.Context, erasure.Set) error                { return a.keeps }
 func (*alone) HasVisitor(context.Context, string) (bool, error)           { return false, nil }
 func (*alone) EraseVisitor(context.Context, string) error                 { return nil }
 func (*alone) AwaitPosition(context.Context, events.Stream, uint64) error { return nil }
@@ -72,6 +73,20 @@ func (s *stubborn) Stop(context.Context) error {
 		return errors.New("a turn does not end")
 	}
 	return nil
+}
+
+func TestErasureWaitsForANodesOwnCopies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, node, e := erasing(t)
+		node.keeps = errors.New("the index cannot be written")
+		store(t, f, events.ErasureFound{ID: "era-1", Seats: []string{"dev"}})
+		if err := e.Load(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if err := e.CatchUp(t.Context(), "era-1"); !errors.Is(err, node.keeps) {
+			t.Errorf("a copy is left, and the error is %v", err)
+		}
+	})
 }
 
 func TestCatchUpTellsHoldersOfEveryRow(t *testing.T) {

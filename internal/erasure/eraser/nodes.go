@@ -31,7 +31,7 @@ type Node interface {
 	// SettleUnheld is Settle on a borrowed lease.
 	SettleUnheld(ctx context.Context, seat string, set erasure.Set, mail []string) error
 	// Forget drops the node's own copies.
-	Forget(ctx context.Context, set erasure.Set)
+	Forget(ctx context.Context, set erasure.Set) error
 	// Reread has the memory of a seat that the node holds follow the log.
 	Reread(ctx context.Context, seat string, epoch uint64, set erasure.Set) error
 }
@@ -81,8 +81,7 @@ func (e *Eraser) take(ctx context.Context, c call) error {
 	case c.Step == stepReread:
 		return e.Here.Reread(ctx, c.Seat, c.Epoch, set)
 	case c.Step == stepForget:
-		e.Here.Forget(ctx, set)
-		return nil
+		return e.Here.Forget(ctx, set)
 	}
 	return refusal.New(refusal.UnknownCommand, "this build knows no step %q of an erasure", c.Step)
 }
