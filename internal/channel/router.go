@@ -98,7 +98,8 @@ func (r *Router) Deliver(ctx context.Context, d turn.Delivery) (again time.Time,
 	if threader, ok := c.(Threader); ok {
 		p.ID = threader.Waking(ids)
 	}
-	if p.By = d.Person; p.HasWords() {
+	p.By = d.Person
+	if p.HasWords() {
 		text, readable := outcome.Text(d.Completion.Reply)
 		p.Text = text
 		if !readable && !c.Traits().Machine {
@@ -177,9 +178,10 @@ func (r *Router) notify(ctx context.Context, p Post) bool {
 }
 
 // speaksForAgent reports whether a person who takes the conversation stops p. She does not stop a program from learning that
-// its mail was parked, because she had no room for it.
+// its mail was parked, because she had no room for it, nor a customer from learning that an erasure has ended his request.
 func (p Post) speaksForAgent(t Traits) bool {
-	if t.Machine && p.Kind == KindApology && p.Completion.Why == job.ErrFull.Error() {
+	why := p.Completion.Why
+	if p.Kind == KindApology && (t.Machine && why == job.ErrFull.Error() || strings.HasPrefix(why, job.WhyShared)) {
 		return false
 	}
 	return slices.Contains([]string{KindReply, KindApology, KindNotice, KindDelayed}, p.Kind)
