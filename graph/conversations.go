@@ -25,8 +25,6 @@ const (
 	maxSearch          = 256 // bytes
 )
 
-var errNoIndex = model.Unavailablef("this node keeps no index of conversations")
-
 // viewTurns calls fn with a new snapshot. Taken after the inboxes were read, it has the turns of mail that has left them.
 func (d *Deps) viewTurns(ctx context.Context, fn func(conversation.View) error) error {
 	return d.Views.View(ctx, func(r projections.Reader) error {
@@ -43,9 +41,6 @@ func (q queryResolver) FindConversations(ctx context.Context, handle *string, st
 	query, err := conversationQuery(ctx, handle, state, channel, search, first, after)
 	if err != nil {
 		return nil, err
-	}
-	if q.deps.Conversations == nil {
-		return nil, errNoIndex
 	}
 	if callerOf(ctx).role == RoleDecide { // she is shown only open work, which is then only hers
 		if query.State != "" && query.State != outcome.Waiting {
@@ -157,9 +152,6 @@ func (q queryResolver) Conversation(ctx context.Context, handle string, key, eve
 	}
 	if err != nil {
 		return nil, err
-	}
-	if q.deps.Conversations == nil {
-		return nil, errNoIndex
 	}
 	if callerOf(ctx).role == RoleDecide {
 		if taking, err := q.takingOf(ctx, id); err != nil || !q.isWithCaller(ctx, taking) {

@@ -53,7 +53,7 @@ type Deps struct {
 	Previews    previewSource // nil in a replay
 	Eraser      eraser        // nil in a replay
 
-	Conversations *conversation.Index // nil: conversations are not listed
+	Conversations *conversation.Index // nil: conversations are listed from the views, and their text is not searched
 	Blocks        blockList           // nil in a replay
 
 	// Duties lists the fleet's duties; nil if no node runs.

@@ -68,7 +68,7 @@ func (m mutationResolver) intervene(ctx context.Context, handle string, in job.I
 		return nil, err
 	}
 	in.Named = callerOf(ctx).role == RoleDecide
-	if !in.Named && m.deps.Conversations != nil {
+	if !in.Named || in.Verb == job.Write {
 		var unread error
 		err = m.deps.withReading(ctx, func(ctx context.Context, _ *reading) {
 			in.Customer, unread = queryResolver(m).customerOf(ctx, conversation.ID{Handle: handle, Key: in.Conversation})
@@ -81,17 +81,16 @@ func (m mutationResolver) intervene(ctx context.Context, handle string, in job.I
 }
 
 // customerOf returns what the seat's holder may not know of a conversation's customer, or nil if nothing is kept of the
-// conversation. The holder has not read waiting mail yet, and remembers nothing of parked mail. A conversation that a
-// person has needs none of this, which keeps her replies quick.
+// conversation. The holder has not read waiting mail yet, and remembers nothing of parked mail.
 func (q queryResolver) customerOf(ctx context.Context, id conversation.ID) (*job.Customer, error) {
-	if s, err := q.takingOf(ctx, id); s != nil || err != nil {
-		return nil, err
-	}
-	open, _, err := q.openWork(ctx, func(h string) bool { return h == id.Handle }, &id)
+	open, _, err := q.openWorkWith(ctx, func(h string) bool { return h == id.Handle }, &id, 0)
 	if err != nil {
 		return nil, err
 	}
-	s, found, err := q.deps.Conversations.Get(ctx, q.deps.viewTurns, open, id)
+	s, found, err := conversation.FromViews(ctx, q.deps.viewTurns, open, id) // the index may keep a request waiting
+	if err == nil && !found {
+		s, found, err = q.deps.Conversations.Get(ctx, q.deps.viewTurns, open, id)
+	}
 	if err != nil || !found {
 		return nil, err
 	}

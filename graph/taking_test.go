@@ -36,7 +36,7 @@ roles:
 	w := acme(t)
 	w.company = &c
 	deps := w.deps(t)
-	deps.Tokens = tokens(t, "ann:"+annsToken+" "+role)
+	deps.Views, deps.Tokens = nestedViews{w}, tokens(t, "ann:"+annsToken+" "+role)
 	return w, deps
 }
 

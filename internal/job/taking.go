@@ -279,14 +279,14 @@ func Keep(j Record, m events.JobMessage) (_ Record, changed bool, err error) {
 	return j, true, add(t, m)
 }
 
-// Addressee returns the newest message of j that has a reply address.
-func Addressee(j Record) (_ events.JobMessage, found bool) {
-	for _, m := range slices.Backward(Messages(j)) {
-		if m.Addressed {
-			return m, true
+// Addressee returns the newest message of j that has a reply address. The mail of a stopped turn may be listed after it.
+func Addressee(j Record) (newest events.JobMessage, found bool) {
+	for _, m := range Messages(j) {
+		if m.Addressed && !m.At.Before(newest.At) {
+			newest, found = m, true
 		}
 	}
-	return events.JobMessage{}, false
+	return newest, found
 }
 
 // NextReplyID returns the id that the next reply in j is to have.

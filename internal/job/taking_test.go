@@ -337,6 +337,11 @@ func TestNewest(t *testing.T) {
 func TestAReplyGoesToTheNewestMessageWithAnAddress(t *testing.T) {
 	first, second := mailAt(1), mailAt(2)
 	first.Addressed, second.Addressed = true, true
+	stopped := mailAt(4) // kept late
+	stopped.Addressed, stopped.At = true, second.At.Add(-time.Second)
+	if m, _ := job.Addressee(keeping(takenBy("ada"), second, stopped)); m.ID != second.ID {
+		t.Errorf("the reply goes to the sender of %s", m.ID)
+	}
 	if m, _ := job.Addressee(keeping(takenBy("ada"), first, second, mailAt(3))); m.ID != second.ID {
 		t.Errorf("it goes to %q", m.ID)
 	}

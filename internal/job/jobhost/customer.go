@@ -39,14 +39,27 @@ func (s *seat) customerOf(ctx context.Context, in job.Intervention) (_ job.Custo
 		}
 		all = append(all, job.Customer{Sender: cmp.Or(e.People...), Baggage: b, At: e.Began})
 	}
-	c := job.Newest(all)
-	if s.Worker.Scope != nil {
-		c.Baggage.Scope = s.Worker.Scope(events.Mail{Handle: s.handle(), Sender: c.Sender, Conversation: in.Conversation, Baggage: c.Baggage})
-	}
-	return c, len(all) > 0, nil
+	return s.scoped(job.Newest(all), in.Conversation), len(all) > 0, nil
 }
 
-// customerIn returns whom a reply in j would reach.
+// scoped gives a customer the scope of memory that her mail would get in a turn.
+func (s *seat) scoped(c job.Customer, conversation string) job.Customer {
+	if s.Worker.Scope != nil {
+		c.Baggage.Scope = s.Worker.Scope(events.Mail{Handle: s.handle(), Sender: c.Sender, Conversation: conversation, Baggage: c.Baggage})
+	}
+	return c
+}
+
+// addressee returns whom a reply in j reaches. The reply also answers mail that the seat has not read yet, as when it is paused.
+func (s *seat) addressee(ctx context.Context, j job.Record, unread *job.Customer) (job.Customer, error) {
+	c, err := s.customerIn(ctx, j)
+	if unread != nil && unread.Baggage.ReplyTo != "" && (c.Baggage.ReplyTo == "" || unread.At.After(c.At)) {
+		c = s.scoped(*unread, j.Conversation)
+	}
+	return c, err
+}
+
+// customerIn returns who has written last in j.
 func (s *seat) customerIn(ctx context.Context, j job.Record) (job.Customer, error) {
 	newest, found := job.Addressee(j)
 	if !found {

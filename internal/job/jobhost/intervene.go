@@ -131,6 +131,11 @@ func (s *seat) answerEarlier(ctx context.Context, all []*job.Record, j job.Recor
 
 // giveBack ends the takings of a conversation. There are two only if the agent escalated while a person took it.
 func (s *seat) giveBack(ctx context.Context, all []*job.Record, in job.Intervention) (position uint64, _ error) {
+	if len(all) == 0 { // a mistyped key must not pass for the return of another conversation
+		if _, known, err := s.customerOf(ctx, in); err != nil || !known {
+			return 0, cmp.Or(err, UnknownConversation(s.handle()))
+		}
+	}
 	if in.DryRun {
 		return 0, commands.ErrDryRun
 	}
@@ -162,7 +167,8 @@ func (s *seat) newTaking(ctx context.Context, c company.Company, in job.Interven
 	to, by := cmp.Or(in.For, in.By), in.By
 	if in.Verb == job.AskForPerson {
 		role, _ := c.Role(s.handle())
-		if to, by = role.EscalateTo, ""; to == "" {
+		to, by = role.EscalateTo, ""
+		if to == "" {
 			return job.Record{}, refusal.New(refusal.WrongState, "seat %q has no escalate_to", s.handle())
 		}
 		if s.count(job.AskedByButton) >= job.MaxAskedByButton {
@@ -196,7 +202,7 @@ func (s *seat) count(matches func(job.Record) bool) (n int) {
 
 // addReply adds the reply of an intervention to j.
 func (s *seat) addReply(ctx context.Context, j job.Record, in job.Intervention) (job.Record, error) {
-	to, err := s.customerIn(ctx, j)
+	to, err := s.addressee(ctx, j, in.Customer)
 	if err != nil {
 		return j, err
 	}

@@ -43,13 +43,27 @@ func TestStates(t *testing.T) {
 	for i, j := range [][2]string{{"approval", "waiting"}, {"sandbox", "running"}, {"stuck", "stuck"}, {"cancelled", "ended"}, {"decided", "ready"}} {
 		d.open.AddJob(&job.Summary{Handle: "shop", Key: "1", State: events.JobState(j[1]), Thread: job.Thread{Conversation: j[0]}, Created: at(100 + uint64(i))})
 	}
-	d.want(conversation.Query{}, name, "decided stuck sandbox approval runs again retried parked stopped cancelled answered m8 asks recovered broke unsettled")
-	for state, want := range map[outcome.State]string{
-		outcome.Working: "sandbox runs asks", outcome.Waiting: "approval", outcome.Queued: "decided again", outcome.Stopped: "stopped",
-		outcome.Failed: "stuck retried parked broke", outcome.Done: "cancelled answered m8 recovered unsettled",
-	} {
-		d.want(conversation.Query{State: state}, name, want)
+	for _, index := range []*conversation.Index{d.index, nil} {
+		d.index = index
+		d.want(conversation.Query{}, name, "decided stuck sandbox approval runs again retried parked stopped cancelled answered m8 asks recovered broke unsettled")
+		for state, want := range map[outcome.State]string{
+			outcome.Working: "sandbox runs asks", outcome.Waiting: "approval", outcome.Queued: "decided again", outcome.Stopped: "stopped",
+			outcome.Failed: "stuck retried parked broke", outcome.Done: "cancelled answered m8 recovered unsettled",
+		} {
+			d.want(conversation.Query{State: state}, name, want)
+		}
 	}
+}
+
+func TestWithoutAnIndexNamesAreSearchedInAllCompletions(t *testing.T) {
+	d := newDesk(t)
+	d.index = nil
+	d.turn("shop", in("first", "chat:zelda"))
+	d.turn("bank", in("hidden", "chat:zelda"))
+	for range 200 { // more than one request looks at
+		d.turn("shop", in("busy", "chat:boris"))
+	}
+	d.want(conversation.Query{Search: "Zelda", Seats: func(h string) bool { return h == "shop" }}, name, "first")
 }
 
 func TestSilenceIsSummedUpInWords(t *testing.T) {

@@ -42,7 +42,7 @@ func (x *Index) afterRecord(v View, h *head) (s Status, found bool, err error) {
 
 // withQuestion adds what the record of a conversation's newest mail says. The party's own turns may have left the view.
 func withQuestion(s Status, asked entry) Status {
-	if s.LastTurn == 0 || asked.author == byParty && !s.fromCustomer() {
+	if s.LastTurn == 0 || asked.author == byParty && (!s.fromCustomer() || asked.Customer != s.Customer) {
 		s.Party = asked.Party
 	}
 	s.Question = asked.question

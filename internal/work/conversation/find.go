@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/internal/work/outcome"
+	"github.com/seat-tenure/tenure/projections"
 )
 
 // spare is how many conversations beyond a page are read, because the views may not confirm what the index suggests.
@@ -69,25 +70,35 @@ type finder struct {
 	open  map[digest]Status // by their open work alone
 }
 
-// Find lists conversations. open must have no seats that the query leaves out.
+// Find lists conversations. open must have no seats that the query leaves out. A nil Index lists those that the views have,
+// and searches their names and open mail only.
 func (x *Index) Find(ctx context.Context, views Views, open Open, q Query) (found Found, err error) {
+	if x == nil {
+		return new(Index).find(ctx, views, open, q, (*finder).listCompleted)
+	}
 	err = x.read(ctx, func() (err error) {
-		f := &finder{Query: q, index: x, words: parseSearch(q.Search), found: Found{Open: map[outcome.State]int{}}, open: map[digest]Status{}}
-		f.hits, err = x.search(f.words)
-		if err != nil {
-			return err
-		}
-		return views(ctx, func(v View) error {
-			f.view = v
-			err := f.listOpen(open)
-			if err == nil && f.found.Next == "" && q.State != outcome.Queued && q.State != outcome.Waiting {
-				err = f.listOthers()
-			}
-			found = f.found
-			return err
-		})
+		found, err = x.find(ctx, views, open, q, (*finder).listOthers)
+		return err
 	})
 	return found, err
+}
+
+// find lists the conversations with open work, and then calls listRest.
+func (x *Index) find(ctx context.Context, views Views, open Open, q Query, listRest func(*finder) error) (_ Found, err error) {
+	f := &finder{Query: q, index: x, words: parseSearch(q.Search), found: Found{Open: map[outcome.State]int{}}, open: map[digest]Status{}}
+	f.hits, err = x.search(f.words)
+	if err != nil {
+		return Found{}, err
+	}
+	err = views(ctx, func(v View) error {
+		f.view = v
+		err := f.listOpen(open)
+		if err == nil && f.found.Next == "" && q.State != outcome.Queued && q.State != outcome.Waiting {
+			err = listRest(f)
+		}
+		return err
+	})
+	return f.found, err
 }
 
 // indexed returns the words of the search that the index has of a conversation. h may be nil.
@@ -195,6 +206,30 @@ func (f *finder) listOthers() error {
 	}
 	if len(all) == f.Limit+spare {
 		f.found.Next = turnCursor(all[len(all)-1].place)
+	}
+	return nil
+}
+
+// listCompleted is listOthers without an index.
+func (f *finder) listCompleted() error {
+	below, _ := f.After.below()
+	page, err := f.view.Turns(projections.TurnFilter{}, below.position, f.Limit+spare)
+	if err != nil {
+		return err
+	}
+	for _, c := range page.Items {
+		id, at := idOf(c), turnCursor(place{position: c.Position, at: c.At.UnixNano()})
+		open := f.open[digestOf(id)]
+		if f.Seats(id.Handle) && open.State == "" {
+			s, found, err := f.index.describe(f.view, id)
+			s.Unanswered = open.Unanswered
+			if err != nil || found && s.LastTurn == c.Position && !f.offer(s, at) {
+				return err
+			}
+		}
+		if page.More {
+			f.found.Next = at
+		}
 	}
 	return nil
 }

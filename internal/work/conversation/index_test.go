@@ -62,6 +62,13 @@ func TestQuestionIsTheCustomersNewestMessage(t *testing.T) {
 	d.want(conversation.Query{}, question, "And now?/And now?")
 }
 
+func TestQuestionStandsBesideItsWriter(t *testing.T) {
+	d := newDesk(t)
+	id := d.turn("shop", in("slack:C1", "slack:lee", "slack:fay"))
+	d.record("shop", id, in("slack:C1", "slack:fay"), "Me too.", "Hi both.", "completed")
+	d.want(conversation.Query{}, func(s conversation.Status) string { return s.Customer + " " + s.Question }, "slack:fay Me too.")
+}
+
 func TestMailThatBeganAJobIsFoundInTheJobsConversation(t *testing.T) {
 	d := newDesk(t)
 	key := job.Record{Key: events.RowKey("1")}.ID()

@@ -145,23 +145,37 @@ func (x *Index) complete(v View, s Status) (Status, error) {
 	return s, nil
 }
 
-// Get describes one conversation. It reports false if nothing is kept of it.
-//
-// A person must be able to take a conversation while the index is being built, or cannot be read. Then one that has open
-// work or a completion is described by those alone, and may lack its Question.
+// Get describes one conversation. It reports false if nothing is kept of it. While the index is being built, or cannot be
+// read, it answers as FromViews does, if that finds the conversation.
 func (x *Index) Get(ctx context.Context, views Views, open Open, id ID) (s Status, found bool, err error) {
-	describeWith := func(index *Index) error {
-		return views(ctx, func(v View) (err error) {
-			s, err = cmp.Or(open.work[id], &work{}).status(v, id)
-			if err == nil {
-				s, err = index.complete(v, s)
-			}
-			return err
-		})
+	if x == nil {
+		return FromViews(ctx, views, open, id)
 	}
-	err = x.read(ctx, func() error { return describeWith(x) })
-	if err != nil && ctx.Err() == nil && describeWith(&Index{}) == nil && s.State != "" {
-		err = nil
+	err = x.read(ctx, func() (err error) {
+		s, err = x.get(ctx, views, open, id)
+		return err
+	})
+	if err != nil && ctx.Err() == nil {
+		if s, found, _ := FromViews(ctx, views, open, id); found {
+			return s, true, nil
+		}
 	}
 	return s, s.State != "", err
+}
+
+// FromViews describes a conversation by its open work and its completions alone, so it may lack its Question.
+func FromViews(ctx context.Context, views Views, open Open, id ID) (s Status, found bool, err error) {
+	s, err = new(Index).get(ctx, views, open, id)
+	return s, err == nil && s.State != "", err
+}
+
+func (x *Index) get(ctx context.Context, views Views, open Open, id ID) (s Status, _ error) {
+	err := views(ctx, func(v View) (err error) {
+		s, err = cmp.Or(open.work[id], &work{}).status(v, id)
+		if err == nil {
+			s, err = x.complete(v, s)
+		}
+		return err
+	})
+	return s, err
 }

@@ -1,0 +1,70 @@
+package jobhost_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+// Two customers share a conversation. The seat has kept Zelda's mail, and has not read that of Boris.
+func TestAReplyGoesToWhoeverWroteLast(t *testing.T) {
+	for name, c := range map[string]struct {
+		after       time.Duration
+		address, to string
+	}{
+		"his mail is newer":       {time.Second, boris, boris},
+		"his mail is older":       {-time.Second, boris, zelda},
+		"his mail has no address": {time.Second, "", zelda},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inChat(t, func(r *rig) {
+				r.take()
+				r.chat(zelda, "hello")
+				unread := &job.Customer{Sender: boris, Baggage: events.Baggage{ReplyTo: c.address}, At: time.Now().Add(c.after)}
+				r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Here I am.", Customer: unread}))
+				r.Advance(r.TTL)
+				for _, who := range []string{zelda, boris} {
+					if got := slices.Contains(r.transcript(who), "Here I am."); got != (who == c.to) {
+						t.Errorf("%s got it: %t", who, got)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestOthersHearThatASharedEscalationIsErased(t *testing.T) {
+	for answered, apologies := range map[bool]int{false: 1, true: 0} {
+		withRig(t, 15*time.Second, func(r *rig) {
+			r.apply(strings.Replace(chatCompany(), "    memory: {scope: sender}\n", "    memory: {scope: conversation}\n", 1))
+			for _, who := range []string{"chat:fay", "chat:lee"} { // they wait together, and so share a turn
+				r.post(events.Mail{ID: who, Sender: who, Conversation: zelda, Data: asJSON([]string{callEscalate}), Baggage: events.Baggage{ReplyTo: zelda}})
+			}
+			r.takeOver()
+			r.wantChat(willAnswer)
+			if answered {
+				r.reply("Here I am.")
+			}
+			before := len(r.transcript(zelda))
+			r.until("she is erased", r.erase("chat:fay"))
+			if got := r.transcript(zelda)[before:]; len(got) != apologies {
+				r.t.Errorf("answered is %t, and they are told %q", answered, got)
+			}
+		})
+	}
+}
+
+func TestOnlyAKnownConversationIsReturned(t *testing.T) {
+	inChat(t, func(r *rig) {
+		r.chat(zelda, "hello")
+		r.giveBack()
+		if _, err := r.intervene(job.Intervention{Verb: job.GiveBack, Conversation: "typo"}); !refusal.Is(err, refusal.UnknownConversation) {
+			r.t.Errorf("got %v", err)
+		}
+	})
+}
