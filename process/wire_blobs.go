@@ -49,8 +49,8 @@ func (n *Node) wireAttachments(memories *memory.Memories, allowances allowances,
 	}
 }
 
-// openMail returns the ids of a seat's mail that may yet get a turn. Mail moves between the inbox and the parked in
-// both directions, and from the inbox to jobs, so each place is read after those that mail may have come from.
+// openMail returns the ids of a seat's mail that may yet get a turn. Mail moves from the inbox to the parked and
+// to jobs, and back again. So each place is also read after those that mail may have come from.
 func (n *Node) openMail(ctx context.Context, handle string) (map[string]bool, error) {
 	ids := map[string]bool{}
 	if err := errors.Join(n.parkedMail(handle, ids), n.waitingMail(ctx, handle, ids), n.parkedMail(handle, ids)); err != nil {
@@ -60,7 +60,7 @@ func (n *Node) openMail(ctx context.Context, handle string) (map[string]bool, er
 	for _, f := range files {
 		ids[f.Mail] = true
 	}
-	return ids, err
+	return ids, errors.Join(err, n.waitingMail(ctx, handle, ids))
 }
 
 func (n *Node) parkedMail(handle string, ids map[string]bool) error {
