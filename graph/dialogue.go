@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/dialogue"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
@@ -110,7 +111,8 @@ func (d *dialogueReader) readJobs(ctx context.Context) error {
 			if err := cmp.Or(err, d.count(mail.Data)); err != nil {
 				return err
 			}
-			if left--; found {
+			left--
+			if found {
 				j.Said[m.N] = mail
 			}
 		}
@@ -143,21 +145,34 @@ func (d *dialogueReader) readTurns(ctx context.Context) error {
 	if err := reads.Wait(); err != nil {
 		return err
 	}
-	for before, page := uint64(0), 0; recorded && page < maxOlderPages && len(turns) < d.last+spareTurns && (page == 0 || before > 0); page++ {
-		var older []conversation.Older
-		if older, before, err = conversation.OlderTurns(ctx, d.deps.viewTurns, d.deps.Records, d.id, before, d.last+spareTurns-len(turns)); err != nil {
-			return err
+	if recorded {
+		turns, err = d.appendOlder(ctx, turns)
+	}
+	slices.Reverse(turns)
+	d.facts.Turns = turns
+	return err
+}
+
+// appendOlder appends the turns of which only the record is kept, newest first, until there are enough.
+func (d *dialogueReader) appendOlder(ctx context.Context, turns []dialogue.Turn) ([]dialogue.Turn, error) {
+	enough, before := d.last+spareTurns, uint64(0)
+	for page := 0; page < maxOlderPages && len(turns) < enough; page++ {
+		older, next, err := conversation.OlderTurns(ctx, d.deps.viewTurns, d.deps.Records, d.id, before, enough-len(turns))
+		if err != nil {
+			return nil, err
 		}
 		for _, t := range older {
 			turns = append(turns, dialogue.Turn{Completion: t.Completion, Suspended: t.Suspended, Mail: t.Mail})
 			if err := d.countTurn(turns[len(turns)-1]); err != nil {
-				return err
+				return nil, err
 			}
 		}
+		if next == 0 {
+			break
+		}
+		before = next
 	}
-	slices.Reverse(turns)
-	d.facts.Turns = turns
-	return nil
+	return turns, nil
 }
 
 // completions returns the newest completions, newest first.
@@ -219,22 +234,34 @@ func (d *dialogueReader) readPosts(ctx context.Context, all []dialogue.Message) 
 	return reads.Wait()
 }
 
-func (d *dialogueReader) readPost(ctx context.Context, m dialogue.Message) error {
-	p := m.Post
-	for _, id := range slices.Backward(p.IDs) {
-		for part := 0; part == 0 || m.MayHaveParts() && part < dialogue.MaxParts; part++ {
-			step, err := d.deps.Posts.LastReplyStep(ctx, events.ReplyBody{Handle: d.id.Handle, EventID: id, Kind: p.Label(part)})
-			if err != nil {
-				return err
+func (d *dialogueReader) readPost(ctx context.Context, m dialogue.Message) (err error) {
+	parts := 1
+	if m.MayHaveParts() {
+		parts = dialogue.MaxParts
+	}
+	m.Post.Steps, err = d.deps.postSteps(ctx, d.id.Handle, m.Post.IDs, []string{m.Post.Kind}, parts)
+	return err
+}
+
+// postSteps returns the newest step of each part of one post. That is the first that it finds of those kinds, for the last
+// of the mail that has any.
+func (d *Deps) postSteps(ctx context.Context, handle string, mail, kinds []string, maxParts int) (steps []events.Event, _ error) {
+	for _, id := range slices.Backward(mail) {
+		for _, kind := range kinds {
+			for part := range maxParts {
+				step, err := d.Posts.LastReplyStep(ctx, events.ReplyBody{Handle: handle, EventID: id, Kind: channel.Post{Kind: kind, Part: part}.Label()})
+				if err != nil {
+					return nil, err
+				}
+				if step == nil {
+					break
+				}
+				steps = append(steps, step)
 			}
-			if step == nil {
-				break
+			if len(steps) > 0 {
+				return steps, nil
 			}
-			p.Steps = append(p.Steps, step)
-		}
-		if len(p.Steps) > 0 {
-			return nil
 		}
 	}
-	return nil
+	return nil, nil
 }

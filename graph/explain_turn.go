@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/channel/dialogue"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/explain"
 	"github.com/seat-tenure/tenure/internal/work/jobinfo"
@@ -23,7 +24,6 @@ const (
 	maxExplainedTurns = 50
 	maxExplainedBytes = 64 << 20 // of steps; the turn that passes it is still read
 	maxExplainedRows  = 500      // of a seat's newest tenures, parked mail and calls
-	maxPostParts      = 20
 )
 
 // postReader reads the records of posts, which views do not keep.
@@ -264,24 +264,12 @@ func (g *gathering) post(ctx context.Context) error {
 	if g.deps.Posts == nil || last.Next().ID != "" || last.Erased() { // Posts does not mask addresses
 		return nil
 	}
-	for _, id := range slices.Backward(last.Mail()) {
-		for _, kind := range []string{"", "apology", "person"} {
-			for part, label := 1, kind; part <= maxPostParts; part, label = part+1, fmt.Sprintf("%s+%d", kind, part) {
-				step, err := g.deps.Posts.LastReplyStep(ctx, events.ReplyBody{Handle: last.Handle, EventID: id, Kind: label})
-				if err != nil {
-					return err
-				}
-				if step == nil {
-					break
-				}
-				g.facts.Post = step
-			}
-			if g.facts.Post != nil {
-				return nil
-			}
-		}
+	kinds := []string{channel.KindReply, channel.KindApology, channel.KindPerson}
+	steps, err := g.deps.postSteps(ctx, last.Handle, last.Mail(), kinds, dialogue.MaxParts)
+	if len(steps) > 0 {
+		g.facts.Post = steps[len(steps)-1]
 	}
-	return nil
+	return err
 }
 
 func explainTurnCosts(c *generated.ComplexityRoot) {

@@ -32,9 +32,6 @@ const (
 	noAnswer         = "(no answer)"
 )
 
-// readsMemory are the tools whose results stay out of the history, where they would outlast being forgotten.
-var readsMemory = []string{"recall", "conversation", "person", "skill"}
-
 // exchange returns the run as later turns read it: without memory and reasoning, with short results, and with ids of calls
 // that every endpoint accepts and no other turn has. It returns nil for a declined run, of which later turns read
 // only the episode: its mail or a result would have them declined too.
@@ -102,7 +99,7 @@ func pastRounds(said []openai.ChatMessage, workKey string, limit int) (rounds []
 		round := []openai.ChatMessage{{Role: openai.Assistant, Content: steps.Shorten(modeltext.WithoutThoughts(m.Content), min(limit, maxPastArgs))}}
 		for i, c := range m.Calls {
 			result := steps.Shorten(said[at+1+i].Content, min(limit, maxPastResult))
-			if slices.Contains(readsMemory, c.Function.Name) {
+			if steps.ReadsMemory(c.Function.Name) { // in the history, its result would outlast being forgotten
 				result = "(left out here: call it again if you need it)"
 			}
 			c.ID, c.Type = events.DigestAll(workKey, strconv.Itoa(at+i))[:9], "function" // Mistral takes nine letters and digits

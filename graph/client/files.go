@@ -29,12 +29,7 @@ func (cl *Client) transfer(ctx context.Context, method, path string, version int
 	}
 	answer, err := cl.whole(ctx, resp)
 	if err == nil && resp.StatusCode != http.StatusOK {
-		err = cl.refused(resp, answer)
-		// These are the words of b510d6b4 for an unknown route; a missing file is a 404 too.
-		if resp.StatusCode == http.StatusNotFound && bytes.Contains(answer, []byte(`"no such path;`)) {
-			err = &TooOldError{addr: cl.Addr(), lacks: "/files", cause: err}
-		}
-		return nil, err
+		return nil, cl.withoutRoute("/files", cl.refused(resp, answer))
 	}
 	return answer, err
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -31,6 +32,18 @@ func (e *TooOldError) Error() string {
 
 // Unwrap returns the node's own *APIError.
 func (e *TooOldError) Unwrap() error { return e.cause }
+
+// TooOld returns the *TooOldError for a node whose API lacks something.
+func (cl *Client) TooOld(lacks string) error { return &TooOldError{addr: cl.Addr(), lacks: lacks} }
+
+// withoutRoute turns err into a *TooOldError if the node does not know the route. A missing file is a 404 too, so it goes by
+// the words of b510d6b4.
+func (cl *Client) withoutRoute(route string, err error) error {
+	if e, ok := errors.AsType[*APIError](err); ok && strings.HasPrefix(e.Message, "no such path;") {
+		return &TooOldError{addr: cl.Addr(), lacks: route, cause: err}
+	}
+	return err
+}
 
 // exchange sends a query. If an older node rejects parts that the request can do without, it sends the query
 // once more without them. That is safe for mutations too: a node runs nothing of a query that fails validation.

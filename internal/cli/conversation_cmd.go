@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -215,7 +214,7 @@ func openConversation(ctx context.Context, cl *client.Client, handle, id string,
 	// An older node leaves out the fields that it lacks, so its conversations would seem to be empty.
 	schema, err := client.Ask[struct{ Message *struct{ Name string } }](ctx, cl, `{ message: __type(name: "ConversationMessage") { name } }`, nil)
 	if err == nil && schema.Message == nil {
-		return nil, errors.New("the node is too old for this command (its API has no ConversationMessage); upgrade it, or name a newer node with --addr")
+		return nil, cl.TooOld("ConversationMessage")
 	}
 	return nil, fmt.Errorf("seat %s has no conversation %q that you may read; `tenure conversation ls %[1]s` lists them", handle, id)
 }

@@ -41,9 +41,6 @@ type Post struct {
 	Steps []events.Event
 }
 
-// Label returns the kind under which the steps of a part are recorded.
-func (p Post) Label(part int) string { return channel.Post{Kind: p.Kind, Part: part}.Label() }
-
 // MayHaveParts reports whether a channel may have split m.
 func (m Message) MayHaveParts() bool { return len(m.Text) > onePart || m.Text == "" }
 

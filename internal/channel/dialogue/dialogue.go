@@ -103,7 +103,8 @@ func Compose(f Facts, last int) []Message {
 	slices.SortStableFunc(c.all, func(a, b Message) int { return a.At.Compare(b.At) })
 	for i, m := range slices.Backward(c.all) {
 		if m.Author != Notice {
-			if last--; last == 0 {
+			last--
+			if last == 0 {
 				return c.all[i:]
 			}
 		}
@@ -209,7 +210,8 @@ func (c *composer) mailOf(t Turn, d events.TurnDetail, began time.Time) {
 		return
 	}
 	m := c.mail(events.Mail{ID: t.EventID, Type: d.Type, SenderName: d.Name}, began, t.Why)
-	if m.From, m.Text = cmp.Or(d.From...), strings.TrimPrefix(t.Remembered, "text: "); m.Text == "" {
+	m.From, m.Text = cmp.Or(d.From...), strings.TrimPrefix(t.Remembered, "text: ")
+	if m.Text == "" {
 		m.Why = cmp.Or(m.Why, textGone)
 	}
 }
@@ -246,7 +248,8 @@ func (c *composer) open(m OpenMail) {
 	if m.Baggage.ReplyTo == "" {
 		return
 	}
-	if c.notice(channel.KindDelayed, m.At, "", m.ID); m.Parked {
+	c.notice(channel.KindDelayed, m.At, "", m.ID)
+	if m.Parked {
 		c.notice(channel.KindApology, m.At, m.Why, m.ID)
 		c.notice(channel.KindTooMany, m.At, "", m.ID)
 	}

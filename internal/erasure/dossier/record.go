@@ -4,11 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
 // A record is one element of records.json. Without Data it is not written.
@@ -85,11 +85,8 @@ func (w *writer) mail(m events.Mail) mailRecord {
 	return mailRecord{m.ID, m.Type, m.Conversation, m.Sender, m.SenderName, m.Attachments, readable(m.Data)}
 }
 
-// memoryTools return what the seat remembers. Her own part of that has records of its own.
-var memoryTools = []string{"recall", "conversation", "person", "skill"}
-
-// turn returns steps without the agent's instructions and the results of memoryTools. Both can quote what the seat
-// remembers of other customers.
+// turn returns steps without the agent's instructions and the results of the tools that read memory. Both can quote
+// what the seat remembers of other customers. Her own part of that has records of its own.
 func (w *writer) turn(e events.TurnRecorded) events.TurnRecorded {
 	for i, step := range e.Steps {
 		var mail struct{ Attachments []events.Attachment }
@@ -99,7 +96,7 @@ func (w *writer) turn(e events.TurnRecorded) events.TurnRecorded {
 		if step.Kind == events.StepInstructions {
 			e.Steps[i].Text = ""
 		}
-		if step.Kind == events.StepCall && slices.Contains(memoryTools, step.Tool) {
+		if step.Kind == events.StepCall && steps.ReadsMemory(step.Tool) {
 			e.Steps[i].Output = nil
 		}
 	}

@@ -3,6 +3,7 @@ package steps
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -46,4 +47,9 @@ func (r Reader) DropExchanges(ctx context.Context, handle, scope, conversation, 
 		return ignoreNotFound(err)
 	}
 	return r.Stream.Purge(ctx, r.Subjects.Exchanges(handle, thread, ""), m.Seq)
+}
+
+// ReadsMemory reports whether the built-in tool of that name returns what its seat remembers.
+func ReadsMemory(tool string) bool {
+	return slices.Contains([]string{"recall", "conversation", "person", "skill"}, tool)
 }
