@@ -22,7 +22,7 @@ type memory struct {
 	unproven  []unproven
 	jobs      map[string]*jobHistory // by key
 	takings   map[string]*taking     // those that are open, by key
-	called    map[string]lastCall    // by mail, while any is open; the stream has the calls of unfinished work only
+	called    map[string]lastCall    // by mail; the stream has the calls of unfinished work only
 }
 
 // unproven are the changes of a tenure whose takeover the history lacks.

@@ -8831,7 +8831,7 @@ type Mutation {
     text: String!
     "Do not take the conversation: the agent goes on answering."
     keepAgent: Boolean = false
-    "Any name for this reply, of at most 256 bytes. If the caller repeats it in this conversation, nothing more is sent, for as long as the job that has the reply is kept."
+    "Any name for this reply, of at most 256 bytes. If the caller repeats it in this conversation, nothing more is sent, for as long as the job that has the reply is kept, and has at most 150 later messages."
     id: ID
     "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false

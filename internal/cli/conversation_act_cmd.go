@@ -97,7 +97,8 @@ func (c *cli) conversationTakeCommand() *cobra.Command {
 		Short:      "give a conversation to a person",
 		Long: `Stops the agent in one conversation, and keeps the customer's mail for a person. The seat's other
 conversations go on. The command lists what the agent had begun and may still finish, such as
-a call. It needs a token with the role operate, and feature level 4.`,
+a call. An escalated conversation that gets no reply still returns after escalate_within.
+It needs a token with the role operate, and feature level 4.`,
 		Example: "  tenure conversation take support order-17\n  tenure conversation take support order-17 --for ada",
 	}
 	s := newStepIn(cmd, "takeConversation")
@@ -111,7 +112,7 @@ a call. It needs a token with the role operate, and feature level 4.`,
 			s.arguments["for"], what = person, what+" for "+person
 		}
 		return s.run(c, cmd, args, func(op client.Accepted) error {
-			rows := [][]string{{"accepted", what}, {"agent", untilReturned}}
+			rows := [][]string{{"accepted", what}, {"agent", untilReturned + ", or until an escalation lapses"}}
 			if len(op.UnderWay) == 0 {
 				rows = append(rows, []string{"under way", "nothing"})
 			}
@@ -178,7 +179,8 @@ refused or given up. A repeat with the same --id sends nothing more.`,
 func replyText(cmd *cobra.Command, text string) (string, error) {
 	if text == "-" {
 		_, read, err := readWhole(cmd, "reply", text, maxJobAnswer) // the node refuses what is longer
-		if text = string(read); err != nil || len(read) > maxJobAnswer {
+		text = string(read)
+		if err != nil || len(read) > maxJobAnswer {
 			return text, err
 		}
 		text = strings.TrimRight(text, "\r\n")

@@ -6,8 +6,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// Overdue reports whether j has waited for a person as long as it may. A limit of 0 is none. A person who has
-// taken a conversation, or has replied in it, keeps it until it is given back.
+// Overdue reports whether j has waited for a person as long as it may. A limit of 0 is none. Of takings, only an
+// escalation without a reply has one, even if somebody has taken it up.
 func Overdue(j Record, limit time.Duration, now time.Time) bool {
 	if j.Taking != nil && !unheard(j) {
 		return false
