@@ -67,7 +67,8 @@ func (q queryResolver) openWorkWith(ctx context.Context, seats func(string) bool
 		if j.State == events.JobEnded || !seats(j.Handle) || !r.wants(j.Handle, j.Thread.Conversation, "") || hersOnly && !q.isWithCaller(ctx, j) {
 			continue
 		}
-		if r.open.AddJob(j); j.Taken() && j.Taking.Newest > 0 {
+		r.open.AddJob(j)
+		if j.Taken() && j.Taking.Newest > 0 {
 			r.takings = append(r.takings, j)
 		}
 	}
@@ -95,7 +96,8 @@ func (r *openReader) readKept(ctx context.Context, each int) error {
 			if err != nil {
 				return err
 			}
-			if left--; found {
+			left--
+			if found {
 				r.bytes += len(mail.Data)
 				r.open.AddKept(mail)
 			}

@@ -156,7 +156,8 @@ func (j *Judge) checkNotTaken(seat, conversation, what string, at time.Time) {
 func (j *Judge) callBesideTakings(e events.CallBegun, at time.Time) {
 	conversation := j.takings.in[letter{e.Handle, e.EventIDs[0]}]
 	if h := j.resumedJob(e.EventIDs[0]); h != nil {
-		if conversation = h.Conversation; h.Approved && h.Tool == e.Tool {
+		conversation = h.Conversation
+		if h.Approved && h.Tool == e.Tool {
 			return
 		}
 	}

@@ -211,7 +211,8 @@ func explainedJob(j explain.ExplainedJob) string {
 	if j.Kind != nil && *j.Kind == string(events.JobConversation) {
 		by = "taken by %s"
 	}
-	if how.add(by, j.By); j.State != nil && *j.State == string(events.JobWaiting) {
+	how.add(by, j.By)
+	if j.State != nil && *j.State == string(events.JobWaiting) {
 		how[0] += " for " + plain.Text(*cmp.Or(j.To, new("an operator")))
 	}
 	return p.String() + ": " + how.String()

@@ -57,7 +57,8 @@ func outcomeOfTaking(c company.Company, person string, w events.NoticeJob, j job
 
 // viewOfTaking completes v, which is about the taking j.
 func (s *Service) viewOfTaking(ctx context.Context, c company.Company, explainer Explainer, v View, j job.Record) (View, error) {
-	if v.Conversation = new(Conversation); v.Outcome != "" {
+	v.Conversation = new(Conversation)
+	if v.Outcome != "" {
 		return v, nil
 	}
 	v.Conversation.Key, v.Conversation.Unheard = j.Conversation, job.Summarize(j, "").Taking.Unheard

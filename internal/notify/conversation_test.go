@@ -82,7 +82,8 @@ func TestWhoWaitsForAConversation(t *testing.T) {
 		for person, waits := range notify.Waits(c, []*job.Summary{job.Summarize(test.j, "")}, now) {
 			got = append(got, person+map[bool]string{true: "!"}[waits[0].Reminder])
 		}
-		if slices.Sort(got); strings.Join(got, " ") != test.want {
+		slices.Sort(got)
+		if strings.Join(got, " ") != test.want {
 			t.Errorf("%s: %q are told, want %q", name, got, test.want)
 		}
 	}

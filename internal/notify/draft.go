@@ -45,7 +45,8 @@ func (x *courier) compose(ctx context.Context, c company.Company, n events.Notic
 	person, _ := c.Role(x.person)
 	urls, made := make([]string, len(views)), map[int]events.NoticeLink{}
 	for i := range views {
-		if views[i].Renewed = n.Again; views[i].Conversation == nil {
+		views[i].Renewed = n.Again
+		if views[i].Conversation == nil {
 			t := links.New(x.person)
 			urls[i], made[i] = c.URL+links.Path+string(t), events.NoticeLink{Name: t.Name(), Proof: t.Proof(person.Email)}
 		}

@@ -47,7 +47,8 @@ func waitOf(s *job.Summary) (w Wait, since time.Time, waits bool) {
 	if t == nil {
 		return w, s.Since, s.State == events.JobWaiting
 	}
-	if w.Launch, w.Earlier = t.Newest, len(t.Kept)-1; t.WaitingSince.Equal(s.Created) {
+	w.Launch, w.Earlier = t.Newest, len(t.Kept)-1
+	if t.WaitingSince.Equal(s.Created) {
 		w.Earlier = t.Newest // back to the taking itself, which has the number 0
 	}
 	return w, t.WaitingSince, !t.WaitingSince.IsZero()

@@ -26,7 +26,8 @@ func (r Reader) Attachments(ctx context.Context, handle string) (files []events.
 	jobs := map[string]job.Record{}
 	if _, err := r.scan(ctx, handle, func(m events.Message) { // Scan leaves out the questions to other seats
 		j, _ := r.decode(m) // one that cannot be read resumes nothing
-		if jobs[j.Key] = j; j.State == events.JobEnded && len(job.Owed(j)) == 0 {
+		jobs[j.Key] = j
+		if j.State == events.JobEnded && len(job.Owed(j)) == 0 {
 			delete(jobs, j.Key)
 		}
 	}); err != nil {

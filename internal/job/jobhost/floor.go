@@ -41,7 +41,8 @@ func (all *floors) with(ctx context.Context, conversation string, share int64, f
 	defer func() {
 		all.mu.Lock()
 		defer all.mu.Unlock()
-		if f.users--; f.users == 0 {
+		f.users--
+		if f.users == 0 {
 			delete(all.inUse, conversation)
 		}
 	}()

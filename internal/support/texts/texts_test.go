@@ -43,7 +43,8 @@ func TestEveryLanguageHasEveryKeyWithItsPlaceholders(t *testing.T) {
 func TestTheKeysAreThoseThatProgramsName(t *testing.T) {
 	var constants []texts.Key
 	for _, m := range regexp.MustCompile(`Key = "(\w+)"`).FindAllStringSubmatch(read(t, "keys.go"), -1) {
-		if constants = append(constants, texts.Key(m[1])); !slices.Contains(texts.Keys(), texts.Key(m[1])) {
+		constants = append(constants, texts.Key(m[1]))
+		if !slices.Contains(texts.Keys(), texts.Key(m[1])) {
 			t.Errorf("en.json lacks %s", m[1])
 		}
 	}
