@@ -1,6 +1,7 @@
 // Measures how long the screen Conversations takes from a reload until it has drawn its data:
-// node test/conversations.bench.mjs [CONVERSATIONS]. The first time of each row is that of a node that nobody had asked.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+// node test/conversations.bench.mjs [CONVERSATIONS]. The node is restarted before that, and the first row times the command
+// that asks it first. With DATA=FOLDER the fleet's data is kept there, and a later run does not fill it again.
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { start } from './fleet.mjs'
 
@@ -32,11 +33,30 @@ async function drawn([selector, text]) {
   return Math.round(performance.now())
 }
 
-const fleet = await start('--company', dir + '/company.yaml')
+const data = process.env.DATA ?? dir + '/data'
+const boot = () => start('--company', dir + '/company.yaml', '--data-dir', data)
+
+if (!existsSync(data)) {
+  const empty = await boot()
+  try {
+    await (await empty.open()).evaluate(fill, total)
+    empty.tenure('send', 'support', '--wait')
+    empty.tenure('conversation', 'ls', '--search', 'customer-17@') // the index has read everything
+  } finally {
+    await empty.stop()
+  }
+}
+
+function timeSearch() {
+  const began = performance.now()
+  if (!fleet.tenure('conversation', 'ls', '--search', 'order 17? customer-17@').includes('Customer 17')) throw new Error('the search finds nothing')
+  return Math.round(performance.now() - began)
+}
+
+const fleet = await boot()
 try {
+  console.log('ls --search'.padEnd(13), Array.from({ length: 3 }, timeSearch).join(' '), 'ms')
   const page = await fleet.open()
-  await page.evaluate(fill, total)
-  fleet.tenure('send', 'support', '--wait')
   const rows = {
     list: ['', '.rows', 'Customer'],
     conversation: ['handle=support&conversation=email:17', '.turns', 'Where is order 17?'],
