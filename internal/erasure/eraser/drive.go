@@ -132,15 +132,14 @@ func (s *scan) drop(ctx context.Context, state erasure.State, traces []erasure.T
 	if err := s.purge(ctx, traces); err != nil {
 		return err
 	}
-	if err := s.onNodes(ctx, call{Step: stepForget, ID: state.ID}); err != nil {
-		return err
-	}
+	// A node that cannot drop its own copies yet must not leave her in the agents' memory meanwhile.
+	kept := s.onNodes(ctx, call{Step: stepForget, ID: state.ID})
 	for _, seat := range state.Seats {
 		if err := s.reread(ctx, state.ID, seat, unrecorded); err != nil {
-			return err
+			return errors.Join(kept, err)
 		}
 	}
-	return nil
+	return kept
 }
 
 // reread has a seat's holder read the changed rows again. A seat that has no holder now reads its memory from the log.

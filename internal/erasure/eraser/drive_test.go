@@ -83,8 +83,8 @@ func TestErasureWaitsForANodesOwnCopies(t *testing.T) {
 		if err := e.Load(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if err := e.CatchUp(t.Context(), "era-1"); !errors.Is(err, node.keeps) {
-			t.Errorf("a copy is left, and the error is %v", err)
+		if err := e.CatchUp(t.Context(), "era-1"); !errors.Is(err, node.keeps) || node.calls == 0 {
+			t.Errorf("a copy is left, and the error is %v; the holder was told %d times", err, node.calls)
 		}
 	})
 }

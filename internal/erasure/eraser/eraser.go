@@ -267,7 +267,7 @@ func (e *Eraser) attempt(ctx context.Context, id string, do func() error) {
 }
 
 func (e *Eraser) delayed(id string, err error) {
-	e.Log.Warn("erasure_delayed", "erasure", id, "err", err, "do", "nothing: it is retried; a node that has died delays it until its leases lapse, or for lost_after if it has the customer's sandbox")
+	e.Log.Warn("erasure_delayed", "erasure", id, "err", err, "do", "nothing: it is retried; a node that has died delays it until its leases lapse, or for lost_after if it has the customer's sandbox, and an API node until it has updated its index of conversations")
 }
 
 // resume drives an erasure, unless another process that is alive does.
