@@ -83,14 +83,13 @@ func compose(from *company.EmailAccount, r route, key string, text rendering, da
 		h.Set("Subject", encodeWords(r.subject))
 	}
 	h.SetMessageID(id)
-	switch {
-	case text.byPerson:
-	case r.thread == digest(key):
-		h.Set("Auto-Submitted", "auto-generated")
-	default:
+	if !text.byPerson {
 		h.Set("Auto-Submitted", "auto-replied")
+		if r.thread == digest(key) {
+			h.Set("Auto-Submitted", "auto-generated")
+		}
+		h.Set("X-Auto-Response-Suppress", "All")
 	}
-	h.Set("X-Auto-Response-Suppress", "All")
 	var references []string
 	if r.root != "" {
 		references = append(references, r.root)

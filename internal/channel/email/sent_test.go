@@ -107,7 +107,7 @@ func TestAPersonsReplyIsSentAsTypedAndFiled(t *testing.T) {
 		d.send(channel.KindPerson)
 		advance(time.Second)
 		raw := string(d.Sent()[0].Raw)
-		if _, c := parse(raw); strings.Contains(raw, "multipart") || strings.Contains(raw, "Auto-Submitted") || c.Text != d.post("").Text || len(d.Copies()) != 1 {
+		if _, c := parse(raw); strings.Contains(raw, "multipart") || strings.Contains(raw, "Auto-") || c.Text != d.post("").Text || len(d.Copies()) != 1 {
 			t.Errorf("filed %d copies of %s", len(d.Copies()), raw)
 		}
 	})
