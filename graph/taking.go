@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"slices"
+	"strings"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
@@ -83,6 +84,11 @@ func (m mutationResolver) intervene(ctx context.Context, handle string, in job.I
 // customerOf returns what the seat's holder may not know of a conversation's customer, or nil if nothing is kept of the
 // conversation. The holder has not read waiting mail yet, and remembers nothing of parked mail.
 func (q queryResolver) customerOf(ctx context.Context, id conversation.ID) (*job.Customer, error) {
+	if strings.HasPrefix(id.Key, "web:") || strings.HasPrefix(id.Key, "email:") { // these have one customer, so a reply need not read a long inbox
+		if s, err := q.takingOf(ctx, id); s != nil || err != nil {
+			return nil, err
+		}
+	}
 	open, _, err := q.openWorkWith(ctx, func(h string) bool { return h == id.Handle }, &id, 0)
 	if err != nil {
 		return nil, err
@@ -98,6 +104,7 @@ func (q queryResolver) customerOf(ctx context.Context, id conversation.ID) (*job
 	for _, m := range s.Unanswered {
 		if m.Baggage.ReplyTo != "" {
 			c = job.CustomerOf(m.Mail, m.At)
+			c.Waits = m.Parked == 0
 		}
 	}
 	return &c, nil

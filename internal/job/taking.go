@@ -42,12 +42,13 @@ type Customer struct {
 	Sender  string         `json:"sender,omitempty"`
 	Name    string         `json:"name,omitempty"`
 	Baggage events.Baggage `json:"baggage,omitzero"`
-	At      time.Time      `json:"at,omitzero"` // of the mail that says so
+	At      time.Time      `json:"at,omitzero"`     // of the mail that says so
+	Waits   bool           `json:"waits,omitempty"` // that mail is in the inbox
 }
 
 // CustomerOf returns the customer who wrote m at that time.
 func CustomerOf(m events.Mail, at time.Time) Customer {
-	return Customer{m.Sender, m.SenderName, m.Baggage, at}
+	return Customer{Sender: m.Sender, Name: m.SenderName, Baggage: m.Baggage, At: at}
 }
 
 // Newest returns the newest of several sightings of a conversation's customer that has a reply address, or else the first that

@@ -8,24 +8,30 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
-// Two customers share a conversation. The seat has kept Zelda's mail, and has not read that of Boris.
+// Two customers share a conversation. The seat has read Zelda's mail, and has not read that of Boris.
 func TestAReplyGoesToWhoeverWroteLast(t *testing.T) {
 	for name, c := range map[string]struct {
-		after       time.Duration
-		address, to string
+		after        time.Duration
+		address, to  string
+		waits, keeps bool
 	}{
-		"his mail is newer":       {time.Second, boris, boris},
-		"his mail is older":       {-time.Second, boris, zelda},
-		"his mail has no address": {time.Second, "", zelda},
+		"his mail is newer":           {after: time.Second, address: boris, to: boris, keeps: true},
+		"his mail is older":           {after: -time.Second, address: boris, to: zelda, keeps: true, waits: true},
+		"his mail has no address":     {after: time.Second, to: zelda, keeps: true},
+		"his mail came in her turn":   {after: -time.Second, address: boris, to: boris, waits: true},
+		"his mail was parked earlier": {after: -time.Second, address: boris, to: zelda},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inChat(t, func(r *rig) {
-				r.take()
-				r.chat(zelda, "hello")
-				unread := &job.Customer{Sender: boris, Baggage: events.Baggage{ReplyTo: c.address}, At: time.Now().Add(c.after)}
+				r.chat(zelda, "help", callEscalate)
+				if c.keeps {
+					r.chat(zelda, "hello")
+				}
+				unread := &job.Customer{Sender: boris, Baggage: events.Baggage{ReplyTo: c.address}, At: time.Now().Add(c.after), Waits: c.waits}
 				r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Here I am.", Customer: unread}))
 				r.Advance(r.TTL)
 				for _, who := range []string{zelda, boris} {
@@ -36,6 +42,19 @@ func TestAReplyGoesToWhoeverWroteLast(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestUnreadMailGivesATakingItsFirstAddress(t *testing.T) {
+	inChat(t, func(r *rig) {
+		r.take()
+		parked := &job.Customer{Sender: zelda, Baggage: events.Baggage{ReplyTo: zelda}}
+		r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Here I am.", Customer: parked}))
+		r.wantChat("Here I am.")
+		j := r.jobs()[0]
+		if m, err := (jobhost.Reader{Store: r.Conn}).Said(r.t.Context(), j, job.Messages(j)[0]); err != nil || m.Baggage.Scope != "sender:"+zelda {
+			r.t.Errorf("the reply is remembered in the scope %q, %v", m.Baggage.Scope, err)
+		}
+	})
 }
 
 func TestOthersHearThatASharedEscalationIsErased(t *testing.T) {
