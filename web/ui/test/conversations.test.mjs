@@ -29,9 +29,10 @@ const scripts = {
   onerror: [call('get_order', `{"order":${JSON.stringify(hostile)},"id":9007199254740993}`), call('track_parcel', { order: hostile }), hostile],
 }
 
-/** outside is the model, and a callback that is down. */
+/** outside is the model, a callback that is down, and one that works. */
 const outside = createServer(async (req, res) => {
   if (req.url === '/callback') return res.writeHead(503).end()
+  if (req.url === '/desk') return res.end()
   const { messages, stream } = await json(req)
   const since = messages.slice(messages.findLastIndex((m) => m.role === 'user'))
   const { content } = since[0] // in parts, if it has files
@@ -62,7 +63,7 @@ before(async () => {
   writeFileSync(dir + '/company.yaml', JSON.stringify({
     company: { name: 'Northwind' },
     providers: { local: { api: 'openai-chat', url } },
-    callbacks: { app: { url: url + '/callback', secret: 'app' } },
+    callbacks: { app: { url: url + '/callback', secret: 'app' }, desk: { url: url + '/desk', secret: 'app' } },
     servers: { shop: { command: [process.execPath, new URL('orders.mjs', import.meta.url).pathname], reads: ['get_order', 'track_parcel'] } },
     roles: [
       { handle: 'ada', kind: 'human' },
@@ -114,10 +115,10 @@ async function open(name) {
 }
 
 /** look checks the page light and dark, wide and narrow. */
-async function look(name) {
+async function look(name, height = 860) {
   for (const [colorScheme, width] of [...(process.env.SCREENSHOTS ? [['light', 390], ['dark', 1280]] : []), ['dark', 390], ['light', 1280]]) {
     await page.emulateMedia({ colorScheme })
-    await page.setViewportSize({ width, height: 860 })
+    await page.setViewportSize({ width, height })
     if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}-${colorScheme}-${width}.png` })
     await accessible(page, `${name}, ${colorScheme}, ${width}`)
     const overflowing = await page.locator('main, .scroller, .rows, dialog').evaluateAll((all) => all.filter((e) => e.scrollWidth > e.clientWidth).map((e) => e.className))
@@ -140,7 +141,7 @@ test('conversations are listed by state, channel, seat and customer', async () =
   await see('No conversations yet', region('Conversations'))
   write('email:tom@example.org', 'Tom Becker', { subject: 'Mugs', text: 'Can the mugs go in the dishwasher?' })
   await listed('Can the mugs go')
-  write('email:mia@example.org', 'Mia Müller', { subject: 'Order A-17', text: 'My teapot came today, but its lid is broken.' }, ...attach('lid.png', await photo()))
+  write('email:mia@example.org', 'Mia Müller', { subject: 'Order A-17', text: 'My teapot came today, but its lid is broken.' }, '--reply-to', 'callback:desk', ...attach('lid.png', await photo()))
   await listed('My teapot came today')
   write('slack:U042', 'Priya Nair', { text: 'Please book invoice 1042.' })
   await listed('invoice 1042', 'Failed')
@@ -172,6 +173,7 @@ test('conversations are listed by state, channel, seat and customer', async () =
 test('a reply opens into its steps, beside the message and its photo', async () => {
   await open('Mia Müller')
   await see('its lid is broken')
+  await see(/^delivered$/)
   await page.locator('.file canvas:visible').waitFor()
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'lid.png' }).click()])
   assert.deepEqual([download.suggestedFilename(), readFileSync(await download.path())], ['lid.png', readFileSync(dir + '/lid.png')])
@@ -182,7 +184,7 @@ test('a reply opens into its steps, beside the message and its photo', async () 
   assert.deepEqual(bars, bars.toSorted((a, b) => a - b))
   await page.evaluate(() => document.activeElement.blur())
   await page.mouse.move(0, 0)
-  await look('steps')
+  await look('steps', 970) // so that all of it fits
   await step('shop__get_order').click()
   await step('shop__track_parcel failed').click()
   for (const text of ['"order": "A-17"', '"item":"Teapot, 1.2 l"', 'the carrier has no parcel']) await see(text)
