@@ -7,7 +7,7 @@ import { createServer, request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { after, before, test } from 'node:test'
 import { setTimeout } from 'node:timers/promises'
-import { accessible, patience, start } from './fleet.mjs'
+import { accessible, patience, reads, start } from './fleet.mjs'
 
 const secret = 'the secret of the shop, long enough'
 const dir = mkdtempSync(tmpdir() + '/tenure-chat-')
@@ -25,7 +25,7 @@ const balancer = createServer((req, res) => {
 
 // Its styles would wreck a chat that is not shielded, and its policy is the strictest that the manual allows.
 const shop = createServer((req, res) => {
-  const { token = '', lang = 'en' } = Object.fromEntries(new URL(req.url, 'http://shop').searchParams)
+  const { token = '', lang = 'en', fixed } = Object.fromEntries(new URL(req.url, 'http://shop').searchParams)
   const host = new URL(chat).origin
   res.writeHead(200, {
     'Content-Type': 'text/html; charset=utf-8',
@@ -33,7 +33,7 @@ const shop = createServer((req, res) => {
   })
   res.end(`<!doctype html><html lang="${lang}"><title>Shop</title><meta name="viewport" content="width=device-width">
     <style nonce="shop">html { font: 24px serif; color-scheme: light dark; background: Canvas } button, p { color: red; font-size: 40px }</style>
-    <main><h1>Northwind</h1></main><script src="${chat}/widget.js" data-token="${token}" async></script>`)
+    <main><h1>Northwind</h1></main><script src="${chat}/widget.js" data-token="${token}" ${fixed ? `data-lang="${fixed}"` : ''} async></script>`)
 })
 
 async function listen(server) {
@@ -189,7 +189,7 @@ test('the fixed texts follow the page’s language, also when that changes', asy
   await page.getByPlaceholder('Nachricht schreiben').fill('refund')
   await press(page, 'Senden')
   await shows(page, 'Hinweis: Ich frage kurz nach.')
-  await page.getByRole('status').getByText('Sie können die Seite verlassen').waitFor()
+  await page.getByRole('status').getByText(/^Sie können die Seite verlassen/).waitFor()
   await page.getByRole('textbox', { name: 'Nachricht' }).fill('Half a word')
   await look(page, 'phone-german')
 
@@ -204,6 +204,72 @@ test('the fixed texts follow the page’s language, also when that changes', asy
   assert.equal((await said(page)).length, 2)
   fleet.tenure('job', 'answer', await until(() => fleet.tenure('job', 'ls').match(/job-\w+/)?.[0]), 'No.') // another test takes the first open job
   await shows(page, 'Ada says')
+  await page.context().close()
+})
+
+/** settle lets the page take in the answers that it has got, and draw them. */
+const settle = (page) => page.evaluate(async (url) => {
+  await (await fetch(url)).text()
+  for (const _ of [1, 2]) await new Promise(requestAnimationFrame)
+}, `${chat}/settings?lang=en`)
+
+test('data-lang goes before the page’s language, and numbers are as the visitor’s region has them', async () => {
+  for (const [locale, size] of [['de-CH', '1.5 MB'], ['en-US', '1,5 MB']]) {
+    const page = await visit('about:blank', { locale })
+    const message = { id: '1', from: 'visitor', text: '', at: new Date(), files: [{ name: 'a', bytes: 3 << 19 }] }
+    await page.route('**/events?*', (route) => route.fulfill({ body: `event: message\ndata: ${JSON.stringify(message)}\n\nevent: ready\ndata: {}\n\n`, headers: { 'Access-Control-Allow-Origin': '*' } }))
+    await page.goto(`${site}/?lang=fr&fixed=de`)
+    await press(page, 'Northwind support')
+    await page.getByPlaceholder('Nachricht schreiben').fill('Hallo')
+    await press(page, 'Senden')
+    await reads(page.locator('.file small'), [size])
+    await page.context().close()
+  }
+})
+
+test('the language that the page chose last counts, and the chat keeps it when no other can be read', async () => {
+  const page = await visit('about:blank')
+  const choose = (lang) => page.evaluate((to) => { document.documentElement.lang = to }, lang)
+  const held = {}
+  await page.route(/settings\?lang=(de|es|it)/, (route) => { held[route.request().url().slice(-2)] = route })
+  await page.goto(`${site}/?lang=de`)
+  await until(() => held.de)
+  await choose('fr') // before the chat has started
+  await held.de.continue()
+  await press(page, 'Northwind support')
+  await page.getByPlaceholder('Écrivez un message').waitFor()
+  await choose('es')
+  await until(() => held.es)
+  await choose('it')
+  await (await until(() => held.it)).fulfill({ status: 404, headers: { 'Access-Control-Allow-Origin': '*' } })
+  await held.es.continue()
+  await (await held.es.request().response()).finished()
+  await settle(page)
+  assert.equal(await page.locator('tenure-chat').getAttribute('lang'), 'fr')
+  await page.context().close()
+})
+
+test('a request for a person is repeated under one id, and not for ever', async () => {
+  const page = await visit('about:blank')
+  const ids = []
+  await page.clock.install()
+  await page.route('**/settings?*', async (route) => route.fulfill({ json: { ...await (await route.fetch()).json(), escalates: true } }))
+  await page.route('**/person?*', (route) => { ids.push(route.request().headers()['idempotency-key']); return route.fulfill({ status: 503 }) })
+  await page.goto(chat)
+  await press(page, 'Talk to a person')
+  await reads(page.getByRole('status'), ['Sending…'])
+  assert.equal(await page.getByRole('button', { name: 'Talk to a person' }).count(), 0)
+  await reads(async () => { await page.clock.runFor(1000); return page.getByRole('alert').allTextContents() }, ['Sorry, I cannot get a person for you right now.'])
+  assert.deepEqual([ids.length > 1, new Set(ids).size], [true, 1])
+  await page.context().close()
+})
+
+test('a visitor who must sign in cannot ask for a person', async () => {
+  const page = await visit('about:blank')
+  await page.route('**/settings?*', async (route) => route.fulfill({ json: { ...await (await route.fetch()).json(), escalates: true, require_sign_in: true } }))
+  await page.goto(chat)
+  await page.getByText('Please sign in to chat.').waitFor()
+  assert.equal(await page.getByRole('button', { name: 'Talk to a person' }).count(), 0)
   await page.context().close()
 })
 
@@ -223,17 +289,19 @@ test('a visitor asks for a person, and reads her reply under her name', async ()
   const entries = []
   let state = 'idle'
   let status = 429
+  let asked = 0
   const add = (entry) => entries.push({ id: String(entries.length), at: new Date().toISOString(), ...entry })
   const event = (name, data) => `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`
   await page.route('**/settings?*', async (route) => route.fulfill({ json: { ...await (await route.fetch()).json(), escalates: true } }))
   await page.route('**/events?*', (route) => route.fulfill({ body: entries.map((e) => event('message', e)).join('') + event('ready', {}) + event('status', { state }) }))
-  await page.route('**/person?*', (route) => route.fulfill({ status, json: { errors: [{ message: 'Nobody is there.' }] } }))
+  await page.route('**/person?*', (route) => { asked++; return route.fulfill({ status, json: { errors: [{ message: 'Nobody is there.' }] } }) })
   await page.goto(chat)
   const button = page.getByRole('button', { name: 'Talk to a person' })
   await button.waitFor()
   await look(page, 'phone-ask')
   await button.click()
   await page.getByRole('alert').getByText('Nobody is there.').waitFor()
+  assert.equal(asked, 1, 'a refusal was tried again')
   status = 202
   await button.click()
   await page.getByRole('status').getByText('A person will answer you here.').waitFor()
@@ -241,11 +309,11 @@ test('a visitor asks for a person, and reads her reply under her name', async ()
   await shows(page, 'A person will answer you here.')
   assert.deepEqual([await page.getByRole('status').textContent(), await button.count()], ['', 0])
 
-  add({ from: 'agent', by: 'Ada <b>', text: 'Hello! I refund 2*3*4 euros, see https://shop.example/a_b_c.' })
+  add({ from: 'agent', by: 'Ada <b>', text: 'Hello! I refund **all** of it, see https://shop.example/a_b_c.' })
   add({ from: 'visitor', text: 'Thank you. When will I have them?' })
   state = 'person'
   await page.getByRole('status').getByText('Your message is waiting for a person.').waitFor()
-  assert.equal((await said(page))[1], 'Ada <b>: Hello! I refund 2*3*4 euros, see https://shop.example/a_b_c.')
+  assert.equal((await said(page))[1], 'Ada <b>: Hello! I refund **all** of it, see https://shop.example/a_b_c.')
   assert.equal(await page.getByRole('link').getAttribute('href'), 'https://shop.example/a_b_c')
   assert.equal(await button.count(), 0)
   await look(page, 'phone-person')

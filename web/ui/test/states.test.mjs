@@ -258,13 +258,13 @@ test('an erasure and its receipt outlast a change of screen', async (t) => {
 
 test('the count at Home leaves out all answered conversations, however many', async (t) => {
   const answered = held()
-  const page = await open(t, 'pages', { '{ totalCount }': { jobs: { totalCount: 250 } }, '{ answered }': answered.answer })
+  const page = await open(t, hers, { ...one(), 'takeConversation': accepted(), '{ totalCount }': { jobs: { totalCount: 250 } }, '{ answered }': answered.answer })
   await reads(() => answered.asked.length, 1)
   await page.evaluate(() => fetch('graphql', { method: 'POST', body: '{"query":"{ totalCount }"}' }).then((r) => r.text())) // the jobs have been counted
   assert.equal(await page.locator('.top .count').count(), 0)
   answered.give({ findConversations: { answered: 130 } })
   await reads(page.locator('.top .count'), ['120 waiting'])
-  await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange'))) // it asks again at once
+  await button(page, 'Take over').click() // after which it asks again
   await reads(() => answered.asked.length, 2)
   answered.give({ findConversations: { answered: 250 } })
   await reads(page.locator('.top .count'), [])
