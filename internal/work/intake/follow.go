@@ -85,10 +85,10 @@ func (in *Intake) result(ctx context.Context, w *work) (_ projections.Completion
 			return failed, true
 		}
 	}
-	p := w.parked
-	if p == nil && w.job == "" && w.stalled && in.isKept(ctx, handle, id) {
+	if w.job == "" && w.stalled && in.isKept(ctx, handle, id) {
 		w.job = events.JobWaiting
 	}
+	p := w.parked
 	if p == nil || w.turns == 0 && in.Resent(ctx, *p) {
 		return projections.Completion{}, false
 	}

@@ -39,6 +39,7 @@ type world struct {
 	sent    []events.Mail
 	sendErr error
 	done    map[string]projections.Completion // by mail id
+	parked  []projections.Parked
 }
 
 func newIntake(t *testing.T) (*intake.Intake, *world) {
@@ -69,8 +70,8 @@ func (w *world) Completion(_, id string) (projections.Completion, bool, error) {
 	return c, found, nil
 }
 
-func (*world) Parked(string, bool, uint64, int) (page projections.Page[projections.Parked], _ error) {
-	return page, nil
+func (w *world) Parked(string, bool, uint64, int) (projections.Page[projections.Parked], error) {
+	return projections.Page[projections.Parked]{Items: w.parked}, nil
 }
 
 func (w *world) Await(ctx context.Context, _, id string) (projections.Completion, error) {
