@@ -40,6 +40,9 @@ func TestEscalationThatNobodyAnswers(t *testing.T) {
 		button := job.Intervention{Verb: job.AskForPerson, Customer: &job.Customer{Sender: zelda, Baggage: events.Baggage{ReplyTo: zelda}}}
 		r.must(r.intervene(button))
 		r.must(r.intervene(button))
+		if by := r.jobs()[0].By; by != "" {
+			r.t.Errorf("%s has taken it up", by)
+		}
 		r.chat(zelda, "anybody?")
 		r.Advance(4 * time.Minute)
 		r.wantChat("hello", willAnswer)
@@ -113,6 +116,37 @@ func TestEscalationsCountAsJobs(t *testing.T) {
 		if reply := string(r.completion("help").Reply); !strings.Contains(reply, "which is the limit") {
 			r.t.Errorf("the tool gives %s", reply)
 		}
-		r.take() // an operator is not held to it
+		r.take()                                                      // an operator is not held to it
+		r.must(r.intervene(job.Intervention{Verb: job.AskForPerson})) // a person has it, so this asks for nothing
+	})
+}
+
+func TestAnAgentThatResumesMayEscalate(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.chat(zelda, "ask", callAsk, callEscalate)
+		r.must(r.decide(r.jobs()[0].ID(), job.Answer))
+		r.wantRan("ask", "ask+")
+		if !slices.ContainsFunc(r.jobs(), job.Taken) {
+			r.t.Errorf("the visitor got %q", r.transcript(zelda))
+		}
+	})
+}
+
+// It could withdraw a job that it is told of. The pause has the question resume while the escalation is still open.
+func TestTheAgentIsNotToldOfATakingAsAnOpenJob(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.chat(zelda, "ask", callAsk)
+		question := r.jobs()[0].ID()
+		r.chat(zelda, "help", callEscalate)
+		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.Advance(time.Second)
+		r.must(r.decide(question, job.Answer))
+		r.Advance(time.Second)
+		r.giveBack()
+		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.wantRan("ask", "help", "ask+", "help+")
+		if open := r.requests()[2].OpenJobs; len(open) > 0 {
+			r.t.Errorf("it is told of %+v", open)
+		}
 	})
 }

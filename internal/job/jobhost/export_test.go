@@ -4,15 +4,35 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 var (
 	TellOthers     = (*Deps).tellOthers
 	DropUnfinished = (*Deps).dropUnfinished
+	MessageOf      = (*Deps).messageOf
 )
 
 // StoreNew writes the first version of a job of a seat that is up.
 func (h *Host) StoreNew(ctx context.Context, j job.Record) error {
 	_, err := h.of(j.Handle).store(ctx, j, "")
 	return err
+}
+
+// FloorsInUse returns for how many conversations a seat that is up has a floor.
+func (h *Host) FloorsInUse(handle string) int {
+	all := &h.of(handle).floors
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return len(all.inUse)
+}
+
+// CreateInTurn stores the job that a turn has asked for.
+func (h *Host) CreateInTurn(ctx context.Context, j job.Record) error {
+	return (&attempt{seat: h.of(j.Handle)}).createInTurn(ctx, j)
+}
+
+// Restore reads the context from which a job resumes.
+func (h *Host) Restore(ctx context.Context, j job.Record) error {
+	return (&attempt{seat: h.of(j.Handle), turn: &turn.Turn{}}).restore(ctx, j)
 }

@@ -3,82 +3,18 @@ package jobhost_test
 import (
 	"context"
 	"errors"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/refusal"
-	"github.com/seat-tenure/tenure/seat/seattest"
-	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
-
-// floorHost is a Host of the seat dev, which has no turns and at most one job. Its writes wait until mayWrite is closed.
-type floorHost struct {
-	*jobhost.Host
-	jobhost.Records
-	jobhost.Turns
-	t        *testing.T
-	stored   atomic.Pointer[job.Record]
-	mayWrite chan struct{}
-	onRead   func() // may be nil
-	episodes []events.EpisodeRecorded
-}
-
-func withFloorHost(t *testing.T, test func(*floorHost)) {
-	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		f, established := seattest.New(t, 15*time.Second), make(chan struct{})
-		leveltest.Raise(t, f.Conn)
-		close(established)
-		h := &floorHost{t: t, mayWrite: make(chan struct{})}
-		h.Host = jobhost.New(jobhost.Deps{
-			Store: f.Conn, Shell: f.Op, Records: h, Turns: h, Worker: &turn.Worker{}, Log: (&seattest.Records{}).Logger(),
-			Company: func() company.Company { return company.Company{} }, Changed: func(string) {},
-		})
-		held := part.Held{Established: established}
-		held.Tenure.Lease = events.SeatLease("dev")
-		if err := h.Up(t.Context(), held); err != nil {
-			t.Fatal(err)
-		}
-		defer h.down()
-		test(h)
-	})
-}
-
-func (h *floorHost) down() { _ = h.Down(h.t.Context(), "dev", part.Fenced) }
-
-func (h *floorHost) Jobs(string) []*job.Record {
-	if h.onRead != nil {
-		h.onRead()
-	}
-	if j := h.stored.Load(); j != nil {
-		return []*job.Record{j}
-	}
-	return nil
-}
-
-func (h *floorHost) StoreJob(ctx context.Context, j job.Record, _ string) (uint64, error) {
-	select {
-	case <-h.mayWrite:
-	case <-ctx.Done():
-		return 0, events.ErrUnknown
-	}
-	h.stored.Store(&j)
-	return 1, nil
-}
-
-func (h *floorHost) Episodes(string, string) []events.EpisodeRecorded         { return h.episodes }
-func (*floorHost) StopTaken(context.Context, string, string) ([]string, bool) { return nil, false }
-func (*floorHost) CallsFor(string, []string) []tool.Past                      { return nil }
 
 // beside runs fn until it ends or blocks.
 func beside(fn func() error) <-chan error {
@@ -90,7 +26,7 @@ func beside(fn func() error) <-chan error {
 
 func (h *floorHost) take(ctx context.Context) <-chan error {
 	return beside(func() error {
-		_, err := h.Intervene(ctx, "dev", 0, job.Intervention{Verb: job.Take, Conversation: "c", By: "ada", Customer: &job.Customer{}})
+		_, err := h.Intervene(ctx, "dev", 1, job.Intervention{Verb: job.Take, Conversation: "c", By: "ada", Customer: &job.Customer{}})
 		return err
 	})
 }
@@ -118,6 +54,9 @@ func TestATakingWaitsForTheCallsThatAreBeingRecorded(t *testing.T) {
 		if err := errors.Join(<-slow, <-second, <-taking); err != nil || !h.Taken("dev", "c") {
 			h.t.Errorf("taken: %t; %v", h.Taken("dev", "c"), err)
 		}
+		if n := h.FloorsInUse("dev"); n > 0 {
+			h.t.Errorf("%d floors are left over", n)
+		}
 	})
 }
 
@@ -134,6 +73,9 @@ func TestACallWaitsForTheTakingThatIsBeingStored(t *testing.T) {
 		here, elsewhere := h.call("c", atOnce), h.call("other", atOnce)
 		if len(elsewhere) == 0 {
 			h.t.Error("another conversation waits too")
+		}
+		if h.UnlessTaken(ctx, "dev", "c", atOnce) == nil || h.UnlessTaken(ctx, "dev", "other", atOnce) != nil {
+			h.t.Error("a context that has ended must end the wait, and nothing else")
 		}
 		close(h.mayWrite)
 		if err, other := <-here, <-elsewhere; !errors.Is(err, job.ErrTaken) || other != nil {
@@ -172,6 +114,7 @@ func TestAHostWithoutTheSeatFindsTakingsInTheLog(t *testing.T) {
 		if h.UnlessTaken(ctx, "dev", zelda, atOnce) == nil {
 			r.t.Error("a post began although the log cannot be read")
 		}
+		r.must(nil, h.UnlessTaken(ctx, "dev", "", atOnce)) // nobody can take that
 	})
 }
 
@@ -198,8 +141,12 @@ func TestADryRunStoresNothing(t *testing.T) {
 		close(h.mayWrite)
 		for _, verb := range []job.Verb{job.Take, job.GiveBack} {
 			before, in := h.stored.Load(), job.Intervention{Verb: verb, Conversation: "c", By: "ada", Customer: &job.Customer{}, DryRun: true}
-			if _, err := h.Intervene(h.t.Context(), "dev", 0, in); !errors.Is(err, commands.ErrDryRun) || h.stored.Load() != before {
+			if _, err := h.Intervene(h.t.Context(), "dev", 1, in); !errors.Is(err, commands.ErrDryRun) || h.stored.Load() != before {
 				h.t.Errorf("%s gives %v, and leaves %+v", verb, err, h.stored.Load())
+			}
+			in.DryRun = false
+			if _, err := h.Intervene(commands.DryRun(h.t.Context()), "dev", 1, in); !errors.Is(err, commands.ErrDryRun) {
+				h.t.Errorf("%s in the context of a dry run gives %v", verb, err)
 			}
 			if err := <-h.take(h.t.Context()); err != nil {
 				h.t.Fatal(err)
@@ -212,6 +159,65 @@ func TestOnlyTheHolderIntervenes(t *testing.T) {
 	withFloorHost(t, func(h *floorHost) {
 		if _, err := h.Intervene(h.t.Context(), "dev", 7, job.Intervention{Verb: job.Take, Conversation: "c"}); !refusal.Is(err, refusal.HolderUnavailable) {
 			h.t.Errorf("at another epoch it gives %v", err)
+		}
+		h.refuses = turn.ErrFenced
+		if err := <-h.take(h.t.Context()); !refusal.Is(err, refusal.HolderUnavailable) {
+			h.t.Errorf("behind a newer holder's fence it gives %v", err)
+		}
+		h.put(takenBy("ada"))
+		h.down()
+		_, undecided := h.Decide(h.t.Context(), "dev", 1, job.Decision{})
+		kept, _ := h.Keep(h.t.Context(), arrival("m", 1))
+		if err := <-h.take(h.t.Context()); !refusal.Is(err, refusal.HolderUnavailable) || !refusal.Is(undecided, refusal.HolderUnavailable) || kept {
+			h.t.Errorf("without the seat it gives %v and %v, and keeps mail: %t", err, undecided, kept)
+		}
+	})
+}
+
+func TestOnlyAnEscalationWaitsForTheCallsThatAreBeingRecorded(t *testing.T) {
+	question := job.Record{Handle: "dev", Key: events.RowKey("q"), Kind: events.JobQuestion, State: events.JobWaiting, Conversation: "c"}
+	for _, j := range []job.Record{takenBy(""), question} {
+		withJobs(t, string(j.Kind), func(h *floorHost) {
+			recorded := make(chan error)
+			slow := h.call("c", func() error { return <-recorded })
+			created := beside(func() error { return h.CreateInTurn(h.t.Context(), j) })
+			waited := len(created) == 0
+			close(recorded)
+			if err := errors.Join(<-slow, <-created); err != nil || waited != (j.Taking != nil) {
+				h.t.Errorf("it has waited: %t; %v", waited, err)
+			}
+		})
+	}
+}
+
+func TestOnlyALaunchIsPutOffByATaking(t *testing.T) {
+	for name, c := range map[string]struct {
+		conversation string
+		state, want  events.JobState
+	}{
+		"a launch":           {"c", events.JobRunning, events.JobReady},
+		"a launch elsewhere": {"d", events.JobRunning, events.JobRunning},
+		"a question":         {"c", events.JobWaiting, events.JobWaiting},
+	} {
+		withJobs(t, name, func(h *floorHost) {
+			j := job.Record{Handle: "dev", Key: events.RowKey("j"), Kind: events.JobSandbox, State: c.state, Conversation: c.conversation}
+			if err := h.CreateInTurn(h.t.Context(), j); err != nil || h.stored.Load().State != c.want {
+				h.t.Errorf("it stores %+v; %v", h.stored.Load(), err)
+			}
+		}, takenBy("ada"))
+	}
+}
+
+// The jobs that an earlier tenure has read may be none of the seat's, so its refusal means nothing.
+func TestAnInterventionThatOutlastsItsTenureIsToBeRepeated(t *testing.T) {
+	withJobs(t, "", func(h *floorHost) {
+		h.afterFirstRead(func() {
+			if err := h.Up(h.t.Context(), part.Held{Tenure: floorTenure}); err != nil {
+				h.t.Error(err)
+			}
+		})
+		if _, err := h.intervene(job.Intervention{Verb: job.Take}); !refusal.Is(err, refusal.HolderUnavailable) {
+			h.t.Errorf("got %v", err)
 		}
 	})
 }

@@ -46,7 +46,7 @@ func (h *Host) Intervene(ctx context.Context, handle string, epoch uint64, in jo
 			r.Position, err = s.intervene(life, in)
 			return err
 		})
-		if r.err == nil && in.Verb != job.GiveBack && !in.KeepAgent && taking(s.jobs(), in.Conversation) != nil {
+		if r.err == nil && !in.KeepAgent && taking(s.jobs(), in.Conversation) != nil {
 			r.UnderWay = s.stopAgent(life, in.Conversation)
 		}
 		done <- r
@@ -92,7 +92,7 @@ func (s *seat) intervene(ctx context.Context, in job.Intervention) (position uin
 		}
 	}
 	position, err = s.update(ctx, open.Key, func(j job.Record) (_ job.Record, changed bool, err error) {
-		if j.Kind == "" && fresh.Kind != "" {
+		if fresh.Kind != "" { // nobody else knows its key
 			j, changed = fresh, true
 		} else if !job.Taken(j) {
 			return j, false, refusal.New(refusal.WrongState, "the conversation has just returned to the agent; try again")

@@ -97,7 +97,7 @@ func (h *Host) Keep(ctx context.Context, a job.Arrival) (kept bool, _ error) {
 		return false, nil
 	}
 	_, err = s.update(ctx, claimant.Key, func(j job.Record) (job.Record, bool, error) {
-		kept = j.Taking != nil && j.Conversation != ""
+		kept = j.Conversation != ""
 		if !kept { // it has just expired, or was erased
 			return j, false, nil
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
 )
 
 // inThread sends mail of some sender into zelda's conversation.
@@ -115,5 +116,25 @@ func TestAnswerHoldsWhateverTheBrokersClockSays(t *testing.T) {
 		r.giveBack()
 		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
 		r.wantRan("hello")
+	})
+}
+
+func TestTheFilesOfKeptMailAreNeededUntilItIsInTheInbox(t *testing.T) {
+	withRig(t, 15*time.Second, func(r *rig) {
+		release := r.holdAt(events.TaskAssigned, "my bill")
+		want := func(n int) {
+			if files, err := (jobhost.Reader{Store: r.Conn}).Attachments(t.Context(), "dev"); err != nil || len(files) != n {
+				t.Errorf("it needs %+v, want %d files; %v", files, n, err)
+			}
+		}
+		r.chat(zelda, "help", callEscalate)
+		r.reply("Yes?")
+		file := events.Attachment{Name: "bill.pdf", Type: "application/pdf", Bytes: 3, Digest: events.Digest("pdf")}
+		r.post(events.Mail{ID: "bill", Conversation: zelda, Data: asJSON("my bill"), Attachments: []events.Attachment{file}})
+		want(1)
+		r.giveBack()
+		want(1)
+		release()
+		want(0)
 	})
 }

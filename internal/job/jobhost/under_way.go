@@ -43,9 +43,6 @@ func (s *seat) stopAgent(ctx context.Context, conversation string) (all []job.Un
 			mail = append(mail, job.FinishedID(j.ID()))
 		}
 	}
-	if len(mail) == 0 {
-		return all
-	}
 	for _, c := range s.Turns.CallsFor(s.handle(), mail) {
 		switch to := (events.OutsideCall{Tool: c.Tool, Args: c.Args}).Recipient(); {
 		case c.Outcome == events.CallUnknown:
