@@ -109,7 +109,7 @@ func (q queryResolver) SenderBlocks(ctx context.Context) ([]*model.SenderBlock, 
 // BlockSender has a sender's mail dropped.
 func (m mutationResolver) BlockSender(ctx context.Context, id string) (*model.SenderBlock, error) {
 	c, _ := m.deps.Company.Company()
-	if role, known := c.Role(id); known && role.Kind == company.Agent {
+	if role, _ := c.Role(id); role.Kind == company.Agent {
 		return nil, model.Badf("id", "it is a seat, which `tenure seat pause` stops; name the sender as her mail does, such as email:ada@example.org")
 	}
 	return m.setBlock(ctx, id, true)

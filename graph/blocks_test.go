@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -26,9 +27,15 @@ func (plainBlocks) Digest(_ context.Context, sender string) (string, error) {
 	return events.RowKey(sender), nil
 }
 
-func (plainBlocks) Set(_ context.Context, digest string, _ bool, _ string) error {
-	if digest == events.RowKey("lost") {
+func (plainBlocks) Set(ctx context.Context, digest string, _ bool, _ string) error {
+	switch digest {
+	case events.RowKey("lost"):
 		return events.ErrUnknown
+	case events.RowKey("broken"):
+		return io.ErrUnexpectedEOF
+	case events.RowKey("slow"):
+		<-ctx.Done()
+		return ctx.Err()
 	}
 	return nil
 }
@@ -47,12 +54,31 @@ func TestBlocksAnswer(t *testing.T) {
 		`{ senderBlock(id: "a\nb") { blocked } }`:                          "without control characters",
 		`mutation { blockSender(id: "old") { blocked } }`:                  "NEEDS_UPGRADE",
 		`mutation { blockSender(id: "ada") { blocked } }`:                  "it is a seat",
+		`mutation { blockSender(id: "zoe") { digest } }`:                   events.RowKey("zoe"),
+		`mutation { blockSender(id: "broken") { blocked } }`:               "INTERNAL",
 		`mutation { unblockSender(id: "lost") { blocked } }`:               `"outcome":"unknown"`,
 	} {
 		if got := post(graph.New(deps), request(query, nil)); !strings.Contains(got.Raw, want) {
 			t.Errorf("%s: got %s, want %s", query, got.Raw, want)
 		}
 	}
+}
+
+// plainViews has no more than a projections.Reader must have.
+type plainViews struct{ *world }
+
+func (v plainViews) View(ctx context.Context, fn func(projections.Reader) error) error {
+	return v.world.View(ctx, func(r projections.Reader) error { return fn(struct{ projections.Reader }{r}) })
+}
+
+func TestBlocksThatAreNotKnown(t *testing.T) {
+	atDesk(t, "", "admin", func(d *desk) {
+		d.want(`{ senderBlock(id: "spam") { blocked } }`, "only a running node has the key")
+		d.deps.Blocks = plainBlocks{}
+		d.want(`mutation { blockSender(id: "slow") { blocked } }`, `"outcome":"unknown"`)
+		d.deps.Views = plainViews{d.w}
+		d.want(`{ senderBlocks { digest } }`, "does not list blocked senders")
+	})
 }
 
 func TestBlocksAreBounded(t *testing.T) {
@@ -91,5 +117,33 @@ func TestTheExportOfASenderIsForAdmins(t *testing.T) {
 		if w.Code != c.want || (w.Body.String() == "all of kim") != (c.want == http.StatusOK) {
 			t.Errorf("%s sends %s: got %d %s, want %d", c.role, c.body, w.Code, w.Body, c.want)
 		}
+	}
+}
+
+// A caller must not take the beginning of an archive for all of it.
+func TestAnExportOfASenderThatFails(t *testing.T) {
+	failAfter := func(written string) func(context.Context, io.Writer, string) error {
+		return func(_ context.Context, w io.Writer, _ string) error {
+			if written != "" {
+				io.WriteString(w, written)
+			}
+			return io.ErrUnexpectedEOF
+		}
+	}
+	for name, c := range map[string]struct {
+		export func(context.Context, io.Writer, string) error
+		want   int // 0 if the answer breaks off
+	}{"no node runs": {nil, http.StatusForbidden}, "at once": {failAfter(""), http.StatusInternalServerError}, "midway": {failAfter("PK"), 0}} {
+		deps := acme(t).deps(t)
+		deps.ExportSender = c.export
+		w := httptest.NewRecorder()
+		func() {
+			defer func() {
+				if brokeOff := recover() != nil; brokeOff != (c.want == 0) || !brokeOff && w.Code != c.want {
+					t.Errorf("%s: got %d %s; it broke off: %t", name, w.Code, w.Body, brokeOff)
+				}
+			}()
+			graph.New(deps).ServeHTTP(w, asAnn(httptest.NewRequest(http.MethodPost, "http://localhost/senders/export", strings.NewReader(`{"id":"kim"}`))))
+		}()
 	}
 }

@@ -211,7 +211,7 @@ func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status
 	out := &model.ConversationStatus{
 		Handle: s.Handle, Conversation: text(s.Key), EventID: text(s.Mail), Customer: text(s.Customer), CustomerName: text(s.Name), Channel: s.Channel,
 		State: upperCase[model.ConversationState](s.State), At: s.At, Summary: s.Summary, Job: text(s.Job), OpenKnown: openKnown,
-		Unanswered: []*model.Message{}, Question: text(s.Question), Taking: taking, MayReply: s.Key != "" && mayReply(ctx, s.Handle, taking != nil),
+		Unanswered: []*model.Message{}, Question: text(s.Question), Taking: taking, MayReply: s.Key != "" && mayReply(ctx, taking != nil),
 	}
 	if s.LastTurn > 0 {
 		out.LastTurn = new(model.Position(s.LastTurn))
@@ -237,7 +237,7 @@ func (r conversationResolver) Turns(ctx context.Context, c *model.ConversationSt
 	size, badSize := pageUpTo(maxTurns, first, 20)
 	before, badCursor := positionBefore(cursorTurn, after)
 	beforeRecord, notOlder := positionBefore(cursorOlderTurn, after)
-	if after != nil && notOlder == nil {
+	if notOlder == nil {
 		badCursor = nil
 	}
 	if err := cmp.Or(badSize, badCursor); err != nil {

@@ -148,9 +148,9 @@ func (q queryResolver) isWithCaller(ctx context.Context, s *job.Summary) bool {
 }
 
 // mayReply reports whether the caller may reply in a conversation that she can see.
-func mayReply(ctx context.Context, handle string, taken bool) bool {
+func mayReply(ctx context.Context, taken bool) bool {
 	who := principalOf(ctx)
-	return who.Seats.Has(handle) && (who.Has(identity.Operate) || who.Has(identity.Decide) && taken)
+	return who.Has(identity.Operate) || who.Has(identity.Decide) && taken
 }
 
 func takingCosts(c *generated.ComplexityRoot) {

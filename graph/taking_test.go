@@ -5,19 +5,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/erasure/erased"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/projections"
-	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
 // withPeople returns a company with people, in which the caller ann has that role.
@@ -137,21 +132,73 @@ func TestWhoMayReadAndAnswerAConversation(t *testing.T) {
 		"it is somebody else's":      {"decide", "ada", "c", taking("zoe", "ops"), hidden},
 		"it has returned":            {"decide", "ada", "c", job.Return(hers, "", start), hidden},
 		"it has an approval of hers": {"decide", "ada", "c", pay, hidden},
+		"it has lapsed":              {"decide", "ada", "c", job.Lapse(taking("ann", ""), "1h", start), hidden},
 		"a reader":                   {"read", "ada", "c", taking("zoe", "zoe"), `{"mayReply":false,"taking":{"person":"zoe","waitingSince":null,"returnsAt":null}}`},
 		"an operator":                {"operate", "ada", "c", pay, `{"mayReply":true,"taking":null}`},
 		"an escalation": {"operate", "ada", "c", taking("zoe", ""),
 			`{"mayReply":true,"taking":{"person":"zoe","waitingSince":"2030-01-02T03:04:05Z","returnsAt":"2030-01-02T04:04:05Z"}}`},
 	} {
-		synctest.Test(t, func(t *testing.T) {
-			w, deps := withPeople(t, c.role)
-			deps.Views, deps.Jobs = nestedViews{w}, listedJob{soleJob{j: c.j}}
-			store := seattest.New(t, time.Minute).Conn
-			deps.Conversations = conversation.NewIndex(conversation.Options{
-				Store: store, Erasures: &erased.Turns{Store: store}, Log: deps.Log, Records: func() (time.Duration, bool) { return 0, false },
-			})
+		atDesk(t, name, c.role, func(d *desk) {
+			d.jobs.all = []*job.Record{&c.j}
 			query := fmt.Sprintf(`{ conversation(handle: %q, conversation: %q) { mayReply taking { person waitingSince returnsAt } } }`, c.handle, c.key)
-			if got := post(graph.New(deps), request(query, nil)); string(got.Data) != `{"conversation":`+c.want+`}` || len(got.Errors) > 0 {
-				t.Errorf("%s: got %s, want %s", name, got.Raw, c.want)
+			d.want(query, `^{"data":{"conversation":`+c.want+`}`)
+		})
+	}
+}
+
+func TestConversationsInWhichSheCannotReply(t *testing.T) {
+	atDesk(t, "of another seat", "operate seats=bob", func(d *desk) {
+		d.take("ada", "c", "ann")
+		d.want(ofC(`mayReply`), "FORBIDDEN")
+		d.want(`{ findConversations { edges { node { mayReply } } } }`, `"edges":\[\]`)
+	})
+	atDesk(t, "mail without one", "operate", func(d *desk) {
+		d.wait(mailIn("", "m"))
+		d.want(`{ conversation(handle: "ada", eventId: "m") { mayReply } }`, `"mayReply":false`)
+	})
+	atDesk(t, "it has just returned", "decide", func(d *desk) {
+		d.take("ada", "c", "ann")
+		d.jobs.returned = true
+		d.want(ofC(`mayReply`), `"mayReply":false`)
+	})
+}
+
+func TestAnEscalationOfARemovedSeatDoesNotReturn(t *testing.T) {
+	atDesk(t, "", "read", func(d *desk) {
+		j := d.take("ada", "c", "zoe")
+		*j, d.w.company = job.Escalate(*j, start), &company.Company{}
+		d.want(ofC(`taking { escalated returnsAt }`), `{"escalated":true,"returnsAt":null}`)
+	})
+}
+
+// The holder has not read waiting mail yet. A taken chat has one customer, whom it knows.
+func TestATakingBringsTheAddressOfWaitingMail(t *testing.T) {
+	for name, c := range map[string]struct {
+		role, key string
+		setUp     func(d *desk, key string)
+		told      bool
+	}{
+		"mail waits":             {"operate", "web:c", func(*desk, string) {}, true},
+		"she only decides":       {"decide", "web:c", func(*desk, string) {}, true},
+		"another seat's is hers": {"operate", "web:c", func(d *desk, key string) { d.take("bob", key, "zoe") }, true},
+		"a person has the chat":  {"operate", "web:c", func(d *desk, key string) { d.take("ada", key, "zoe") }, false},
+		"or the e-mail thread":   {"operate", "email:c", func(d *desk, key string) { d.take("ada", key, "zoe") }, false},
+		"or a shared one":        {"operate", "c", func(d *desk, key string) { d.take("ada", key, "zoe") }, true},
+		"a person had it":        {"operate", "web:c", func(d *desk, key string) { j := d.take("ada", key, "zoe"); *j = job.Return(*j, "", start) }, true},
+		"this node has no jobs":  {"operate", "web:c", func(d *desk, _ string) { d.deps.Jobs = nil }, true},
+		"nothing is kept of it":  {"operate", "web:c", func(d *desk, _ string) { d.inbox.waiting = nil }, false},
+	} {
+		atDesk(t, name, c.role, func(d *desk) {
+			hers := mailIn(c.key, "hers")
+			hers.Baggage.ReplyTo = "chat:kim"
+			d.wait(hers)
+			d.wait(mailIn(c.key, "an operator's"))
+			d.take("ada", "d", "zoe")
+			c.setUp(d, c.key)
+			call := map[string]string{"operate": `takeConversation(`, "decide": `replyToConversation(text: "Hi", `}[c.role]
+			d.want(`mutation { `+call+`handle: "ada", conversation: "`+c.key+`") { __typename } }`, "Accepted")
+			if got := d.w.ops[0].(graph.Intervene).Customer; (got != nil) != c.told || got != nil && (got.Baggage.ReplyTo != "chat:kim" || !got.Waits) {
+				d.t.Errorf("the holder is told of %+v", got)
 			}
 		})
 	}
