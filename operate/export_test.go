@@ -36,3 +36,9 @@ func LogCommand(ctx context.Context, log *slog.Logger, conversation string) {
 	nothing := func(context.Context, graph.Act, busArgs) (graph.Done, error) { return graph.Done{}, nil }
 	_, _ = o.here(ctx, "seat-stop", nothing, graph.Act{Actor: "ops"}, busArgs{Handle: "desk", Conversation: conversation})
 }
+
+// InterveneWithNothing carries out the command of a node that has sent no intervention.
+func (o *Operator) InterveneWithNothing(ctx context.Context) error {
+	_, err := o.interveneHere(ctx, graph.Act{}, busArgs{})
+	return err
+}

@@ -31,6 +31,30 @@ func (w *waitingApproval) Decide(context.Context, string, uint64, job.Decision) 
 	return 1, nil
 }
 
+// holderOfDev returns the operator of the node that holds the seat dev. If raised, the fleet has the highest level.
+func holderOfDev(t *testing.T, raised bool) *operate.Operator {
+	t.Helper()
+	f := seattest.New(t, time.Minute)
+	f.Seats("dev")
+	if raised {
+		leveltest.Raise(t, f.Conn)
+	}
+	self := f.Boot("a")
+	shell := commands.New(seattest.NewLog(f.Conn), f.Conn.Subjects(), self)
+	old := func(uint64) (time.Duration, bool) { return time.Hour, true }
+	if _, err := shell.Claim(t.Context(), events.SeatLease("dev"), commands.Claim{TTL: time.Minute, Protocol: 4}, old); err != nil {
+		t.Fatal(err)
+	}
+	c, err := company.Parse("company.yaml", []byte(`{company: {name: Acme}, roles: [{handle: dev, runner: {echo: {}}}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &operate.Operator{Deps: operate.Deps{
+		Self: self, Store: f.Conn, Shell: shell, Now: clock.FromTime, Log: new(seattest.Records).Logger(),
+		Company: func() (company.Company, bool) { return c, true },
+	}}
+}
+
 func TestOnlyAChangedCallNeedsLevelFour(t *testing.T) {
 	for _, c := range []struct {
 		verb    job.Verb
@@ -43,21 +67,9 @@ func TestOnlyAChangedCallNeedsLevelFour(t *testing.T) {
 		{job.Approve, false, "call shop__refund once, then", 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			f, jobs := seattest.New(t, time.Minute), &waitingApproval{}
-			f.Seats("dev")
-			if c.raised {
-				leveltest.Raise(t, f.Conn)
-			}
-			self := f.Boot("a")
-			shell := commands.New(seattest.NewLog(f.Conn), f.Conn.Subjects(), self)
-			old := func(uint64) (time.Duration, bool) { return time.Hour, true }
-			if _, err := shell.Claim(t.Context(), events.SeatLease("dev"), commands.Claim{TTL: time.Minute, Protocol: 4}, old); err != nil {
-				t.Fatal(err)
-			}
-			o := operate.Operator{Deps: operate.Deps{
-				Self: self, Store: f.Conn, Shell: shell, Jobs: jobs, Now: clock.FromTime, Log: new(seattest.Records).Logger(),
-				Company: func() (company.Company, bool) { return company.Company{}, true },
-			}}
+			jobs := &waitingApproval{}
+			o := holderOfDev(t, c.raised)
+			o.Jobs = jobs
 			done, err := o.Operate(t.Context(), graph.Act{Actor: "ann"}, graph.DecideJob{ID: "job-1", Verb: string(c.verb), Text: `{"eur":50}`})
 			if got := fmt.Sprint(done.Would, err); !strings.Contains(got, c.want) || jobs.decided != c.decided {
 				t.Errorf("%+v: got %s, after %d decisions", c, got, jobs.decided)

@@ -222,3 +222,9 @@ func (g *Given) WithProviders(env map[string]string, transport http.RoundTripper
 func AddRunner(key string, construct func(*Node, company.Role) turn.Runner) {
 	constructors[key] = func(r runners, role company.Role) turn.Runner { return construct(r.n, role) }
 }
+
+// AdoptRestore is the step of a node's start that discards its copies of a log that was restored since.
+func AdoptRestore(ctx context.Context, store broker.Store, dir string) error {
+	m := &machine{Given: Given{Config: config.Config{DataDir: dir}, Store: store, Log: slog.New(slog.DiscardHandler)}}
+	return m.adoptRestore(ctx)
+}

@@ -1,6 +1,7 @@
 package turn_test
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -16,20 +18,27 @@ import (
 func TestWaitingMailOfABlockedSenderRunsNoTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fleetOf(t)
+		leveltest.Raise(t, f.Conn)
 		for _, m := range []events.Mail{
 			{ID: "before", Sender: "site:lee", Conversation: "c"},
 			{ID: "spam", Sender: "site:spam", Conversation: "c"},
 			{ID: "after", Sender: "site:lee", Conversation: "c"},
-			{ID: "alone", Sender: "site:spam"},
+			{ID: "alone", Sender: "site:spam", Baggage: events.Baggage{ReplyTo: "chat:spam"}},
 			{ID: "begun", Sender: "site:spam", Baggage: events.Baggage{Chain: "of a colleague", Hops: 1}},
+			{ID: "result", Sender: "site:spam", Type: events.JobFinished},
 		} {
-			m.Handle, m.Mailbox, m.Type, m.Time, m.Data = "dev", events.Inbox, events.TaskAssigned, time.Now(), []byte(`{}`)
+			m.Handle, m.Mailbox, m.Type, m.Time, m.Data = "dev", events.Inbox, cmp.Or(m.Type, events.TaskAssigned), time.Now(), []byte(`{}`)
 			if _, err := f.Op.Send(t.Context(), m); err != nil {
 				t.Fatal(err)
 			}
 		}
 		var known atomic.Bool
 		d := sit(t, f, &agent{}, func(w *turn.Worker) {
+			w.Takes, w.Ledger = func(string) bool { return true }, &stumbling{Ledger: w.Ledger}
+			w.Deliver = func(_ context.Context, d turn.Delivery) (time.Time, error) {
+				t.Errorf("it posts to %s", d.ReplyTo)
+				return time.Time{}, nil
+			}
 			w.Blocked = func(_ context.Context, sender string) (bool, error) {
 				if !known.Load() {
 					return false, events.ErrUnavailable
@@ -43,7 +52,7 @@ func TestWaitingMailOfABlockedSenderRunsNoTurn(t *testing.T) {
 		}
 		known.Store(true)
 		f.Advance(time.Minute)
-		if got := d.agent.ids(); !slices.Equal(got, []string{"before", "begun"}) {
+		if got := d.agent.ids(); !slices.Equal(got, []string{"before", "begun", "result"}) {
 			t.Errorf("turns began with %q", got)
 		}
 		if c, _ := completed(t, f, "after"); !slices.Equal(c.EventIDs, []string{"before", "after"}) {
@@ -77,6 +86,20 @@ func TestBlockingLeavesACompletionAsItIs(t *testing.T) {
 		second, _ := completed(t, f, "second")
 		if first.Outcome != events.OutcomeDone || second.Outcome != events.OutcomeStopped || len(d.agent.ids()) != 1 {
 			t.Errorf("the mail ended as %q and %q, after the turns %q", first.Outcome, second.Outcome, d.agent.ids())
+		}
+	})
+}
+
+func TestBlockedMailIsDroppedAlsoWhereTurnsAreNotLedgered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := fleetOf(t)
+		sayIn(t, f, "c", "m")
+		d := sit(t, f, &agent{}, func(w *turn.Worker) {
+			w.Ledger, w.Blocked = w.Reflecting(nil, nil).Ledger, func(context.Context, string) (bool, error) { return true, nil }
+		})
+		f.Advance(time.Minute)
+		if c := cursor(t, f); len(d.agent.ids())+len(c.Open) > 0 || c.Read == 0 {
+			t.Errorf("turns began with %q, and the cursor is %+v", d.agent.ids(), c)
 		}
 	})
 }

@@ -13,8 +13,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -50,7 +53,7 @@ func (j *takenJobs) Keep(_ context.Context, a job.Arrival) (bool, error) {
 	}
 	if next := j.failures[id]; len(next) > 0 {
 		j.failures[id] = next[1:]
-		return false, next[0]
+		return next[0] != nil, next[0] // an error says that it may not be kept
 	}
 	j.kept = append(j.kept, id+map[bool]string{true: " stopped"}[a.Stopped]+map[bool]string{true: " acted"}[a.Acted])
 	return true, nil
@@ -85,7 +88,7 @@ type helpDesk struct {
 }
 
 // atHelpDesk runs a test with each of the two loops that serve a seat. The mail with these ids waits in "c" until open is called.
-func atHelpDesk(t *testing.T, waiting []string, test func(t *testing.T, d helpDesk)) {
+func atHelpDesk(t *testing.T, waiting []string, test func(t *testing.T, d helpDesk), with ...func(*turn.Worker)) {
 	t.Helper()
 	for _, n := range []int{1, 2} {
 		t.Run(fmt.Sprint("concurrency ", n), func(t *testing.T) {
@@ -93,6 +96,9 @@ func atHelpDesk(t *testing.T, waiting []string, test func(t *testing.T, d helpDe
 				d := helpDesk{jobs: &takenJobs{}, memory: &recorder{}}
 				d.desk = sit(t, fleetOf(t), &agent{}, func(w *turn.Worker) {
 					w.Jobs, w.Memory, w.Concurrency = d.jobs, d.memory, func(string) int { return n }
+					for _, change := range with {
+						change(w)
+					}
 				})
 				d.admit(errStale)
 				synctest.Wait()
@@ -107,6 +113,15 @@ func atHelpDesk(t *testing.T, waiting []string, test func(t *testing.T, d helpDe
 }
 
 func (d helpDesk) open() { d.admit(nil); d.pass() }
+
+// decide has a job of "c" resume.
+func (d helpDesk) decide() {
+	decision := events.Mail{Handle: "dev", Mailbox: events.Control, ID: "job", Type: "decided", Conversation: "c", Time: time.Now(), Data: json.RawMessage(`{}`)}
+	if _, err := d.f.Op.Send(d.t.Context(), decision); err != nil {
+		d.t.Fatal(err)
+	}
+	d.open()
+}
 
 func (d helpDesk) pass() {
 	for range 6 {
@@ -187,6 +202,10 @@ func TestATakingStopsTheTurnOfItsConversation(t *testing.T) {
 				if mail, runs := d.inboxes.StopTaken(ctx, "dev", "c"); !slices.Equal(mail, []string{"m"}) || runs {
 					t.Errorf("it has stopped %q, which still runs: %t", mail, runs)
 				}
+				synctest.Wait()
+				if c.kept == "m" && len(d.jobs.kept) > 0 {
+					t.Error("its mail was read again without a backoff")
+				}
 				d.pass()
 				d.want("m", c.kept)
 			})
@@ -223,11 +242,7 @@ func TestAResumeMakesItsApprovedCallAndThenWaits(t *testing.T) {
 			_, err := call(tool.NameSend, json.RawMessage(`{"to":"ops","data":"x"}`))
 			return err
 		}
-		decision := events.Mail{Handle: "dev", Mailbox: events.Control, ID: "job", Type: "decided", Conversation: "c", Time: time.Now(), Data: json.RawMessage(`{}`)}
-		if _, err := d.f.Op.Send(t.Context(), decision); err != nil {
-			t.Fatal(err)
-		}
-		d.open()
+		d.decide()
 		d.want("")
 		if calls, n := d.memory.calls, d.jobs.deferred.Load(); len(calls) != 1 || calls[0].Outcome != events.CallMade || n != 1 {
 			t.Errorf("it made %+v, and was deferred %d times", calls, n)
@@ -246,11 +261,26 @@ func TestARepeatEndsTheBatchAfterATaking(t *testing.T) {
 	}
 }
 
+func TestARepeatEndsNoBatchWhereNobodyCanTakeAConversation(t *testing.T) {
+	atHelpDesk(t, []string{"a", "a", "b"}, func(_ *testing.T, d helpDesk) {
+		d.open()
+		d.want("a+b")
+	}, func(w *turn.Worker) { w.Jobs = nil })
+}
+
 func TestAStoppedTurnsQuestionDoesNotStandForNewerMail(t *testing.T) {
-	for turns, waiting := range map[string][]string{"": {"a"}, "a+b": {"a", "b"}} {
-		atHelpDesk(t, waiting, func(t *testing.T, d helpDesk) {
+	for _, c := range []struct {
+		turns             string
+		waiting, askedFor []string
+	}{
+		{"", []string{"a"}, []string{"a"}},
+		{"a+b", []string{"a", "b"}, []string{"a"}},
+		{"", []string{"a", "b"}, nil}, // a memory need not say for which mail
+	} {
+		turns := c.turns
+		atHelpDesk(t, c.waiting, func(t *testing.T, d helpDesk) {
 			d.memory.first, d.memory.calls = []string{"a"}, []tool.Past{
-				{Tool: tool.NameAsk, Outcome: events.CallMade, Args: json.RawMessage(`{"to":"ops"}`), Value: json.RawMessage(`{"id":"q"}`), Mail: []string{"a"}},
+				{Tool: tool.NameAsk, Outcome: events.CallMade, Args: json.RawMessage(`{"to":"ops"}`), Value: json.RawMessage(`{"id":"q"}`), Mail: c.askedFor},
 			}
 			d.open()
 			d.want(turns)
@@ -279,4 +309,113 @@ func TestStoppingATurnOfASeatThatIsNotHere(t *testing.T) {
 			t.Errorf("got %q, %t", mail, runs)
 		}
 	})
+}
+
+func TestAResumeThatCannotRunAgainIsNotDeferred(t *testing.T) {
+	for name, opened := range map[string]error{"its job has ended": turn.ErrJobEnded, "its agent may have acted": nil} {
+		t.Run(name, func(t *testing.T) {
+			atHelpDesk(t, nil, func(t *testing.T, d helpDesk) {
+				d.agent.acts = true
+				d.agent.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+					d.jobs.taken.Store(true)
+					return turn.Reply{JSON: json.RawMessage(`"done"`)}, nil
+				})
+				d.jobs.open = func(context.Context, func(string, json.RawMessage) (tool.Past, error)) error {
+					d.jobs.taken.Store(opened != nil)
+					return opened
+				}
+				d.decide()
+				if n := d.jobs.deferred.Load(); n > 0 || !d.jobs.taken.Load() {
+					t.Errorf("it was deferred %d times; taken: %t", n, d.jobs.taken.Load())
+				}
+			})
+		})
+	}
+}
+
+// A model would otherwise go on from its recorded steps, without what the person has written since.
+func TestTheRecordOfATakenTurnIsFinal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, jobs := fleetOf(t), &takenJobs{}
+		leveltest.Raise(t, f.Conn)
+		d := sit(t, f, &agent{}, func(w *turn.Worker) {
+			w.Jobs, w.Records = jobs, &turn.Records{Writer: steps.NewWriter(f.Op, w.Log), Revision: func() (uint64, bool) { return 1, true }}
+			go w.Records.Writer.Run(t.Context())
+		})
+		d.agent.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+			jobs.taken.Store(true)
+			return turn.Reply{}, nil
+		})
+		sayIn(t, f, "c", "m")
+		f.Advance(10 * time.Second)
+		var last events.TurnStep
+		for _, r := range f.History(events.StreamTurns) {
+			if e, ok := r.Event.(events.TurnRecorded); ok {
+				last = e.Steps[len(e.Steps)-1]
+			}
+		}
+		if last.Outcome != string(turn.EndMadeWay) || !last.Final {
+			t.Errorf("it ends with %+v", last)
+		}
+	})
+}
+
+// noSettlements is a cursor that refuses them.
+type noSettlements struct{ turn.Cursors }
+
+func (noSettlements) Settle(context.Context, *commands.Mailbox, commands.Settlement) error {
+	return errors.New("no")
+}
+
+func TestNothingIsParkedBehindKeptMailThatCannotBeSettled(t *testing.T) {
+	atHelpDesk(t, []string{"kept", "no-room"}, func(t *testing.T, d helpDesk) {
+		d.jobs.taken.Store(true)
+		d.jobs.failures = map[string][]error{"no-room": {job.ErrFull}}
+		d.open()
+		if got := parked(d.f); len(got) > 0 {
+			t.Errorf("parked: %+v", got)
+		}
+	}, func(w *turn.Worker) { w.Cursors = noSettlements{w.Cursors} })
+}
+
+// stumbling is a ledger whose first write fails.
+type stumbling struct {
+	turn.Ledger
+	failed atomic.Bool
+}
+
+func (l *stumbling) Park(ctx context.Context, t commands.Tenure, p events.MailParked) error {
+	if !l.failed.Swap(true) {
+		return events.ErrUnavailable
+	}
+	return l.Ledger.Park(ctx, t, p)
+}
+
+func (l *stumbling) Complete(ctx context.Context, t commands.Tenure, c events.TurnCompleted) error {
+	if !l.failed.Swap(true) {
+		return events.ErrUnavailable
+	}
+	return l.Ledger.Complete(ctx, t, c)
+}
+
+// Parked mail with a reply address stays open until its apology is posted.
+func TestMailThatFindsNoRoomIsParkedInOrder(t *testing.T) {
+	posted := func(context.Context, turn.Delivery) (time.Time, error) { return time.Time{}, nil }
+	atHelpDesk(t, nil, func(t *testing.T, d helpDesk) {
+		for _, id := range []string{"a", "b"} {
+			m := events.Mail{Handle: "dev", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Conversation: "c", Time: time.Now(), Data: []byte(`{}`)}
+			m.Baggage.ReplyTo = "chat:kim"
+			if _, err := d.f.Op.Send(t.Context(), m); err != nil {
+				t.Fatal(err)
+			}
+		}
+		synctest.Wait()
+		d.jobs.taken.Store(true)
+		d.jobs.failures = map[string][]error{"a": {job.ErrFull, job.ErrFull}, "b": {job.ErrFull, job.ErrFull}}
+		d.open()
+		d.want("")
+		if got := parked(d.f); len(got) != 2 || got[0].EventID != "a" {
+			t.Errorf("parked: %+v", got)
+		}
+	}, func(w *turn.Worker) { w.Deliver, w.Ledger = posted, &stumbling{Ledger: w.Ledger} })
 }

@@ -50,6 +50,7 @@ func TestConversationCommands(t *testing.T) {
 		"escapes":       {"show desk k", []string{shown(`a\n\u001b[2J`, "UNKNOWN")}, exit.Fine, "delivery not known\n    a\n    \"\\x1b[2J\"", ""},
 		"unknown":       {"show desk k", []string{nothing, nothing, `{"data":{"message":{}}}`}, exit.Failed, "has no conversation", ""},
 		"an older node": {"show desk k", []string{`{"data":{"conversation":{}}}`, nothing, `{"data":{"message":null}}`}, exit.Failed, "too old", ""},
+		"no schema":     {"show desk k", []string{nothing, nothing, `{"errors":[{"message":"no"}]}`}, exit.Failed, "has no conversation", ""},
 	} {
 		node := newRecordedNode(t)
 		for _, body := range tc.replies {
@@ -66,14 +67,40 @@ func TestConversationCommands(t *testing.T) {
 }
 
 func TestSendSaysWhoHasTheConversation(t *testing.T) {
-	node := newRecordedNode(t)
-	node.replies = []reply{{200, `{"data":{"sendMessage":{"id":"m","mailSequence":"7"}}}`, false}}
-	for range 50 { // each answer serves both of the questions that are asked in turn
-		node.replies = append(node.replies, reply{200, `{"data":{"waitingMail":{"edges":[]},"conversation":{"taking":{"person":"ada"}}}}`, false})
+	const taken = `"conversation":{"taking":{"person":"ada"}}`
+	for name, tc := range map[string]struct {
+		flags, data string
+		said        int
+	}{
+		"it is kept":               {"--conversation k", `"waitingMail":{"edges":[]},` + taken, 2},
+		"it is still in the inbox": {"--conversation k", `"waitingMail":{"edges":[{"node":{"position":"7"}}]},` + taken, 0},
+		"the inbox is not known":   {"--conversation k", taken, 0},
+		"nobody has it":            {"--conversation k", `"waitingMail":{"edges":[]}`, 0},
+		"it has no conversation":   {"", `"waitingMail":{"edges":[]},` + taken, 0},
+	} {
+		node := newRecordedNode(t)
+		node.replies = []reply{{200, `{"data":{"sendMessage":{"id":"m","mailSequence":"7"}}}`, false}}
+		for range 50 { // each answer serves both of the questions that are asked in turn
+			node.replies = append(node.replies, reply{200, `{"data":{` + tc.data + `}}`, false})
+		}
+		var out bytes.Buffer
+		code := program().run(t.Context(), strings.Fields("--addr "+node.server.URL+" send desk --data 1 --wait=1ms "+tc.flags), strings.NewReader(""), &out, &out)
+		if code != exit.TimedOut || strings.Count(out.String(), "who has its conversation") != tc.said || strings.Count(out.String(), "waits for ada") != tc.said {
+			t.Errorf("%s: exit code %d:\n%s", name, code, &out)
+		}
 	}
+}
+
+func TestSendEndsWellOnceThePersonHasAnswered(t *testing.T) {
+	node := newRecordedNode(t)
+	node.replies = slices.Concat(
+		[]reply{{200, `{"data":{"sendMessage":{"id":"m","mailSequence":"7"}}}`, false}},
+		slices.Repeat([]reply{{200, `{"data":{"waitingMail":{"edges":[]},"conversation":{"taking":{"person":"ada"}}}}`, false}}, 4),
+		slices.Repeat([]reply{{200, `{"data":{"completion":{"outcome":"done"}}}`, false}}, 4),
+	)
 	var out bytes.Buffer
-	code := program().run(t.Context(), strings.Fields("--addr "+node.server.URL+" send desk --conversation k --data 1 --wait=1ms"), strings.NewReader(""), &out, &out)
-	if code != exit.TimedOut || strings.Count(out.String(), "waits for ada, who has its conversation") != 2 {
+	code := program().run(t.Context(), strings.Fields("--addr "+node.server.URL+" send desk --conversation k --data 1 --wait=10m"), strings.NewReader(""), &out, &out)
+	if code != exit.Fine || !strings.Contains(out.String(), "waits for ada") {
 		t.Errorf("exit code %d:\n%s", code, &out)
 	}
 }

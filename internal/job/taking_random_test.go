@@ -116,7 +116,8 @@ func (p *play) keep(m events.JobMessage, stopped bool) bool {
 // serve ends the turn, or else reads one mail.
 func (p *play) serve() {
 	if m := p.turn; m != nil {
-		if p.turn = nil; p.stopped {
+		p.turn = nil
+		if p.stopped {
 			p.keep(*m, true)
 			return
 		}
@@ -131,7 +132,8 @@ func (p *play) serve() {
 		return
 	}
 	m := p.inbox[0]
-	if p.inbox = p.inbox[1:]; p.ledger[m.ID] != "" || p.keep(m, false) {
+	p.inbox = p.inbox[1:]
+	if p.ledger[m.ID] != "" || p.keep(m, false) {
 		return
 	}
 	if p.taken() || m.ID <= p.answeredUpTo {
@@ -175,7 +177,8 @@ func (p *play) work(j *job.Record) {
 		*j = job.End(*j, events.JobCompleted, "", p.now())
 	default:
 		if m := job.Message(*j, e.N); e.Kind == job.Transcribe && !m.IsReply() && p.ledger[m.ID] == "" {
-			if p.ledger[m.ID] = "person"; m.ID > p.answeredUpTo {
+			p.ledger[m.ID] = "person"
+			if m.ID > p.answeredUpTo {
 				p.fail("%s is lost: it came after the last reply, and counts as answered", m.ID)
 			}
 		}

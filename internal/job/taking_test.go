@@ -138,6 +138,7 @@ func TestClaimant(t *testing.T) {
 		"the same, read after its own":       {j: resent, m: copyAt(2, 9), claimed: true, repeated: true},
 		"a repeat of mail that was answered": {j: settled(returned(replied(keeping(takenBy("ada"), mailAt(1)), 1))), m: copyAt(1, 9), claimed: true, repeated: true},
 		"the copy":                           {j: resent, m: copyAt(2, 20)},
+		"the copy, behind answered mail":     {j: resentUpTo(returned(keeping(settled(replied(keeping(takenBy("ada"), mailAt(1)), 1)), mailAt(2))), 10), m: copyAt(2, 10)},
 		"stored before the last copy":        {j: resent, m: mailAt(15), claimed: true},
 		"stored after the last copy":         {j: resent, m: mailAt(21)},
 	} {
@@ -146,6 +147,24 @@ func TestClaimant(t *testing.T) {
 		claimed := job.Claimant(all, c.m, c.stopped) != nil
 		if _, added, _ := job.Keep(c.j, c.m); claimed != c.claimed || added == c.repeated {
 			t.Errorf("%s: claimed is %t, and Keep adds it: %t", name, claimed, added)
+		}
+	}
+}
+
+func TestACopyWaitsForEarlierMailOfAnotherTaking(t *testing.T) {
+	earlier, own := returned(keeping(takenBy("ada"), mailAt(1))), resentUpTo(returned(keeping(takenBy("ada"), mailAt(2))), 20)
+	for name, c := range map[string]struct {
+		earlier job.Record
+		waits   bool
+	}{
+		"it is not sent yet":    {earlier, true},
+		"it was sent behind it": {resentUpTo(earlier, 21), true},
+		"it was sent before it": {resentUpTo(earlier, 19), false},
+	} {
+		m := copyAt(2, 20)
+		m.Place = 2
+		if got := job.Claimant([]*job.Record{&own, &c.earlier}, m, false); (got != nil) != c.waits || got == &own {
+			t.Errorf("%s: it is claimed by %+v", name, got)
 		}
 	}
 }
@@ -234,7 +253,7 @@ func TestOnlyAnUnansweredEscalationLapsesAndCounts(t *testing.T) {
 		if overdue != c.waits || counts != c.waits || button != c.button || job.Overdue(c.j, time.Hour, now.Add(time.Minute)) {
 			t.Errorf("%s: overdue is %t, counts %t, by the button %t", name, overdue, counts, button)
 		}
-		if back := returned(c.j); job.Taken(c.j) && (job.Taken(back) || job.Open(back) != c.resumes) {
+		if back := job.Lapse(c.j, "1h", now); job.Taken(c.j) && (job.Taken(back) || job.Open(back) != c.resumes) {
 			t.Errorf("%s: after its return it is %s", name, back.State)
 		}
 	}
@@ -300,7 +319,11 @@ func TestAFullTakingFitsOneMessageOfTheBroker(t *testing.T) {
 			j = settled(replied(j, math.MaxInt64+n))
 		}
 	}
+	j.Brief = job.Text("short")
 	stored, parts := job.Split(j)
+	if len(stored.Brief.Parts) > 0 {
+		t.Error("a short value has left the record")
+	}
 	data, err := json.Marshal(stored)
 	if err != nil || len(data) > 1<<19 || j.Taking.Count != 303 {
 		t.Errorf("after %d messages the record has %d bytes; %v", j.Taking.Count, len(data), err)
@@ -383,6 +406,12 @@ func TestOtherJobsAreNoTakings(t *testing.T) {
 	if !job.Overdue(question, time.Hour, now.Add(time.Hour)) {
 		t.Error("a question never lapses")
 	}
+	if _, changed := job.Rewind(question, 0); changed || job.Summarize(question, "").Record().Taking != nil {
+		t.Error("a question has a taking")
+	}
+	if j := job.Summarize(takenBy("bob"), "").Record(); j.By != "bob" || j.Taking == nil {
+		t.Errorf("a summary has lost who gave the conversation: %+v", j)
+	}
 	if !job.Summarize(takenBy("ada"), "").Taken() || job.Summarize(returned(takenBy("ada")), "").Taken() {
 		t.Error("a summary does not say who has the conversation")
 	}
@@ -395,6 +424,25 @@ func TestATakingForgetsThePositionsOfAnEarlierMAIL(t *testing.T) {
 		got, _, _ = job.Keep(got, events.JobMessage{ID: "m", Seq: 3})
 		if changed != stale || job.Unanswered(job.Message(got, 2)) != stale {
 			t.Errorf("with MAIL at %d, changed is %t and it has %+v", end, changed, got.Taking)
+		}
+	}
+}
+
+func TestIsReplyID(t *testing.T) {
+	j := job.Record{Key: events.RowKey("j"), Taking: &events.JobTaking{}}
+	for id, want := range map[string]bool{job.NextReplyID(j): true, job.FinishedID(j.ID()): false, "order.1.reply": false} {
+		if job.IsReplyID(id) != want {
+			t.Errorf("%s: want %t", id, want)
+		}
+	}
+}
+
+func TestASuccessorGoesOnWhereItsTakingIs(t *testing.T) {
+	for _, j := range []job.Record{takenBy("bob"), takenBy(""), replied(keeping(takenBy(""), mailAt(1)), 1)} {
+		next := job.Successor(j, job.Customer{Sender: "lee"}, now.Add(time.Minute))
+		same := next.To == j.To && next.By == j.By && next.Since.Equal(j.Since) && next.Taking.Answer == j.Taking.Answer && job.Counts(next) == job.Counts(j)
+		if !same || !job.Taken(next) || next.Key == j.Key || next.Sender != "lee" || len(job.Owed(next))+len(job.Messages(next)) > 0 {
+			t.Errorf("%+v is followed by %+v", j, next)
 		}
 	}
 }

@@ -128,6 +128,7 @@ func TestEachMessageIsListedOnce(t *testing.T) {
 		"its reply is owed":       {dialogue.Facts{Before: 1, Turns: []dialogue.Turn{answered}, Open: []dialogue.OpenMail{{Mail: mail}}}, "CUSTOMER help ; AGENT yes SENDING"},
 		"it has just completed":   {dialogue.Facts{Turns: []dialogue.Turn{answered}}, "CUSTOMER help ; AGENT yes SENDING"},
 		"it is settled":           {dialogue.Facts{Before: 1, Turns: []dialogue.Turn{answered}}, "CUSTOMER help ; AGENT yes NOT_SENT"},
+		"not all mail was read":   {dialogue.Facts{Before: 1, Turns: []dialogue.Turn{answered}, Partial: true}, "CUSTOMER help ; AGENT yes UNKNOWN"},
 		"an old suspended turn":   {dialogue.Facts{Turns: []dialogue.Turn{suspended}}, "CUSTOMER hel "},
 		"the result of a job":     {dialogue.Facts{Before: 1, Turns: []dialogue.Turn{turn(events.Mail{ID: "j", Type: events.JobFinished}, "", `"ok"`)}}, "AGENT ok NOT_SENT"},
 		"only a job has the text": {dialogue.Facts{Turns: []dialogue.Turn{turn(mail, "ada", ""), turn(reply, "ada", "")}, Jobs: []dialogue.Job{taking}}, "CUSTOMER help ; PERSON here SENDING"},

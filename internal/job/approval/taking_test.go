@@ -24,6 +24,9 @@ roles:
 	if got := approval.Rights(c, pay); got.Decider != "ada" || len(got.Deputies) != 1 {
 		t.Errorf("an approval has the rights %+v", got)
 	}
+	if got := approval.Rights(c, job.Record{Handle: "support", Kind: events.JobConversation}); len(got.Deputies) > 0 {
+		t.Errorf("a taking that is not known to be an escalation has the rights %+v", got)
+	}
 	for name, x := range map[string]struct {
 		seat, to, by, want string
 		deputies           []string
