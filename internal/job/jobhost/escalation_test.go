@@ -116,8 +116,7 @@ func TestEscalationsCountAsJobs(t *testing.T) {
 		if reply := string(r.completion("help").Reply); !strings.Contains(reply, "which is the limit") {
 			r.t.Errorf("the tool gives %s", reply)
 		}
-		r.take()                                                      // an operator is not held to it
-		r.must(r.intervene(job.Intervention{Verb: job.AskForPerson})) // a person has it, so this asks for nothing
+		r.take() // an operator is not held to it
 	})
 }
 

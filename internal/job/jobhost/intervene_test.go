@@ -2,6 +2,7 @@ package jobhost_test
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -207,4 +208,23 @@ func TestWhenAReplyGoesToMailThatIsNotReadYet(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTheButtonNeedsNoRoomWhereAPersonIsAlready(t *testing.T) {
+	withJobs(t, "", func(h *floorHost) {
+		for n := range job.MaxOpen {
+			h.put(job.Record{Key: strconv.Itoa(n), Kind: events.JobQuestion, State: events.JobWaiting})
+		}
+		if _, err := h.intervene(job.Intervention{Verb: job.AskForPerson}); err != nil {
+			h.t.Error(err)
+		}
+	}, takenBy("ada"))
+}
+
+func TestAnUnknownConversationCannotBeGivenBack(t *testing.T) {
+	withJobs(t, "", func(h *floorHost) {
+		if _, err := h.intervene(job.Intervention{Verb: job.GiveBack}); !refusal.Is(err, refusal.UnknownConversation) {
+			h.t.Errorf("got %v", err)
+		}
+	})
 }
