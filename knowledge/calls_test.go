@@ -33,6 +33,27 @@ func TestFinishedCallsOfABusyTurn(t *testing.T) {
 	}
 }
 
+func TestCallsInAThread(t *testing.T) {
+	t.Parallel()
+	h := &history{}
+	for i, thread := range []string{"ines", "", "otto", "ines"} {
+		call := events.OutsideCall{Run: "r", Number: i + 1, Tool: "shop__order", Same: fmt.Sprint(i), EventIDs: []string{fmt.Sprint("m", i)}, Thread: thread}
+		e := events.CallBegun{RowBody: events.RowBody{Handle: "dev", Origin: told}, OutsideCall: call}
+		_, e.Key, _ = call.ID().Split()
+		h.add(e)
+		h.Calls("m0") // so the later ones join a lookup that exists
+	}
+	for thread, want := range map[string]string{"ines": "023", "": "2"} {
+		got := ""
+		for _, c := range h.CallsIn(thread, []string{"m2"}) {
+			got += c.Same
+		}
+		if got != want {
+			t.Errorf("%q has the calls %s, want %s", thread, got, want)
+		}
+	}
+}
+
 // An erasure changes neither whether a call is known to be made, nor that its record goes once the work is done.
 func TestBlankedCalls(t *testing.T) {
 	t.Parallel()

@@ -50,6 +50,12 @@ type till struct {
 // atTill runs a test with each scheduler. It begins when the call is under way.
 func atTill(t *testing.T, keys string, test func(*testing.T, *till)) {
 	t.Helper()
+	atTillIn(t, "ines", keys, test)
+}
+
+// atTillIn is atTill with the order in that conversation.
+func atTillIn(t *testing.T, conversation, keys string, test func(*testing.T, *till)) {
+	t.Helper()
 	t.Parallel()
 	for name, concurrency := range map[string]int{"serial": 1, "lanes": 4} {
 		t.Run(name, func(t *testing.T) {
@@ -63,7 +69,7 @@ func atTill(t *testing.T, keys string, test func(*testing.T, *till)) {
 				}
 				s.first = s.boot("a")
 				s.Until(func() bool { return len(s.first.Held()) == 1 })
-				sayIn(t, s.Fleet, "ines", "order")
+				sayIn(t, s.Fleet, conversation, "order")
 				if strings.Contains(keys, "approve") {
 					s.approve()
 				}
@@ -293,6 +299,19 @@ func TestMailWaitsForTheCallOfAJobInItsConversation(t *testing.T) {
 		}
 		s.Advance(payTimeout)
 		s.Until(func() bool { return s.done("thanks") })
+	})
+}
+
+func TestMailWithoutAConversationWaitsForNoOtherCall(t *testing.T) {
+	atTillIn(t, "", withKey, func(t *testing.T, s *till) {
+		s.first.Kill()
+		b := s.boot("b")
+		s.Until(func() bool { return b.Log.Count("turn_waits_for_call") > 0 })
+		sayIn(t, s.Fleet, "", "hello")
+		s.Advance(2 * time.Second)
+		if !s.done("hello") {
+			t.Error("it waits")
+		}
 	})
 }
 
