@@ -12,7 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
-	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
@@ -71,9 +70,6 @@ func (q queryResolver) FindConversations(ctx context.Context, handle *string, st
 		Edges: []*model.ConversationStatusEdge{}, OpenKnown: known,
 		Working: found.Open[outcome.Working], Waiting: found.Open[outcome.Waiting], Queued: found.Open[outcome.Queued],
 	}
-	if out.Answered, err = q.countAnswered(ctx, query.Seats); err != nil {
-		return nil, err
-	}
 	var cursors []string
 	for _, item := range found.Items {
 		node, err := q.conversationOf(ctx, item.Status, known)
@@ -92,21 +88,6 @@ func (q queryResolver) FindConversations(ctx context.Context, handle *string, st
 		out.PageInfo.EndCursor = new(cursorOf(cursorConversation, string(found.Next)))
 	}
 	return out, nil
-}
-
-// countAnswered counts the conversations that are with a person who owes no answer.
-func (q queryResolver) countAnswered(ctx context.Context, seats func(string) bool) (n int, _ error) {
-	if q.deps.Jobs == nil || !selects(ctx, "answered") {
-		return 0, nil
-	}
-	all, err := jobinfo.Summaries(ctx, q.deps.Jobs)
-	hersOnly := callerOf(ctx).role == RoleDecide
-	for _, s := range all {
-		if s.Taken() && s.Taking.WaitingSince.IsZero() && seats(s.Handle) && (!hersOnly || q.isWithCaller(ctx, s)) {
-			n++
-		}
-	}
-	return n, err
 }
 
 func conversationQuery(ctx context.Context, handle *string, state *model.ConversationState, channel, search *string, first *int, after *string) (conversation.Query, error) {

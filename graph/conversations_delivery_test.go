@@ -67,24 +67,26 @@ func TestDeliveryOfAConversation(t *testing.T) {
 	}
 }
 
-func TestAnsweredConversationsAreCounted(t *testing.T) {
-	for _, c := range []struct {
-		role, to, by string
-		want         int
+func TestJobsInWhichAPersonHasToAct(t *testing.T) {
+	taking := func(to, by string) job.Record {
+		return job.NewTaking("ada", events.RowKey("j"), "c", job.Customer{}, to, by, start)
+	}
+	payment := func(state events.JobState) job.Record { j := waitingPayment(); j.State = state; return j }
+	for name, c := range map[string]struct {
+		j    job.Record
+		want int
 	}{
-		{"read", "zoe", "zoe", 1},
-		{"read", "zoe", "ops", 0}, // she owes an answer
-		{"read seats=bob", "zoe", "zoe", 0},
-		{"decide", "zoe", "zoe", 0},
-		{"decide", "ann", "ann", 1},
+		"she owes an answer": {taking("zoe", "ops"), 1},
+		"she owes none":      {taking("zoe", "zoe"), 0},
+		"an approval":        {payment(events.JobWaiting), 1},
+		"a stuck job":        {payment(events.JobStuck), 1},
+		"a decided job":      {payment(events.JobReady), 0},
 	} {
-		synctest.Test(t, func(t *testing.T) {
-			_, deps := withConversations(t, c.role)
-			deps.Jobs = listedJob{soleJob{j: job.NewTaking("ada", events.RowKey("j"), "c", job.Customer{}, c.to, c.by, start)}}
-			got := post(graph.New(deps), request(`{ findConversations(state: WAITING, first: 1) { answered } }`, nil))
-			if string(got.Data) != fmt.Sprintf(`{"findConversations":{"answered":%d}}`, c.want) {
-				t.Errorf("%+v: got %s", c, got.Raw)
-			}
-		})
+		_, deps := withPeople(t, "read")
+		deps.Jobs = listedJob{soleJob{j: c.j}}
+		got := post(graph.New(deps), request(`{ jobsForPeople { totalCount } }`, nil))
+		if string(got.Data) != fmt.Sprintf(`{"jobsForPeople":{"totalCount":%d}}`, c.want) {
+			t.Errorf("%s: got %s", name, got.Raw)
+		}
 	}
 }

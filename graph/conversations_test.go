@@ -48,10 +48,10 @@ func TestAReaderFindsAllConversations(t *testing.T) {
 		d.wait(mailIn("queued", "m"))
 		d.complete(mailIn("c", "n"), "yes")
 		d.posts["n "] = events.ReplyPosted{}
-		const query = `{ findConversations(handle: "ada") { queued answered edges { node { conversation delivery } } } }`
-		d.want(query, `"queued":1,"answered":1,.*{"conversation":"c","delivery":"DELIVERED"}`)
+		const query = `{ findConversations(handle: "ada") { queued edges { node { conversation delivery } } } }`
+		d.want(query, `"queued":1,.*{"conversation":"c","delivery":"DELIVERED"}`)
 		d.deps.Jobs = nil
-		d.want(query, `"queued":1,"answered":0,`)
+		d.want(query, `"queued":1,`)
 	})
 }
 

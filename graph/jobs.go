@@ -9,6 +9,7 @@ import (
 
 	"github.com/99designs/gqlgen/graphql"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -71,6 +72,25 @@ func jobOrder(s *job.Summary) string { return fmt.Sprintf("%020d%s", s.Created.U
 
 // Jobs lists jobs, newest first.
 func (q queryResolver) Jobs(ctx context.Context, handle, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) (*model.JobConnection, error) {
+	return q.listJobs(ctx, handle, first, after, func(c company.Company, s *job.Summary) bool {
+		return (kind == nil || strings.EqualFold(string(*kind), string(s.Kind))) &&
+			(len(states) == 0 || slices.ContainsFunc(states, func(state model.JobState) bool { return strings.EqualFold(string(state), string(s.State)) })) &&
+			(to == nil || approval.IsFor(c, s.Record(), *to))
+	})
+}
+
+// JobsForPeople lists the jobs in which a person has to act, newest first.
+func (q queryResolver) JobsForPeople(ctx context.Context, handle *string, first *int, after *string) (*model.JobConnection, error) {
+	return q.listJobs(ctx, handle, first, after, func(_ company.Company, s *job.Summary) bool {
+		if s.Taken() {
+			return !s.Taking.WaitingSince.IsZero()
+		}
+		return s.State == events.JobWaiting || s.State == events.JobStuck
+	})
+}
+
+// listJobs returns a page of the wanted jobs that the caller may see.
+func (q queryResolver) listJobs(ctx context.Context, handle *string, first *int, after *string, wanted func(company.Company, *job.Summary) bool) (*model.JobConnection, error) {
 	size, badSize := pageSize(first, 50)
 	before, badCursor := keyOf(cursorJob, after)
 	if err := cmp.Or(badSize, badCursor); err != nil {
@@ -86,10 +106,7 @@ func (q queryResolver) Jobs(ctx context.Context, handle, to *string, kind *model
 	}
 	r := q.jobReader(ctx)
 	matches := func(s *job.Summary) bool {
-		return r.Sees(s.Record()) &&
-			(handle == nil || *handle == s.Handle) && (kind == nil || strings.EqualFold(string(*kind), string(s.Kind))) &&
-			(len(states) == 0 || slices.ContainsFunc(states, func(state model.JobState) bool { return strings.EqualFold(string(state), string(s.State)) })) &&
-			(to == nil || approval.IsFor(r.Company, s.Record(), *to))
+		return r.Sees(s.Record()) && (handle == nil || *handle == s.Handle) && wanted(r.Company, s)
 	}
 	all, err := jobinfo.Summaries(ctx, q.deps.Jobs)
 	if err != nil {
@@ -308,6 +325,9 @@ func (m mutationResolver) decideJob(ctx context.Context, op DecideJob, reason *s
 func jobCosts(c *generated.ComplexityRoot) {
 	c.Query.Jobs = func(child int, _, _ *string, _ *model.JobKind, _ []model.JobState, first *int, _ *string) int {
 		return listCost(child+costLogRead, first, 50) + 2*costMail // the first one reads every record
+	}
+	c.Query.JobsForPeople = func(child int, _ *string, first *int, _ *string) int {
+		return c.Query.Jobs(child, nil, nil, nil, nil, first, nil)
 	}
 	c.Query.Job = func(child int, _ string) int { return child + costReply }
 	c.Job.Background = func(child int) int { return child + costReply }

@@ -34,7 +34,7 @@ var rootRules = map[string][]rule{
 	"Query": {
 		{ofNobody, 0, "asOf caller __schema __type"},
 		{filtered, RoleSend, "completion lastCompletion"},
-		{filtered, RoleDecide, "jobs job jobLog findConversations"},
+		{filtered, RoleDecide, "jobs jobsForPeople job jobLog findConversations"},
 		{ofSeat, RoleDecide, "conversation"}, // its resolver shows her only those that are with her
 		{filtered, 0, "seats usage"},
 		{ofSeat, 0, `seat holderAt tenures events turns attempts turnRecord mailbox sagas waitingMail parkedMail parkedContent

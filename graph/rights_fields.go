@@ -29,7 +29,7 @@ var openFields = map[string]string{
 	"ConversationMessage":          "id author from fromName at text attachments delivery why waitsForPerson eventId",
 	"Taking":                       "job person by escalated reason since waitingSince returnsAt",
 	"UnderWay":                     "kind id text",
-	"ConversationStatusConnection": "edges pageInfo working waiting answered queued openKnown",
+	"ConversationStatusConnection": "edges pageInfo working waiting queued openKnown",
 	"ConversationStatusEdge":       "cursor node",
 	"Attachment":                   "name type bytes leftOut path",
 	"Message":                      "id type from fromName at data attachments state why parked",

@@ -79,7 +79,7 @@ var routeProbes = map[string][]string{
 const showsOthers = `Query.seat Query.seats Query.tenures Query.events Query.completion Query.lastCompletion Query.turns
 	Query.attempts Query.turnRecord Query.waitingMail Query.parkedMail Query.parkedContent Query.memory Query.memoryRow Query.recall
 	Query.conversations Query.conversation Query.findConversations
-	Query.usage Query.jobs Query.job Query.company Query.schedules Mutation.approveJob Mutation.approveChangedJob
+	Query.usage Query.jobs Query.jobsForPeople Query.job Query.company Query.schedules Mutation.approveJob Mutation.approveChangedJob
 	Mutation.cancelJob Mutation.sendMessage Subscription.events Subscription.previews`
 
 // TestRightsMatrix makes every request as every kind of principal: for its own data, for others', and with the two mixed.

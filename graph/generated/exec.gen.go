@@ -274,7 +274,6 @@ type ComplexityRoot struct {
 	}
 
 	ConversationStatusConnection struct {
-		Answered  func(childComplexity int) int
 		Edges     func(childComplexity int) int
 		OpenKnown func(childComplexity int) int
 		PageInfo  func(childComplexity int) int
@@ -960,6 +959,7 @@ type ComplexityRoot struct {
 		Job               func(childComplexity int, id string) int
 		JobLog            func(childComplexity int, id string) int
 		Jobs              func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
+		JobsForPeople     func(childComplexity int, handle *string, first *int, after *string) int
 		LastCompletion    func(childComplexity int, handle string, eventID string) int
 		LogServers        func(childComplexity int) int
 		Mailbox           func(childComplexity int, handle string) int
@@ -1543,6 +1543,7 @@ type QueryResolver interface {
 	CheckCall(ctx context.Context, handle string, tool string, arguments string, requester *model.RequesterInput) (*model.CallCheck, error)
 	Calls(ctx context.Context, handle string, outcomes []model.CallOutcome, first *int, after *string) (*model.CallConnection, error)
 	Jobs(ctx context.Context, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) (*model.JobConnection, error)
+	JobsForPeople(ctx context.Context, handle *string, first *int, after *string) (*model.JobConnection, error)
 	Job(ctx context.Context, id string) (*model.Job, error)
 	JobLog(ctx context.Context, id string) (*string, error)
 	MemoryOverview(ctx context.Context, first *int, after *string) (*model.MemoryOverviewConnection, error)
@@ -2555,12 +2556,6 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.ConversationStatus.Unanswered(childComplexity), true
 
-	case "ConversationStatusConnection.answered":
-		if e.ComplexityRoot.ConversationStatusConnection.Answered == nil {
-			break
-		}
-
-		return e.ComplexityRoot.ConversationStatusConnection.Answered(childComplexity), true
 	case "ConversationStatusConnection.edges":
 		if e.ComplexityRoot.ConversationStatusConnection.Edges == nil {
 			break
@@ -5807,6 +5802,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Jobs(childComplexity, args["handle"].(*string), args["to"].(*string), args["kind"].(*model.JobKind), args["states"].([]model.JobState), args["first"].(*int), args["after"].(*string)), true
+	case "Query.jobsForPeople":
+		if e.ComplexityRoot.Query.JobsForPeople == nil {
+			break
+		}
+
+		args, err := ec.field_Query_jobsForPeople_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.JobsForPeople(childComplexity, args["handle"].(*string), args["first"].(*int), args["after"].(*string)), true
 	case "Query.lastCompletion":
 		if e.ComplexityRoot.Query.LastCompletion == nil {
 			break
@@ -8358,6 +8364,15 @@ type Query {
     "Cursor after which the list goes on."
     after: String
   ): JobConnection!
+  "The jobs in which a person has to act, newest first: those that are WAITING or STUCK, without the conversations in which she owes no answer."
+  jobsForPeople(
+    "Only the jobs of this seat."
+    handle: ID
+    "How many, as in jobs."
+    first: Int = 50
+    "Cursor after which the list goes on."
+    after: String
+  ): JobConnection!
   "One job; null if there is none, or its record has expired."
   job(
     "Id of the job."
@@ -9933,7 +9948,7 @@ type ConversationStatus {
   openKnown: Boolean!
   "The beginning of the customer's newest message; null when that is not kept."
   question: String
-  "What became of its last reply, if its state is DONE: that state says nothing of delivery. An agent's answer to mail without a reply address does not count. Null in other states, and if its newest three turns have no reply; in the web chat, e-mail and Slack it is then UNKNOWN if there are older turns."
+  "What became of its last reply, if its state is DONE: that state says nothing of delivery. An agent's answer to mail without a reply address does not count. Null in other states, and if its newest three turns have no reply; in the web chat, e-mail and Slack it is then UNKNOWN if there are older turns, as it is once its completions have expired."
   delivery: Delivery
   "Null unless a person has it. Then its state is WAITING."
   taking: Taking
@@ -10085,8 +10100,6 @@ type ConversationStatusConnection {
   working: Int!
   "How many wait for a person."
   waiting: Int!
-  "How many conversations of these seats are with a person who owes no answer."
-  answered: Int!
   "How many wait for a turn."
   queued: Int!
   "As in ConversationStatus. If it is false, the counts may be too low."
@@ -12073,8 +12086,6 @@ func (ec *executionContext) childFields_ConversationStatusConnection(ctx context
 		return ec.fieldContext_ConversationStatusConnection_working(ctx, field)
 	case "waiting":
 		return ec.fieldContext_ConversationStatusConnection_waiting(ctx, field)
-	case "answered":
-		return ec.fieldContext_ConversationStatusConnection_answered(ctx, field)
 	case "queued":
 		return ec.fieldContext_ConversationStatusConnection_queued(ctx, field)
 	case "openKnown":
@@ -16322,6 +16333,36 @@ func (ec *executionContext) field_Query_job_args(ctx context.Context, rawArgs ma
 		return nil, err
 	}
 	args["id"] = arg0
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_jobsForPeople_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg2
 	return args, nil
 }
 
@@ -21327,29 +21368,6 @@ func (ec *executionContext) _ConversationStatusConnection_waiting(ctx context.Co
 	)
 }
 func (ec *executionContext) fieldContext_ConversationStatusConnection_waiting(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
-	return graphql.NewScalarFieldContext("ConversationStatusConnection", field, false, false, "Int")
-}
-
-func (ec *executionContext) _ConversationStatusConnection_answered(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatusConnection) (ret graphql.Marshaler) {
-	return graphql.ResolveField(
-		ctx,
-		ec.OperationContext,
-		field,
-		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
-			return ec.fieldContext_ConversationStatusConnection_answered(ctx, field)
-		},
-		func(ctx context.Context) (any, error) {
-			return obj.Answered, nil
-		},
-		nil,
-		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
-			return ec.marshalNInt2int(ctx, selections, v)
-		},
-		true,
-		true,
-	)
-}
-func (ec *executionContext) fieldContext_ConversationStatusConnection_answered(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("ConversationStatusConnection", field, false, false, "Int")
 }
 
@@ -35074,6 +35092,50 @@ func (ec *executionContext) fieldContext_Query_jobs(ctx context.Context, field g
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_jobsForPeople(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_jobsForPeople(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().JobsForPeople(ctx, fc.Args["handle"].(*string), fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.JobConnection) graphql.Marshaler {
+			return ec.marshalNJobConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobConnection(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_jobsForPeople(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobConnection(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_jobsForPeople_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_job(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -45423,11 +45485,6 @@ func (ec *executionContext) _ConversationStatusConnection(ctx context.Context, s
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
-		case "answered":
-			out.Values[i] = ec._ConversationStatusConnection_answered(ctx, field, obj)
-			if out.Values[i] == graphql.Null {
-				out.Invalids++
-			}
 		case "queued":
 			out.Values[i] = ec._ConversationStatusConnection_queued(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
@@ -50011,6 +50068,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, true,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_jobs(ctx, field)
+				})
+		case "jobsForPeople":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_jobsForPeople(ctx, field)
 				})
 		case "job":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,

@@ -406,7 +406,7 @@ type ConversationStatus struct {
 	OpenKnown bool `json:"openKnown"`
 	// The beginning of the customer's newest message; null when that is not kept.
 	Question *string `json:"question,omitempty"`
-	// What became of its last reply, if its state is DONE: that state says nothing of delivery. An agent's answer to mail without a reply address does not count. Null in other states, and if its newest three turns have no reply; in the web chat, e-mail and Slack it is then UNKNOWN if there are older turns.
+	// What became of its last reply, if its state is DONE: that state says nothing of delivery. An agent's answer to mail without a reply address does not count. Null in other states, and if its newest three turns have no reply; in the web chat, e-mail and Slack it is then UNKNOWN if there are older turns, as it is once its completions have expired.
 	Delivery *Delivery `json:"delivery,omitempty"`
 	// Null unless a person has it. Then its state is WAITING.
 	Taking *Taking `json:"taking,omitempty"`
@@ -428,8 +428,6 @@ type ConversationStatusConnection struct {
 	Working int `json:"working"`
 	// How many wait for a person.
 	Waiting int `json:"waiting"`
-	// How many conversations of these seats are with a person who owes no answer.
-	Answered int `json:"answered"`
 	// How many wait for a turn.
 	Queued int `json:"queued"`
 	// As in ConversationStatus. If it is false, the counts may be too low.

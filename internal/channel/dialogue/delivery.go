@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/work/conversation"
 )
 
 // Delivery is a value of the API's Delivery.
@@ -77,7 +78,7 @@ func Last(f Facts, earlier bool, now time.Time, read func(Message) error) (Deliv
 			return d, nil
 		}
 	}
-	if earlier && f.withStranger() {
+	if earlier && conversation.WithStranger(f.Channel) {
 		return Unknown, nil
 	}
 	return "", nil

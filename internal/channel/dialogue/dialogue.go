@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/timing"
+	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -147,18 +148,13 @@ func (c *composer) mail(m events.Mail, at time.Time, why string) *Message {
 	return c.add(out)
 }
 
-// withStranger reports whether the customer is on a channel where she gets only what is posted to her.
-func (f Facts) withStranger() bool {
-	return slices.Contains([]string{"web", "email", "slack"}, f.Channel)
-}
-
 // nameOperators finds the mail that came into a customer's conversation by another way than hers.
 func (c *composer) nameOperators() {
 	scheme := c.Channel + ":"
 	named := slices.ContainsFunc(c.all, func(m Message) bool { return m.Author == Customer && m.Mail.Sender != "" })
 	for i, m := range c.all {
 		other := named && m.Mail.Sender == "" && m.Mail.Actor != ""
-		if c.withStranger() {
+		if conversation.WithStranger(c.Channel) {
 			other = !strings.HasPrefix(m.From, scheme) && !strings.HasPrefix(m.EventID, scheme)
 		}
 		if m.Author == Customer && other {

@@ -42,7 +42,7 @@ function Confirm({ sender, name, was, close }: Props & { was: SenderBlock; close
   }
   const verb = was.blocked ? 'Unblock' : 'Block'
   return (
-    <dialog ref={box} aria-labelledby="block-title" onClose={close}>
+    <dialog ref={box} aria-labelledby="block-title" onClose={() => (busy ? box.current?.showModal() : close())}>
       <form onSubmit={submit}>
         <h2 id="block-title">{verb} <bdi>{name}</bdi></h2>
         <p>

@@ -42,7 +42,7 @@ export function HomeScreen({ now }: { now: number }): JSX.Element {
       {all && <Needs now={now} />}
       <div class="home">
         <div class="stack">
-          <div><h2>{waiting}</h2><JobList title={waiting} none="No customer, approval or question is waiting." states={['WAITING', 'STUCK']} first={5} /></div>
+          <div><h2>{waiting}</h2><JobList title={waiting} none="No customer, approval or question is waiting." needPerson first={5} /></div>
           {all && <LatestTurns />}
         </div>
         <div class="stack">{all && !ended.value && <Now people={people} now={now} />}<Seats people={people} now={now} />{all && <><Spending /><Schedules now={now} /></>}</div>

@@ -18,28 +18,28 @@ const fields = `id handle kind state outcome end why to by brief question answer
 const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
   jobs(handle: $handle, states: $states, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
+const forPeople = gql`query($handle: ID, $first: Int, $after: String) {
+  jobsForPeople(handle: $handle, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
+}`
 const one = gql`query($id: ID!) { job(id: $id) { ${fields} } }`
 const about = gql`query($id: ID!) { job(id: $id) { kind to title tool brief question } }`
 const result = gql`query($id: ID!) { job(id: $id) { result } }`
 const log = gql`query($id: ID!) { jobLog(id: $id) }`
-const waiting = gql`query { jobs(states: [WAITING, STUCK], first: 1) { totalCount } }`
-const answered = gql`query { findConversations(state: WAITING, first: 1) { answered } }`
+const waiting = gql`query { jobsForPeople(first: 1) { totalCount } }`
 
-/** WaitingCount tells how many jobs wait for a person. A conversation that she has answered is a job too, but nobody waits in it. */
+/** WaitingCount tells in how many jobs a person has to act. */
 export function WaitingCount(): ComponentChildren {
-  const { got, why, again } = useAnswer<{ jobs: { totalCount: number | null } }>(waiting, {}, 15_000)
+  const { got, why, again } = useAnswer<{ jobsForPeople: { totalCount: number | null } }>(waiting, {}, 15_000)
   useEffect(() => { if (accepted.value) again() }, [accepted.value])
-  const taken = useAnswer<{ findConversations: { answered: number } }>(answered, {}, 15_000)
-  const n = (got?.jobs.totalCount ?? 0) - (taken.got?.findConversations.answered ?? 0)
-  if (n <= 0 || !(taken.got || taken.why)) return null
-  return <span class="badge count">{why || taken.why ? '?' : n}<span class="unseen"> waiting</span></span>
+  const n = got?.jobsForPeople.totalCount
+  return n ? <span class="badge count">{why ? '?' : n}<span class="unseen"> waiting</span></span> : null
 }
 
-interface ListProps { title: string; none: string; first: number; states?: JobState[]; handle?: string | null }
+interface ListProps { title: string; none: string; first: number; states?: JobState[]; handle?: string | null; needPerson?: boolean }
 
-export function JobList({ title, none, ...variables }: ListProps): JSX.Element {
+export function JobList({ title, none, needPerson, ...variables }: ListProps): JSX.Element {
   return (
-    <List<Job> title={title} none={none} query={listing} variables={variables} every={2000}>
+    <List<Job> title={title} none={none} query={needPerson ? forPeople : listing} variables={variables} every={2000}>
       {(job, refresh) => <li key={job.id} class="entry"><JobCard job={job} refresh={refresh} standalone /></li>}
     </List>
   )

@@ -35,7 +35,7 @@ export function Work({ seat, now }: { seat: Seat; now: number }): JSX.Element {
           </div>
         </Panel>
         {seat.working && <Working handle={handle} now={now} />}
-        <div class="later"><h2>Waiting for a person</h2><JobList title="Waiting for a person" none="No customer, approval or question is waiting." handle={handle} states={['WAITING', 'STUCK']} first={3} /></div>
+        <div class="later"><h2>Waiting for a person</h2><JobList title="Waiting for a person" none="No customer, approval or question is waiting." handle={handle} needPerson first={3} /></div>
       </div>
       <div class="stack"><Prompt handle={handle} /><LatestTurns handle={handle} /></div>
     </div>

@@ -6,8 +6,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { createServer, request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { after, before, test } from 'node:test'
-import { setTimeout } from 'node:timers/promises'
-import { accessible, patience, reads, start } from './fleet.mjs'
+import { accessible, patience, reads, start, until } from './fleet.mjs'
 
 const secret = 'the secret of the shop, long enough'
 const dir = mkdtempSync(tmpdir() + '/tenure-chat-')
@@ -39,14 +38,6 @@ const shop = createServer((req, res) => {
 async function listen(server) {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return server.address().port
-}
-
-async function until(find) {
-  for (const end = Date.now() + patience; Date.now() < end; await setTimeout(100)) {
-    const found = find()
-    if (found) return found
-  }
-  throw new Error(`never true: ${find}`)
 }
 
 const hooksOf = (node) => until(() => fleet.output().match(new RegExp(`${node}.*hooks_listening.*addr=(\\S+)`))?.[1])

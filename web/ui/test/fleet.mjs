@@ -22,6 +22,15 @@ export async function accessible(page, screen) {
   assert.deepEqual(violations.map((v) => `${screen}: ${v.help}: ${v.nodes[0].html}`), [])
 }
 
+/** until returns the first result of find that is truthy. */
+export async function until(find) {
+  for (const end = Date.now() + patience; Date.now() < end; await setTimeout(100)) {
+    const found = await find()
+    if (found) return found
+  }
+  throw new Error(`never true: ${find}`)
+}
+
 /** reads waits until a function returns that value, or until the elements of a locator have those texts. */
 export async function reads(from, want) {
   const read = typeof from === 'function' ? from : () => from.allTextContents()

@@ -11,8 +11,7 @@ import { tmpdir } from 'node:os'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
-import { setTimeout } from 'node:timers/promises'
-import { browse, firstMatch, patience, tenure, terminate } from './fleet.mjs'
+import { browse, firstMatch, patience, tenure, terminate, until } from './fleet.mjs'
 
 const name = 'tenure.shop.example' // the browser maps it to 127.0.0.1
 const token = 'a-token-for-this-test'
@@ -54,14 +53,6 @@ async function freePort() {
   const port = await listen(server)
   await once(server.close(), 'close')
   return port
-}
-
-async function until(find) {
-  for (const end = Date.now() + patience; Date.now() < end; await setTimeout(100)) {
-    const found = await find()
-    if (found) return found
-  }
-  throw new Error(`never true: ${find}`)
 }
 
 /** smtpServer accepts every message, and adds it to messages without its quoted-printable line breaks. */

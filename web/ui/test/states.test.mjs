@@ -59,7 +59,7 @@ const status = (more) => ({
   at: at(0), question: 'Where is it?', summary: 'Soon.', mayReply: true, taking: null, lastTurn: '1', job: null, openKnown: true, unanswered: [], messages: [], turns: pageOf([]), ...more,
 })
 const one = (more) => ({ 'conversation(handle': () => ({ conversation: status(more) }) })
-const list = (nodes, more) => ({ 'findConversations(': { findConversations: { ...pageOf(nodes, more), openKnown: true, answered: 0 } } })
+const list = (nodes, more) => ({ 'findConversations(': { findConversations: { ...pageOf(nodes, more), openKnown: true } } })
 const said = (minute, author, more) => ({ id: `m${minute}`, eventId: `e${minute}`, author, from: 'ann', at: at(minute), text: `text ${minute}`, attachments: [], delivery: null, ...more })
 const turn = (minute, { from = mia, type = 'task_assigned', reply = `reply ${minute}`, ...more } = {}) => ({
   position: String(minute), chains: [], type, from: [from], next: null, tokens: null, retries: [],
@@ -154,7 +154,7 @@ for (const [who, caller, more, want] of [
 test('who may only decide is offered no filter and no other screen', async (t) => {
   const approval = { id: 'job-2', handle: 'support', kind: 'APPROVAL', state: 'ENDED', outcome: 'DENIED', tool: 'refund', exitCode: null, conversation: mia, eventIds: [], created: at(0), marks: [] }
   const seats = { seats: pageOf([{ handle: 'support', load: { channelError: 'cannot post' } }]) }
-  const page = await open(t, 'conversations', { ...list([]), 'jobs(': { jobs: pageOf([approval]) }, 'channelError': seats }, { role: 'DECIDE' })
+  const page = await open(t, 'conversations', { ...list([]), 'jobs(': { jobs: pageOf([approval]) }, 'mayDecide': { jobsForPeople: pageOf([approval]) }, 'channelError': seats }, { role: 'DECIDE' })
   await reads(page.locator('.desk > :not(.conversation)'), ['No conversation is with you.'])
   await reads(page.locator('nav > *'), ['Conversations', 'Approvals'])
   await go(page, 'fleet')
@@ -229,6 +229,7 @@ test('a dialog to block stays what it was, and stays while it has to say how tha
   await reads(() => Promise.all([dialog.locator('button:disabled').count(), block.asked.length]), [2, 1])
   await go(page, hers + '&state=done')
   await page.locator('[aria-pressed=true]', { hasText: 'Done' }).waitFor()
+  await page.keyboard.press('Escape')
   block.give(new Error('too many are blocked'))
   await reads(dialog.getByRole('alert'), ['too many are blocked'])
   await reads(() => now.asked.length, 2)
@@ -256,23 +257,15 @@ test('an erasure and its receipt outlast a change of screen', async (t) => {
   }
 })
 
-test('the count at Home leaves out all answered conversations, however many', async (t) => {
-  const answered = held()
-  const page = await open(t, hers, { ...one(), 'takeConversation': accepted(), '{ totalCount }': { jobs: { totalCount: 250 } }, '{ answered }': answered.answer })
-  await reads(() => answered.asked.length, 1)
-  await page.evaluate(() => fetch('graphql', { method: 'POST', body: '{"query":"{ totalCount }"}' }).then((r) => r.text())) // the jobs have been counted
-  assert.equal(await page.locator('.top .count').count(), 0)
-  answered.give({ findConversations: { answered: 130 } })
-  await reads(page.locator('.top .count'), ['120 waiting'])
-  await button(page, 'Take over').click() // after which it asks again
-  await reads(() => answered.asked.length, 2)
-  answered.give({ findConversations: { answered: 250 } })
-  await reads(page.locator('.top .count'), [])
-})
-
-test('the count at Home is not known without the answered conversations', async (t) => {
-  const page = await open(t, 'pages', { '{ totalCount }': { jobs: { totalCount: 250 } }, '{ answered }': null })
-  await reads(page.locator('.top .count'), ['? waiting'])
+test('the count at Home follows what a person does, and says when it is old', async (t) => {
+  const count = held()
+  const page = await open(t, hers, { ...one(), 'takeConversation': accepted(), '{ totalCount }': count.answer })
+  for (const [i, [answer, shown]] of [[0, []], [120, ['120 waiting']], [null, ['? waiting']]].entries()) {
+    await reads(() => count.asked.length, i + 1)
+    count.give(answer === null ? null : { jobsForPeople: { totalCount: answer } })
+    await reads(page.locator('.top .count'), shown)
+    await button(page, 'Take over').click() // after which it asks again
+  }
 })
 
 test('Home says who waits for a person, and what it does not know of that', async (t) => {

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { text } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
 import { setTimeout } from 'node:timers/promises'
-import { accessible, go, patience, start } from './fleet.mjs'
+import { accessible, go, patience, start, until } from './fleet.mjs'
 import { hostile } from './hostile.mjs'
 
 const dir = mkdtempSync(tmpdir() + '/tenure-step-in-')
@@ -56,14 +56,6 @@ const relays = [relay(() => api), relay(() => hooks)]
 async function listen(server) {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return `http://127.0.0.1:${server.address().port}`
-}
-
-async function until(find) {
-  for (const end = Date.now() + patience; Date.now() < end; await setTimeout(100)) {
-    const found = await find()
-    if (found) return found
-  }
-  throw new Error(`never true: ${find}`)
 }
 
 const pidOf = (node) => Number(readFileSync(`${fleet.dir}/${node}/pid`, 'utf8'))
