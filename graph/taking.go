@@ -84,7 +84,7 @@ func (m mutationResolver) intervene(ctx context.Context, handle string, in job.I
 // customerOf returns what the seat's holder may not know of a conversation's customer, or nil if nothing is kept of the
 // conversation. The holder has not read waiting mail yet, and remembers nothing of parked mail.
 func (q queryResolver) customerOf(ctx context.Context, id conversation.ID) (*job.Customer, error) {
-	if strings.HasPrefix(id.Key, "web:") || strings.HasPrefix(id.Key, "email:") { // these have one customer, so a reply need not read a long inbox
+	if strings.HasPrefix(id.Key, "web:") { // a chat has one address, so a reply need not read a long inbox
 		if s, err := q.takingOf(ctx, id); s != nil || err != nil {
 			return nil, err
 		}
