@@ -2,6 +2,7 @@ package graph_test
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -139,7 +140,8 @@ func TestAnExportOfASenderThatFails(t *testing.T) {
 		w := httptest.NewRecorder()
 		func() {
 			defer func() {
-				if brokeOff := recover() != nil; brokeOff != (c.want == 0) || !brokeOff && w.Code != c.want {
+				cause, _ := recover().(error)
+				if brokeOff := errors.Is(cause, http.ErrAbortHandler); brokeOff != (c.want == 0) || !brokeOff && w.Code != c.want {
 					t.Errorf("%s: got %d %s; it broke off: %t", name, w.Code, w.Body, brokeOff)
 				}
 			}()

@@ -203,9 +203,11 @@ func TestATakingStopsTheTurnOfItsConversation(t *testing.T) {
 					t.Errorf("it has stopped %q, which still runs: %t", mail, runs)
 				}
 				synctest.Wait()
+				d.jobs.mu.Lock()
 				if c.kept == "m" && len(d.jobs.kept) > 0 {
 					t.Error("its mail was read again without a backoff")
 				}
+				d.jobs.mu.Unlock()
 				d.pass()
 				d.want("m", c.kept)
 			})
@@ -372,6 +374,11 @@ func TestNothingIsParkedBehindKeptMailThatCannotBeSettled(t *testing.T) {
 		d.jobs.taken.Store(true)
 		d.jobs.failures = map[string][]error{"no-room": {job.ErrFull}}
 		d.open()
+		d.jobs.mu.Lock()
+		defer d.jobs.mu.Unlock()
+		if len(d.jobs.kept) == 0 {
+			t.Error("no mail was read")
+		}
 		if got := parked(d.f); len(got) > 0 {
 			t.Errorf("parked: %+v", got)
 		}

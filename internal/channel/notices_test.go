@@ -60,19 +60,14 @@ func TestWhatAChannelGetsOfAPerson(t *testing.T) {
 		"a program gets the text alone":    {channel.Traits{Machine: true}, reply, "[" + channel.KindPerson + " false]"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			r := &channel.Router{
-				Outbox: channel.NewOutbox(new(channeltest.Journal), new(seattest.Records).Logger()),
-				Role:   func(context.Context, string) (company.Role, bool) { return desk, true },
-				Fence:  func(string, uint64) error { return nil },
-			}
 			f, got := newFake(channel.SameID), ""
 			f.traits.Machine, f.traits.ShowsName = c.traits.Machine, c.traits.ShowsName
 			f.fail = func(p channel.Post) error {
 				got += fmt.Sprintf("[%s %t]", p.Kind, strings.Contains(p.Text, "ada"))
 				return nil
 			}
-			r.Add(f)
-			go r.Outbox.Run(t.Context())
+			r := newRouter(t, f)
+			r.Fence = func(string, uint64) error { return nil }
 			c.d.ReplyTo, c.d.Completion.EventIDs, c.d.Completion.Outcome = "fake:kim", []string{"m"}, events.OutcomeDone
 			synctest.Wait()
 			r.Deliver(t.Context(), c.d)

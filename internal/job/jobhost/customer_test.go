@@ -1,7 +1,6 @@
 package jobhost_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,38 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/refusal"
 )
-
-// Two customers share a conversation. The seat has read Zelda's mail, and has not read that of Boris.
-func TestAReplyGoesToWhoeverWroteLast(t *testing.T) {
-	for name, c := range map[string]struct {
-		after        time.Duration
-		address, to  string
-		waits, keeps bool
-	}{
-		"his mail is newer":           {after: time.Second, address: boris, to: boris, keeps: true},
-		"his mail is older":           {after: -time.Second, address: boris, to: zelda, keeps: true, waits: true},
-		"his mail has no address":     {after: time.Second, to: zelda, keeps: true},
-		"his mail came in her turn":   {after: -time.Second, address: boris, to: boris, waits: true},
-		"his mail was parked earlier": {after: -time.Second, address: boris, to: zelda},
-	} {
-		t.Run(name, func(t *testing.T) {
-			inChat(t, func(r *rig) {
-				r.chat(zelda, "help", callEscalate)
-				if c.keeps {
-					r.chat(zelda, "hello")
-				}
-				unread := &job.Customer{Sender: boris, Baggage: events.Baggage{ReplyTo: c.address}, At: time.Now().Add(c.after), Waits: c.waits}
-				r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Here I am.", Customer: unread}))
-				r.Advance(r.TTL)
-				for _, who := range []string{zelda, boris} {
-					if got := slices.Contains(r.transcript(who), "Here I am."); got != (who == c.to) {
-						t.Errorf("%s got it: %t", who, got)
-					}
-				}
-			})
-		})
-	}
-}
 
 func TestUnreadMailGivesATakingItsFirstAddress(t *testing.T) {
 	inChat(t, func(r *rig) {

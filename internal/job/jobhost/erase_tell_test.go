@@ -47,7 +47,7 @@ func TestOthersHearThatASharedJobIsErased(t *testing.T) {
 		"it has ended":         {turn: from("slack:U1", "slack:U2"), address: "slack:C1/1", ended: true},
 		"she and a seat":       {turn: from("slack:U1", "sales"), address: "slack:C1/1"},
 		"she and a person":     {turn: from("slack:U1", "ada"), address: "slack:C1/1", told: true},
-		"their mail stays":     {turn: from("slack:U1", "slack:U2"), address: "slack:C1/1", erasures: hers{}, told: true},
+		"their mail stays":     {turn: from("slack:U1", "slack:U2"), address: "slack:C1/1", erasures: erasedNames{"hers"}, told: true},
 		"no address":           {turn: from("slack:U1", "slack:U2")},
 		"she is alone":         {turn: from("slack:U1", "", "slack:U1"), address: "slack:C1/1"},
 		"her own address":      {turn: from("email:a@example.org"), joined: from("app:b"), address: "mailto:a@example.org"},
@@ -85,12 +85,6 @@ func TestOthersHearThatASharedJobIsErased(t *testing.T) {
 	}
 }
 
-// hers is the erasure of the mail and of the chain of that name.
-type hers struct{ turn.Erasures }
-
-func (hers) HasMail(_, id string) bool  { return id == "hers" }
-func (hers) HasChain(chain string) bool { return chain == "hers" }
-
 // storeAt appends an event to the stream of memories, as the tenure with that epoch would.
 func storeAt(t *testing.T, f *seattest.Fleet, epoch uint64, e events.Event) {
 	t.Helper()
@@ -109,10 +103,10 @@ func TestWhichQuestionsOfAnErasedJobAreAnswered(t *testing.T) {
 		erasures         turn.Erasures
 		closed, answered bool
 	}{
-		"another customer's": {question: "his", chain: "his", erasures: hers{}, answered: true},
-		"answered already":   {question: "his", chain: "his", erasures: hers{}, closed: true},
-		"her mail":           {question: "hers", chain: "his", erasures: hers{}},
-		"in her chain":       {question: "his", chain: "hers", erasures: hers{}},
+		"another customer's": {question: "his", chain: "his", erasures: erasedNames{"hers"}, answered: true},
+		"answered already":   {question: "his", chain: "his", erasures: erasedNames{"hers"}, closed: true},
+		"her mail":           {question: "hers", chain: "his", erasures: erasedNames{"hers"}},
+		"in her chain":       {question: "his", chain: "hers", erasures: erasedNames{"hers"}},
 		"nobody knows whose": {question: "his", chain: "his"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
