@@ -37,42 +37,6 @@ type Arrival struct {
 	Acted   bool // that turn may have acted without a call
 }
 
-// A Customer is whom a conversation is with, and how she is reached.
-type Customer struct {
-	Sender  string         `json:"sender,omitempty"`
-	Name    string         `json:"name,omitempty"`
-	Baggage events.Baggage `json:"baggage,omitzero"`
-	At      time.Time      `json:"at,omitzero"`     // of the mail that says so
-	Waits   bool           `json:"waits,omitempty"` // that mail is in the inbox
-}
-
-// CustomerOf returns the customer who wrote m at that time.
-func CustomerOf(m events.Mail, at time.Time) Customer {
-	return Customer{Sender: m.Sender, Name: m.SenderName, Baggage: m.Baggage, At: at}
-}
-
-// Newest returns the newest of several sightings of a conversation's customer that has a reply address, or else the first that
-// has a chain, by which an erasure finds her. A person's reply has no sender, so that and the name come from the others.
-func Newest(all []Customer) (c Customer) {
-	for _, other := range all {
-		hasAddress := c.Baggage.ReplyTo != ""
-		if other.Baggage.ReplyTo != "" && (!hasAddress || other.At.After(c.At)) || !hasAddress && c.Baggage.Chain == "" {
-			c = other
-		}
-	}
-	for _, other := range all {
-		if c.Sender == "" && other.Baggage.Chain == c.Baggage.Chain {
-			c.Sender = other.Sender
-		}
-	}
-	for _, other := range all {
-		if other.Sender == c.Sender {
-			c.Name = cmp.Or(c.Name, other.Name)
-		}
-	}
-	return c
-}
-
 // Taken reports whether j has given its conversation to a person, and she still has it.
 func Taken(j Record) bool { return j.Kind == events.JobConversation && j.State == events.JobWaiting }
 
@@ -149,98 +113,6 @@ func add(t *events.JobTaking, m events.JobMessage) error {
 
 func answers(a events.JobAnswer, m events.JobMessage) bool { return m.Seq <= a.MailEnd }
 
-// Reach returns the highest position in MAIL up to which the taking j claims mail.
-func Reach(j Record) uint64 { return max(j.Taking.Answer.MailEnd, j.Taking.Resent) }
-
-// Rewind makes j forget its positions if MAIL ends before them. That stream has then begun anew, and j would claim mail that
-// no person has seen.
-func Rewind(j Record, mailEnd uint64) (_ Record, changed bool) {
-	if j.Taking == nil || Reach(j) <= mailEnd {
-		return j, false
-	}
-	j, t := edit(j)
-	t.Answer.MailEnd, t.Resent = 0, 0
-	for i := range t.Messages {
-		t.Messages[i].Behind = 0
-	}
-	return j, true
-}
-
-// Claimant returns the taking that mail belongs to, or nil if it is to have a turn. takings are those of its conversation,
-// the one that a person has first, then the newest. stopped says that one of them has stopped the mail's turn.
-//
-// A claim outlasts its taking in two cases. A seat may read mail late that the person has answered. And until all kept mail
-// is in the inbox again, newer mail must not overtake it, nor run without the person's replies in its history.
-func Claimant(takings []*Record, m events.JobMessage, stopped bool) *Record {
-	find := func(claims func(j Record) bool) *Record {
-		if i := slices.IndexFunc(takings, func(j *Record) bool { return claims(*j) }); i >= 0 {
-			return takings[i]
-		}
-		return nil
-	}
-	if j := find(func(j Record) bool { return has(j, m) }); j != nil {
-		return j
-	}
-	if j := find(func(j Record) bool { return answers(j.Taking.Answer, m) }); j != nil {
-		return j
-	}
-	if j := find(func(j Record) bool { return Taken(j) || stopped }); j != nil {
-		return j
-	}
-	isCopy := func(j Record) bool {
-		return slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return kept.ID == m.ID })
-	}
-	if find(isCopy) != nil {
-		return find(func(j Record) bool { return overtakes(j, m) })
-	}
-	return find(func(j Record) bool {
-		return m.Seq <= j.Taking.Resent || slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return !kept.Done })
-	})
-}
-
-// overtakes reports whether the copy m could run before earlier mail of j, which j has yet to send or may have sent behind m.
-// That happens when a conversation is taken again before all of its mail has run.
-func overtakes(j Record, m events.JobMessage) bool {
-	all := j.Taking.Messages
-	return slices.ContainsFunc(all, func(earlier events.JobMessage) bool {
-		if !runsAgain(j, earlier) || place(earlier) >= place(m) {
-			return false
-		}
-		sentAfterIt := func(kept events.JobMessage) bool { return kept.ID == m.ID && kept.Behind > earlier.Behind }
-		return !earlier.Done || m.Seq <= j.Taking.Resent && !slices.ContainsFunc(all, sentAfterIt)
-	})
-}
-
-// place orders the mail of a conversation.
-func place(m events.JobMessage) uint64 { return cmp.Or(m.Place, m.Seq) }
-
-// FirstPlace returns the position that mail had before one of the takings sent it to the inbox again, or 0.
-func FirstPlace(takings []*Record, id string) uint64 {
-	for _, j := range takings {
-		if i := slices.IndexFunc(j.Taking.Messages, func(m events.JobMessage) bool { return m.ID == id }); i >= 0 {
-			return place(j.Taking.Messages[i])
-		}
-	}
-	return 0
-}
-
-// has reports whether j keeps the mail already, so that m is not needed.
-func has(j Record, m events.JobMessage) bool {
-	return slices.ContainsFunc(j.Taking.Messages, func(kept events.JobMessage) bool { return kept.ID == m.ID && !mayBeCopy(j, kept, m.Seq) })
-}
-
-// mayBeCopy reports whether the mail at seq, which has the id of kept, may be the copy that j has sent to the inbox. A sender's
-// repeat that passes for it is in the right place too: behind all that j has sent before.
-func mayBeCopy(j Record, kept events.JobMessage, seq uint64) bool {
-	switch {
-	case seq == kept.Seq || !runsAgain(j, kept):
-		return false
-	case kept.Done:
-		return seq > kept.Behind
-	}
-	return seq > j.Taking.Resent && slices.Contains(Due(j), Effect{Kind: Resend, N: kept.N})
-}
-
 // Untranscribed reports whether the seat's history still lacks a message of j.
 func Untranscribed(j Record) bool {
 	return slices.ContainsFunc(owedMessages(j), func(e Effect) bool { return e.Kind == Transcribe })
@@ -278,16 +150,6 @@ func Keep(j Record, m events.JobMessage) (_ Record, changed bool, err error) {
 		m.AnsweredBy, m.By = t.Answer.ID, t.Answer.By
 	}
 	return j, true, add(t, m)
-}
-
-// Addressee returns the newest message of j that has a reply address. The mail of a stopped turn may be listed after it.
-func Addressee(j Record) (newest events.JobMessage, found bool) {
-	for _, m := range Messages(j) {
-		if m.Addressed && !m.At.Before(newest.At) {
-			newest, found = m, true
-		}
-	}
-	return newest, found
 }
 
 // NextReplyID returns the id that the next reply in j is to have.
@@ -407,20 +269,6 @@ func performedMessage(j Record, e Effect) Record {
 		m.Done, m.Behind = true, t.Resent
 	}
 	return j
-}
-
-// Resent is Performed for a Resend. then is the record from which it began, and position lies behind the copy in MAIL. It
-// reports false if another message may have been due meanwhile: the copy was then taken for a repeat, and must be sent again.
-func Resent(j, then Record, e Effect, position uint64) (_ Record, done bool) {
-	goesFirst := func(m events.JobMessage) bool {
-		return m.N > then.Taking.Count && (!runsAgain(j, m) || place(m) < place(Message(j, e.N)))
-	}
-	if !slices.Contains(Due(j), e) || j.Round != then.Round || slices.ContainsFunc(j.Taking.Messages, goesFirst) {
-		return j, false
-	}
-	j = performedMessage(j, e)
-	j.Taking.Resent = position
-	return j, true
 }
 
 // A TakingSummary is what lists and notices need of a taking.

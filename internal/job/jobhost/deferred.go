@@ -1,0 +1,32 @@
+package jobhost
+
+import (
+	"context"
+	"slices"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+// Defer has the job wait until a person gives its conversation back.
+func (d *dueJob) Defer(ctx context.Context) error {
+	_, err := d.change(ctx, func(j job.Record) job.Record { return job.Defer(j, utcNow()) })
+	return err
+}
+
+// wakeDeferred makes the jobs due again that have waited for a conversation, if the agent has that now. If it fails, the
+// next pruning calls it again.
+func (s *seat) wakeDeferred(conversation string) {
+	jobs := s.jobs()
+	if slices.ContainsFunc(takingsOf(jobs, conversation), func(j *job.Record) bool { return job.Taken(*j) || job.Untranscribed(*j) }) {
+		return
+	}
+	for _, j := range jobs {
+		if j.Deferred && j.State == events.JobReady && j.Conversation == conversation {
+			s.spawn(func(ctx context.Context) {
+				_, _ = s.store(ctx, job.Ready(*j, utcNow()), j.Change) // a conflict means that it has changed anyway
+				s.startEffects(j.Key)
+			})
+		}
+	}
+}
