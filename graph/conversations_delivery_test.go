@@ -1,37 +1,14 @@
 package graph_test
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/erasure/erased"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/work/conversation"
-	"github.com/seat-tenure/tenure/seat/seattest"
 )
-
-// namedPosts is an outbox in which a post ends as its id says.
-type namedPosts struct{}
-
-func (namedPosts) LastReplyStep(_ context.Context, of events.ReplyBody) (events.Event, error) {
-	return map[string]events.Event{"posted": events.ReplyPosted{}, "lost": events.ReplyPosted{Why: "gone"}}[of.EventID], nil
-}
-
-func withConversations(t *testing.T, role string) (*world, graph.Deps) {
-	w, deps := withPeople(t, role)
-	store := seattest.New(t, time.Minute).Conn
-	deps.Views, deps.Posts = nestedViews{w}, namedPosts{}
-	deps.Conversations = conversation.NewIndex(conversation.Options{
-		Store: store, Erasures: &erased.Turns{Store: store}, Log: deps.Log, Records: func() (time.Duration, bool) { return 0, false },
-	})
-	return w, deps
-}
 
 func TestDeliveryOfAConversation(t *testing.T) {
 	for turns, want := range map[string]string{
@@ -43,8 +20,8 @@ func TestDeliveryOfAConversation(t *testing.T) {
 		"posted owed":             `"SENDING"`,
 		"lost failed":             `null`,
 	} {
-		synctest.Test(t, func(t *testing.T) {
-			w, deps := withConversations(t, "read")
+		atDesk(t, turns, "read", func(d *desk) {
+			d.posts["posted "], d.posts["lost "] = events.ReplyPosted{}, events.ReplyPosted{Why: "gone"}
 			for id := range strings.FieldsSeq(turns) {
 				e := events.TurnCompleted{
 					Handle: "ada", EventID: id, EventIDs: []string{id}, Outcome: events.OutcomeDone, Reply: []byte(`"yes"`),
@@ -55,14 +32,11 @@ func TestDeliveryOfAConversation(t *testing.T) {
 					e.Outcome = events.OutcomeFailed
 				case "owed":
 					m := events.Mail{Handle: "ada", ID: id, Type: events.TaskAssigned, Conversation: "web:c", Baggage: events.Baggage{ReplyTo: "web:c"}}
-					deps.Inboxes = mailroom{waiting: []graph.Waiting{{Mail: m, Message: events.Message{Seq: 1}}}}
+					d.wait(m)
 				}
-				w.add(t, events.StreamWork, e)
+				d.w.add(d.t, events.StreamWork, e)
 			}
-			got := post(graph.New(deps), request(`{ conversation(handle: "ada", conversation: "web:c") { delivery } }`, nil))
-			if string(got.Data) != `{"conversation":{"delivery":`+want+`}}` {
-				t.Errorf("%s: got %s, want %s", turns, got.Raw, want)
-			}
+			d.want(`{ conversation(handle: "ada", conversation: "web:c") { delivery } }`, `"delivery":`+want)
 		})
 	}
 }
