@@ -10,7 +10,6 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/dialogue"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
@@ -249,7 +248,7 @@ func (d *Deps) postSteps(ctx context.Context, handle string, mail, kinds []strin
 	for _, id := range slices.Backward(mail) {
 		for _, kind := range kinds {
 			for part := range maxParts {
-				step, err := d.Posts.LastReplyStep(ctx, events.ReplyBody{Handle: handle, EventID: id, Kind: channel.Post{Kind: kind, Part: part}.Label()})
+				step, err := d.Posts.LastReplyStep(ctx, events.ReplyBody{Handle: handle, EventID: id, Kind: dialogue.Label(kind, part)})
 				if err != nil {
 					return nil, err
 				}

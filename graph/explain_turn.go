@@ -8,7 +8,6 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
-	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/dialogue"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/explain"
@@ -264,8 +263,7 @@ func (g *gathering) post(ctx context.Context) error {
 	if g.deps.Posts == nil || last.Next().ID != "" || last.Erased() { // Posts does not mask addresses
 		return nil
 	}
-	kinds := []string{channel.KindReply, channel.KindApology, channel.KindPerson}
-	steps, err := g.deps.postSteps(ctx, last.Handle, last.Mail(), kinds, dialogue.MaxParts)
+	steps, err := g.deps.postSteps(ctx, last.Handle, last.Mail(), dialogue.Answers, dialogue.MaxParts)
 	if len(steps) > 0 {
 		g.facts.Post = steps[len(steps)-1]
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
 // Delivery is a value of the API's Delivery.
@@ -41,6 +41,12 @@ type Post struct {
 	// Steps has the newest step of each part that has one.
 	Steps []events.Event
 }
+
+// Label returns the kind under which the steps of a part of a post are stored.
+func Label(kind string, part int) string { return channel.Post{Kind: kind, Part: part}.Label() }
+
+// Answers lists the kinds of posts that can answer the mail of a turn.
+var Answers = []string{channel.KindReply, channel.KindApology, channel.KindPerson}
 
 // MayHaveParts reports whether a channel may have split m.
 func (m Message) MayHaveParts() bool { return len(m.Text) > onePart || m.Text == "" }
@@ -78,7 +84,7 @@ func Last(f Facts, earlier bool, now time.Time, read func(Message) error) (Deliv
 			return d, nil
 		}
 	}
-	if earlier && conversation.WithStranger(f.Channel) {
+	if earlier && outcome.WithStranger(f.Channel) {
 		return Unknown, nil
 	}
 	return "", nil

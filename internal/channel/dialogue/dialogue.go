@@ -17,7 +17,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/timing"
-	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -154,7 +153,7 @@ func (c *composer) nameOperators() {
 	named := slices.ContainsFunc(c.all, func(m Message) bool { return m.Author == Customer && m.Mail.Sender != "" })
 	for i, m := range c.all {
 		other := named && m.Mail.Sender == "" && m.Mail.Actor != ""
-		if conversation.WithStranger(c.Channel) {
+		if outcome.WithStranger(c.Channel) {
 			other = !strings.HasPrefix(m.From, scheme) && !strings.HasPrefix(m.EventID, scheme)
 		}
 		if m.Author == Customer && other {

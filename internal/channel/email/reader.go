@@ -17,7 +17,6 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
@@ -259,13 +258,16 @@ func (r *reader) take(ctx context.Context, uid uint32) (acted bool, err error) {
 	return acted, nil
 }
 
+// maxToPerson is as many messages as a taking keeps.
+const maxToPerson = 100
+
 // quota returns under which key a message counts, and how many may count there in a day. Messages for a person
-// count apart, as many as a taking keeps, so that a customer who is past max_replies can still answer her.
+// count apart, so that a customer who is past max_replies can still answer her.
 func (r *reader) quota(h Heading, now time.Time) (key string, limit int) {
 	sender := senderKey(h.From)
 	toPerson := digest(sender, "to a person")
-	if r.Taken != nil && r.Taken(r.seat(), h.conversation()) && r.at.counted(toPerson, now) < job.MaxKept {
-		return toPerson, job.MaxKept
+	if r.Taken != nil && r.Taken(r.seat(), h.conversation()) && r.at.counted(toPerson, now) < maxToPerson {
+		return toPerson, maxToPerson
 	}
 	return sender, r.account.MaxReplies
 }

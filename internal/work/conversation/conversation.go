@@ -78,11 +78,6 @@ type Views func(ctx context.Context, fn func(View) error) error
 // Channels lists the ways by which conversations reach a seat.
 var Channels = []string{"web", "email", "slack", "webhook", "schedule", "seat", "api"}
 
-// WithStranger reports whether the customers of a channel get only what is posted to them.
-func WithStranger(channel string) bool {
-	return channel == "web" || channel == "email" || channel == "slack"
-}
-
 // channelOf goes by the names that channels give to conversations and mail. It is for display: a caller of the API can
 // choose such names too.
 func channelOf(id ID, mailID, mailType string) string {
@@ -90,7 +85,7 @@ func channelOf(id ID, mailID, mailType string) string {
 	switch {
 	case mailType == events.A2ARequest: // a question keeps the conversation of the asker
 		return "seat"
-	case found && WithStranger(scheme):
+	case found && outcome.WithStranger(scheme):
 		return scheme
 	case strings.HasPrefix(mailID, "hook:"):
 		return "webhook"
@@ -102,7 +97,7 @@ func channelOf(id ID, mailID, mailType string) string {
 
 // fromCustomer reports whether the party began the conversation, and is no operator who wrote into it.
 func (p Party) fromCustomer() bool {
-	return p.Customer != "" && (!WithStranger(p.Channel) || strings.HasPrefix(p.Customer, p.Channel+":"))
+	return p.Customer != "" && (!outcome.WithStranger(p.Channel) || strings.HasPrefix(p.Customer, p.Channel+":"))
 }
 
 func detailOf(c projections.Completion) events.TurnDetail {
