@@ -29,7 +29,7 @@ func (q queryResolver) newestTurn(ctx context.Context) (position uint64, _ error
 // lastDelivery says what became of the last reply in a conversation that is done. It is cheap enough for every row of a
 // list: it reads no inbox, record or memory, and usually one step of the outbox.
 func (q queryResolver) lastDelivery(ctx context.Context, s conversation.Status, open conversation.Open, openKnown bool, before uint64) (*model.Delivery, error) {
-	if s.State != outcome.Done || s.LastTurn == 0 && !outcome.WithStranger(s.Channel) {
+	if s.State != outcome.Done {
 		return nil, nil
 	}
 	if s.LastTurn == 0 { // the steps of its posts have expired with its completions

@@ -45,10 +45,10 @@ func (d *desk) expired(key string) {
 }
 
 func TestAConversationThatOnlyTheIndexKnows(t *testing.T) {
-	for key, delivery := range map[string]string{"web:zelda": `"UNKNOWN"`, "order-17": "null"} {
+	for _, key := range []string{"web:zelda", "ticket-7"} { // a callback may have failed too
 		atDesk(t, key, "operate", func(d *desk) {
 			d.expired(key)
-			d.want(`{ conversation(handle: "ada", conversation: "`+key+`") { state delivery } }`, `"DONE","delivery":`+delivery)
+			d.want(`{ conversation(handle: "ada", conversation: "`+key+`") { state delivery } }`, `"DONE","delivery":"UNKNOWN"`)
 			d.want(`mutation { takeConversation(handle: "ada", conversation: "`+key+`")`+outcome+` }`, `takeConversation`)
 			if c := d.w.ops[0].(graph.Intervene).Customer; c == nil || c.Sender != key {
 				d.t.Errorf("the holder is told of %+v", c)

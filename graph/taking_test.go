@@ -182,6 +182,7 @@ func TestATakingBringsTheAddressOfWaitingMail(t *testing.T) {
 		"she only decides":       {"decide", "web:c", func(*desk, string) {}, true},
 		"another seat's is hers": {"operate", "web:c", func(d *desk, key string) { d.take("bob", key, "zoe") }, true},
 		"a person has the chat":  {"operate", "web:c", func(d *desk, key string) { d.take("ada", key, "zoe") }, false},
+		"or an e-mail thread":    {"operate", "email:c", func(d *desk, key string) { d.take("ada", key, "zoe") }, true},
 		"or another kind":        {"operate", "c", func(d *desk, key string) { d.take("ada", key, "zoe") }, true},
 		"a person had it":        {"operate", "web:c", func(d *desk, key string) { j := d.take("ada", key, "zoe"); *j = job.Return(*j, "", start) }, true},
 		"this node has no jobs":  {"operate", "web:c", func(d *desk, _ string) { d.deps.Jobs = nil }, true},

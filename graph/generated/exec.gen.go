@@ -9948,7 +9948,7 @@ type ConversationStatus {
   openKnown: Boolean!
   "The beginning of the customer's newest message; null when that is not kept."
   question: String
-  "What became of its last reply, if its state is DONE: that state says nothing of delivery. An agent's answer to mail without a reply address does not count. Null in other states, and if its newest three turns have no reply; in the web chat, e-mail and Slack it is then UNKNOWN if there are older turns, as it is once its completions have expired."
+  "What became of its last reply, if its state is DONE: that state says nothing of delivery. An agent's answer to mail without a reply address does not count. Null in other states, and if its newest three turns have no reply; in the web chat, e-mail and Slack it is then UNKNOWN if there are older turns. In any channel it is UNKNOWN once its completions have expired."
   delivery: Delivery
   "Null unless a person has it. Then its state is WAITING."
   taking: Taking

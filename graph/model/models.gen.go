@@ -406,7 +406,7 @@ type ConversationStatus struct {
 	OpenKnown bool `json:"openKnown"`
 	// The beginning of the customer's newest message; null when that is not kept.
 	Question *string `json:"question,omitempty"`
-	// What became of its last reply, if its state is DONE: that state says nothing of delivery. An agent's answer to mail without a reply address does not count. Null in other states, and if its newest three turns have no reply; in the web chat, e-mail and Slack it is then UNKNOWN if there are older turns, as it is once its completions have expired.
+	// What became of its last reply, if its state is DONE: that state says nothing of delivery. An agent's answer to mail without a reply address does not count. Null in other states, and if its newest three turns have no reply; in the web chat, e-mail and Slack it is then UNKNOWN if there are older turns. In any channel it is UNKNOWN once its completions have expired.
 	Delivery *Delivery `json:"delivery,omitempty"`
 	// Null unless a person has it. Then its state is WAITING.
 	Taking *Taking `json:"taking,omitempty"`
