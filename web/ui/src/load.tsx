@@ -84,7 +84,8 @@ const states: Record<Exclude<SeatState, 'HELD'>, Status> = {
 
 /** activityOf says "idle" only if it knows all open jobs. */
 export function activityOf(seat: Seat, jobs?: Page<Job>): Status {
-  const job = (state: Job['state']): Job | undefined => nodesOf(jobs).find((j) => j.handle === seat.handle && j.state === state)
+  const own = nodesOf(jobs).filter((j) => j.handle === seat.handle && (j.kind !== 'CONVERSATION' || j.state !== 'WAITING')) // no seat waits for a taken conversation
+  const job = (state: Job['state']): Job | undefined => own.find((j) => j.state === state)
   if (seat.startError) return ['bad', 'cannot start']
   if (seat.state !== 'HELD') return states[seat.state]
   if (seat.silence) return ['waits', 'node is silent']

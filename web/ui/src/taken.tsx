@@ -1,5 +1,6 @@
 // A conversation that was given to a person, among the jobs.
 import type { JSX } from 'preact'
+import { Button } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Fact } from './background'
@@ -23,6 +24,12 @@ export function Taken({ job, standalone }: { job: Job; standalone?: boolean }): 
   return (
     <div class="line">
       <span><a class="link" href={link('conversations', { handle, conversation })}>A conversation</a> of <SeatLink handle={handle} /> was with <bdi>{job.to}</bdi></span>
+      {job.state === 'STUCK' && (
+        <div class="acts">
+          <Badge status={['bad', 'the agent could not take it back']} />
+          <Button act={{ name: 'Retry job', mutation: 'retryJob', on: `of ${handle}`, args: { id: job.id }, optionalReason: true, look: 'do' }} />
+        </div>
+      )}
       <time class="meta">{clock(job.created)}</time>
     </div>
   )

@@ -154,7 +154,7 @@ for (const [who, caller, more, want] of [
 test('who may only decide is offered no filter and no other screen', async (t) => {
   const approval = { id: 'job-2', handle: 'support', kind: 'APPROVAL', state: 'ENDED', outcome: 'DENIED', tool: 'refund', exitCode: null, conversation: mia, eventIds: [], created: at(0), marks: [] }
   const seats = { seats: pageOf([{ handle: 'support', load: { channelError: 'cannot post' } }]) }
-  const page = await open(t, 'conversations', { ...list([]), 'jobs(': { jobs: pageOf([approval]) }, 'mayDecide': { jobsForPeople: pageOf([approval]) }, 'channelError': seats }, { role: 'DECIDE' })
+  const page = await open(t, 'conversations', { ...list([]), 'jobs(': { jobs: pageOf([approval]) }, 'channelError': seats }, { role: 'DECIDE' })
   await reads(page.locator('.desk > :not(.conversation)'), ['No conversation is with you.'])
   await reads(page.locator('nav > *'), ['Conversations', 'Approvals'])
   await go(page, 'fleet')
@@ -230,6 +230,7 @@ test('a dialog to block stays what it was, and stays while it has to say how tha
   await go(page, hers + '&state=done')
   await page.locator('[aria-pressed=true]', { hasText: 'Done' }).waitFor()
   await page.keyboard.press('Escape')
+  await dialog.waitFor()
   block.give(new Error('too many are blocked'))
   await reads(dialog.getByRole('alert'), ['too many are blocked'])
   await reads(() => now.asked.length, 2)
@@ -272,13 +273,15 @@ test('Home says who waits for a person, and what it does not know of that', asyn
   const job = (id, state) => ({ id, handle: 'support', kind: 'CONVERSATION', state, to: 'ann', brief: marked, conversation: mia, created: at(0) })
   const waits = status({ taking: taking({ waitingSince: at(0) }), question: marked })
   const answers = {
-    ...list([waits, status({ taking: taking() }), status({ state: 'WAITING' })], true), ...one(waits), 'mayDecide': { jobs: pageOf([job('job-1', 'WAITING'), job('job-2', 'ENDED')]) },
+    ...list([waits, status({ taking: taking() }), status({ state: 'WAITING' })], true), ...one(waits), 'mayDecide': { jobsForPeople: pageOf([job('job-1', 'WAITING'), job('job-2', 'ENDED'), job('job-3', 'STUCK')]) },
+    'kind state to }': { jobs: pageOf([job('job-1', 'WAITING')]) },
     'turns(': { turns: pageOf([turn(2, { type: 'person_replied', reply: { by: 'ann', text: 'Today.' } }), turn(1, { next: 'job-1.1.reply' })]) },
   }
   const page = await open(t, 'home', answers)
   const region = (name) => page.getByRole('region', { name, exact: true })
   await reads(region('Waiting for you').locator('.verbatim'), [marked, marked])
-  await region('Waiting for you').getByText('was with').waitFor()
+  await reads(() => Promise.all([page.getByText('was with').count(), button(page, 'Retry job').count()]), [2, 1])
+  await region('Seats').getByRole('listitem').filter({ hasText: /^support.*idle/ }).waitFor()
   await reads(region('Latest turns').getByRole('link', { name: /Today|reply|Asked/ }), ['ann replied: Today.'])
   const figures = async () => (await region('Conversations now').locator('dd').allTextContents()).slice(2).map((text) => text.replace(/\d+ [a-z][^+]*/, 'long'))
   await reads(figures, ['2+', 'long+'])
