@@ -21,7 +21,7 @@ func mailSaying(text string, sent time.Time) events.Mail {
 	return m
 }
 
-func turnOn(person string, recorded ...events.Mail) []dialogue.Turn {
+func unansweredTurn(person string, recorded ...events.Mail) []dialogue.Turn {
 	return []dialogue.Turn{{Mail: recorded, Completion: projections.Completion{
 		EventID: "m", EventIDs: []string{"m"}, Position: 1, At: now, Outcome: events.OutcomeDone,
 		Detail: &events.TurnDetail{Type: events.TaskAssigned, Person: person},
@@ -38,21 +38,21 @@ func TestWhatIsShownOfOneMail(t *testing.T) {
 		return []dialogue.OpenMail{{Mail: mailSaying(text, now), At: now}}
 	}
 	said, waits := map[int]events.Mail{1: mailSaying("kept", now)}, events.JobMessage{Seq: 1}
-	remembered, silent := turnOn(""), turnOn("", mailSaying("hi", now))
+	remembered, silent := unansweredTurn(""), unansweredTurn("", mailSaying("hi", now))
 	remembered[0].Remembered, silent[0].Reply = "text: hi", []byte(`{"silent":true}`)
 	for name, c := range map[string]struct {
 		facts dialogue.Facts
 		want  string // text, why, age, and whether it waits for a person
 	}{
-		"nothing has its text":       {dialogue.Facts{Turns: turnOn("")}, "|its text is not kept|0s|false"},
-		"the inbox has it":           {dialogue.Facts{Turns: turnOn(""), Open: open("hi")}, "hi||0s|false"},
-		"the record has it too":      {dialogue.Facts{Turns: turnOn("", mailSaying("hi", now)), Open: open("a repeat")}, "hi||0s|false"},
+		"nothing has its text":       {dialogue.Facts{Turns: unansweredTurn("")}, "|its text is not kept|0s|false"},
+		"the inbox has it":           {dialogue.Facts{Turns: unansweredTurn(""), Open: open("hi")}, "hi||0s|false"},
+		"the record has it too":      {dialogue.Facts{Turns: unansweredTurn("", mailSaying("hi", now)), Open: open("a repeat")}, "hi||0s|false"},
 		"only the memory has it":     {dialogue.Facts{Turns: remembered, Open: open("")}, "hi||0s|false"},
 		"the agent said nothing":     {dialogue.Facts{Turns: silent}, "hi||0s|false"},
-		"it waited":                  {dialogue.Facts{Turns: turnOn("", mailSaying("hi", now.Add(-time.Hour)))}, "hi||1h0m0s|false"},
-		"it has no time":             {dialogue.Facts{Turns: turnOn("", mailSaying("hi", time.Time{}))}, "hi||0s|false"},
-		"its sender's clock is fast": {dialogue.Facts{Turns: turnOn("", mailSaying("hi", now.Add(time.Hour)))}, "hi||0s|false"},
-		"a person answered it":       {dialogue.Facts{Turns: turnOn("ada", mailSaying("hi", now.Add(-time.Hour)))}, "hi||0s|false"},
+		"it waited":                  {dialogue.Facts{Turns: unansweredTurn("", mailSaying("hi", now.Add(-time.Hour)))}, "hi||1h0m0s|false"},
+		"it has no time":             {dialogue.Facts{Turns: unansweredTurn("", mailSaying("hi", time.Time{}))}, "hi||0s|false"},
+		"its sender's clock is fast": {dialogue.Facts{Turns: unansweredTurn("", mailSaying("hi", now.Add(time.Hour)))}, "hi||0s|false"},
+		"a person answered it":       {dialogue.Facts{Turns: unansweredTurn("ada", mailSaying("hi", now.Add(-time.Hour)))}, "hi||0s|false"},
 		"it is kept":                 {dialogue.Facts{Jobs: takingWith(events.JobWaiting, waits, said)}, "kept||0s|true"},
 		"it is kept and answered":    {dialogue.Facts{Jobs: takingWith(events.JobWaiting, events.JobMessage{Seq: 1, AnsweredBy: "r"}, said)}, "kept||0s|false"},
 		"it is on its way back":      {dialogue.Facts{Jobs: takingWith(events.JobEnded, waits, said)}, "kept||0s|false"},

@@ -26,7 +26,7 @@ export function Taken({ job, standalone }: { job: Job; standalone?: boolean }): 
       <span><a class="link" href={link('conversations', { handle, conversation })}>A conversation</a> of <SeatLink handle={handle} /> was with <bdi>{job.to}</bdi></span>
       {job.state === 'STUCK' && (
         <div class="acts">
-          <Badge status={['bad', 'the agent could not take it back']} />
+          <Badge status={['bad', 'stuck']} />
           <Button act={{ name: 'Retry job', mutation: 'retryJob', on: `of ${handle}`, args: { id: job.id }, optionalReason: true, look: 'do' }} />
         </div>
       )}
