@@ -7,7 +7,6 @@ import { connect, createServer as createRelay } from 'node:net'
 import { tmpdir } from 'node:os'
 import { text } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
-import { setTimeout } from 'node:timers/promises'
 import { accessible, go, patience, start, until } from './fleet.mjs'
 import { hostile } from './hostile.mjs'
 
