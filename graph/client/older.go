@@ -36,8 +36,8 @@ func (e *TooOldError) Unwrap() error { return e.cause }
 // TooOld returns the *TooOldError for a node whose API lacks something.
 func (cl *Client) TooOld(lacks string) error { return &TooOldError{addr: cl.Addr(), lacks: lacks} }
 
-// withoutRoute turns err into a *TooOldError if the node does not know the route. A missing file is a 404 too, so it goes by
-// the words of b510d6b4.
+// withoutRoute turns err into a *TooOldError if the node does not know the route. A missing file is a 404 too, so this
+// matches the message that b510d6b4 sends.
 func (cl *Client) withoutRoute(route string, err error) error {
 	if e, ok := errors.AsType[*APIError](err); ok && strings.HasPrefix(e.Message, "no such path;") {
 		return &TooOldError{addr: cl.Addr(), lacks: route, cause: err}

@@ -12,7 +12,7 @@ type Customer struct {
 	Sender  string         `json:"sender,omitempty"`
 	Name    string         `json:"name,omitempty"`
 	Baggage events.Baggage `json:"baggage,omitzero"`
-	At      time.Time      `json:"at,omitzero"`     // of the mail that says so
+	At      time.Time      `json:"at,omitzero"`     // of the mail that these come from
 	Waits   bool           `json:"waits,omitempty"` // that mail is in the inbox
 }
 

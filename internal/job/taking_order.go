@@ -30,7 +30,7 @@ func Rewind(j Record, mailEnd uint64) (_ Record, changed bool) {
 	return j, true
 }
 
-// Claimant returns the taking that mail belongs to, or nil if it is to have a turn. takings are those of its conversation,
+// Claimant returns the taking that mail belongs to, or nil if it should run a turn. takings are those of its conversation,
 // the one that a person has first, then the newest. stopped says that one of them has stopped the mail's turn.
 //
 // A claim outlasts its taking in two cases. A seat may read mail late that the person has answered. And until all kept mail

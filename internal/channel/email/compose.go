@@ -68,7 +68,7 @@ func reportRoute(to, seat, text, key string) route {
 // A rendering is the text of a message. Without html, the message is plain text.
 type rendering struct {
 	plain, html string
-	byPerson    bool // she wrote it herself, so it is no automatic reply (RFC 3834)
+	byPerson    bool // a person's message is not an automatic reply (RFC 3834)
 }
 
 // compose returns a message and its Message-ID. Both are the same for each attempt.
