@@ -77,6 +77,11 @@ func (n *Node) Deps() graph.Deps         { return n.apiDeps() }
 func (n *Node) Tools() []tool.Tool       { return n.modules.tools(context.Background(), "") }
 func (n *Node) Converged() bool          { return n.roster.Converged() }
 
+// OpenMail returns the ids of the mail whose files a seat keeps.
+func (n *Node) OpenMail(ctx context.Context, handle string) (map[string]bool, error) {
+	return n.openMail(ctx, handle)
+}
+
 // Writes is where the node keeps what agents write.
 func (n *Node) Writes() turn.Transcript { return n.apiDeps().Transcripts.(*transcript.Collector).Here }
 
