@@ -180,6 +180,7 @@ type ModelSpec struct {
 	Prompt  string // says what to do
 	Name    string // of the model; "" for the one in the node file
 	Review  string // says what a good answer is, to a reviewer; "" for none
+	Style   string // how it reads its mail: StyleChat, StyleJSON, or "", which works as StyleJSON
 	Timeout time.Duration
 
 	history int // see HistoryTokens: 0 is the default, -1 is none

@@ -50,7 +50,7 @@ const declareProvider = "write it into providers: at the top of the document, an
 
 // readModel reads a model runner into r.
 func (r *RunnerSpec) readModel(n strictyaml.Place, providers map[string]Provider) {
-	fields, ok := n.FieldsOr(modelFix, "prompt", "name", "review", "provider", "options", "price", "fallback", "history")
+	fields, ok := n.FieldsOr(modelFix, "prompt", "name", "review", "provider", "options", "price", "fallback", "history", "style")
 	if !ok {
 		return
 	}
@@ -67,6 +67,9 @@ func (r *RunnerSpec) readModel(n strictyaml.Place, providers map[string]Provider
 	}
 	if history, has := fields.Get("history"); has {
 		r.Model.readHistory(history)
+	}
+	if style, has := fields.Get("style"); has {
+		r.Model.Style = readStyle(style)
 	}
 	if prompt, ok := fields.Require("prompt", "write what the agent is to do"); ok {
 		r.Model.Prompt = readPrompt(prompt)

@@ -46,6 +46,7 @@ func model() node {
 		"prompt":   prompt.doc("What the model is to do."),
 		"review":   prompt.doc("What a good answer is. The model reviews each answer against it before the turn ends."),
 		"history":  integer(0, 2_000_000).byDefault(32_000).doc("How many tokens of its conversation's earlier turns the model reads: at least 500, or 0."),
+		"style":    enum("chat", "json").byDefault("json").doc("How the model reads its mail: chat gives it a person's words as her message, json the turn line."),
 		"fallback": list(object(choice).with("dependencies", needsName)).doc("Models that take over, in order. They inherit nothing from the first."),
 	}
 	maps.Copy(all, choice)
