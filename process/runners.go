@@ -92,8 +92,13 @@ server's tool submit.`
 
 func (r runners) modelRunner(role company.Role) turn.Runner {
 	m := role.Runner.Model
-	task := m.Prompt + howTurnsWork + r.n.whereItWorks(role)
-	return turn.Model{Models: r.providers.Chain(role.Runner.Models()), Task: task, Review: m.Review, History: m.HistoryTokens(), Timeout: m.Timeout, Log: r.n.Log}
+	model := turn.Model{Models: r.providers.Chain(role.Runner.Models()), Review: m.Review, History: m.HistoryTokens(), Timeout: m.Timeout, Log: r.n.Log}
+	if m.Style == company.StyleChat {
+		model.Task, model.ChatStyle = chatTask(r.n.company(), role), true
+	} else {
+		model.Task = m.Prompt + howTurnsWork + r.n.whereItWorks(role)
+	}
+	return model
 }
 
 // scopeOf names the memory scope of a turn or reflection that is under way; "" if it has none.

@@ -23,6 +23,8 @@ func (t *Turn) Brief(now time.Time, postedIn string, isSeat func(handle string) 
 		Now: now.Format(time.RFC3339), Weekday: now.Weekday().String(), Timezone: now.Location().String(),
 		Readers: cmp.Or(t.deliveredTo(postedIn), t.keptFor(isSeat)),
 	}
+	backToSender := postedIn != "" && len(t.Questions.Owed) == 0 && slices.Equal(t.People(), []string{t.Baggage.ReplyTo})
+	t.answersWriter = backToSender || t.Briefing.Readers == callerReads
 }
 
 // deliveredTo says to whom the node passes the reply on; "" for nobody.
@@ -60,9 +62,12 @@ func (t *Turn) keptFor(isSeat func(handle string) bool) string {
 		return !isSeat(e.Sender) || t.Questions.Asked > 0 // a seat's answer does not say who began the work
 	}
 	if slices.ContainsFunc(began, fromCaller) {
-		return "Whoever sent the mail that began this work may be waiting for your answer, or read it later. Write it for them."
+		return callerReads
 	}
 	return nobodyWaits
 }
 
-const nobodyWaits = "Nobody waits for your answer: it is only kept with the turn, where operators can look it up."
+const (
+	callerReads = "Whoever sent the mail that began this work may be waiting for your answer, or read it later. Write it for them."
+	nobodyWaits = "Nobody waits for your answer: it is only kept with the turn, where operators can look it up."
+)

@@ -136,10 +136,7 @@ func AfterLargeLimit(ctx context.Context, err error) error {
 	return err
 }
 
-var (
-	AddFiles = addFiles
-	ImageIn  = imageIn
-)
+var AddFiles = addFiles
 
 // WithFilesOf returns r with a reader that finds data in each of its files.
 func (r Request) WithFilesOf(data []byte) Request {

@@ -29,6 +29,9 @@ type Model struct {
 	History int             // tokens of its conversation's earlier turns that it reads as messages; 0: memory has the last ten
 	Timeout time.Duration   // of a whole run; 0 is DefaultTimeout
 	Log     *slog.Logger    // nil: nothing is logged
+
+	// ChatStyle has the model read messages as in a chat, in place of the JSON that a program reads. What is stored is the same.
+	ChatStyle bool
 }
 
 var errNoModel = errors.New("this node has no language model: name one in the section chat of its node file or with `tenure run --chat-url`, or place the seat on nodes that have one")
@@ -110,7 +113,7 @@ func (r *modelRun) converse(ctx context.Context) (_ Reply, err error) {
 			if err != nil {
 				return Reply{}, err
 			}
-			r.checkPrompt(r.prompted(r.said), answer.Usage)
+			r.checkPrompt(answer.Usage)
 			answered = &answer
 		}
 		if len(answered.Calls) == 0 {
@@ -137,7 +140,7 @@ func (r *modelRun) converse(ctx context.Context) (_ Reply, err error) {
 func (r *modelRun) consider(ctx context.Context, answer openai.ChatMessage) (text string, final bool, err error) {
 	text = modeltext.WithoutThoughts(answer.Content)
 	step := events.TurnStep{Kind: events.StepCorrection}
-	if step.Text, err = r.correction(text, r.prompted(r.said)); step.Text == "" && err == nil {
+	if step.Text, err = r.correction(text, r.past.around(r.said, r.at)); step.Text == "" && err == nil {
 		asked := r.past.recap() + r.said[1].Content
 		if r.at > 1 { // it continues earlier work
 			asked += r.said[r.at].Content

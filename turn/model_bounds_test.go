@@ -1,7 +1,6 @@
 package turn_test
 
 import (
-	"encoding/json"
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
@@ -21,15 +20,5 @@ func TestFilesShareTheRoomOfARequest(t *testing.T) {
 	}
 	if f := said[0].Files; f[0].Data == "" || f[1].Data != "" || f[1].LeftOut == "" {
 		t.Errorf("the files have %d and %d bytes", len(f[0].Data), len(f[1].Data))
-	}
-}
-
-func TestTooLargeAnImageOfAToolIsLeftOut(t *testing.T) {
-	t.Parallel()
-	for size, want := range map[int]bool{100: true, 8 << 20: false} {
-		encoded, _ := json.Marshal(pngStart(size))
-		if _, got := turn.ImageIn(encoded); got != want {
-			t.Errorf("an image of %d bytes is shown: %t", size, got)
-		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/model/chatstyle"
 	"github.com/seat-tenure/tenure/internal/model/modeltext"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/work/steps"
@@ -27,7 +28,7 @@ const (
 
 // What stands in the history where the model gave no answer.
 const (
-	waitingForResult = "Waiting for the result."
+	waitingForResult = chatstyle.Paused
 	endedUnanswered  = "(This turn ended without an answer.)"
 	noAnswer         = "(no answer)"
 )

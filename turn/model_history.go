@@ -48,8 +48,10 @@ type pastMessages struct {
 	turns [][]openai.ChatMessage // oldest first
 	// paused is how many of them came before the work that this turn continues, whose messages the turn has in full.
 	paused int
-	since  time.Time // turns that began earlier are left out
-	limit  int       // bytes
+	// showsWork says that they have that work as well, as the turns in between have read it.
+	showsWork bool
+	since     time.Time // turns that began earlier are left out
+	limit     int       // bytes
 }
 
 // history reads the conversation's earlier turns. It returns nil if the model is to have none.
@@ -75,7 +77,22 @@ func (m Model) history(ctx context.Context, req Request, continues bool) *pastMe
 		h.turns = append(h.turns, leftOut())
 	}
 	for _, t := range shown {
-		if omitted = append(omitted, t.key); !continues || !req.Resume.has(t.ids) {
+		omitted = append(omitted, t.key)
+	}
+	req.Recollection.Omit(omitted)
+	ofWork := func(t pastTurn) bool { return continues && req.Resume.has(t.ids) }
+	if m.ChatStyle {
+		h.addBeforeWork(shown, ofWork)
+	} else {
+		h.addAroundWork(shown, ofWork)
+	}
+	return h
+}
+
+// addAroundWork adds the turns so that the work which goes on keeps the place where it began.
+func (h *pastMessages) addAroundWork(turns []pastTurn, ofWork func(pastTurn) bool) {
+	for _, t := range turns {
+		if !ofWork(t) {
 			h.turns = append(h.turns, t.render(h.limit))
 		} else if h.paused < 0 {
 			h.paused = len(h.turns)
@@ -84,8 +101,18 @@ func (m Model) history(ctx context.Context, req Request, continues bool) *pastMe
 	if h.paused < 0 {
 		h.paused = len(h.turns)
 	}
-	req.Recollection.Omit(omitted)
-	return h
+}
+
+// addBeforeWork adds the turns so that the work which goes on comes last, and its call directly precedes the result. A turn
+// of that work stays if another has come since, for the requests of that one began with it.
+func (h *pastMessages) addBeforeWork(turns []pastTurn, ofWork func(pastTurn) bool) {
+	for len(turns) > 0 && ofWork(turns[len(turns)-1]) {
+		turns = turns[:len(turns)-1]
+	}
+	for _, t := range turns {
+		h.turns = append(h.turns, t.render(h.limit))
+	}
+	h.paused, h.showsWork = len(h.turns), slices.ContainsFunc(turns, ofWork)
 }
 
 // exchanges returns the conversation's recorded turns. Without them, the history has what the episodes have.

@@ -83,7 +83,7 @@ func (r *modelRun) askShorter(ctx context.Context, said []openai.ChatMessage, fu
 		}
 	}
 	r.past = past
-	r.measure(said) // a rate limit is judged by the request whose failure stands
+	r.measure(r.prompted(said)) // a rate limit is judged by the request whose failure stands
 	return openai.ChatMessage{}, failure
 }
 

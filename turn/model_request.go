@@ -58,6 +58,7 @@ type modelRun struct {
 	said []openai.ChatMessage // the task, the work that the turn continues, and from at on the turn
 	at   int
 	past *pastMessages
+	sent []openai.ChatMessage // the last request
 
 	called                       bool // the model has called a tool
 	rounds, corrections, reviews int
@@ -134,15 +135,16 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 
 // ask asks the first model that is available.
 func (r *modelRun) ask(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
-	r.measure(said)
+	r.sent = r.prompted(said)
+	r.measure(r.sent)
 	return r.route.Ask(ctx, func(ctx context.Context, m provider.Model) (openai.ChatMessage, error) {
-		return r.request(ctx, m, r.prompted(said), functions)
+		return r.request(ctx, m, r.sent, functions)
 	})
 }
 
 // measure notes the size of the next request, for those who judge a rate limit by it.
-func (r *modelRun) measure(said []openai.ChatMessage) {
-	r.route.Size = requestSize(r.prompted(said)[1:])
+func (r *modelRun) measure(prompt []openai.ChatMessage) {
+	r.route.Size = requestSize(prompt[1:])
 	if r.req.sizing != nil {
 		r.req.sizing.size = r.route.Size
 	}
@@ -196,12 +198,12 @@ func (r *modelRun) checkTools() {
 
 // checkPrompt warns if the endpoint silently drops what does not fit, as Ollama does. The signs are not certain enough
 // to fail a turn.
-func (r *modelRun) checkPrompt(said []openai.ChatMessage, used *openai.TokenUsage) {
+func (r *modelRun) checkPrompt(used *openai.TokenUsage) {
 	if used == nil || !used.Reported || r.warned || r.Log == nil {
 		return
 	}
 	size := promptSize{tokens: used.Input}
-	for _, m := range said {
+	for _, m := range r.sent {
 		size.bytes += int64(len(m.Content))
 	}
 	if r.warned, r.prompt = size.truncated(r.prompt), size; r.warned {

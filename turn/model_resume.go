@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/seat-tenure/tenure/internal/model/chatstyle"
 	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/tool"
 )
 
 // maxConversation is how much of a conversation is stored for a resume, in bytes.
@@ -24,6 +26,9 @@ func (r *modelRun) open(ctx context.Context) error {
 		waiting := openai.ChatMessage{Role: openai.Assistant, Content: waitingForResult}
 		r.said, req.Resume = append(slices.Concat(r.said, earlier), waiting), nil
 	}
+	if r.ChatStyle {
+		req = req.forChat()
+	}
 	line, err := encodeTurn(req)
 	if err != nil {
 		return err
@@ -32,12 +37,30 @@ func (r *modelRun) open(ctx context.Context) error {
 	return addFiles(ctx, r.req, r.said)
 }
 
+// forChat returns the request without what a chat shows by itself: that an answer goes to whoever wrote, and the approved
+// call, whose result the model reads as that of its own.
+func (r Request) forChat() Request {
+	if r.answersWriter {
+		r.Briefing.Readers = ""
+	}
+	r.Before = slices.DeleteFunc(slices.Clone(r.Before), func(p tool.Past) bool { return p.Approved })
+	return r
+}
+
 // prompted returns what the endpoint gets for said.
 func (r *modelRun) prompted(said []openai.ChatMessage) []openai.ChatMessage {
 	if r.reviewing {
 		return said
 	}
-	return r.past.around(said, r.at)
+	all := r.past.around(said, r.at)
+	if !r.ChatStyle {
+		return all
+	}
+	o := chatstyle.Options{JobIDs: slices.ContainsFunc(r.req.Tools, func(t tool.Tool) bool { return t.Name == "withdraw" })}
+	if r.past != nil && r.past.showsWork {
+		o.Repeats = len(all) - len(said[1:])
+	}
+	return chatstyle.Render(all, o)
 }
 
 // shrink shortens a request that overflowed the model's context: the history while that is the longer part.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/model/toolresult"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
 )
@@ -95,7 +96,7 @@ func replayCalls(answer *openai.ChatMessage, s events.TurnStep, made []events.Tu
 func resultOf(id string, value json.RawMessage, failure string) openai.ChatMessage {
 	result := openai.ChatMessage{Role: openai.Tool, CallID: id}
 	if failure == "" || len(value) > 0 { // a browser shows the page on which it failed
-		result.Content, result.Images = splitBinary(value)
+		result.Content, result.Images = toolresult.SplitBinary(value)
 	}
 	if failure != "" {
 		result.Content = "error: " + clip(failure, maxWhy)

@@ -87,6 +87,7 @@ type Request struct {
 	// Recollection is nil if the seat has no memory.
 	Recollection Recollection
 
+	answersWriter    bool // Briefing.Readers says no more than that the reply goes to whoever wrote
 	recording        *recording
 	sizing           *sizing    // nil: nothing follows rate limits
 	run, traceParent string     // set for a kept program only

@@ -28,6 +28,7 @@ func OfferSilence(ctx context.Context, t *Turn, next func(context.Context) (Repl
 		return next(ctx)
 	}
 	t.Briefing.Readers += silenceOffered
+	t.answersWriter = false
 	reply, err := next(ctx)
 	var said struct{ Text string }
 	if json.Unmarshal(reply.JSON, &said.Text) != nil {

@@ -44,9 +44,10 @@ func (c CLI) Instructions(Request) (model, text string) {
 	return model, c.Task
 }
 
-// WithTask returns the same model with another task, and without the reviewer, who judges only the first.
+// WithTask returns the same model with another task. It has no reviewer, who judges only the first, and reads JSON, which
+// such a task describes.
 func (m Model) WithTask(task string) Runner {
-	m.Task, m.Review = task, ""
+	m.Task, m.Review, m.ChatStyle = task, "", false
 	return m
 }
 
