@@ -37,6 +37,7 @@ roles:
     title: Customer support
     runner:
       model:
+        style: chat
         prompt: |
           You answer the customers of a print shop, briefly and in their language.
           Look an order up before you say anything about it, and discuss it only with
@@ -63,7 +64,7 @@ roles:
       allow: ["*"]
     slack: {token: support-bot, signing_secret: support-signing, allow: [C0SUPPORT]}
     # Strangers talk to this model. It runs no program, and has only these tools.
-    seat_tools: [ask, remember, recall]
+    seat_tools: [ask, remember, recall, withdraw]
     servers: [shop]
     tools: {shop: [get_order, refund]}
     secrets: {shop: shop-token}
@@ -76,6 +77,7 @@ roles:
     title: Developer
     runner:
       model:
+        style: chat
         prompt: |
           You turn GitHub issues into branches. They arrive from the hook "issues";
           decline work that reaches you in any other way, and ignore reminders of tasks.
@@ -101,6 +103,7 @@ roles:
     title: Morning report
     runner:
       model:
+        style: chat
         prompt: |
           You write the owner's morning report, in ten lines at most. List the tasks, and say
           what was finished since your last report, what is under way, and what waits for ada.
