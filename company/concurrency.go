@@ -42,13 +42,3 @@ func readMultiplex(runner strictyaml.Map, kind string, kept bool) bool {
 	}
 	return multiplex
 }
-
-// misplaced returns the fix for a key that belongs one level up or down.
-func misplaced(key, where string) func(string) string {
-	return func(unknown string) string {
-		if unknown == key {
-			return "move it " + where
-		}
-		return ""
-	}
-}

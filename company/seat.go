@@ -92,10 +92,18 @@ func readLabels(n strictyaml.Place, limit int) map[string]string {
 // runnerForms shows how a runner is written.
 const runnerForms = "{exec: [program, argument]}, {agent: claude-code, prompt: what to do}, {model: {prompt: what to do}} or {echo: {}}"
 
+// The fixes for keys that belong some levels up or down.
+var (
+	roleFix   = otherSpellings(map[string]string{"multiplex": "move it into runner", "style": moveStyle})
+	runnerFix = otherSpellings(map[string]string{"concurrency": "move it out of runner, beside the role's handle", "style": moveStyle})
+)
+
+const moveStyle = "move it into runner.model, beside the prompt; other runners have no style"
+
 func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 	var r RunnerSpec
 	runnerKinds := runners.Keys()
-	fields, ok := n.FieldsOr(misplaced("concurrency", "out of runner, beside the role's handle"), slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex", "permit", "session", "session_size"})...)
+	fields, ok := n.FieldsOr(runnerFix, slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex", "permit", "session", "session_size"})...)
 	if !ok {
 		return r
 	}
