@@ -14,7 +14,7 @@ import (
 func ruledDoc(keys ...string) []byte {
 	doc := "company: {name: Acme}\nservers: {shop: {url: \"https://shop.example/mcp\"}}\nroles:\n"
 	for i, k := range keys {
-		doc += fmt.Sprintf("  - {handle: %c, runner: {model: {prompt: p}}, servers: [shop], %s}\n", 'a'+i, k)
+		doc += fmt.Sprintf("  - {handle: %c, runner: {model: {prompt: p, style: json}}, servers: [shop], %s}\n", 'a'+i, k)
 	}
 	return []byte(doc)
 }

@@ -18,12 +18,33 @@ func seatTools() (names []string) {
 }
 
 // Offers reports whether the role's agent is offered a built-in tool: whether the role has chosen it and, if a language
-// model pays to read of it, whether it can work.
+// model pays to read of it, whether it can work. With StyleChat, the answer holds for every turn. Other agents are
+// offered withdraw only once their conversation has had a job.
 func (c Company) Offers(r Role, tool string) bool {
-	if r.SeatTools != nil && !slices.Contains(r.SeatTools, tool) {
+	switch {
+	case tool == "run_sandbox": // its own key chooses it
+		return r.Sandbox != nil
+	case tool == "escalate":
+		return r.EscalateTo != ""
+	case tool == "withdraw" && !r.chats():
+		return true
+	case r.SeatTools != nil && !slices.Contains(r.SeatTools, tool):
 		return false
+	case r.SeatTools == nil && r.chats() && r.writesShared(tool) && c.exposes(r):
+		return false
+	case tool == "withdraw":
+		return c.mayHaveJobs(r)
+	case slices.Contains(estateReaders, tool) || slices.Contains(estateWriters, tool):
+		return c.Estate != nil
 	}
 	return c.lacksFor(r, tool) == ""
+}
+
+// mayHaveJobs reports whether the role's agent can ask for a job that it could withdraw.
+func (c Company) mayHaveJobs(r Role) bool {
+	return r.Sandbox != nil || len(r.Approve) > 0 ||
+		slices.ContainsFunc(r.Rules, func(rule CallRule) bool { return rule.Then == RequireApproval }) ||
+		c.Offers(r, "ask") && slices.ContainsFunc(c.Roles, func(o Role) bool { return o.Kind == Human })
 }
 
 // lacksFor returns whom a model or an agent would need in the company to use a tool, or "".

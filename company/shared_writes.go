@@ -8,39 +8,56 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
+// The built-in tools of the estate, and those that change the memory in the turn's scope.
+var (
+	estateReaders = []string{"get_task", "list_tasks", "read_page", "get_file", "list_paths", "search"}
+	estateWriters = []string{"add_task", "update_task", "claim_task", "write_page", "put_file"}
+	memoryWriters = []string{"remember", "forget", "person", "skill"}
+)
+
+// writesShared reports whether a built-in tool can change what other seats, or other senders' turns, read. In a divided
+// memory no tool reaches a row outside the turn's scope: not even a skill that an operator taught to all.
+func (r *Role) writesShared(tool string) bool {
+	return slices.Contains(estateWriters, tool) || r.MemoryScope == events.ScopeSeat && slices.Contains(memoryWriters, tool)
+}
+
+// exposes reports whether strangers can reach the seat, through a channel or a hook.
+func (c Company) exposes(r Role) bool {
+	if r.Web != nil || reachable(r) {
+		return true
+	}
+	for _, h := range c.Hooks {
+		if h.To == r.Handle {
+			return true
+		}
+	}
+	return false
+}
+
 // warnOfSharedWrites warns of seats that strangers reach, and whose agent can write what other conversations read. A
 // stranger can talk it into storing instructions there, or another customer's details.
 func warnOfSharedWrites(root strictyaml.Place, c Company) {
-	hooked := map[string]bool{}
-	for _, h := range c.Hooks {
-		hooked[h.To] = true
-	}
 	root.EachText(func(n strictyaml.Place, handle string) {
 		if _, key, _ := strings.Cut(n.Path(), "."); key != "handle" {
 			return
 		}
 		role, _ := c.Role(handle)
-		exposed := hooked[handle] || reachable(role) || role.Web != nil
-		if !exposed || !role.Runner.Traits().Tools {
+		if !c.exposes(role) || !role.Runner.Traits().Tools {
 			return
 		}
-		if tools := c.estateWriters(role); len(tools) > 0 {
+		if tools := c.pageWriters(role); len(tools) > 0 {
 			names := strings.Join(tools, " and ")
 			n.Warn("strangers can reach "+handle+", and have it write shared pages or files, which every seat reads",
 				"list the tools that it needs in seat_tools, without "+names+", such as seat_tools: [ask, remember, recall]")
 		}
-		divided := role.MemoryScope == events.ScopeSender || role.MemoryScope == events.ScopeConversation
-		if !divided && c.Offers(role, "skill") {
+		if role.writesShared("skill") && c.Offers(role, "skill") {
 			n.Warn("strangers can reach "+handle+", and have it write skills, which it follows in every conversation",
 				"write memory: {scope: conversation} or {scope: sender}, or list its tools in seat_tools, without skill")
 		}
 	})
 }
 
-// estateWriters returns the tools with which the role's agent can write pages and files.
-func (c Company) estateWriters(r Role) []string {
-	if c.Estate == nil {
-		return nil
-	}
+// pageWriters returns the tools with which the role's agent can write pages and files.
+func (c Company) pageWriters(r Role) []string {
 	return slices.DeleteFunc([]string{"write_page", "put_file"}, func(tool string) bool { return !c.Offers(r, tool) })
 }

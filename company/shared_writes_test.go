@@ -13,17 +13,19 @@ func TestStrangersWhoCanWriteSharedRecordsAreWarnedOf(t *testing.T) {
 	const (
 		estate = "estate: {}\n"
 		hook   = "hooks: {h: {to: a, verify: github, secret: s}}\n"
-		model  = "runner: {model: {prompt: p}}, "
+		model  = jsonStyle
 		shares = model + "memory: {scope: seat}, budget: {turns: {day: 1}}"
 	)
 	for doc, want := range map[string]string{
-		estate + seatWith(model+chat+"web: {}"):                            "without write_page and put_file",
-		estate + seatWith(model+chat+mailbox+`password: p, allow: ["*"]}`): "shared pages or files",
-		estate + hook + seatWith(model+chat+"seat_tools: [put_file]"):      "without put_file,",
-		hook + seatWith(shares):                                            "write skills",
+		estate + seatWith(model+chat+"web: {}"):                             "without write_page and put_file",
+		estate + seatWith(model+chat+mailbox+`password: p, allow: ["*"]}`):  "shared pages or files",
+		estate + hook + seatWith(model+chat+"seat_tools: [put_file]"):       "without put_file,",
+		hook + seatWith(shares):                                             "write skills",
+		estate + seatWith(chatStyle+chat+"web: {}, seat_tools: [put_file]"): "without put_file,",
 
-		estate + seatWith(model+chat+"web: {}, seat_tools: [read_page, skill]"): "",
-		estate + seatWith("runner: {echo: {}}, "+chat+"web: {}"):                "",
+		estate + seatWith(model+chat+"web: {}, seat_tools: [read_page, skill]"):                "",
+		estate + seatWith("runner: {echo: {}}, "+chat+"web: {}"):                               "",
+		estate + hook + seatWith(chatStyle+"memory: {scope: seat}, budget: {turns: {day: 1}}"): "",
 		estate + seatWith(shares):          "",
 		seatWith(model + chat + "web: {}"): "",
 		hook + seatWith(model+"memory: {scope: conversation}, budget: {turns: {day: 1}}"): "",

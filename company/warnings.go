@@ -18,6 +18,7 @@ func Warnings(name string, doc []byte) Problems {
 	warnOfExposure(root, c)
 	warnOfSharedWrites(root, c)
 	warnOfRisks(root, c)
+	suggestChat(root, c)
 	root.EachText(warnOfPlaceholders)
 	return report.Warnings()
 }

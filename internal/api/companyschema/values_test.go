@@ -28,7 +28,7 @@ var samples = []string{
 	`roles: [{handle: a, runner: {agent: codex, prompt: p, args: [a], session: conversation, session_size: 1MB}}]`,
 	`roles: [{handle: a, runner: {cli: {command: [a], env: {A: b}, config: c}, prompt: p}}]`,
 	`roles: [{handle: a, runner: {acp: [a], prompt: p, permit: [read]}}]`,
-	`roles: [{handle: a, runner: {model: {prompt: p, review: r, history: 500, provider: openai, name: n, options: {}, price: {input: 1, cached: 1, cache_write: 1, output: 1}}}}]`,
+	`roles: [{handle: a, runner: {model: {prompt: p, review: r, history: 500, style: chat, provider: openai, name: n, options: {}, price: {input: 1, cached: 1, cache_write: 1, output: 1}}}}]`,
 	`roles: [{handle: a, runner: {model: {prompt: p, fallback: [{provider: openai, name: n, options: {}, price: {input: 1, cached: 1, cache_write: 1, output: 1}}]}}}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, learning: {by: runner}, memory: {scope: seat}, seat_tools: [recall], when_broken: again, lease_ttl: 1m}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, secrets: {a: b}, env: {A: b}, user: u, dir: /a, limits: {memory: 1GB, cpu: 1, processes: 9}, confine: bwrap, network: [a.com]}]`,

@@ -193,17 +193,17 @@ func (a *attempt) madeBefore(name string, e turn.TurnEnd) string {
 }
 
 type withdrawArgs struct {
-	Job string `json:"job" jsonschema:"id of one of open_jobs"`
+	Job string `json:"job" jsonschema:"id of the open job"`
 	Why string `json:"why,omitempty" jsonschema:"for the person who was to decide"`
 }
 
 func (a *attempt) withdrawTool() tool.Tool {
-	const does = "Takes back one of this turn's open_jobs, such as a call that waits for approval and is no longer wanted. It will not be made."
+	const does = "Takes back one of this conversation's open jobs, such as a call that waits for approval and is no longer wanted. It will not be made."
 	return tool.New(nameWithdraw, does, false, func(ctx context.Context, _ tool.Call, args withdrawArgs) (any, error) {
 		related := a.related()
 		i := slices.IndexFunc(related, func(j *job.Record) bool { return j.ID() == args.Job })
 		if i < 0 {
-			return nil, tool.Refuse(nameWithdraw, "job: %.80q is not a job of this conversation; open_jobs lists them", args.Job)
+			return nil, tool.Refuse(nameWithdraw, "job: %.80q is not a job of this conversation; give the id of one of its open jobs", args.Job)
 		}
 		_, err := a.update(ctx, related[i].Key, func(j job.Record) (job.Record, bool, error) {
 			if j.Kind == "" {

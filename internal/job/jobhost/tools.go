@@ -64,7 +64,8 @@ func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []to
 	if role.EscalateTo != "" {
 		tools = append(tools, a.escalate(role))
 	}
-	if hasJobs && a.Shell.Level() >= level.Three {
+	// In a chat the tools never change, since they precede all else in a provider's cache.
+	if (hasJobs || role.Runner.Model.Style == company.StyleChat) && c.Offers(role, nameWithdraw) && a.Shell.Level() >= level.Three {
 		tools = append(tools, a.withdrawTool())
 	}
 	return tools
