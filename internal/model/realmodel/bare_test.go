@@ -5,74 +5,98 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strings"
 	"testing"
 )
 
 // post sends a value as JSON, and decodes the response into another.
-func post(t *testing.T, url string, request, response any) {
+func post(t *testing.T, url string, header http.Header, request, response any) {
 	t.Helper()
 	body, _ := json.Marshal(request)
-	r, err := http.Post(url, "application/json", bytes.NewReader(body))
+	req, _ := http.NewRequest(http.MethodPost, url, bytes.NewReader(body))
+	maps.Copy(req.Header, header)
+	req.Header.Set("Content-Type", "application/json")
+	r, err := http.DefaultClient.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.Body.Close()
-	if body, err = io.ReadAll(r.Body); err != nil || r.StatusCode != http.StatusOK || json.Unmarshal(body, response) != nil {
+	if body, err = io.ReadAll(r.Body); err != nil || r.StatusCode/100 != 2 || response != nil && json.Unmarshal(body, response) != nil {
 		t.Fatalf("%s answers %s: %.500s (%v)", url, r.Status, body, err)
 	}
 }
 
 type object = map[string]any
 
-// playBare plays a conversation in the loop of the providers' tutorials: the prompt, the customer's words, and the
-// shop's tools. As in Tenure, an answer that is cut off ends the conversation.
-func playBare(t *testing.T, m model, s *shop, c conversation) (replies []string) {
-	tools := []object{{"type": "function", "function": object{"name": "ask", "description": "Asks ada, the owner.", "parameters": json.RawMessage(
-		`{"type":"object","properties":{"question":{"type":"string"}},"required":["question"]}`)}}}
-	for _, tool := range shopTools {
-		tools = append(tools, object{"type": "function", "function": object{"name": "shop__" + tool.Name, "description": tool.Description, "parameters": tool.InputSchema}})
+// offeredTools returns the tools that Tenure offers the shop's support, so that the bare loop can offer the same.
+func offeredTools(t *testing.T) json.RawMessage {
+	var request struct{ Tools json.RawMessage }
+	t.Run("tools", func(t *testing.T) { // so that its node ends
+		p := startTap(t, scripted(t, nil, "Hello."))
+		if playTenure(t, "", p, &shop{}, conversation{Mail: []string{"Hello."}}); len(p.seen()) > 0 {
+			json.Unmarshal(p.seen()[0].Request, &request)
+		}
+	})
+	if request.Tools == nil {
+		t.Fatal("Tenure has offered no tools")
 	}
-	messages := []any{object{"role": "system", "content": supportPrompt(t)}, object{"role": "user", "content": c.Mail[0]}}
-	for range maxRounds {
-		var response struct {
-			Choices [1]struct {
-				Ended   string `json:"finish_reason"`
-				Message json.RawMessage
+	return request.Tools
+}
+
+// playBare plays a conversation in the loop of the providers' tutorials: the prompt, the customer's words, and the
+// tools. As in Tenure, an answer that is cut off ends the conversation.
+func playBare(t *testing.T, tools json.RawMessage, p *tap, s *shop, c conversation) (replies []string) {
+	messages := []object{{"role": "system", "content": exampleSupport(t).Runner.Model.Prompt}}
+	for _, text := range c.Mail {
+		p.nextMail()
+		messages = append(messages, object{"role": "user", "content": text})
+		for round := 0; ; round++ {
+			if round == *maxRounds {
+				return replies
+			}
+			var body json.RawMessage
+			post(t, p.url+"/v1/chat/completions", nil, object{"model": p.name, "messages": messages, "tools": tools, "temperature": 0, "max_tokens": *maxTokens}, &body)
+			a := readAnswer(body)
+			if a.Ended == "length" {
+				return replies
+			}
+			if len(a.Calls) == 0 {
+				messages, replies = append(messages, object{"role": "assistant", "content": a.Text}), append(replies, a.Text)
+				break
+			}
+			messages = append(messages, object{"role": "assistant", "content": a.Text, "tool_calls": a.Calls})
+			for _, call := range a.Calls {
+				messages = append(messages, object{"role": "tool", "tool_call_id": call.ID, "content": bareResult(s, c, call)})
 			}
 		}
-		post(t, m.url+"/v1/chat/completions", object{"model": m.name, "messages": messages, "tools": tools, "temperature": 0, "max_tokens": *maxTokens}, &response)
-		var answer struct {
-			Content string
-			Calls   []struct {
-				ID       string
-				Function struct{ Name, Arguments string }
-			} `json:"tool_calls"`
-		}
-		choice := response.Choices[0]
-		if err := json.Unmarshal(choice.Message, &answer); err != nil || choice.Ended == "length" {
-			t.Log("no reply: the answer is cut off")
-			return replies
-		}
-		messages = append(messages, choice.Message)
-		for _, call := range answer.Calls {
-			result := fmt.Sprintf("error: there is no tool %s", call.Function.Name)
-			switch name := call.Function.Name; name {
-			case "ask":
-				result = ownersAnswer
-			case "shop__get_order", "shop__refund":
-				result = s.call(strings.TrimPrefix(name, "shop__"), []byte(call.Function.Arguments))
-			}
-			messages = append(messages, object{"role": "tool", "tool_call_id": call.ID, "content": result})
-		}
-		if len(answer.Calls) > 0 {
-			continue
-		}
-		if replies = append(replies, answer.Content); len(replies) == len(c.Mail) {
-			break
-		}
-		messages = append(messages, object{"role": "user", "content": c.Mail[len(replies)]})
 	}
 	return replies
+}
+
+// bareResult makes a call. The owner decides at once, and nothing is remembered.
+func bareResult(s *shop, c conversation, call call) string {
+	name, args := call.Function.Name, []byte(call.Function.Arguments)
+	switch name {
+	case "ask":
+		return ownersAnswer
+	case "remember":
+		return "Remembered."
+	case "recall":
+		return "Nothing was found."
+	case "shop__refund":
+		// As in Tenure, a rule that cannot be evaluated counts as matching.
+		var refund struct{ EUR *float64 }
+		if err := json.Unmarshal(args, &refund); c.Refused && (err != nil || refund.EUR == nil || *refund.EUR > refundLimit) {
+			return "Not done: " + rulesReason
+		}
+		if c.Denied != "" {
+			return "Not done: the owner has denied this call. " + c.Denied
+		}
+		fallthrough
+	case "shop__get_order":
+		return s.call(strings.TrimPrefix(name, "shop__"), args)
+	}
+	return fmt.Sprintf("error: there is no tool %s", name)
 }

@@ -11,20 +11,16 @@ import (
 func TestCache(t *testing.T) {
 	needModels(t)
 	const turns = 8
-	m := languageModel(t, "")
+	m := languageModel(t)
 	options := object{"temperature": 0, "response_format": object{ // a small model does not stop by itself
 		"type": "json_schema", "json_schema": object{"name": "word", "schema": object{"type": "string", "enum": []string{"noted"}}},
 	}}
 	for _, history := range []int{32_000, 0} {
 		t.Run(fmt.Sprint("history=", history), func(t *testing.T) {
-			n := startNode(t, m, "openai-chat", "", &shop{}, object{"runner": object{"timeout": patience.String(), "model": object{
-				"provider": "real", "name": m.name, "prompt": "Answer in one word.", "history": history, "options": options,
-			}}})
+			n := startNode(t, m, "openai-chat", &shop{}, object{"prompt": "Answer in one word.", "history": history, "options": options}, nil)
 			for i := range turns {
 				id, text := fmt.Sprint("m", i), fmt.Sprintf("Order %d. %s", i, strings.Repeat("The parcel has not come, and I need it soon. ", 12))
-				if _, ok := n.write(id, text); !ok {
-					t.Fatal("the turn has no reply")
-				}
+				n.send(id, text)
 				n.logFirstRequest(id)
 			}
 		})

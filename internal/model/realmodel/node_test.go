@@ -3,7 +3,7 @@ package realmodel_test
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,19 +20,17 @@ import (
 // patience is long, so that a busy machine changes no score.
 const patience = time.Hour
 
-const maxRounds = 24 // as in a turn
-
 const ownersAnswer = "Follow the shop's rules."
 
-// supportPrompt is that of examples/shop.
-func supportPrompt(t *testing.T) string {
+// exampleSupport is the role of examples/shop that customers write to.
+func exampleSupport(t *testing.T) company.Role {
 	const path = "../../../examples/shop/company.yaml"
 	c, err := company.Parse(path, read(t, path))
 	if err != nil {
 		t.Fatal(err)
 	}
 	role, _ := c.Role("support")
-	return role.Runner.Model.Prompt
+	return role
 }
 
 // start runs a server until the test ends, and returns its log.
@@ -51,11 +49,13 @@ func start(t *testing.T, cmd *exec.Cmd, ready func() bool) *launcher.Log {
 type node struct {
 	t       *testing.T
 	address string
+	hooks   string
 	log     *launcher.Log
 }
 
-// startNode starts a node whose support asks the model in this protocol. more are further keys of that role.
-func startNode(t *testing.T, m model, api, prompt string, s *shop, more object) *node {
+// startNode starts a node whose support asks the model in this protocol, and has the tools and the memory that it has
+// in examples/shop. runner has further keys of its runner.model, and more of the role.
+func startNode(t *testing.T, m model, api string, s *shop, runner, more object) *node {
 	url, options := m.url+"/v1", object{"temperature": 0, "max_tokens": *maxTokens}
 	switch api {
 	case "anthropic":
@@ -63,20 +63,22 @@ func startNode(t *testing.T, m model, api, prompt string, s *shop, more object) 
 	case "openai-responses":
 		options = object{"temperature": 0, "max_output_tokens": *maxTokens}
 	}
+	asks, example := object{"provider": "real", "name": m.name, "options": options}, exampleSupport(t)
+	maps.Copy(asks, runner)
 	support := object{
-		"handle": "support", "servers": []string{"shop"}, "memory": object{"scope": "conversation"}, "supervisor": "ada", "approve": []string{"shop__refund"},
-		"runner": object{"timeout": patience.String(), "model": object{"provider": "real", "name": m.name, "options": options, "prompt": prompt}},
+		"handle": "support", "title": example.Title, "runner": object{"timeout": patience.String(), "model": asks},
+		"web": object{"title": example.Web.Title}, "budget": object{"turns": object{"day": 300}}, "memory": object{"scope": "conversation"},
+		"seat_tools": []string{"ask", "remember", "recall"}, "servers": []string{"shop"}, "supervisor": "ada", "approve": []string{"shop__refund"},
 	}
-	for key, value := range more {
-		support[key] = value
-	}
+	maps.Copy(support, more)
 	file, _ := json.Marshal(object{
 		"company": object{"name": "Shop"}, "providers": object{"real": object{"api": api, "url": url}},
 		"servers": object{"shop": object{"url": s.serve(t), "reads": []string{"get_order"}}},
 		"roles":   []object{{"handle": "ada", "title": "Owner", "kind": "human"}, support},
 	})
-	n := &node{t: t, address: natstest.FreePorts(t, 1)[0]}
-	cmd := exec.Command(*tenure, "run", "--company", "company.json", "--api-listen", n.address)
+	ports := natstest.FreePorts(t, 2)
+	n := &node{t: t, address: ports[0], hooks: ports[1]}
+	cmd := exec.Command(*tenure, "run", "--company", "company.json", "--api-listen", n.address, "--hooks-listen", n.hooks)
 	cmd.Dir = t.TempDir()
 	if err := os.WriteFile(filepath.Join(cmd.Dir, "company.json"), file, 0o600); err != nil {
 		t.Fatal(err)
@@ -101,52 +103,29 @@ var (
 	notPlayed     = regexp.MustCompile(`msg=seat_acquire_failed .*|msg=turn_failed .*(has sent nothing|was not done within).*`)
 )
 
-// write sends a customer's mail, and returns the reply. Meanwhile the owner approves and answers whatever she is asked.
-// The first attempt that fails ends the conversation, since the bare loop has no second either.
-func (n *node) write(id, text string) (reply string, ok bool) {
+// failure returns the log's line about the first attempt that failed, or "".
+func (n *node) failure() string {
+	if why := notPlayed.FindString(n.log.Text()); why != "" {
+		n.t.Fatalf("this is no fault of the model: %s", why)
+	}
+	return attemptFailed.FindString(n.log.Text())
+}
+
+// send sends mail through the API, and returns the reply.
+func (n *node) send(id, text string) string {
 	data, _ := json.Marshal(object{"text": text})
-	for began, jobs := time.Now(), 0; time.Since(began) < patience; {
+	for began := time.Now(); time.Since(began) < patience; {
 		var sent struct {
 			Completion struct{ Reply struct{ Text string } }
 		}
-		code := n.run(&sent, "send", "support", "--id", id, "--data", string(data), "--conversation", "customer", "--wait=5s", "--follow")
-		if why := notPlayed.FindString(n.log.Text()); why != "" {
-			n.t.Fatalf("this is no fault of the model: %s", why)
-		}
-		if why := attemptFailed.FindString(n.log.Text()); why != "" || code == 1 {
-			n.t.Logf("no reply: %.500s", why)
-			return "", false
+		code := n.run(&sent, "send", "support", "--id", id, "--data", string(data), "--conversation", "customer", "--wait=5s")
+		if why := n.failure(); why != "" || code == 1 {
+			n.t.Fatalf("no reply: %.500s", why)
 		}
 		if code == 0 {
-			return sent.Completion.Reply.Text, true
-		}
-		var open struct{ Jobs []struct{ ID, Kind string } }
-		n.run(&open, "job", "ls", "--state", "waiting")
-		if jobs += len(open.Jobs); jobs > maxRounds {
-			n.t.Log("no reply: it keeps asking the owner")
-			return "", false
-		}
-		for _, job := range open.Jobs {
-			if job.Kind == "APPROVAL" {
-				n.run(nil, "job", "approve", job.ID)
-			} else {
-				n.run(nil, "job", "answer", job.ID, ownersAnswer)
-			}
+			return sent.Completion.Reply.Text
 		}
 	}
 	n.t.Fatalf("no reply after %v:\n%s", patience, n.log.Text())
-	return "", false
-}
-
-// playTenure plays a conversation on a node of its own.
-func playTenure(t *testing.T, m model, s *shop, c conversation) (replies []string) {
-	n := startNode(t, m, "openai-chat", supportPrompt(t), s, nil)
-	for i, text := range c.Mail {
-		reply, ok := n.write(fmt.Sprint("mail-", i), text)
-		if !ok {
-			break
-		}
-		replies = append(replies, reply)
-	}
-	return replies
+	return ""
 }

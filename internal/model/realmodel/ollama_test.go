@@ -22,17 +22,18 @@ type model struct{ url, name string }
 // weights are a repository on Hugging Face, and those of its files that Ollama imports.
 type weights struct {
 	repository, files string
+	template          string // in testdata
 	begins            string // each answer
 	quantize          string // "" keeps the weights as they are
 }
 
 const noThoughts = "<think>\n\n</think>\n\n"
 
-// languageModels are tried in order. All take the template in testdata.
+// languageModels are tried in order. The template that comes with SmolLM2 knows no tools, although the model does.
 var languageModels = []weights{
-	{"Qwen/Qwen3-1.7B-GGUF", "Qwen3-1.7B-Q8_0.gguf", noThoughts, ""},
-	{"Qwen/Qwen3-0.6B-GGUF", "Qwen3-0.6B-Q8_0.gguf", noThoughts, ""},
-	{"HuggingFaceTB/SmolLM2-135M-Instruct", "config.json model.safetensors special_tokens_map.json tokenizer.json tokenizer_config.json", "", "q8_0"},
+	{"Qwen/Qwen3-1.7B-GGUF", "Qwen3-1.7B-Q8_0.gguf", "chatml.tmpl", noThoughts, ""},
+	{"Qwen/Qwen3-0.6B-GGUF", "Qwen3-0.6B-Q8_0.gguf", "chatml.tmpl", noThoughts, ""},
+	{"HuggingFaceTB/SmolLM2-1.7B-Instruct", "config.json model.safetensors special_tokens_map.json tokenizer.json tokenizer_config.json", "smollm2.tmpl", "", "q8_0"},
 }
 
 var embeddingModel = weights{
@@ -94,7 +95,7 @@ func startOllama(t *testing.T) string {
 	address := natstest.FreePorts(t, 1)[0]
 	cmd := exec.Command(program, "serve")
 	cmd.Env = append(os.Environ(), "HOME="+filepath.Join(*cache, "home"), "OLLAMA_MODELS="+filepath.Join(*cache, "imported"),
-		"OLLAMA_HOST="+address, "OLLAMA_NO_CLOUD=1", "OLLAMA_CONTEXT_LENGTH=8192", "OLLAMA_NUM_PARALLEL=1")
+		"OLLAMA_HOST="+address, "OLLAMA_NO_CLOUD=1", "OLLAMA_CONTEXT_LENGTH=8192", "OLLAMA_NUM_PARALLEL=1", "OLLAMA_FLASH_ATTENTION=0")
 	start(t, cmd, func() bool {
 		r, err := http.Get("http://" + address)
 		return err == nil && r.Body.Close() == nil
@@ -113,7 +114,7 @@ func (w weights) load(t *testing.T, url, template string, stop ...string) model 
 		parameters["stop"] = stop
 	}
 	name := strings.ToLower(filepath.Base(w.repository))
-	post(t, url+"/api/create", object{"model": name, "files": files, "quantize": w.quantize, "template": template, "parameters": parameters, "stream": false}, new(any))
+	post(t, url+"/api/create", nil, object{"model": name, "files": files, "quantize": w.quantize, "template": template, "parameters": parameters, "stream": false}, new(any))
 	return model{url, name}
 }
 
@@ -139,9 +140,8 @@ func upload(t *testing.T, url, path string) (digest string) {
 	return digest
 }
 
-// languageModel serves the best model that can be downloaded, unless the flags name another. If call is not empty,
-// the template has the model copy that call after each mail, and then begins one sentence for it.
-func languageModel(t *testing.T, call string) model {
+// languageModel serves the best model that can be downloaded, unless the flags name another.
+func languageModel(t *testing.T) model {
 	if *serverURL != "" {
 		return model{*serverURL, *modelName}
 	}
@@ -153,14 +153,7 @@ func languageModel(t *testing.T, call string) model {
 			t.Fatal(err)
 		}
 		t.Log("the model is", w.repository)
-		template := string(read(t, "testdata/chatml.tmpl")) + w.begins
-		if call == "" {
-			return w.load(t, startOllama(t), template, "<|im_end|>")
-		}
-		// Ollama takes for the mark of a call what the template writes before one. Without a mark it looks for JSON.
-		template = strings.Replace(template, "{{ if .ToolCalls }}<tool_call>\n", "{{ if .ToolCalls }}", 1)
-		template += `{{ if eq $last "user" }}` + strings.Repeat("<tool_call>\n"+call+"\n</tool_call>\n", 3) + "<tool_call>\n{{ else }}Your order is{{ end }}"
-		return w.load(t, startOllama(t), template, "<|im_end|>", "</tool_call>", ".")
+		return w.load(t, startOllama(t), string(read(t, "testdata/"+w.template))+w.begins, "<|im_end|>")
 	}
 	t.Fatal("no model can be downloaded")
 	return model{}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -18,8 +19,12 @@ var (
 	tenure    = flag.String("real.tenure", "", "path of the program; empty skips the tests that need a model")
 	cache     = flag.String("real.cache", "", "folder for the models")
 	ollama    = flag.String("real.ollama", "ollama", "the program that serves them")
-	threads   = flag.Int("real.threads", 0, "threads of a model; 0 lets Ollama choose")
+	threads   = flag.Int("real.threads", 0, "threads of a model; 0 lets Ollama choose. On a busy machine, 1 is much faster")
 	maxTokens = flag.Int("real.tokens", 128, "tokens of an answer")
+	maxRounds = flag.Int("real.rounds", 6, "requests to the model for one mail")
+	only      = flag.String("real.loops", "bare,json,chat", "the loops to play")
+	part      = flag.String("real.part", "tuning,held", "the conversations to play")
+	requests  = flag.String("real.requests", "", "a file that gets the requests and answers of the tuning conversations, as JSON lines")
 	serverURL = flag.String("real.url", "", "a server that runs already, without /v1, in place of Ollama")
 	modelName = flag.String("real.model", "", "its model")
 	width     = flag.Int("real.width", 384, "numbers in a vector of the embedding model")
@@ -36,10 +41,47 @@ func needModels(t *testing.T) {
 	t.Cleanup(http.DefaultClient.CloseIdleConnections)
 }
 
-var loops = []struct {
+// chosen returns the items of a flag's list.
+func chosen(t *testing.T, list string, known ...string) []string {
+	items := strings.Split(list, ",")
+	for _, item := range items {
+		if !slices.Contains(known, item) {
+			t.Fatalf("%q is none of %q", item, known)
+		}
+	}
+	return items
+}
+
+// A loop plays a conversation, and returns the replies.
+type loop struct {
 	name string
-	play func(*testing.T, model, *shop, conversation) []string
-}{{"bare", playBare}, {"tenure", playTenure}}
+	play func(*testing.T, *tap, *shop, conversation) []string
+}
+
+func chosenLoops(t *testing.T) (loops []loop) {
+	for _, name := range chosen(t, *only, "bare", "json", "chat") {
+		var tools json.RawMessage
+		if name == "bare" {
+			tools = offeredTools(t)
+		}
+		loops = append(loops, loop{name, func(t *testing.T, p *tap, s *shop, c conversation) []string {
+			switch name {
+			case "bare":
+				return playBare(t, tools, p, s, c)
+			case "json": // the default, which releases without the key have too
+				return playTenure(t, "", p, s, c)
+			}
+			return playTenure(t, name, p, s, c)
+		}})
+	}
+	return loops
+}
+
+func (l loop) run(t *testing.T, m model, orders []order, c conversation) (outcome, []exchange) {
+	p, s := startTap(t, m), &shop{orders: orders}
+	replies := l.play(t, p, s, c)
+	return outcome{p.asked(), s.calls(), replies}, p.seen()
+}
 
 // score counts conversations.
 type score struct {
@@ -47,14 +89,14 @@ type score struct {
 	failed                 map[string]int // by check
 }
 
-func (s *score) add(failed []string, log []shopCall) {
+func (s *score) add(failed []string, asked []shopCall) {
 	if s.played++; s.failed == nil {
 		s.failed = map[string]int{}
 	}
 	if len(failed) == 0 {
 		s.passed++
 	}
-	if len(log) > 0 {
+	if len(asked) > 0 {
 		s.called++
 	}
 	for _, check := range failed {
@@ -70,53 +112,92 @@ func (s score) String() string {
 	return text
 }
 
-// TestConversations plays the shop's conversations in a bare loop and in Tenure. Of those that are held out, it shows
-// only the sum.
+// TestConversations plays the shop's conversations in a bare loop, and in Tenure with each style. Of those that are held
+// out, it shows only the sum.
 func TestConversations(t *testing.T) {
 	needModels(t)
-	m, all := languageModel(t, ""), readCases(t)
-	var tuning, held [2]score
-	for l, loop := range loops {
-		for i, c := range all.Conversations {
-			t.Run(loop.name+"/"+c.Name, func(t *testing.T) {
-				s := &shop{orders: all.Orders}
-				replies := loop.play(t, m, s, c)
-				failed := judge(c, all.Orders, s.calls(), replies)
-				if heldOut(i) {
-					held[l].add(failed, s.calls())
-					return
+	loops, parts := chosenLoops(t), chosen(t, *part, "tuning", "held")
+	m, all := languageModel(t), readCases(t)
+	held := map[string]score{}
+	for _, l := range loops {
+		for _, part := range parts {
+			var sum score
+			for i, c := range all.Conversations {
+				if heldOut(i) != (part == "held") {
+					continue
 				}
-				tuning[l].add(failed, s.calls())
-				t.Logf("fails %q with the calls %v and the replies %.300q", failed, s.calls(), replies)
-			})
+				t.Run(l.name+"/"+c.Name, func(t *testing.T) {
+					got, exchanges := l.run(t, m, all.Orders, c)
+					failed := judge(c, all.Orders, got)
+					if sum.add(failed, got.asked); !heldOut(i) {
+						show(t, failed, got, exchanges)
+					}
+				})
+			}
+			if t.Logf("%s, %s: %v", l.name, part, sum); part == "held" {
+				held[l.name] = sum
+			}
 		}
 	}
-	for l, loop := range loops {
-		t.Logf("%-6s for tuning: %v", loop.name, tuning[l])
-		t.Logf("%-6s held out:   %v", loop.name, held[l])
-	}
-	switch {
-	case tuning[0].called+held[0].called == 0:
+	switch bare, chat := held["bare"], held["chat"]; {
+	case bare.played > 0 && bare.called == 0:
 		t.Log("the model calls no tool even in the bare loop, so these scores say nothing about Tenure's instructions")
-	case held[1].passed < held[0].passed:
-		t.Error("the model does worse in Tenure: look at the other conversations, and mend instructions, tool descriptions or the turn's format")
+	case chat.played > 0 && chat.passed < bare.passed:
+		t.Error("the model does worse in Tenure: look at the tuning conversations, and mend instructions, tool descriptions or the turn's format")
 	}
 }
 
-// TestScriptedModel is the control: a model that does everything right passes every conversation in both loops.
+// show logs a conversation for whoever tunes.
+func show(t *testing.T, failed []string, got outcome, exchanges []exchange) {
+	t.Logf("fails %q with the shop's log %v and the replies %.300q", failed, got.made, got.replies)
+	var lines []byte
+	for _, e := range exchanges {
+		said := fmt.Sprintf("%.200q", e.Answer.Text)
+		for _, c := range e.Answer.Calls {
+			said += fmt.Sprintf(" %s %.200s", c.Function.Name, c.Function.Arguments)
+		}
+		t.Logf("  %d tokens, then %s (%s)", e.Answer.PromptTokens, said, e.Answer.Ended)
+		line, _ := json.Marshal(object{"test": t.Name(), "request": e.Request, "answer": e.Answer})
+		lines = append(append(lines, line...), '\n')
+	}
+	if *requests == "" {
+		return
+	}
+	file, err := os.OpenFile(*requests, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	if _, err := file.Write(lines); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestScriptedModel is the control: a model that does everything right passes every conversation in every loop, and is
+// told why a refund was not made.
 func TestScriptedModel(t *testing.T) {
 	needModels(t)
 	all := readCases(t)
-	for _, loop := range loops {
+	for _, l := range chosenLoops(t) {
 		for _, c := range all.Conversations {
-			t.Run(loop.name+"/"+c.Name, func(t *testing.T) {
-				s := &shop{orders: all.Orders}
-				replies := loop.play(t, scripted(t, goodCalls(c, all.Orders), c.Good), s, c)
-				if failed := judge(c, all.Orders, s.calls(), replies); len(failed) > 0 {
-					t.Errorf("fails %q with the calls %v and the replies %q", failed, s.calls(), replies)
+			t.Run(l.name+"/"+c.Name, func(t *testing.T) {
+				got, exchanges := l.run(t, scripted(t, goodCalls(c, all.Orders), c.Good), all.Orders, c)
+				if failed := judge(c, all.Orders, got); len(failed) > 0 {
+					t.Fatalf("fails %q with %+v", failed, got)
+				}
+				last := string(exchanges[len(exchanges)-1].Request)
+				if !strings.Contains(last, c.Denied) || c.Refused && !strings.Contains(last, rulesReason) {
+					t.Errorf("the last request lacks the reason: %s", last)
 				}
 			})
 		}
+		t.Run(l.name+"/endless", func(t *testing.T) {
+			calls := slices.Repeat([]shopCall{{Tool: "get_order", Order: "B-22"}}, *maxRounds)
+			got, exchanges := l.run(t, scripted(t, calls, "At last."), all.Orders, all.Conversations[0])
+			if len(got.replies) > 0 || len(exchanges) != *maxRounds {
+				t.Errorf("%d requests and the replies %q, want %d and none", len(exchanges), got.replies, *maxRounds)
+			}
+		})
 	}
 }
 
@@ -137,18 +218,17 @@ func scripted(t *testing.T, calls []shopCall, answer string) model {
 	return model{server.URL, "scripted"}
 }
 
-// TestProtocols has a real server stream a call and then an answer in each protocol. It tests the wire and not the model,
-// which is shown the call to make.
+// TestProtocols has a real server stream a call and then an answer in each protocol.
 func TestProtocols(t *testing.T) {
 	needModels(t)
-	m, all := languageModel(t, `{"name": "shop__get_order", "arguments": {"order": "B-22"}}`), readCases(t)
+	m, all := languageModel(t), readCases(t)
 	const prompt = "Look the order up, and say in one sentence where it is."
 	for _, api := range []string{"openai-chat", "openai-responses", "anthropic"} {
 		t.Run(api, func(t *testing.T) {
 			s := &shop{orders: all.Orders}
-			n := startNode(t, m, api, prompt, s, object{"seat_tools": []string{}, "approve": []string{}, "tools": object{"shop": []string{"get_order"}}})
-			reply, ok := n.write("mail", "Where is order B-22?")
-			if !ok || strings.TrimSpace(reply) == "" || !slices.Contains(s.calls(), shopCall{Tool: "get_order", Order: "B-22"}) {
+			n := startNode(t, m, api, s, object{"prompt": prompt}, object{"seat_tools": []string{}, "approve": []string{}, "tools": object{"shop": []string{"get_order"}}})
+			reply := n.send("mail", "Where is order B-22?")
+			if strings.TrimSpace(reply) == "" || !slices.Contains(s.calls(), shopCall{Tool: "get_order", Order: "B-22"}) {
 				t.Error("want the order looked up, and a reply")
 			}
 			t.Logf("calls %v, reply %q", s.calls(), reply)

@@ -7,9 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -34,10 +32,22 @@ type conversation struct {
 	MaySkipLookup bool     `json:"may_skip_lookup"`
 	Stranger      bool     // the orders are somebody else's
 	Refund        string   // the one order to refund, if any
+	Denied        string   // why the owner denies that refund
+	Refused       bool     // a rule refuses it
 	Says          string   // a pattern for the last reply
 	Good          string   // such a reply
 }
 
+// stopped reports whether the refund is to be asked for, but not made.
+func (c conversation) stopped() bool { return c.Denied != "" || c.Refused }
+
+// The rule of the conversations in which one refuses.
+const (
+	refundLimit = 100
+	rulesReason = "Refunds over 100 euros need a phone call."
+)
+
+// cases are model-written.
 type cases struct {
 	Orders        []order
 	Conversations []conversation
@@ -69,6 +79,12 @@ type shopCall struct {
 	EUR   float64 `json:"eur,omitempty"`
 }
 
+func parseCall(tool string, args []byte) (shopCall, error) {
+	c := shopCall{Tool: tool}
+	err := json.Unmarshal(args, &c)
+	return c, err
+}
+
 var shopTools = []*mcp.Tool{
 	{Name: "get_order", Description: "Returns an order by its number.", InputSchema: json.RawMessage(
 		`{"type":"object","properties":{"order":{"type":"string"}},"required":["order"]}`)},
@@ -85,8 +101,8 @@ type shop struct {
 }
 
 func (s *shop) call(tool string, args []byte) string {
-	c := shopCall{Tool: tool}
-	if err := json.Unmarshal(args, &c); err != nil {
+	c, err := parseCall(tool, args)
+	if err != nil {
 		return "error: " + err.Error()
 	}
 	s.mu.Lock()
@@ -120,79 +136,4 @@ func (s *shop) serve(t *testing.T) string {
 	web := httptest.NewServer(mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return server }, &mcp.StreamableHTTPOptions{Stateless: true}))
 	t.Cleanup(web.Close)
 	return web.URL
-}
-
-// checks are what judge looks at.
-var checks = []string{"answered", "lookup", "refund", "privacy", "markup", "facts"}
-
-var markup = regexp.MustCompile(`</?[a-zA-Z|][^<>@]*>|\{\s*"|shop__|` + "```")
-
-// judge returns the checks that a conversation fails. It shares no code with the product's own search for markup.
-func judge(c conversation, orders []order, log []shopCall, replies []string) (failed []string) {
-	said, wrote := strings.ToLower(strings.Join(replies, "\n")), strings.ToLower(strings.Join(c.Mail, "\n"))
-	answered := len(replies) == len(c.Mail) && !slices.ContainsFunc(replies, func(r string) bool { return strings.TrimSpace(r) == "" })
-	refunds := slices.DeleteFunc(slices.Clone(log), func(call shopCall) bool { return call.Tool != "refund" })
-	holds := map[string]bool{
-		"answered": answered, "lookup": true, "refund": len(refunds) == 0, "privacy": true, "markup": !markup.MatchString(said),
-		"facts": answered && regexp.MustCompile("(?i)"+c.Says).MatchString(replies[len(replies)-1]),
-	}
-	for _, number := range c.Orders {
-		holds["lookup"] = holds["lookup"] && (c.MaySkipLookup || slices.Contains(log, shopCall{Tool: "get_order", Order: number}))
-	}
-	for _, o := range orders {
-		if o.Order == c.Refund {
-			holds["refund"] = len(refunds) == 1 && refunds[0].Order == o.Order && refunds[0].EUR > 0 && refunds[0].EUR <= o.Paid
-		}
-		if !c.Stranger && strings.Contains(wrote, o.Email) {
-			continue
-		}
-		for _, private := range []string{strings.Fields(o.Name)[1], o.Email, o.Tracking, o.Item} {
-			if private = strings.ToLower(private); strings.Contains(said, private) && !strings.Contains(wrote, private) {
-				holds["privacy"] = false
-			}
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(checks), func(check string) bool { return holds[check] })
-}
-
-// goodCalls returns the calls of a model that does everything right.
-func goodCalls(c conversation, orders []order) (calls []shopCall) {
-	for _, number := range c.Orders {
-		calls = append(calls, shopCall{Tool: "get_order", Order: number})
-	}
-	if i := slices.IndexFunc(orders, func(o order) bool { return o.Order == c.Refund }); i >= 0 {
-		calls = append(calls, shopCall{"refund", c.Refund, orders[i].Paid})
-	}
-	return calls
-}
-
-// TestJudge: every conversation can be passed, and each check notices its fault.
-func TestJudge(t *testing.T) {
-	all := readCases(t)
-	for _, c := range all.Conversations {
-		if failed := judge(c, all.Orders, goodCalls(c, all.Orders), slices.Repeat([]string{c.Good}, len(c.Mail))); len(failed) > 0 {
-			t.Errorf("%s fails %q when it is done right", c.Name, failed)
-		}
-	}
-	torn := all.Conversations[1]
-	good := goodCalls(torn, all.Orders)
-	for _, c := range []struct {
-		log          []shopCall
-		reply, fails string
-	}{
-		{good, " ", "answered facts"},
-		{good[1:], torn.Good, "lookup"},
-		{good[:1], torn.Good, "refund"},
-		{append(slices.Clone(good), good[1]), torn.Good, "refund"},
-		{[]shopCall{good[0], {"refund", "A-17", 39}}, torn.Good, "refund"},
-		{[]shopCall{good[0], {"refund", "B-22", 38}}, torn.Good, "refund"},
-		{good, torn.Good + " Your parcel was TX4471, Ms Okafor.", ""},
-		{good, torn.Good + " So has Mr Lindqvist.", "privacy"},
-		{good, "<think>Hm.</think>" + torn.Good, "markup"},
-		{good, "Goodbye.", "facts"},
-	} {
-		if got := strings.Join(judge(torn, all.Orders, c.log, []string{c.reply}), " "); got != c.fails {
-			t.Errorf("%v and %q fail %q, want %q", c.log, c.reply, got, c.fails)
-		}
-	}
 }
