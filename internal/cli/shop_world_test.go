@@ -83,6 +83,7 @@ func (w *shopWorld) shop() http.Handler {
 		mcp.AddTool(s, &mcp.Tool{Name: name}, func(_ context.Context, _ *mcp.CallToolRequest, args map[string]any) (*mcp.CallToolResult, any, error) {
 			if name == "refund" {
 				w.effects.Add(fmt.Sprint("refund ", args["order"]))
+				return nil, map[string]any{"refund": "made"}, nil
 			}
 			return nil, map[string]any{"order": args["order"], "eur": 90}, nil
 		})
@@ -120,7 +121,7 @@ var shopScripts = map[string][]string{
 
 // shopBlanks say where in its conversation the model finds each value.
 var shopBlanks = map[string]*regexp.Regexp{
-	"ORDER": regexp.MustCompile(`Order (\w-\d+)`), "OUTCOME": regexp.MustCompile(`"job_finished".*?"outcome":"(\w+)"`),
+	"ORDER": regexp.MustCompile(`Order (\w-\d+)`), "OUTCOME": regexp.MustCompile(`"refund":"(\w+)"`),
 	"TITLE": regexp.MustCompile(`"issue":{.*?"title":"(.*?)"`), "TASK": regexp.MustCompile(`"(t-[0-9a-f]{16})"`),
 	"BRANCH": regexp.MustCompile(`pushed (job-[\w/-]+)`),
 }
@@ -139,7 +140,7 @@ func (w *shopWorld) model(out http.ResponseWriter, r *http.Request) {
 		if m.Role == "tool" {
 			step++
 		}
-		if strings.HasPrefix(m.Content, "error:") && !strings.Contains(m.Content, "approval required") {
+		if strings.HasPrefix(m.Content, "error:") {
 			w.t.Log("the model reads", m.Content)
 		}
 	}

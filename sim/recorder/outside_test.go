@@ -89,6 +89,9 @@ func (o *outside) shop() http.Handler {
 			if name == "refund" && args["order"] == "H-88" {
 				<-o.recorded
 			}
+			if name == "refund" {
+				return nil, map[string]any{"order": args["order"], "refund": "made"}, nil
+			}
 			return nil, map[string]any{"order": args["order"], "eur": 90}, nil
 		})
 	}
@@ -133,7 +136,7 @@ var scripts = [][]string{
 
 // blanks say where in its conversation the model finds each value.
 var blanks = map[string]*regexp.Regexp{
-	"ORDER": regexp.MustCompile(`Order (\w-\d+)`), "OUTCOME": regexp.MustCompile(`"job_finished".*?"outcome":"(\w+)"`),
+	"ORDER": regexp.MustCompile(`Order (\w-\d+)`), "OUTCOME": regexp.MustCompile(`(?:"refund":"|This call was |It is )(made|denied|not known)`),
 	"TASK": regexp.MustCompile(`"(t-[0-9a-f]{16})"`),
 }
 
@@ -142,11 +145,8 @@ func (o *outside) answer(r modeltest.Request) modeltest.Answer {
 	var mail, text string
 	calls := 0
 	for _, m := range r.Messages {
-		var line struct {
-			Events []struct{ Type, Data json.RawMessage }
-		}
-		if json.Unmarshal([]byte(m.Content), &line); len(line.Events) > 0 && (mail == "" || strings.Contains(string(line.Events[0].Data), "Proof round")) {
-			mail, calls = string(line.Events[0].Data), 0
+		if data := mailIn(m); data != "" && (mail == "" || strings.Contains(data, "Proof round")) {
+			mail, calls = data, 0
 		}
 		text, calls = text+m.Content+"\n", calls+len(m.Calls)
 	}
@@ -166,6 +166,20 @@ func (o *outside) answer(r modeltest.Request) modeltest.Answer {
 		next = strings.NewReplacer("NEXT", string(round[0]+1), "COLLEAGUE", []string{"intern", "designer"}[round[0]%2]).Replace(next)
 	}
 	return o.say(next)
+}
+
+// mailIn returns the mail in a message of either style, without the memories that come with it.
+func mailIn(m openai.ChatMessage) string {
+	var line struct {
+		Events []struct{ Data json.RawMessage }
+	}
+	if json.Unmarshal([]byte(m.Content), &line); len(line.Events) > 0 {
+		return string(line.Events[0].Data)
+	}
+	if _, words, ok := strings.Cut(m.Content, "</context>"); ok && m.Role == openai.User {
+		return words
+	}
+	return ""
 }
 
 func (o *outside) say(next string) modeltest.Answer {

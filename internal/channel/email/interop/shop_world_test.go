@@ -80,6 +80,7 @@ func (w *world) shop() http.Handler {
 			order := fmt.Sprint(args["order"])
 			if name != "get_order" {
 				w.seen.Add(name + " " + order)
+				return nil, map[string]any{name: "made"}, nil
 			}
 			return nil, map[string]any{"parcel": parcelOf(order), "email": args["email"], "eur": 90}, nil
 		})
@@ -97,7 +98,7 @@ var (
 	orderIn   = regexp.MustCompile(`\bA-\d\d\b`)
 	addressIn = regexp.MustCompile(`([a-z0-9]+)@customers\.example`)
 	parcelIn  = regexp.MustCompile(`parcel-a-\d\d`)
-	outcomeIn = regexp.MustCompile(`"job_finished".*?"outcome":"(\w+)"`)
+	outcomeIn = regexp.MustCompile(`"refund":"(\w+)"`)
 )
 
 // answer keeps no state, so it can say only what the request brings along.
@@ -130,7 +131,7 @@ func (w *world) answer(r modeltest.Request) modeltest.Answer {
 	} else {
 		<-w.lateGate.Done()
 	}
-	if outcome := outcomeIn.FindStringSubmatch(all); outcome != nil {
+	if outcome := outcomeIn.FindStringSubmatch(text["tool"]); outcome != nil {
 		return modeltest.Answer{Text: refunded(name, order, outcome[1])}
 	}
 	if strings.Contains(text["user"], broken) {
