@@ -55,6 +55,7 @@ func TestInteropShop(t *testing.T) {
 	down := natstest.FreePorts(t, 1)[0] // the mail server, without which the rest must work
 	company := strings.NewReplacer("https://shop.example", s.url, "on-branch.sh, claude", programs,
 		"imap.shop.example", down, "smtp.shop.example", down,
+		"lease_ttl: 6s", "# lease_ttl: 6s", // with it, support is placed apart, and a node may hold two seats
 		`cron: "0 8 * * *"`, onceIn(20*time.Second)).Replace(read(t, shopFile))
 	s.nodes[0].must(nil, "company", "apply", fileOf(t, "company.yaml", company), "--reason", "we open")
 	s.settle()
