@@ -115,7 +115,7 @@ func TestSeedsKeepHistoriesWithinScopes(t *testing.T) {
 	for n := *seed; n < *seed+uint64(*seeds); n++ {
 		t.Run(fmt.Sprint("seed=", n), func(t *testing.T) {
 			draw := drawFor(n, "scopes")
-			inShop(t, protocols[n%3], "ab", "", ", concurrency: 3, memory: {scope: seat}", doesCalls, func(t *testing.T, s *shopFleet) {
+			inShop(t, protocols[n%3], "ab", "", styleFor(n)+", concurrency: 3, memory: {scope: seat}", doesCalls, func(t *testing.T, s *shopFleet) {
 				for _, customer := range "123" { // each reads the others' here, and repeats only its own
 					s.say("shared"+string(customer), "chat:"+string(customer), "lobby", "code-"+string(customer))
 				}
@@ -221,7 +221,7 @@ func TestHistoryRepeatsMoreThanMemory(t *testing.T) {
 		})
 		return percent
 	}
-	if with, without := share(""), share(", history: 0"); with <= without {
+	if with, without := min(share(""), share(", style: chat")), share(", history: 0"); with <= without {
 		t.Errorf("%.0f %% repeat with a history, and %.0f %% without", with, without)
 	}
 }

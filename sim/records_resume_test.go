@@ -65,7 +65,7 @@ func TestSeedsResumeBesideAFormerHolder(t *testing.T) {
 	for n := *seed; n < *seed+uint64(*seeds); n++ {
 		t.Run(fmt.Sprint("seed=", n), func(t *testing.T) {
 			draw := drawFor(n, "resume")
-			inShop(t, protocols[n%3], "abcd", "", ", when_broken: again", doesCalls, func(t *testing.T, s *shopFleet) {
+			inShop(t, protocols[n%3], "abcd", "", styleFor(n)+", when_broken: again", doesCalls, func(t *testing.T, s *shopFleet) {
 				faults := map[int64]int{}
 				for range 3 {
 					faults[1+draw.Int64N(momentsOfOrders)] = draw.IntN(4)

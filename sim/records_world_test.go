@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -221,8 +222,24 @@ func turnOf(r modeltest.Request) (line struct {
 		if m.Role == openai.User && json.Unmarshal([]byte(m.Content), &line) == nil && len(line.Events) > 0 {
 			return line, r.Messages[i+1:]
 		}
+		if context, words, ok := strings.Cut(m.Content, "</context>"); ok && m.Role == openai.User {
+			data, _ := json.Marshal(map[string]string{"text": strings.TrimSpace(words)})
+			line.Events = []turn.TriggerEvent{{Data: data}}
+			for _, call := range madeInChat.FindAllStringSubmatch(context, -1) {
+				line.Before = append(line.Before, tool.Past{Tool: call[1], Args: []byte(call[2]), Outcome: events.CallMade})
+			}
+			return line, r.Messages[i+1:]
+		}
 	}
 	return line, nil
+}
+
+// madeInChat matches an order of an earlier attempt, as a model with style: chat reads of it.
+var madeInChat = regexp.MustCompile(`(?m)^- (order) (\S+): "\\"ordered`)
+
+// styleFor returns the keys of a role whose style depends on n.
+func styleFor(n uint64) string {
+	return ", runner: {model: {prompt: Help., style: " + [...]string{"json", "chat"}[n%2] + "}}"
 }
 
 // doesCalls is a model that makes the calls that its mail lists, such as "order:1 look:2", one in each round. It makes

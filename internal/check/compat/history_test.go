@@ -3,6 +3,10 @@ package compat_test
 import (
 	"fmt"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -45,4 +49,40 @@ func TestConversationOfTheThirdRelease(t *testing.T) {
 	say()
 	n.do("turn show desk m6", "word-6")
 	n.do("audit")
+}
+
+// The release has stored a conversation and a call that waits. Then the role changes to the style chat.
+func TestAChatGoesOnFromWhatTheReleaseStored(t *testing.T) {
+	eachOf(t, []build{third, fourth}, goOnInChatStyle)
+}
+
+func goOnInChatStyle(t *testing.T, release build) {
+	model := modeltest.New("", func(r modeltest.Request) modeltest.Answer {
+		if last := r.Last().Content; strings.Contains(last, "Order it.") && !strings.Contains(last, "reflection_due") {
+			return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__order", Args: `{"id":"poster"}`}}}
+		}
+		return modeltest.Answer{Text: "Noted."}
+	})
+	endpoint := httptest.NewServer(model)
+	defer endpoint.Close()
+	const doc = "servers: {shop: $shop}\nroles:\n  - {handle: desk, servers: [shop], approve: [shop__order], runner: {model: {prompt: Help.}}}\n"
+	s := newSite(t, doc)
+	n := s.node("n", "--chat-url", endpoint.URL+"/v1/chat/completions", "--chat-model", "m")
+	n.start(release).ready().do(`send desk --id m1 --conversation c --data '{"text":"Hello."}' --wait`, "Noted")
+	job := jobID.FindString(n.do(`send desk --id m2 --conversation c --data '{"text":"Order it."}' --wait`))
+	n.stop(syscall.SIGTERM).start(current).ready().do("fleet upgrade")
+	file, _ := os.ReadFile(filepath.Join(s.dir, "company.yaml"))
+	s.write("chat.yaml", strings.Replace(string(file), "Help.", "Help., style: chat", 1))
+	n.do("company apply chat.yaml --reason r")
+	n.do("job approve " + job)
+	want := regexp.MustCompile(`^user <context>[^<]*</context>\nHello.\nassistant Noted.\nuser <context>[^<]*</context>\nOrder it.\nassistant \ntool ordered\n$`)
+	eventually(t, "the model to read the call's result", func() bool {
+		return slices.ContainsFunc(model.Requests(), func(r modeltest.Request) bool {
+			var read string
+			for _, m := range r.Messages {
+				read += m.Role + " " + m.Content + "\n"
+			}
+			return want.MatchString(read) && !strings.Contains(read, "approval")
+		})
+	})
 }

@@ -83,9 +83,9 @@ func (c *conversation) resume(m openai.ChatMessage, l line, o outcome) bool {
 	}
 	call := h.call
 	call.ID = events.DigestAll("resumed", o.Job)[:9] // Mistral takes nine letters and digits
-	opening := passage{context: append(c.clock(l), "An earlier call, which waited, now has its result.")}
+	mail := append([]passage{{context: []string{"An earlier call, which waited, now has its result."}}}, c.joined(o, l.Now)...)
 	c.entries = append(c.entries,
-		entry{ChatMessage: m, ids: []string{l.Events[0].ID}, background: c.background(l), mail: append([]passage{opening}, c.joined(o, l.Now)...)},
+		entry{ChatMessage: m, ids: []string{l.Events[0].ID}, opening: c.clock(l), background: c.background(l), mail: mail},
 		entry{ChatMessage: openai.ChatMessage{Role: openai.Assistant, Calls: []openai.FunctionCall{call}}},
 		entry{ChatMessage: openai.ChatMessage{Role: openai.Tool, CallID: call.ID, Content: result.String(), Images: images}},
 	)

@@ -23,7 +23,7 @@ func (c *conversation) clock(l line) []string {
 	if c.now.IsZero() {
 		return nil
 	}
-	return []string{moment(c.now)}
+	return []string{"Time: " + moment(c.now)}
 }
 
 func moment(t time.Time) string {

@@ -71,6 +71,7 @@ type entry struct {
 	stored string // the content of a result, as it came
 
 	ids        []string // of its mail
+	opening    []string // lines of context about the message as a whole
 	mail       []passage
 	background []string // lines of context that hold only for the turn at hand
 }
@@ -97,15 +98,13 @@ func (c *conversation) addUser(m openai.ChatMessage, repeats bool) {
 	if first := l.Events[0]; first.Type == events.JobFinished && l.Resume == nil && c.resume(m, l, readOutcome(first)) {
 		return
 	}
-	e := entry{ChatMessage: m, background: c.background(l)}
+	e := entry{ChatMessage: m, opening: c.clock(l), background: c.background(l)}
 	for _, one := range l.mail() {
 		e.ids, e.mail = append(e.ids, one.ID), append(e.mail, c.describe(one, l.Now)...)
 	}
-	opening := c.clock(l)
 	if repeats {
-		opening = append(opening, "This is not a new message. It is repeated from above, because the work on it now goes on.")
+		e.opening = append(e.opening, "This is not a new message. It is repeated from above, because the work on it now goes on.")
 	}
-	e.mail[0].context = append(opening, e.mail[0].context...)
 	c.entries = append(c.entries, e)
 }
 
@@ -143,7 +142,7 @@ func (e entry) content() string {
 	texts := make([]string, len(e.mail))
 	for i, p := range e.mail {
 		if i == 0 {
-			p.context = slices.Concat(e.background, p.context)
+			p.context = slices.Concat(e.opening, e.background, p.context)
 		}
 		texts[i] = p.String()
 	}
