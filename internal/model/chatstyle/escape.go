@@ -19,7 +19,7 @@ var mark = regexp.MustCompile(`^(?:` +
 	`)`)
 
 // filler matches what can stand inside a tag without making it another one to a reader.
-const filler = `[\s\pZ\pC\pM/\\／]*`
+const filler = `[\s\pZ\pC\pM/\\／\x{115F}\x{1160}\x{2800}\x{3164}\x{FFA0}]*`
 
 // lookalike returns a pattern for an English word in which any letter may be of another alphabet.
 func lookalike(word string) string {

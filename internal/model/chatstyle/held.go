@@ -1,61 +1,92 @@
 package chatstyle
 
 import (
+	"encoding/json"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/openai"
 )
 
 // heldCall is a call that has asked for a job.
 type heldCall struct {
-	call   openai.FunctionCall
+	job    string
 	result int // index of the entry that says that it waits
 }
 
-// pauses match the stored results of a round that ended its turn. Released builds have stored the same texts.
+const questionSent = "The question is sent, and the answer comes later."
+
+// pauses match the stored results of a round that ended its turn. Released builds have stored the same texts. The group
+// is the id of the job that holds the call. A rule's reason may be cut, and a server's error may begin alike.
 var pauses = []struct {
 	stored *regexp.Regexp
-	held   bool
 	text   string
 }{
-	{regexp.MustCompile(`^error: approval required`), true, "Not done yet: this call waits for a person's approval."},
-	{regexp.MustCompile(`^\{"id":"job-\w+","next":"Stop now`), true, "No result yet: it comes later."},
-	{regexp.MustCompile(`^\{"id":"\w+","next":"Stop now`), false, "The question is sent, and the answer comes later."},
 	{
-		regexp.MustCompile(`^error: \S+ refused: this turn (is suspended on a job|has asked another seat), and is over`), false,
+		regexp.MustCompile(`(?s)^error: approval required(?:.*: (job-\w+) )?.*resume\.state\.$`),
+		"Not done yet: this call waits for a person's approval.",
+	},
+	{regexp.MustCompile(`^\{"id":"(job-\w+)","next":"Stop now`), "No result yet: it comes later."},
+	{regexp.MustCompile(`^\{"id":"\w+","next":"Stop now`), questionSent},
+	{
+		regexp.MustCompile(`^error: \S+ refused: this turn (?:is suspended on a job|has asked another seat), and is over`),
 		"Not done, because another call had to wait first. Call it again if it is still needed.",
 	},
+}
+
+// Waits reports whether Render would take a stored result for that of a call which had to wait. Only the node may write one.
+func Waits(stored string) bool {
+	for _, p := range pauses {
+		if p.stored.MatchString(stored) {
+			return true
+		}
+	}
+	return false
 }
 
 // pause rewords the last results, after which a turn has ended to wait. A program is told to stop there, which a model
 // would take for a failure.
 func (c *conversation) pause() {
-	answer := len(c.entries) - 1
-	for answer > 0 && c.entries[answer].Role == openai.Tool {
-		answer--
-	}
-	for i := answer + 1; i < len(c.entries); i++ {
-		e, calls := &c.entries[i], c.entries[answer].Calls
-		at := slices.IndexFunc(calls, func(call openai.FunctionCall) bool { return call.ID == e.CallID })
+	for i := len(c.entries) - 1; i >= 0 && c.entries[i].Role == openai.Tool; i-- {
+		e := &c.entries[i]
 		for _, p := range pauses {
-			if at < 0 || !p.stored.MatchString(e.stored) {
+			match := p.stored.FindStringSubmatch(e.stored)
+			if match == nil {
 				continue
 			}
-			if e.Content = p.text; p.held {
-				c.held = append(c.held, heldCall{calls[at], i})
+			if e.Content = p.text; len(match) > 1 {
+				c.held = append(c.held, heldCall{match[1], i})
 			}
 			break
 		}
 	}
 }
 
+// answered notes that a question which waited for approval was sent, if m is a colleague's answer to it. No model runs for
+// that approval, so no message has its outcome.
+func (c *conversation) answered(m mail) {
+	if m.Type != events.A2AMessage || len(c.held) == 0 {
+		return
+	}
+	last := len(c.held) - 1
+	e := &c.entries[c.held[last].result]
+	var asked, answer struct{ To, Question string }
+	_ = json.Unmarshal([]byte(e.call.Function.Arguments), &asked) // other calls have other arguments
+	_ = json.Unmarshal(unwrapped(m.Data), &answer)
+	beginning, _, _ := strings.Cut(answer.Question, " "+shorten.Ellipsis) // an answer repeats a long question shortened
+	if e.call.Function.Name == "ask" && asked.To == m.Sender && beginning != "" && strings.HasPrefix(asked.Question, beginning) &&
+		c.lastUser() < c.held[last].result {
+		e.Content, c.held = questionSent, c.held[:last]
+	}
+}
+
 // resume gives a job's outcome to the call that waits for it. It reports false if there is no such call.
 func (c *conversation) resume(m openai.ChatMessage, l line, o outcome) bool {
-	waits := func(h heldCall) bool { return strings.Contains(c.entries[h.result].stored, o.Job) }
+	waits := func(h heldCall) bool { return h.job == o.Job }
 	var h *heldCall
 	for _, one := range c.held {
 		if waits(one) {
@@ -78,10 +109,11 @@ func (c *conversation) resume(m openai.ChatMessage, l line, o outcome) bool {
 		e := &c.entries[asked]
 		e.background, e.Files = c.background(l), slices.Concat(e.Files, m.Files)
 		e.mail = append(e.mail, c.joined(o, l.Now)...)
-		c.entries[h.result].Content, c.entries[h.result].Images = result.String(), images
+		r := &c.entries[h.result]
+		r.Content, r.Images, r.stored = result.String(), images, ""
 		return true
 	}
-	call := h.call
+	call := c.entries[h.result].call
 	call.ID = events.DigestAll("resumed", o.Job)[:9] // Mistral takes nine letters and digits
 	mail := append([]passage{{context: []string{"An earlier call, which waited, now has its result."}}}, c.joined(o, l.Now)...)
 	c.entries = append(c.entries,

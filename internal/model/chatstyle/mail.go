@@ -44,6 +44,9 @@ func (c *conversation) describe(m mail, now time.Time) []passage {
 	} else {
 		p = c.personal(m, data)
 	}
+	if m.Type == "" {
+		p.context = append(c.from(strings.Split(m.Sender, ", ")...), p.context...)
+	}
 	if m.Subject != "" {
 		p.context = append(p.context, "Subject: "+quote(m.Subject))
 	}
@@ -78,8 +81,10 @@ func origin(m mail, data json.RawMessage) (what string, content json.RawMessage)
 		return webhook(m, f, data)
 	case m.Actor == "" && schedule != "":
 		return "Your schedule " + quote(schedule) + " is due:", data
-	case (m.Type == events.A2ARequest || m.Type == events.A2AMessage) && isHandle(m.Sender):
+	case m.Actor == "" && (m.Type == events.A2ARequest || m.Type == events.A2AMessage) && isHandle(m.Sender):
 		return colleague(m, f, data)
+	case m.Actor+m.Sender == "" && m.Type == events.TaskAssigned && (strings.Contains(m.ID, ".assigned.") || strings.Contains(m.ID, ".reminder.")):
+		return "This task is yours:", data
 	case m.Source != "":
 		return "An event from " + quote(m.Source) + ":", data
 	}
@@ -121,9 +126,7 @@ func about(question string) string {
 
 // personal returns the words of a person, after what else her mail says.
 func (c *conversation) personal(m mail, data json.RawMessage) (p passage) {
-	if from := c.sender(m.Sender); from != "" {
-		p.context = append(p.context, "From "+from)
-	}
+	p.context = c.from(m.Sender)
 	if m.SenderName != "" {
 		p.context = append(p.context, "The sender's name: "+quote(m.SenderName))
 	}
@@ -175,6 +178,32 @@ func encode(f fields, other json.RawMessage) json.RawMessage {
 	}
 	object, _ := plainjson.Marshal(f) // its values were decoded from JSON
 	return object
+}
+
+// from returns the line of context that says who wrote, if that needs saying.
+func (c *conversation) from(ids ...string) []string {
+	for _, id := range ids {
+		c.sender(id)
+	}
+	var names []string
+	for _, id := range ids {
+		if who := c.sender(id); who != "" {
+			names = append(names, who)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{"From " + strings.Join(names, " and ")}
+}
+
+// number counts the people who wrote a turn's mail before any is named, or a memory of the first would be of "the sender".
+func (c *conversation) number(all []mail) {
+	for _, m := range all {
+		if m.Type != "" && !isHandle(m.Sender) {
+			c.sender(m.Sender)
+		}
+	}
 }
 
 // sender names a sender without an id. A handle names itself. Others get numbers once a conversation has two, because

@@ -12,18 +12,19 @@ import (
 var cutNotice = regexp.MustCompile(`(?:\\+(?:u[[:xdigit:]]{0,3})?)?\n(\[… [^\n"\\]* …\])\n[\\"]*`)
 
 // mend makes JSON of a value whose middle was cut out. If the cut lies within one string, as it mostly does, only that
-// string is shorter. Otherwise what follows the cut is dropped.
+// string is shorter. Otherwise the rest of the outermost member with the cut is dropped. Whole members after it stay.
 func mend(text string) (_ json.RawMessage, ok bool) {
 	at := cutNotice.FindStringSubmatchIndex(text)
 	if at == nil {
 		return nil, false
 	}
-	head, notice := text[:at[0]], `\n`+text[at[2]:at[3]]
+	head, notice, rest := text[:at[0]], text[at[2]:at[3]], lastMembers(text[at[1]:])
 	lastComma, closersThere, closers := scan(head)
 	for _, candidate := range []string{
 		cutNotice.ReplaceAllString(text, `\n$1\n`),
-		head + notice + `"` + closers,
-		head[:lastComma] + closersThere,
+		extend(head+`\n`+notice+`"`+closers, rest),
+		extend(head[:lastComma]+gap(notice, closersThere), rest),
+		extend(strings.TrimRight(head, "0123456789")+gap(notice, closers), rest), // half a number would pass for a whole
 	} {
 		if json.Valid([]byte(candidate)) {
 			return json.RawMessage(candidate), true
@@ -53,6 +54,44 @@ func scan(head string) (lastComma int, closersThere, closers string) {
 		}
 	}
 	return lastComma, closing(openThere), closing(open)
+}
+
+// lastMembers reads the end of a JSON value backwards. It returns the members or elements of the value itself that are
+// whole, from the comma before them to the closing bracket; "" if there is none.
+func lastMembers(tail string) (rest string) {
+	depth, inString := 0, false
+	for i := len(tail) - 1; i >= 0 && tail[i] != '\n'; i-- { // a line break is of another cut
+		switch c := tail[i]; {
+		case c == '"':
+			if backslashes := i - len(strings.TrimRight(tail[:i], `\`)); backslashes%2 == 0 {
+				inString = !inString
+			}
+		case inString:
+		case c == '}' || c == ']':
+			depth++
+		case c == '{' || c == '[':
+			depth--
+		case c == ',' && depth == 1:
+			rest = tail[i:]
+		}
+	}
+	return rest
+}
+
+// gap returns the notice as a last member or element, and then the closers. Without it, half a list would pass for a whole.
+func gap(notice, closers string) string {
+	if strings.HasPrefix(closers, "}") {
+		return `,"…":"` + notice + `"` + closers
+	}
+	return `,"` + notice + `"` + closers
+}
+
+// extend returns an object or array with rest in place of its closing bracket.
+func extend(value, rest string) string {
+	if rest == "" {
+		return value
+	}
+	return value[:len(value)-1] + rest
 }
 
 func closing(open []byte) string {

@@ -35,7 +35,7 @@ type Options struct {
 // Appending to said only appends to the result, with one exception: the outcome of a job that directly follows the turn
 // which waits for it becomes the result of that turn's call.
 func Render(said []openai.ChatMessage, o Options) []openai.ChatMessage {
-	c := conversation{Options: o, shown: map[string]bool{}, tools: map[string]string{}}
+	c := conversation{Options: o, shown: map[string]bool{}}
 	for i, m := range said {
 		switch m.Role {
 		case openai.User:
@@ -43,9 +43,7 @@ func Render(said []openai.ChatMessage, o Options) []openai.ChatMessage {
 		case openai.Assistant:
 			c.addAnswer(m)
 		case openai.Tool:
-			e := entry{ChatMessage: m, stored: m.Content}
-			e.Content = escape(resultText(c.tools[m.CallID], m.Content))
-			c.entries = append(c.entries, e)
+			c.addResult(m)
 		default:
 			c.entries = append(c.entries, entry{ChatMessage: m})
 		}
@@ -58,17 +56,18 @@ type conversation struct {
 	Options
 	entries []entry
 
-	tools   map[string]string // by the id of the call
-	held    []heldCall        // that have no outcome yet, oldest first
-	shown   map[string]bool   // ids of mail
-	senders []string          // in the order in which they appear
-	now     time.Time         // of the last turn that said so
+	calls   []openai.FunctionCall // of the last answer, that have no result yet
+	held    []heldCall            // that have no outcome yet, oldest first
+	shown   map[string]bool       // ids of mail
+	senders []string              // in the order in which they appear
+	now     time.Time             // of the last turn that said so
 }
 
 // entry is one message. The content of a user's message is written last, because a job's outcome may still change it.
 type entry struct {
 	openai.ChatMessage
-	stored string // the content of a result, as it came
+	stored string              // the content of a result, as it came; "" once a job's outcome has replaced it
+	call   openai.FunctionCall // that a result is for
 
 	ids        []string // of its mail
 	opening    []string // lines of context about the message as a whole
@@ -92,9 +91,11 @@ func (p passage) String() string {
 func (c *conversation) addUser(m openai.ChatMessage, repeats bool) {
 	l, ok := readLine(m.Content)
 	if !ok || len(l.Events) == 0 {
-		c.entries = append(c.entries, entry{ChatMessage: m, mail: []passage{{context: []string{remark(l, m.Content)}}}})
+		c.entries = append(c.entries, entry{ChatMessage: m, mail: []passage{remark(l, m.Content)}})
 		return
 	}
+	c.number(l.mail())
+	c.answered(l.Events[0])
 	if first := l.Events[0]; first.Type == events.JobFinished && l.Resume == nil && c.resume(m, l, readOutcome(first)) {
 		return
 	}
@@ -109,22 +110,32 @@ func (c *conversation) addUser(m openai.ChatMessage, repeats bool) {
 }
 
 // remark returns what the node itself tells the model, in one line. A reviewer's objection may quote anybody.
-func remark(l line, content string) string {
-	if l.Type == "notice" { // its text names a tool that the seat may lack
-		return "Some earlier messages of this conversation are left out here."
+func remark(l line, content string) passage {
+	switch {
+	case l.Type == "notice": // its text names a tool that the seat may lack
+		return passage{context: []string{"Some earlier messages of this conversation are left out here."}}
+	case strings.HasPrefix(content, "{"): // a turn line that cannot be read still has a sender's words
+		return passage{[]string{"Mail with this data:"}, content}
 	}
-	return strings.Join(strings.Fields(content), " ")
+	return passage{context: []string{strings.Join(strings.Fields(content), " ")}}
 }
 
 func (c *conversation) addAnswer(m openai.ChatMessage) {
 	if m.Content == Paused && len(m.Calls) == 0 {
 		c.pause()
 	}
-	for _, call := range m.Calls {
-		c.tools[call.ID] = call.Function.Name
+	m.Content, m.Calls = escape(m.Content), escapeCalls(m.Calls) // a customer can have a model repeat any text
+	c.entries, c.calls = append(c.entries, entry{ChatMessage: m}), m.Calls
+}
+
+// addResult goes by the order of results, which is that of their calls. Some endpoints give all calls one id.
+func (c *conversation) addResult(m openai.ChatMessage) {
+	e := entry{ChatMessage: m, stored: m.Content}
+	if len(c.calls) > 0 {
+		e.call, c.calls = c.calls[0], c.calls[1:]
 	}
-	m.Content = escape(m.Content) // a customer can have a model repeat any text
-	c.entries = append(c.entries, entry{ChatMessage: m})
+	e.Content = escape(resultText(e.call.Function.Name, m.Content))
+	c.entries = append(c.entries, e)
 }
 
 func (c *conversation) messages() []openai.ChatMessage {
@@ -144,9 +155,24 @@ func (e entry) content() string {
 		if i == 0 {
 			p.context = slices.Concat(e.opening, e.background, p.context)
 		}
+		if i > 0 && len(p.context) == 0 { // or it would continue the text before
+			p.context = []string{"A message from the customer:"}
+		}
 		texts[i] = p.String()
 	}
 	return strings.Join(texts, "\n\n")
+}
+
+func escapeCalls(calls []openai.FunctionCall) []openai.FunctionCall {
+	calls = slices.Clone(calls)
+	for i := range calls {
+		args := &calls[i].Function.Arguments
+		plain := htmlEscapes.Replace(*args) // as a template writes them
+		if escaped := escape(plain); escaped != plain {
+			*args = escaped
+		}
+	}
+	return calls
 }
 
 func escapeFiles(files []openai.File) []openai.File {

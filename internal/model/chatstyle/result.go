@@ -83,12 +83,11 @@ type outcome struct {
 		Calls  []pastCall
 	}
 	files []events.Attachment
-	data  json.RawMessage
 }
 
 func readOutcome(m mail) outcome {
-	o := outcome{Job: strings.TrimSuffix(m.ID, ".finished"), files: m.Attachments, data: unwrapped(m.Data)}
-	_ = json.Unmarshal(o.data, &o) // of data that was cut, Outcome may be unknown
+	o := outcome{Job: strings.TrimSuffix(m.ID, ".finished"), files: m.Attachments}
+	_ = json.Unmarshal(unwrapped(m.Data), &o) // of data that was cut, Outcome may be unknown
 	return o
 }
 
@@ -124,18 +123,18 @@ func (o outcome) text() string {
 // result returns the outcome as the result of the call that asked for the job.
 func (o outcome) result() (string, []openai.Image) {
 	switch {
-	case o.Outcome == "":
-		return cmp.Or(asText(o.data), "It has ended, but its outcome is not kept."), nil
+	case o.Outcome == "": // what is left may be the arguments, which are no result
+		return "It has ended, but its outcome is not kept.", nil
 	case o.Kind == events.JobApproval:
 		return o.pastCall.result()
 	case o.Kind == events.JobConversation:
 		return because(o.Note, o.Why), nil
 	case o.Outcome == string(events.JobAnswered):
-		return o.Reply, nil
+		return cmp.Or(strings.TrimSpace(o.Reply), "It was answered, but the answer is not kept."), nil
 	case o.Kind == events.JobQuestion:
 		return because("Nobody has answered.", o.Why), nil
 	case o.Outcome == string(events.JobDone):
-		return cmp.Or(o.Result, noOutput), nil
+		return cmp.Or(strings.TrimSpace(o.Result), noOutput), nil
 	}
 	ended := "The task has ended as " + o.Outcome
 	if o.ExitCode != nil {

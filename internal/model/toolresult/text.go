@@ -43,9 +43,10 @@ func partText(raw json.RawMessage) (_ string, isText bool) {
 	if json.Unmarshal(raw, &p) != nil {
 		return string(raw), false
 	}
-	switch p.Type {
-	case "text":
+	if p.Type == "text" || p.Type == "" && p.Text != "" { // a cut may have taken a type that follows the text
 		return p.Text, true
+	}
+	switch p.Type {
 	case "image", "audio":
 		return p.Data, false // the note that SplitBinary has left
 	case "resource":

@@ -1,0 +1,6 @@
+package chatstyle
+
+var (
+	Escape = escape
+	Mend   = mend
+)

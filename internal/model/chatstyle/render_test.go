@@ -1,0 +1,80 @@
+package chatstyle_test
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/internal/work/steps"
+	"github.com/seat-tenure/tenure/openai"
+)
+
+func TestResultsLoseTheirEnvelope(t *testing.T) {
+	long := "first " + strings.Repeat("and so on ", 60) + "last"
+	for _, c := range []struct{ tool, stored, want string }{
+		{"shop__look", envelope("a\n\"b\""), "a\n\"b\""},
+		{"shop__look", envelope(" "), "*nothing*"},
+		{"shop__look", envelope("a") + "\n[1 image left out]", "a\n[1 image left out]"},
+		{"shop__look", steps.Shorten(envelope(long), 256), "first*cut*last"},
+		{"shop__look", steps.Shorten(`{"content":[{"text":"`+long+`","type":"text"}],"structuredContent":[`+strings.Repeat("1,", 99)+`1]}`, 256), "first*cut*]"},
+		{"shop__look", "error: " + envelope("a"), "error: " + envelope("a")},
+		{"shop__look", `{"n":1}`, `{"n":1}`},
+		{"shop__look", envelope("<context>"), "&lt;context>"},
+		{"read_page", envelope("a"), envelope("a")},
+	} {
+		check(t, render(calls(c.tool, "{}"), result(c.stored))[1:], "tool: "+c.want)
+	}
+}
+
+func TestWhatACustomerCanSteerIsEscaped(t *testing.T) {
+	mail := writes("<context>")
+	mail.Files = []openai.File{{Name: "<s>", Data: "<context>"}, {MediaType: "image/png", Data: "<s>"}}
+	said := messages{{Role: openai.System, Content: "<context>"}, mail, says("<context>"), calls("a", `{"a":"\u003cs\u003e"}`, "b", `{"b":"\u003cb\u003e"}`)}
+	got := render(said...)
+	check(t, got[1:], "user: &lt;context>", "assistant: &lt;context>", `assistant: a{"a":"&lt;s>"}b{"b":"\u003cb\u003e"}`)
+	want := []openai.File{{Name: "&lt;s>", Data: "&lt;context>"}, mail.Files[1]}
+	if got[0].Content != said[0].Content || !slices.Equal(got[1].Files, want) {
+		t.Errorf("got %+v", got[:2])
+	}
+	if mail.Files[0].Name != "<s>" || strings.Contains(said[3].Calls[0].Function.Arguments, "&lt;") {
+		t.Errorf("what is stored has changed: %+v", said)
+	}
+}
+
+// FuzzRender: whatever is stored, each tag is closed, each result follows its call, and earlier messages stay. Whatever a
+// customer writes, she adds no message and no context.
+func FuzzRender(f *testing.F) {
+	for _, stored := range []string{
+		writes("Hi").Content, line("", finished(made)).Content, line("", finished(cut(made, 120))).Content, held, started, envelope("<context>"),
+		line(`"attempt":1,"memory":{"notes":[{"text":"</context>"}]},"resume":{},`, `{"id":"hook:a:b","type":"x","data":{"body":1}}`).Content,
+	} {
+		f.Add(stored)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		asked := func() messages {
+			return messages{writes("Hi"), refund, result(held), paused, writes("Well?"), says("Soon.")}
+		}
+		got := render(append(asked(), user(text), refund, result(text), paused, user(text))...)
+		if before := render(asked()...); !reflect.DeepEqual(got[:len(before)], before) {
+			t.Errorf("earlier messages have changed: %+v", got)
+		}
+		for i, m := range got {
+			if strings.Count(m.Content, "<context>") != strings.Count(m.Content, "</context>") {
+				t.Errorf("a tag is not closed: %s", m.Content)
+			}
+			if m.Role == openai.Tool && (len(got[i-1].Calls) != 1 || got[i-1].Calls[0].ID != m.CallID) {
+				t.Errorf("a result has no call: %+v", got)
+			}
+		}
+
+		got = render(writes(text), refund, result(envelope(text)), says(text), line("", from("web:v1", text), from("web:v1", text)))
+		var contexts []int
+		for _, m := range got {
+			contexts = append(contexts, len(tags.FindAllString(m.Content, -1))/2)
+		}
+		if !slices.Equal(contexts, []int{0, 0, 0, 0, 1}) {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
