@@ -53,8 +53,8 @@ type node struct {
 	log     *launcher.Log
 }
 
-// startNode starts a node whose support asks the model in this protocol, and has the tools and the memory that it has
-// in examples/shop. runner has further keys of its runner.model, and more of the role.
+// startNode starts a node whose support asks the model in this protocol. Its built-in tools are named here, so
+// that scores stay comparable when examples/shop gains one. runner has further keys of its runner.model, and more of the role.
 func startNode(t *testing.T, m model, api string, s *shop, runner, more object) *node {
 	url, options := m.url+"/v1", object{"temperature": 0, "max_tokens": *maxTokens}
 	switch api {
