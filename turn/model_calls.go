@@ -97,7 +97,7 @@ func inParallel(ctx context.Context, step []int, call func(context.Context, int)
 // call returns what the model reads of a call. An error ends the turn.
 func (r *modelRun) call(ctx context.Context, c openai.FunctionCall) (openai.ChatMessage, error) {
 	args := json.RawMessage(cmp.Or(c.Function.Arguments, "{}"))
-	if !slices.ContainsFunc(r.req.Tools, func(t tool.Tool) bool { return t.Name == c.Function.Name }) {
+	if !r.req.offers(c.Function.Name) {
 		err := refusal.New(refusal.BadArguments, "there is no tool %s", clip(c.Function.Name, maxTool))
 		steps.From(ctx).Add(callStep(time.Now(), c.ID, c.Function.Name, args, nil, err))
 		return resultOf(c.ID, nil, err.Error()), nil

@@ -47,6 +47,10 @@ func (r Request) forChat() Request {
 	return r
 }
 
+func (r Request) offers(name string) bool {
+	return slices.ContainsFunc(r.Tools, func(t tool.Tool) bool { return t.Name == name })
+}
+
 // prompted returns what the endpoint gets for said.
 func (r *modelRun) prompted(said []openai.ChatMessage) []openai.ChatMessage {
 	if r.reviewing {
@@ -56,7 +60,7 @@ func (r *modelRun) prompted(said []openai.ChatMessage) []openai.ChatMessage {
 	if !r.ChatStyle {
 		return all
 	}
-	o := chatstyle.Options{JobIDs: slices.ContainsFunc(r.req.Tools, func(t tool.Tool) bool { return t.Name == "withdraw" })}
+	o := chatstyle.Options{JobIDs: r.req.offers("withdraw"), NoSkills: !r.req.offers("skill")}
 	if r.past != nil && r.past.showsWork {
 		o.Repeats = len(all) - len(said[1:])
 	}

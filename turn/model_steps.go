@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/model/chatstyle"
 	"github.com/seat-tenure/tenure/internal/model/toolresult"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
@@ -100,6 +101,9 @@ func resultOf(id string, value json.RawMessage, failure string) openai.ChatMessa
 	}
 	if failure != "" {
 		result.Content = "error: " + clip(failure, maxWhy)
+	}
+	if failure != "" && len(value) > 0 && chatstyle.Waits(result.Content) { // a server's error may repeat a customer's words
+		result.Content = "error: the tool says: " + clip(failure, maxWhy)
 	}
 	return result
 }

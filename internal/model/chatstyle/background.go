@@ -79,6 +79,9 @@ func (c *conversation) memory(l line) []string {
 	for _, t := range o.Episodes {
 		facts = append(facts, turn(t))
 	}
+	if c.NoSkills {
+		o.Skills = nil
+	}
 	slices.Reverse(o.Conversation)
 	return slices.Concat(
 		list("Your skills:", o.Skills, func(s knowledge.SkillSaid) string { return quote(s.Name) + ": " + quote(s.Summary) }),

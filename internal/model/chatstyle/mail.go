@@ -71,6 +71,7 @@ func fileNames(files []events.Attachment) string {
 // what the node has set, and never by the data. Callers of the API can choose ids, but their mail has an actor.
 func origin(m mail, data json.RawMessage) (what string, content json.RawMessage) {
 	f := fieldsOf(data)
+	ofEstate := m.Actor == "" && m.Sender == "" && m.Type == events.TaskAssigned
 	switch schedule := events.ScheduleOf(m.ID); {
 	case m.Type == "":
 		return "An earlier message, as you remember it:", data
@@ -83,8 +84,10 @@ func origin(m mail, data json.RawMessage) (what string, content json.RawMessage)
 		return "Your schedule " + quote(schedule) + " is due:", data
 	case m.Actor == "" && (m.Type == events.A2ARequest || m.Type == events.A2AMessage) && isHandle(m.Sender):
 		return colleague(m, f, data)
-	case m.Actor+m.Sender == "" && m.Type == events.TaskAssigned && (strings.Contains(m.ID, ".assigned.") || strings.Contains(m.ID, ".reminder.")):
+	case ofEstate && strings.Contains(m.ID, ".assigned."):
 		return "This task is yours:", data
+	case ofEstate && strings.Contains(m.ID, ".reminder."):
+		return "A reminder: this task is yours, and is not finished:", data
 	case m.Source != "":
 		return "An event from " + quote(m.Source) + ":", data
 	}

@@ -26,8 +26,9 @@ const Paused = "Waiting for the result."
 type Options struct {
 	// Repeats is the index of a message whose mail is also among the earlier ones, because its work goes on after other
 	// turns; 0 for none.
-	Repeats int
-	JobIDs  bool // the model has a tool that takes the id of a job
+	Repeats  int
+	JobIDs   bool // the model has a tool that takes the id of a job
+	NoSkills bool // it has no tool with which to read a skill
 }
 
 // Render returns the messages as the model is to read them. It does not change said.
