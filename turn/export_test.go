@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -230,4 +231,13 @@ func AfterYielding(open []events.OpenMail, posts bool) (noted, holdsUp, yields b
 	noted = len(b.yielding) > 0
 	yields = slices.ContainsFunc(open, func(o events.OpenMail) bool { return b.passed(o).GivesWay(b.due[o.Seq]) })
 	return noted, b.behindYielding([]trigger{{seq: 2, mail: events.Mail{Conversation: "c"}}}, open), yields
+}
+
+// ErrAsked is what Calls.Fence returns once a call has asked for a job.
+var ErrAsked = errAsked
+
+// WithRecords returns r with a reader of earlier turns, and a function that returns what a model keeps of this one.
+func (r Request) WithRecords(reader steps.Reader) (Request, func() *events.ExchangeKept) {
+	r.recording = &recording{records: &Records{Reader: reader}}
+	return r, func() *events.ExchangeKept { return r.recording.exchange }
 }

@@ -1,0 +1,161 @@
+package turn_test
+
+import (
+	"flag"
+	"fmt"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
+	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+var chatSeedsFlag = flag.Uint64("chat.seeds", 0, "how many conversations the properties of the style chat play")
+
+func chatSeeds() uint64 {
+	switch {
+	case *chatSeedsFlag > 0:
+		return *chatSeedsFlag
+	case testing.Short():
+		return 3
+	}
+	return 12
+}
+
+func begins(said, with []openai.ChatMessage) bool {
+	return len(said) >= len(with) && slices.EqualFunc(said[:len(with)], with, func(a, b openai.ChatMessage) bool {
+		return a.Role == b.Role && a.Content == b.Content && a.CallID == b.CallID && reflect.DeepEqual(a.Calls, b.Calls)
+	})
+}
+
+func transcript(said []openai.ChatMessage) (text string) {
+	for _, m := range said {
+		text += fmt.Sprintln(m.Role+":", m.Content, m.Calls)
+	}
+	return text
+}
+
+// Within a turn requests only grow. All that precedes a turn's context is repeated by the next, which lacks its memory.
+func TestSeedsRepeatWhatAChatHasSent(t *testing.T) {
+	t.Parallel()
+	for seed := range chatSeeds() {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			p := newChatPlay(t, seed, func(chatPlace) string { return harmless })
+			var before []openai.ChatMessage
+			for n := 1; n <= 12; n++ {
+				played := p.next(true)
+				first := played.requests[0].Messages
+				context := slices.IndexFunc(first, func(m openai.ChatMessage) bool { return strings.Contains(m.Content, memo(n)) })
+				if !begins(first, before) || context < 0 || strings.Count(transcript(first), "memo-") != 1 {
+					t.Fatalf("turn %d reads\n%s\nand the one before began with\n%s", n, transcript(first), transcript(before))
+				}
+				before = first[:context]
+				for i, r := range played.requests[1:] {
+					if earlier := played.requests[i].Messages; !begins(r.Messages, earlier) {
+						t.Fatalf("turn %d reads\n%s\nafter\n%s", n, transcript(r.Messages), transcript(earlier))
+					}
+				}
+				checkWaitingCalls(t, played)
+			}
+		})
+	}
+}
+
+// checkWaitingCalls checks that no call that waits reads as an error, and that resumed work ends with its call and result.
+func checkWaitingCalls(t *testing.T, played chatTurn) {
+	t.Helper()
+	said := played.requests[0].Messages
+	text := transcript(said)
+	if strings.Contains(text, "Stop now") || strings.Contains(text, "approval required") || strings.Contains(text, `"content"`) ||
+		strings.Count(text, "Waiting for the result.") < played.open {
+		t.Fatalf("with %d open jobs, the model reads\n%s", played.open, text)
+	}
+	j := played.resumed
+	if j == nil {
+		return
+	}
+	answer := len(said) - 1
+	for said[answer].Role == openai.Tool {
+		answer--
+	}
+	calls, last := said[answer].Calls, said[len(said)-1]
+	if len(calls) == 0 || calls[len(calls)-1].Function.Arguments != string(j.args) || last.Role != openai.Tool ||
+		!strings.Contains(last.Content, "of "+j.id) || strings.Contains(last.Content, "error") {
+		t.Fatalf("when %s resumes, the model reads\n%s", j.id, text)
+	}
+}
+
+// What is stored does not depend on the style, so a turn reads the same whatever style the earlier ones had.
+func TestSeedsReadTheSameAfterAnotherStyle(t *testing.T) {
+	t.Parallel()
+	for seed := range chatSeeds() {
+		text := func(chatPlace) string { return harmless }
+		steady, changing := newChatPlay(t, seed, text), newChatPlay(t, seed, text)
+		chat := seed%2 == 0
+		for n := range 6 {
+			want := steady.next(chat).requests[0].Messages
+			other := seed>>(1+n%3)%2 == 0 && n < 5
+			if got := changing.next(chat != other).requests[0].Messages; !other && withoutIDs(got) != withoutIDs(want) {
+				t.Fatalf("seed %d: turn %d reads\n%s\nand without a change of style\n%s", seed, n+1, transcript(got), transcript(want))
+			}
+		}
+	}
+}
+
+// withoutIDs is a transcript without the ids of calls, which an endpoint makes up.
+func withoutIDs(said []openai.ChatMessage) (text string) {
+	for _, m := range said {
+		text += fmt.Sprintln(m.Role, m.Content)
+		for _, c := range m.Calls {
+			text += fmt.Sprintln(c.Function)
+		}
+	}
+	return text
+}
+
+// A message that overflows the model's context is shortened as JSON, and still read as words.
+func TestShortenedMailStaysAChat(t *testing.T) {
+	t.Parallel()
+	p := newChatPlay(t, 0, func(chatPlace) string { return harmless })
+	req := p.request()
+	words := "First, " + strings.Repeat("\"and\" so\n<on> ", 2000) + "last."
+	req.Events = []turn.TriggerEvent{{ID: "1", Type: "external_notification", Conversation: "c", Data: plainJSON(map[string]string{"text": words})}}
+	p.script = []modeltest.Answer{{Fault: modeltest.Overflow}, {Fault: modeltest.Overflow}, {Text: "Done."}}
+	p.run(req, p.server.Chat("m"), true)
+	_, texts := outline(p.server.Requests()[2].Last())
+	got := strings.TrimSpace(texts[len(texts)-1])
+	if !strings.HasPrefix(got, words[:100]) || !strings.HasSuffix(got, words[len(words)-100:]) || !strings.Contains(got, "left out") || len(got) > len(words)/3 {
+		t.Errorf("the model reads %d bytes: %.200s", len(got), got)
+	}
+}
+
+// BenchmarkChatRequest is a turn of one request after 30 earlier turns. It includes reading them, and encoding the request.
+func BenchmarkChatRequest(b *testing.B) {
+	for name, chat := range map[string]bool{"json": false, "chat": true} {
+		b.Run(name, func(b *testing.B) {
+			p := newChatPlay(b, 0, func(chatPlace) string { return "Where is my order A-17? I need it by Friday, and it has not come." })
+			for range 30 {
+				p.next(chat)
+			}
+			var sent int64
+			endpoint := limitedEndpoint(func(r *http.Request) (*http.Response, error) {
+				sent = r.ContentLength
+				return response(http.StatusOK, `{"choices":[{"message":{"content":"Done."}}]}`), nil
+			})
+			m := chatModel(&openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}, chat)
+			req, _ := p.withRecords(p.request())
+			req.Events, p.over = []turn.TriggerEvent{p.mail(0)}, false
+			b.ReportAllocs()
+			for b.Loop() {
+				if _, err := m.Run(b.Context(), req, p); err != nil {
+					b.Fatal(err)
+				}
+			}
+			b.ReportMetric(float64(sent), "sent-B")
+		})
+	}
+}
