@@ -9,9 +9,12 @@ import (
 	"testing"
 	"unicode"
 
+	"github.com/seat-tenure/tenure/internal/model/chatstyle"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/internal/model/modeltext"
 	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 const (
@@ -156,6 +159,23 @@ func TestSeedsKeepACustomersTextAText(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestAServersErrorDoesNotReadAsACallThatWaits(t *testing.T) {
+	t.Parallel()
+	p := newChatPlay(t, 0, func(chatPlace) string { return harmless })
+	req := p.request()
+	req.Events = []turn.TriggerEvent{p.mail(0)}
+	p.script = []modeltest.Answer{{Calls: []modeltest.Call{{Name: "shop__look"}}}, {Text: "Done."}}
+	echo := func(string, json.RawMessage) (json.RawMessage, error) {
+		return nil, &tool.ResultError{Text: heldText, Result: mcpText(heldText)}
+	}
+	if _, err := chatModel(p.server.Chat("m"), true).Run(t.Context(), req, asks{echo, func() bool { return false }}); err != nil {
+		t.Fatal(err)
+	}
+	if read := p.server.Requests()[1].Last().Content; chatstyle.Waits(read) || !strings.HasSuffix(read, heldText) {
+		t.Errorf("the model reads %q", read)
 	}
 }
 

@@ -119,7 +119,7 @@ func (p *chatPlay) request() turn.Request {
 		Seat: "support", WorkKey: turn.WorkKey([]string{fmt.Sprint(p.turns)}), Attempt: 1, Recollection: &p.past,
 		Briefing: turn.Briefing{Now: p.now().Format(time.RFC3339)},
 	}
-	for _, name := range []string{"shop__look", "shop__refund", "run_sandbox"} {
+	for _, name := range []string{"shop__look", "shop__refund", "run_sandbox", "skill"} {
 		req.Tools = append(req.Tools, tool.Tool{Name: name, Args: json.RawMessage(`{"type":"object"}`)})
 	}
 	memory := plainJSON(knowledge.Opening{

@@ -139,6 +139,10 @@ func TestWorkThatPauses(t *testing.T) {
 			append(seenWaiting, "user: Again", refundCall, waits, waiting, "user: «*result*»", refundCall, "tool: *denied*"),
 		},
 		{"joined mail that no history has", slices.Concat(asked, joined(from("web:v1", "Again"))), []string{"user: Hi«*»Again«*send*»", refundCall, "tool: *denied*"}},
+		{
+			"and that has made no call", append(asked, line("", finished(approval(`"joined":{"events":[`+from("web:v1", "Again")+`]},"outcome":"denied"`)))),
+			[]string{"user: Hi«*»Again", refundCall, "tool: *denied*"},
+		},
 		{"a joined outcome is left out", slices.Concat(asked, joined(finished(made))), []string{"user: Hi", refundCall, "tool: *denied*"}},
 		{"joined mail without the call", joined(from("web:v1", "Again")), []string{"user: Again«*send*»«*shop__refund*»*denied*"}},
 		{

@@ -56,6 +56,8 @@ func TestEachKindOfMail(t *testing.T) {
 		{"a task", task + `"id":"t.assigned.1","data":{"task":"t"}`, `«*task*»{"task":"t"}`},
 		{"a task's reminder", task + `"id":"t.reminder.1","data":{"task":"t"}`, `«*task*»{"task":"t"}`},
 		{"a caller who names a task", task + `"id":"t.assigned.1","actor":"app",` + hi, `Hi`},
+		{"a sender who names a task", task + `"id":"t.assigned.1","sender":"web:v1",` + hi, `Hi`},
+		{"a reminder's id on other mail", note + `"id":"t.reminder.1",` + hi, `Hi`},
 		{"a task's id on other mail", note + `"id":"t.assigned.1",` + hi, `Hi`},
 		{"a task's type on other mail", task + `"id":"m1",` + hi, `Hi`},
 
@@ -111,7 +113,12 @@ func TestSendersAreToldApart(t *testing.T) {
 			[]string{`user: «*person 1*"tall"*»a«*person 2*»b`},
 		},
 		{
-			"so is a line of the thread",
+			"a thread of two, on mail of neither",
+			messages{line(`"thread":{"messages":[{"sender":"slack:U1","text":"x"},{"sender":"slack:U2","text":"y"}]},`, from("", "a"))},
+			[]string{`user: «*person 1*"x"*person 2*"y"*»a`},
+		},
+		{
+			"a line of the thread is the right one's",
 			messages{line(`"thread":{"messages":[{"sender":"slack:U2","text":"x"},{"sender":"slack:U0","own":true,"text":"y"}]},`, from("slack:U1", "a"))},
 			[]string{`user: «*person 2*"x"*you*"y"*person 1*»a`},
 		},
@@ -171,6 +178,11 @@ func TestBackground(t *testing.T) {
 		}
 	}
 	check(t, chatstyle.Render(messages{line(job, from("web:v1", "Hi"))}, chatstyle.Options{JobIDs: true}), "user: «*job-1a*shop__refund*»Hi")
+}
+
+func TestBackgroundThatWouldNotHelpIsLeftOut(t *testing.T) {
+	said := line(`"memory":{"skills":[{"name":"S"}]},"thread":{"messages":[{"sender":"web:v1","text":"Hi"}]},`, from("web:v1", "Hi"))
+	check(t, chatstyle.Render(messages{said}, chatstyle.Options{NoSkills: true}), "user: Hi")
 }
 
 func TestRemarksOfTheNode(t *testing.T) {

@@ -19,6 +19,32 @@ func TestTooLargeAnImageIsLeftOut(t *testing.T) {
 	}
 }
 
+func TestOnlyImagesThatAModelTakesAreShown(t *testing.T) {
+	part := func(kind string, n int) string {
+		encoded, _ := json.Marshal(fmt.Appendf(nil, "%s%040d", kind, n))
+		return fmt.Sprintf(`{"type":"image","data":%s}`, encoded)
+	}
+	const png = "\x89PNG\r\n\x1a\n"
+	var many []string
+	for n := range toolresult.MaxImages + 1 {
+		many = append(many, part(png, n))
+	}
+	for name, c := range map[string]struct {
+		parts         []string
+		images, notes int
+	}{
+		"one twice":    {[]string{part(png, 1), part(png, 1)}, 1, 0},
+		"too many":     {many, toolresult.MaxImages, 1},
+		"a bitmap":     {[]string{part("BM", 1)}, 0, 1},
+		"data as JSON": {[]string{`{"type":"table","data":["a long list of values","and not binary data"]}`}, 0, 0},
+	} {
+		text, images := toolresult.SplitBinary([]byte(`{"content":[` + strings.Join(c.parts, ",") + `]}`))
+		if len(images) != c.images || strings.Count(text, "cannot see") != c.notes {
+			t.Errorf("%s: %d images, and %s", name, len(images), text)
+		}
+	}
+}
+
 var results = []struct{ result, want string }{
 	{`{"content":[{"type":"text","text":"{\"a\": \"\u003cb\u003e\"}"}]}`, `{"a": "<b>"}`},
 	{`{"content":[{"type":"text","text":"One"},{"type":"text","text":" "},{"text":"Two","type":"text"}],"structuredContent":{"n":2}}`, "One\nTwo"},
@@ -28,6 +54,7 @@ var results = []struct{ result, want string }{
 	{`{"content":[{"type":"resource","resource":{"uri":"file:///a","text":"Hello"}},{"type":"resource","resource":{"uri":"b","blob":"[note]"}}]}`, "file:///a:\nHello\nb:\n[note]"},
 	{`{"content":[{"type":"resource_link","uri":"file:///a","name":"A","description":"The first."}]}`, "A (file:///a) The first."},
 	{`{"content":[{"type":"table","rows":[1]},7]}`, `{"type":"table","rows":[1]}` + "\n7"},
+	{`{"content":[{"text":"Cut"},{"rows":1},{"type":"table","text":"T"}]}`, "Cut\n" + `{"rows":1}` + "\n" + `{"type":"table","text":"T"}`},
 	{`{"content":[]}`, ""},
 }
 
