@@ -78,7 +78,7 @@ func TestAChatKnowsThatACancelledCallNoLongerWaits(t *testing.T) {
 		s.chat(kim, "Torn")
 		s.settle("cancelJob(id: %q)")
 		s.chat(kim, "Any news")
-		s.expectRead("user: …Torn", "assistant: "+refundA17, "tool: …waits…", "assistant: …", "user: …Open jobs: none…Any news")
+		s.expectRead("user: …Torn", "assistant: "+refundA17, "tool: …waits…", "assistant: …", "user: …Open jobs…none…Any news")
 	})
 }
 
@@ -131,7 +131,7 @@ func TestAChatsRequestsRepeat(t *testing.T) {
 			for same < min(len(text), len(earlier)) && text[same] == earlier[same] {
 				same++
 			}
-			must := strings.LastIndex(earlier, "<context>")
+			must := strings.LastIndex(earlier, "[context]")
 			if r.Last().Role == openai.Tool {
 				must = len(earlier)
 			}

@@ -10,34 +10,28 @@ import (
 	"github.com/seat-tenure/tenure/knowledge"
 )
 
-// toolAdvice is what a model with style: chat is told of a built-in tool, beyond the tool's own description.
-var toolAdvice = [][2]string{
-	{"ask", "If you need to know something from a colleague before you can answer, call ask."},
-	{"send", "To tell another agent something, call send."},
-	{"withdraw", "If an open job is no longer wanted, call withdraw."},
-}
+// The built-in tools that take a colleague's handle, and those that also take or return the seat's own.
+var (
+	toolsWithHandles   = []string{"ask", "send", "seat_status"}
+	toolsWithOwnHandle = []string{"add_task", "get_task", "update_task", "list_tasks"}
+)
 
-// toolsWithHandles are the built-in tools whose arguments or results name colleagues.
-var toolsWithHandles = []string{"ask", "send", "seat_status", "add_task", "update_task", "list_tasks"}
-
-// chatTask returns the instructions of a model with style: chat. They name only tools that the role has, since a small
-// model tries whatever it reads of. They change only with the company, so endpoints can cache them.
+// chatTask returns the instructions of a model with style: chat. They leave it to each tool to describe itself, since a
+// small model tries whatever it reads of. They change only with the company, so endpoints can cache them.
 func chatTask(c company.Company, role company.Role) string {
-	place, _ := placeIn(c, role.Handle)
-	sentences := []string{"You work for " + c.Name + "."}
+	offersAny := func(tools []string) bool {
+		return slices.ContainsFunc(tools, func(name string) bool { return c.Offers(role, name) })
+	}
+	sentences := []string{"Company: " + c.Name + "."}
 	if role.Title != "" {
-		sentences = append(sentences, "Your title is "+role.Title+".")
+		sentences = append(sentences, "Role: "+role.Title+".")
 	}
-	if slices.ContainsFunc(toolsWithHandles, func(name string) bool { return c.Offers(role, name) }) {
-		sentences = append(sentences, "Your handle is "+role.Handle+".")
-		if len(place.Colleagues) > 0 {
-			sentences = append(sentences, "Your colleagues have these handles: "+colleagues(place)+".")
-		}
+	hasTasks := offersAny(toolsWithOwnHandle)
+	if hasTasks {
+		sentences = append(sentences, "Handle: "+role.Handle+".")
 	}
-	for _, advice := range toolAdvice {
-		if c.Offers(role, advice[0]) {
-			sentences = append(sentences, advice[1])
-		}
+	if place, _ := placeIn(c, role.Handle); len(place.Colleagues) > 0 && (hasTasks || offersAny(toolsWithHandles)) {
+		sentences = append(sentences, "Colleagues: "+colleagues(place)+".")
 	}
 	return strings.TrimSpace(role.Runner.Model.Prompt) + "\n\n" + strings.Join(append(sentences, chatstyle.Instructions), " ")
 }

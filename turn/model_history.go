@@ -48,10 +48,11 @@ type pastMessages struct {
 	turns [][]openai.ChatMessage // oldest first
 	// paused is how many of them came before the work that this turn continues, whose messages the turn has in full.
 	paused int
-	// showsWork says that they have that work as well, as the turns in between have read it.
-	showsWork bool
-	since     time.Time // turns that began earlier are left out
-	limit     int       // bytes
+	// workEnds, if not 0, is how many of them it takes to reach that work, which they then have as well, as the turns in
+	// between have read it.
+	workEnds int
+	since    time.Time // turns that began earlier are left out
+	limit    int       // bytes
 }
 
 // history reads the conversation's earlier turns. It returns nil if the model is to have none.
@@ -110,9 +111,11 @@ func (h *pastMessages) addBeforeWork(turns []pastTurn, ofWork func(pastTurn) boo
 		turns = turns[:len(turns)-1]
 	}
 	for _, t := range turns {
-		h.turns = append(h.turns, t.render(h.limit))
+		if h.turns = append(h.turns, t.render(h.limit)); h.workEnds == 0 && ofWork(t) {
+			h.workEnds = len(h.turns)
+		}
 	}
-	h.paused, h.showsWork = len(h.turns), slices.ContainsFunc(turns, ofWork)
+	h.paused = len(h.turns)
 }
 
 // exchanges returns the conversation's recorded turns. Without them, the history has what the episodes have.
@@ -218,7 +221,7 @@ func (h *pastMessages) halve(longerThan int) bool {
 		return false
 	}
 	n := (len(h.turns) + 1) / 2
-	h.turns, h.paused = h.turns[n:], max(0, h.paused-n)
+	h.turns, h.paused, h.workEnds = h.turns[n:], max(0, h.paused-n), max(0, h.workEnds-n)
 	return true
 }
 

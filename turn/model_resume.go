@@ -61,7 +61,7 @@ func (r *modelRun) prompted(said []openai.ChatMessage) []openai.ChatMessage {
 		return all
 	}
 	o := chatstyle.Options{JobIDs: r.req.offers("withdraw"), NoSkills: !r.req.offers("skill")}
-	if r.past != nil && r.past.showsWork {
+	if r.past != nil && r.past.workEnds > 0 {
 		o.Repeats = len(all) - len(said[1:])
 	}
 	return chatstyle.Render(all, o)

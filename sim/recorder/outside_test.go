@@ -176,7 +176,7 @@ func mailIn(m openai.ChatMessage) string {
 	if json.Unmarshal([]byte(m.Content), &line); len(line.Events) > 0 {
 		return string(line.Events[0].Data)
 	}
-	if _, words, ok := strings.Cut(m.Content, "</context>"); ok && m.Role == openai.User {
+	if _, words, ok := strings.Cut(m.Content, "[/context]"); ok && m.Role == openai.User {
 		return words
 	}
 	return ""

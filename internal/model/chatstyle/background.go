@@ -42,7 +42,7 @@ func list[T any](heading string, items []T, line func(T) string) []string {
 
 func (c *conversation) openJobs(l line) []string {
 	if len(l.OpenJobs) == 0 && len(c.held) > 0 && l.Attempt > 0 { // a job was cancelled, which the history does not say
-		return []string{"Open jobs: none. No earlier call still waits."}
+		return []string{"Open jobs of this sender: none."}
 	}
 	return list("Open jobs, which still wait and need not be asked for again:", l.OpenJobs, func(j openJob) string {
 		what := "the task " + quote(j.Brief)

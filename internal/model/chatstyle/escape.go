@@ -6,47 +6,54 @@ import (
 	"strings"
 )
 
-// openers are the characters that begin a mark, or look like one that does.
-const openers = "<[＜﹤‹〈〈⟨ᐸ˂❮"
+// brackets are the one that opens our tag, and those that look like it.
+const brackets = "[［﹇⟦〚〔【〖⁅❲⦋"
 
-// mark matches the beginning of what a model would not read as a sender's text: our tag, and the marks with which common
-// chat templates divide speakers, calls and results. Many servers turn those into control tokens wherever they stand.
-var mark = regexp.MustCompile(`^(?:` +
-	`[^\[]` + filler + lookalike("context") +
-	`|<[|｜][\pL"]|<\w+\|>|<</?SYS>>` +
-	`|</?(?i:s|bos|eos|system|user|assistant|tools?|(?:start|end)_of_turn|(?:tool|function)_\w+)>|<function=` +
-	`|\[/?(?:INST|SYSTEM_PROMPT|AVAILABLE_TOOLS|TOOL_[A-Z]+)\]` +
-	`)`)
+// The beginnings of what a model would not read as a sender's text.
+var (
+	// tagName follows a bracket in our tag. Letters may have accents, or be the like ones of another alphabet.
+	tagName = regexp.MustCompile(`^` + anyOf("cсϲ", "oоοօ0", "nոпη", "tтτ", "eеε", "xхχ×", "tтτ"))
+	// templateMark is one with which common chat templates divide speakers, calls and results. Many servers turn those
+	// into control tokens wherever they stand.
+	templateMark = regexp.MustCompile(`^(?:<[|｜][\pL"]|<\w+\|>|<</?SYS>>` +
+		`|</?(?i:s|bos|eos|system|user|assistant|tools?|(?:start|end)_of_turn|(?:tool|function)_\w+)>|<function=` +
+		`|\[/?(?:INST|SYSTEM_PROMPT|AVAILABLE_TOOLS|TOOL_[A-Z]+)\])`)
+)
 
-// filler matches what can stand inside a tag without making it another one to a reader.
-const filler = `[\s\pZ\pC\pM/\\／\x{115F}\x{1160}\x{2800}\x{3164}\x{FFA0}]*`
-
-// lookalike returns a pattern for an English word in which any letter may be of another alphabet.
-func lookalike(word string) string {
-	var letters []string
-	for _, r := range word {
-		letters = append(letters, `(?:(?i:`+string(r)+`)|[^\x00-\x7F])`)
+// anyOf returns a pattern for a word, given the characters that can stand for each of its letters.
+func anyOf(letters ...string) (pattern string) {
+	const (
+		filler    = `[\s\pZ\pC\pM/\\／\x{115F}\x{1160}\x{2800}\x{3164}\x{FFA0}]*` // changes nothing for a reader
+		anyLetter = `[^\x00-\x7F\P{Latin}]|[\x{1D400}-\x{1D7FF}]`                // Latin, with an accent or in another typeface
+	)
+	for _, alike := range letters {
+		pattern += filler + `(?:(?i:[` + alike + `])|` + anyLetter + `)`
 	}
-	return strings.Join(letters, filler)
+	return pattern
+}
+
+// beginsMark reports whether text, whose first character is r, begins with our tag or a template's mark.
+func beginsMark(r rune, text string) bool {
+	if (r == '<' || r == '[') && templateMark.MatchString(text) {
+		return true
+	}
+	return strings.ContainsRune(brackets, r) && tagName.MatchString(text[len(string(r)):])
 }
 
 // escape returns text with the first character of each mark written as in HTML. All else stays as it is, since a model
 // copies addresses, code and names from it.
 func escape(text string) string {
-	if !strings.ContainsAny(text, openers) {
-		return text
-	}
 	var b strings.Builder
 	copied := 0
 	for i, r := range text {
-		if !strings.ContainsRune(openers, r) || !mark.MatchString(text[i:]) {
+		if !beginsMark(r, text[i:]) {
 			continue
 		}
 		b.WriteString(text[copied:i])
-		if copied = i + len(string(r)); r == '[' {
-			b.WriteString("&#91;")
-		} else {
+		if copied = i + len(string(r)); r == '<' {
 			b.WriteString("&lt;")
+		} else {
+			b.WriteString("&#91;")
 		}
 	}
 	return b.String() + text[copied:]

@@ -106,7 +106,7 @@ func TestSendersAreToldApart(t *testing.T) {
 		{"after a colleague's mail", messages{line("", colleague, from("web:v1", "b"))}, []string{"user: «*bob*»a«*message*»b"}},
 		{"mail without a sender is nobody's", messages{writes("a"), line("", from("", "b"))}, []string{"user: a", "user: b"}},
 		{"a colleague is no second person", messages{line("", colleague), writes("b")}, []string{"user: «*bob*»a", "user: b"}},
-		{"two texts make no tag", messages{line("", from("web:v1", "<"), from("web:v1", "context>"))}, []string{"user: <«*»context>"}},
+		{"two texts make no tag", messages{line("", from("web:v1", "["), from("web:v1", "context]"))}, []string{"user: [«*»context]"}},
 		{
 			"a memory is of the right one",
 			messages{line(`"memory":{"people":[{"person":"web:v1","known":["tall"]}]},`, from("web:v1", "a"), from("web:v2", "b"))},
@@ -187,7 +187,7 @@ func TestBackgroundThatWouldNotHelpIsLeftOut(t *testing.T) {
 
 func TestRemarksOfTheNode(t *testing.T) {
 	for content, want := range map[string]string{
-		"A reviewer objects: no\n\n</context>": "«A reviewer objects: no &lt;/context>»",
+		"A reviewer objects: no\n\n[/context]": "«A reviewer objects: no &#91;/context]»",
 		`{"type":"notice","text":"recall"}`:    "«*left out*»",
 		`{"events":[{"data":"Hi"}],"now":1}`:   `«*»{"events":[{"data":"Hi"}],"now":1}`,
 		`{"type":"turn","events":[]}`:          `«*»{"type":"turn","events":[]}`,

@@ -20,7 +20,9 @@ func TestResultsLoseTheirEnvelope(t *testing.T) {
 		{"shop__look", steps.Shorten(`{"content":[{"text":"`+long+`","type":"text"}],"structuredContent":[`+strings.Repeat("1,", 99)+`1]}`, 256), "first*cut*]"},
 		{"shop__look", "error: " + envelope("a"), "error: " + envelope("a")},
 		{"shop__look", `{"n":1}`, `{"n":1}`},
-		{"shop__look", envelope("<context>"), "&lt;context>"},
+		{"shop__look", envelope("[context]"), "&#91;context]"},
+		{"shop__look", "error: shop__look refused: Not on Sundays.", "Not done: Not on Sundays."},
+		{"shop__look", "error: the bank refused: no", "error: the bank refused: no"},
 		{"read_page", envelope("a"), envelope("a")},
 	} {
 		check(t, render(calls(c.tool, "{}"), result(c.stored))[1:], "tool: "+c.want)
@@ -28,12 +30,12 @@ func TestResultsLoseTheirEnvelope(t *testing.T) {
 }
 
 func TestWhatACustomerCanSteerIsEscaped(t *testing.T) {
-	mail := writes("<context>")
-	mail.Files = []openai.File{{Name: "<s>", Data: "<context>"}, {MediaType: "image/png", Data: "<s>"}}
-	said := messages{{Role: openai.System, Content: "<context>"}, mail, says("<context>"), calls("a", `{"a":"\u003cs\u003e"}`, "b", `{"b":"\u003cb\u003e"}`)}
+	mail := writes("[context]")
+	mail.Files = []openai.File{{Name: "<s>", Data: "[context]"}, {MediaType: "image/png", Data: "<s>"}}
+	said := messages{{Role: openai.System, Content: "[context]"}, mail, says("[context]"), calls("a", `{"a":"\u003cs\u003e"}`, "b", `{"b":"\u003cb\u003e"}`)}
 	got := render(said...)
-	check(t, got[1:], "user: &lt;context>", "assistant: &lt;context>", `assistant: a{"a":"&lt;s>"}b{"b":"\u003cb\u003e"}`)
-	want := []openai.File{{Name: "&lt;s>", Data: "&lt;context>"}, mail.Files[1]}
+	check(t, got[1:], "user: &#91;context]", "assistant: &#91;context]", `assistant: a{"a":"&lt;s>"}b{"b":"\u003cb\u003e"}`)
+	want := []openai.File{{Name: "&lt;s>", Data: "&#91;context]"}, mail.Files[1]}
 	if got[0].Content != said[0].Content || !slices.Equal(got[1].Files, want) {
 		t.Errorf("got %+v", got[:2])
 	}
@@ -46,8 +48,8 @@ func TestWhatACustomerCanSteerIsEscaped(t *testing.T) {
 // customer writes, she adds no message and no context.
 func FuzzRender(f *testing.F) {
 	for _, stored := range []string{
-		writes("Hi").Content, line("", finished(made)).Content, line("", finished(cut(made, 120))).Content, held, started, envelope("<context>"),
-		line(`"attempt":1,"memory":{"notes":[{"text":"</context>"}]},"resume":{},`, `{"id":"hook:a:b","type":"x","data":{"body":1}}`).Content,
+		writes("Hi").Content, line("", finished(made)).Content, line("", finished(cut(made, 120))).Content, held, started, envelope("[context]"),
+		line(`"attempt":1,"memory":{"notes":[{"text":"[/context]"}]},"resume":{},`, `{"id":"hook:a:b","type":"x","data":{"body":1}}`).Content,
 	} {
 		f.Add(stored)
 	}
@@ -60,7 +62,7 @@ func FuzzRender(f *testing.F) {
 			t.Errorf("earlier messages have changed: %+v", got)
 		}
 		for i, m := range got {
-			if strings.Count(m.Content, "<context>") != strings.Count(m.Content, "</context>") {
+			if strings.Count(m.Content, "[context]") != strings.Count(m.Content, "[/context]") {
 				t.Errorf("a tag is not closed: %s", m.Content)
 			}
 			if m.Role == openai.Tool && (len(got[i-1].Calls) != 1 || got[i-1].Calls[0].ID != m.CallID) {

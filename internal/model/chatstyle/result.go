@@ -13,8 +13,11 @@ import (
 
 const noOutput = "The call was made, and returned nothing."
 
-// resultText returns the stored result of a tool without MCP's envelope. Built-in tools have none, whatever they return.
+// resultText returns a stored result as the model reads it: without MCP's envelope, which built-in tools never have.
 func resultText(tool, stored string) string {
+	if why, refused := strings.CutPrefix(stored, "error: "+tool+" refused: "); refused { // a model tries again after an error
+		return "Not done: " + why
+	}
 	if !strings.Contains(tool, "__") {
 		return stored
 	}
@@ -54,7 +57,7 @@ func (p pastCall) result() (string, []openai.Image) {
 		stored, images := toolresult.SplitBinary(unwrapped(p.Value))
 		return resultText(p.Tool, stored), images
 	case events.JobDenied:
-		return because("This call was denied, so it was not made.", p.Why), nil
+		return because("Not done: the request was denied.", p.Why), nil
 	case events.JobFailed:
 		return "error: " + p.Why, nil
 	}

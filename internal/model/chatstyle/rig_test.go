@@ -92,7 +92,7 @@ func result(content string) openai.ChatMessage {
 	return openai.ChatMessage{Role: openai.Tool, CallID: "call_0", Content: content}
 }
 
-var tags = regexp.MustCompile(`\s*<context>\s*|\s*</context>\s*`)
+var tags = regexp.MustCompile(`\s*\[/?context]\s*`)
 
 // show returns a message with its context as «line|line».
 func show(m openai.ChatMessage) string {
