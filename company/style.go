@@ -32,7 +32,7 @@ func suggestChat(root strictyaml.Place, c Company) {
 		if _, key, _ := strings.Cut(n.Path(), "."); key != "handle" {
 			return
 		}
-		if role, _ := c.Role(handle); role.Runner.Model.Prompt != "" && role.Runner.Model.Style == "" && role.hearsPeople() {
+		if role, _ := c.Role(handle); len(role.Runner.Models()) > 0 && role.Runner.Model.Style == "" && role.hearsPeople() {
 			n.Warn("people write to "+handle+", and its model reads their words inside JSON, which costs tokens and confuses small models",
 				"write style: chat beside its prompt, or style: json if the prompt names keys such as events or data")
 		}
