@@ -30,7 +30,7 @@ func (c Company) Offers(r Role, tool string) bool {
 		return true
 	case r.SeatTools != nil && !slices.Contains(r.SeatTools, tool):
 		return false
-	case r.SeatTools == nil && r.chats() && r.writesShared(tool) && c.exposes(r):
+	case r.SeatTools == nil && r.chats() && r.writesShared(tool) && (r.hearsPeople() || c.exposes(r)):
 		return false
 	case tool == "withdraw":
 		return c.mayHaveJobs(r)

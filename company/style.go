@@ -15,7 +15,7 @@ const (
 func readStyle(n strictyaml.Place) string {
 	style, ok := n.Word(StyleJSON, StyleChat)
 	if ok && style != StyleJSON && style != StyleChat {
-		n.Refuse(strictyaml.Quote(style)+" is not a form in which a model reads its mail", "write chat or json; the tone of its answers belongs into prompt")
+		n.Refuse(strictyaml.Quote(style)+" is not a form in which a model reads its mail", "write chat or json; the tone of its answers belongs in prompt")
 	}
 	return style
 }

@@ -84,6 +84,7 @@ func TestChatKeepsStrangersFromSharedData(t *testing.T) {
 		estate + hook + seatWith(chatStyle+"memory: {scope: conversation}"):                reads + memory,
 		estate + hook + seatWith(chatStyle+"memory: {scope: seat}"):                        reads,
 		estate + hook + seatWith(chatStyle+"seat_tools: [remember, add_task, write_page]"): "remember add_task write_page",
+		estate + seatWith(chatStyle+"escalate_to: ada}, {handle: ada, kind: human"):        reads,
 
 		estate + seatWith(chatStyle):        all,
 		estate + hook + seatWith(jsonStyle): all,

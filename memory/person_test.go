@@ -20,5 +20,6 @@ func TestPersonWithoutANameIsTheSender(t *testing.T) {
 		v.Events = append(v.Events, turn.TriggerEvent{Sender: "ops"})
 		contains(t, v.call("person", `{"learned":"is rude"}`), "has 2 senders", "!stored")
 		contains(t, d.visit("m2", "", "d", `"tick"`).call("person", `{}`), "has no sender")
+		contains(t, d.visit("m3", "store", "e", `"7"`).call("person", `{"learned":"likes matte"}`), "has no sender", "!stored")
 	})
 }
