@@ -131,7 +131,7 @@ func TestAChatsRequestsRepeat(t *testing.T) {
 			for same < min(len(text), len(earlier)) && text[same] == earlier[same] {
 				same++
 			}
-			must := strings.LastIndex(earlier, "[context]")
+			must := strings.LastIndex(earlier, "Context: it is")
 			if r.Last().Role == openai.Tool {
 				must = len(earlier)
 			}

@@ -23,9 +23,6 @@ func chatTask(c company.Company, role company.Role) string {
 		return slices.ContainsFunc(tools, func(name string) bool { return c.Offers(role, name) })
 	}
 	sentences := []string{"Company: " + c.Name + "."}
-	if role.Title != "" {
-		sentences = append(sentences, "Role: "+role.Title+".")
-	}
 	hasTasks := offersAny(toolsWithOwnHandle)
 	if hasTasks {
 		sentences = append(sentences, "Handle: "+role.Handle+".")

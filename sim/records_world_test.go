@@ -222,7 +222,7 @@ func turnOf(r modeltest.Request) (line struct {
 		if m.Role == openai.User && json.Unmarshal([]byte(m.Content), &line) == nil && len(line.Events) > 0 {
 			return line, r.Messages[i+1:]
 		}
-		if context, words, ok := strings.Cut(m.Content, "[/context]"); ok && m.Role == openai.User {
+		if context, words, ok := strings.Cut(m.Content, "\n\n"); ok && m.Role == openai.User {
 			data, _ := json.Marshal(map[string]string{"text": strings.TrimSpace(words)})
 			line.Events = []turn.TriggerEvent{{Data: data}}
 			for _, call := range madeInChat.FindAllStringSubmatch(context, -1) {
@@ -235,7 +235,7 @@ func turnOf(r modeltest.Request) (line struct {
 }
 
 // madeInChat matches an order of an earlier attempt, as a model with style: chat reads of it.
-var madeInChat = regexp.MustCompile(`(?m)^- (order) (\S+): "\\"ordered`)
+var madeInChat = regexp.MustCompile(`(?m)^Context: - (order) (\S+): "\\"ordered`)
 
 // styleFor returns the keys of a role whose style depends on n.
 func styleFor(n uint64) string {

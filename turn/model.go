@@ -30,7 +30,8 @@ type Model struct {
 	Timeout time.Duration   // of a whole run; 0 is DefaultTimeout
 	Log     *slog.Logger    // nil: nothing is logged
 
-	// ChatStyle has the model read messages as in a chat, in place of the JSON that a program reads. What is stored is the same.
+	// ChatStyle has the model read messages as in a chat, in place of the JSON that a program reads. Both are stored
+	// in the same form.
 	ChatStyle bool
 }
 

@@ -1,6 +1,7 @@
 package turn_test
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"net/http"
@@ -8,9 +9,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -157,5 +161,53 @@ func BenchmarkChatRequest(b *testing.B) {
 			}
 			b.ReportMetric(float64(sent), "sent-B")
 		})
+	}
+}
+
+func TestAChatIsToldWhoReadsUnlessThatIsTheWriter(t *testing.T) {
+	t.Parallel()
+	const visitor = "web:desk:visitor:1"
+	for _, c := range []struct {
+		replyTo, postedIn string
+		asks, silence     bool
+		want              string
+	}{
+		{replyTo: visitor, postedIn: "a visitor"},
+		{},
+		{replyTo: "slack:C1", postedIn: "a channel", want: "a channel"},
+		{replyTo: visitor, postedIn: "a visitor", asks: true, want: "the seat that asked"},
+		{replyTo: visitor, postedIn: "a visitor", silence: true, want: "NO_REPLY"},
+	} {
+		var tn turn.Turn
+		tn.Events, tn.Baggage.ReplyTo = []turn.TriggerEvent{{ID: "m", Type: events.ExternalNotification, Sender: visitor, Data: []byte(`"Hi"`)}}, c.replyTo
+		tn.Before = []tool.Past{{Tool: "approved_call", Approved: true}}
+		if c.asks {
+			tn.Questions.Owed = []events.OpenQuestion{{From: "cto"}}
+		}
+		tn.Brief(time.Now(), c.postedIn, func(string) bool { return false })
+		server := modeltest.New("", func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "Hello."} })
+		run := func(ctx context.Context) (turn.Reply, error) {
+			return chatModel(server.Chat("m"), true).Run(ctx, tn.Request, asks{nil, func() bool { return false }})
+		}
+		var err error
+		if c.silence {
+			_, err = turn.OfferSilence(t.Context(), &tn, run)
+		} else {
+			_, err = run(t.Context())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		read := server.Requests()[0].Last().Content
+		if !strings.Contains(read, c.want) || strings.Contains(read, "answer") != (c.want != "") || strings.Contains(read, "approved_call") {
+			t.Errorf("%+v: the model read %q", c, read)
+		}
+	}
+}
+
+func TestAReflectionReadsJSONInEachStyle(t *testing.T) {
+	t.Parallel()
+	if m := (turn.Model{ChatStyle: true}).WithTask("Look back.").(turn.Model); m.ChatStyle {
+		t.Error("a task that describes JSON is read as a chat")
 	}
 }

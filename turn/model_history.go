@@ -48,8 +48,7 @@ type pastMessages struct {
 	turns [][]openai.ChatMessage // oldest first
 	// paused is how many of them came before the work that this turn continues, whose messages the turn has in full.
 	paused int
-	// workEnds, if not 0, is how many of them it takes to reach that work, which they then have as well, as the turns in
-	// between have read it.
+	// If workEnds is not 0, that many of them include the beginning of that work, whose mail then appears twice.
 	workEnds int
 	since    time.Time // turns that began earlier are left out
 	limit    int       // bytes

@@ -136,7 +136,7 @@ var scripts = [][]string{
 
 // blanks say where in its conversation the model finds each value.
 var blanks = map[string]*regexp.Regexp{
-	"ORDER": regexp.MustCompile(`Order (\w-\d+)`), "OUTCOME": regexp.MustCompile(`(?:"refund":"|This call was |It is )(made|denied|not known)`),
+	"ORDER": regexp.MustCompile(`Order (\w-\d+)`), "OUTCOME": regexp.MustCompile(`(?:"refund":"|request was |It is )(made|denied|not known)`),
 	"TASK": regexp.MustCompile(`"(t-[0-9a-f]{16})"`),
 }
 
@@ -176,7 +176,7 @@ func mailIn(m openai.ChatMessage) string {
 	if json.Unmarshal([]byte(m.Content), &line); len(line.Events) > 0 {
 		return string(line.Events[0].Data)
 	}
-	if _, words, ok := strings.Cut(m.Content, "[/context]"); ok && m.Role == openai.User {
+	if _, words, ok := strings.Cut(m.Content, "\n\n"); ok && m.Role == openai.User {
 		return words
 	}
 	return ""

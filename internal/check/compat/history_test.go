@@ -75,7 +75,7 @@ func goOnInChatStyle(t *testing.T, release build) {
 	s.write("chat.yaml", strings.Replace(string(file), "Help.", "Help., style: chat", 1))
 	n.do("company apply chat.yaml --reason r")
 	n.do("job approve " + job)
-	want := regexp.MustCompile(`^user \[context][^[]*\[/context]\nHello.\nassistant Noted.\nuser \[context][^[]*\[/context]\nOrder it.\nassistant \ntool ordered\n$`)
+	want := regexp.MustCompile(`^user (Context: .*\n)+\nHello.\nassistant Noted.\nuser (Context: .*\n)+\nOrder it.\nassistant \ntool ordered\n$`)
 	eventually(t, "the model to read the call's result", func() bool {
 		return slices.ContainsFunc(model.Requests(), func(r modeltest.Request) bool {
 			var read string

@@ -11,21 +11,24 @@ import (
 	"github.com/seat-tenure/tenure/knowledge"
 )
 
-// background returns the lines of context that hold only for the turn of l. A history keeps none of their sources but the
-// calls of a stopped turn, so a memory that is forgotten is gone from the next request.
-func (c *conversation) background(l line) []string {
-	lines := slices.Concat(c.thread(l.Thread), c.memory(l), c.openJobs(l))
+// brief gives a message what the turn of l knows beside its mail.
+func (c *conversation) brief(e *entry, l line) {
+	e.known, e.readers = slices.Concat(c.thread(l.Thread), c.memory(l), c.openJobs(l)), l.Readers
 	if r := l.Resume; r != nil {
-		lines = append(lines, list("You have made these calls for this work already:", r.Calls, pastCall.line)...)
+		e.done = append(e.done, list("You have made these calls for this work already:", r.Calls, pastCall.line)...)
 		if state := asText(r.State); state != "" {
-			lines = append(lines, "You noted before you waited: "+quote(state))
+			e.done = append(e.done, "You noted before you waited: "+quote(state))
 		}
 	}
-	lines = append(lines, list("An earlier attempt at this was cut off. Do not repeat its calls:", l.Before, pastCall.line)...)
-	if l.Readers != "" {
-		lines = append(lines, l.Readers)
+	e.done = append(e.done, list("An earlier attempt at this was cut off. Do not repeat its calls:", l.Before, pastCall.line)...)
+}
+
+// forget drops what the earlier turns of continued work knew. A history has none of it, so a memory that is forgotten is
+// gone from the next request.
+func (c *conversation) forget() {
+	for i := range c.entries {
+		c.entries[i].known = nil
 	}
-	return lines
 }
 
 // list returns a heading and a line for each item, or nothing without items.

@@ -4,56 +4,65 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
-// brackets are the one that opens our tag, and those that look like it.
-const brackets = "[［﹇⟦〚〔【〖⁅❲⦋"
-
-// The beginnings of what a model would not read as a sender's text.
+// What a model would not read as a sender's text.
 var (
-	// tagName follows a bracket in our tag. Letters may have accents, or be the like ones of another alphabet.
-	tagName = regexp.MustCompile(`^` + anyOf("cсϲ", "oоοօ0", "nոпη", "tтτ", "eеε", "xхχ×", "tтτ"))
+	// label matches that of a line of context, up to its colon. Letters may have accents, or be the like ones of another alphabet.
+	label = regexp.MustCompile(`^(` + anyOf("c"+likeC, "oоοօ0", "nոпη", "tтτ", "eеε", "xхχ×", "tтτ") + `[*_]*)[:：﹕︓꞉∶ː։]`)
 	// templateMark is one with which common chat templates divide speakers, calls and results. Many servers turn those
 	// into control tokens wherever they stand.
-	templateMark = regexp.MustCompile(`^(?:<[|｜][\pL"]|<\w+\|>|<</?SYS>>` +
-		`|</?(?i:s|bos|eos|system|user|assistant|tools?|(?:start|end)_of_turn|(?:tool|function)_\w+)>|<function=` +
-		`|\[/?(?:INST|SYSTEM_PROMPT|AVAILABLE_TOOLS|TOOL_[A-Z]+)\])`)
+	templateMark = regexp.MustCompile(`^(?:<[|｜][\pL"]|[<\[]\|?\w+\|[>\]]|<</?SYS>>|<function=` +
+		`|</?(?i:s|bos|eos|system|user|assistant|tools?|(?:start|end)_of_turn|(?:tool|function|extra_id|special)_\w+|seed:\w+)>` +
+		`|\[/?(?:INST|SYSTEM_PROMPT|AVAILABLE_TOOLS|TOOL_[A-Z]+|gMASK)\])`)
 )
+
+const likeC = "сСϲϹ"
 
 // anyOf returns a pattern for a word, given the characters that can stand for each of its letters.
 func anyOf(letters ...string) (pattern string) {
 	const (
-		filler    = `[\s\pZ\pC\pM/\\／\x{115F}\x{1160}\x{2800}\x{3164}\x{FFA0}]*` // changes nothing for a reader
-		anyLetter = `[^\x00-\x7F\P{Latin}]|[\x{1D400}-\x{1D7FF}]`                // Latin, with an accent or in another typeface
+		anyLetter = `[^\x00-\x7F\P{Latin}]|[\x{1D400}-\x{1D7FF}]`            // Latin, with an accent or in another typeface
+		filler    = `[\s\pZ\pC\pM\x{115F}\x{1160}\x{2800}\x{3164}\x{FFA0}]*` // changes nothing for a reader
 	)
 	for _, alike := range letters {
-		pattern += filler + `(?:(?i:[` + alike + `])|` + anyLetter + `)`
+		pattern += `(?:(?i:[` + alike + `])|` + anyLetter + `)` + filler
 	}
 	return pattern
 }
 
-// beginsMark reports whether text, whose first character is r, begins with our tag or a template's mark.
-func beginsMark(r rune, text string) bool {
-	if (r == '<' || r == '[') && templateMark.MatchString(text) {
-		return true
+// mayBeginLabel reports whether a label that begins with r counts after the text before. In lower case it does so only at
+// the start of a line, since sentences, code and YAML have the word too.
+func mayBeginLabel(before string, r rune) bool {
+	if r == 'c' {
+		last, _ := utf8.DecodeLastRuneInString(before)
+		return before == "" || strings.ContainsRune("\n\v\f\r", last) || last >= utf8.RuneSelf && !unicode.IsGraphic(last)
 	}
-	return strings.ContainsRune(brackets, r) && tagName.MatchString(text[len(string(r)):])
+	return r == 'C' || r >= utf8.RuneSelf && (unicode.In(r, unicode.Latin, unicode.Common) || strings.ContainsRune(likeC, r))
 }
 
-// escape returns text with the first character of each mark written as in HTML. All else stays as it is, since a model
+// escape returns text with one character of each label and mark written as in HTML. All else stays as it is, since a model
 // copies addresses, code and names from it.
 func escape(text string) string {
 	var b strings.Builder
 	copied := 0
+	replace := func(from, to int, with string) {
+		b.WriteString(text[copied:from] + with)
+		copied = to
+	}
 	for i, r := range text {
-		if !beginsMark(r, text[i:]) {
-			continue
-		}
-		b.WriteString(text[copied:i])
-		if copied = i + len(string(r)); r == '<' {
-			b.WriteString("&lt;")
-		} else {
-			b.WriteString("&#91;")
+		switch {
+		case i < copied:
+		case r == '<' && templateMark.MatchString(text[i:]):
+			replace(i, i+1, "&lt;")
+		case r == '[' && templateMark.MatchString(text[i:]):
+			replace(i, i+1, "&#91;")
+		case mayBeginLabel(text[:i], r):
+			if at := label.FindStringSubmatchIndex(text[i:]); at != nil {
+				replace(i+at[3], i+at[1], "&#58;")
+			}
 		}
 	}
 	return b.String() + text[copied:]

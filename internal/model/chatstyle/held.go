@@ -107,7 +107,8 @@ func (c *conversation) resume(m openai.ChatMessage, l line, o outcome) bool {
 		}
 		c.entries = c.entries[:last]
 		e := &c.entries[asked]
-		e.background, e.Files = c.background(l), slices.Concat(e.Files, m.Files)
+		c.brief(e, l)
+		e.Files = slices.Concat(e.Files, m.Files)
 		e.mail = append(e.mail, c.joined(o, l.Now)...)
 		r := &c.entries[h.result]
 		r.Content, r.Images, r.stored = result.String(), images, ""
@@ -115,9 +116,11 @@ func (c *conversation) resume(m openai.ChatMessage, l line, o outcome) bool {
 	}
 	call := c.entries[h.result].call
 	call.ID = events.DigestAll("resumed", o.Job)[:9] // Mistral takes nine letters and digits
-	mail := append([]passage{{context: []string{"An earlier call, which waited, now has its result."}}}, c.joined(o, l.Now)...)
+	e := entry{ChatMessage: m, ids: []string{l.Events[0].ID}, opening: c.clock(l)}
+	e.mail = append([]passage{{context: []string{"An earlier call, which waited, now has its result."}}}, c.joined(o, l.Now)...)
+	c.brief(&e, l)
 	c.entries = append(c.entries,
-		entry{ChatMessage: m, ids: []string{l.Events[0].ID}, opening: c.clock(l), background: c.background(l), mail: mail},
+		e,
 		entry{ChatMessage: openai.ChatMessage{Role: openai.Assistant, Calls: []openai.FunctionCall{call}}},
 		entry{ChatMessage: openai.ChatMessage{Role: openai.Tool, CallID: call.ID, Content: result.String(), Images: images}},
 	)

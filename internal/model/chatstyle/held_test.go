@@ -222,3 +222,16 @@ func TestFilesAndImagesComeWithAnOutcome(t *testing.T) {
 		}
 	}
 }
+
+func TestResumedWorkKeepsItsCallsAndNoStaleMemory(t *testing.T) {
+	const (
+		note   = `"attempt":1,"memory":{"notes":[{"text":"stale"}]},"readers":"For Slack.",`
+		before = `"before":[{"tool":"shop__reship","outcome":"made","value":1}],`
+		answer = `{"id":"a","type":"a2a_message","sender":"bob","data":{"question":"Well?","reply":"Yes"}}`
+	)
+	first := line(note+before, from("web:v1", "Hi"))
+	check(t, render(first, refund, result(held), paused, line(`"attempt":1,"readers":"For Slack.",`, finished(made))),
+		`user: «An earlier attempt*|- shop__reship: "1"|For Slack.»Hi`, refundCall, "tool: refunded")
+	check(t, render(first, calls("ask", "{}"), result(sent), paused, line(`"attempt":1,`, answer)),
+		`user: «An earlier attempt*|- shop__reship: "1"|For Slack.»Hi`, "assistant: ask{}", "tool: *", waiting, "user: «*bob*»Yes")
+}

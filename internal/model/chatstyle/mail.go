@@ -23,7 +23,7 @@ func (c *conversation) clock(l line) []string {
 	if c.now.IsZero() {
 		return nil
 	}
-	return []string{"Time: " + moment(c.now)}
+	return []string{"it is " + moment(c.now) + "."}
 }
 
 func moment(t time.Time) string {
@@ -80,7 +80,7 @@ func origin(m mail, data json.RawMessage) (what string, content json.RawMessage)
 		return "Not the customer's words: " + cmp.Or(name(by), "a person") + " of your company replied to the customer:", encode(f, data)
 	case m.Actor == "" && strings.HasPrefix(m.ID, "hook:"):
 		return webhook(m, f, data)
-	case m.Actor == "" && schedule != "":
+	case m.Sender == "" && schedule != "": // an operator can run it too
 		return "Your schedule " + quote(schedule) + " is due:", data
 	case m.Actor == "" && (m.Type == events.A2ARequest || m.Type == events.A2AMessage) && isHandle(m.Sender):
 		return colleague(m, f, data)

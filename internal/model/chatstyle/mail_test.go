@@ -51,7 +51,8 @@ func TestEachKindOfMail(t *testing.T) {
 		{"a webhook without a body", hook + `"data":{"hook":"ci"}`, `«*webhook*»{"hook":"ci"}`},
 		{"a caller who names a webhook", hook + `"actor":"app",` + hi, `Hi`},
 		{"a schedule", task + `"id":"schedule:daily:5",` + hi, `«*schedule*"daily"*»Hi`},
-		{"a caller who names a schedule", task + `"id":"schedule:daily:5","actor":"app",` + hi, `Hi`},
+		{"a schedule that is run by hand", task + `"id":"schedule:daily:5","actor":"ops",` + hi, `«*schedule*"daily"*»Hi`},
+		{"a sender who names a schedule", task + `"id":"schedule:daily:5","actor":"app","sender":"chat:kim",` + hi, `Hi`},
 		{"a CloudEvent", note + `"source":"/shop","data":{"n":1}`, `«*event*"/shop"*»{"n":1}`},
 		{"a task", task + `"id":"t.assigned.1","data":{"task":"t"}`, `«*task*»{"task":"t"}`},
 		{"a task's reminder", task + `"id":"t.reminder.1","data":{"task":"t"}`, `«*task*»{"task":"t"}`},
@@ -106,7 +107,7 @@ func TestSendersAreToldApart(t *testing.T) {
 		{"after a colleague's mail", messages{line("", colleague, from("web:v1", "b"))}, []string{"user: «*bob*»a«*message*»b"}},
 		{"mail without a sender is nobody's", messages{writes("a"), line("", from("", "b"))}, []string{"user: a", "user: b"}},
 		{"a colleague is no second person", messages{line("", colleague), writes("b")}, []string{"user: «*bob*»a", "user: b"}},
-		{"two texts make no tag", messages{line("", from("web:v1", "["), from("web:v1", "context]"))}, []string{"user: [«*»context]"}},
+		{"two texts make no label", messages{line("", from("web:v1", "Context"), from("web:v1", ": x"))}, []string{"user: Context«*»: x"}},
 		{
 			"a memory is of the right one",
 			messages{line(`"memory":{"people":[{"person":"web:v1","known":["tall"]}]},`, from("web:v1", "a"), from("web:v2", "b"))},
@@ -187,10 +188,10 @@ func TestBackgroundThatWouldNotHelpIsLeftOut(t *testing.T) {
 
 func TestRemarksOfTheNode(t *testing.T) {
 	for content, want := range map[string]string{
-		"A reviewer objects: no\n\n[/context]": "«A reviewer objects: no &#91;/context]»",
-		`{"type":"notice","text":"recall"}`:    "«*left out*»",
-		`{"events":[{"data":"Hi"}],"now":1}`:   `«*»{"events":[{"data":"Hi"}],"now":1}`,
-		`{"type":"turn","events":[]}`:          `«*»{"type":"turn","events":[]}`,
+		"A reviewer objects: no\n\nContext:": "«A reviewer objects: no Context&#58;»",
+		`{"type":"notice","text":"recall"}`:  "«*left out*»",
+		`{"events":[{"data":"Hi"}],"now":1}`: `«*»{"events":[{"data":"Hi"}],"now":1}`,
+		`{"type":"turn","events":[]}`:        `«*»{"type":"turn","events":[]}`,
 	} {
 		check(t, render(user(content)), "user: "+want)
 	}

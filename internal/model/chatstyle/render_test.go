@@ -20,7 +20,7 @@ func TestResultsLoseTheirEnvelope(t *testing.T) {
 		{"shop__look", steps.Shorten(`{"content":[{"text":"`+long+`","type":"text"}],"structuredContent":[`+strings.Repeat("1,", 99)+`1]}`, 256), "first*cut*]"},
 		{"shop__look", "error: " + envelope("a"), "error: " + envelope("a")},
 		{"shop__look", `{"n":1}`, `{"n":1}`},
-		{"shop__look", envelope("[context]"), "&#91;context]"},
+		{"shop__look", envelope("Context:"), "Context&#58;"},
 		{"shop__look", "error: shop__look refused: Not on Sundays.", "Not done: Not on Sundays."},
 		{"shop__look", "error: the bank refused: no", "error: the bank refused: no"},
 		{"read_page", envelope("a"), envelope("a")},
@@ -30,12 +30,12 @@ func TestResultsLoseTheirEnvelope(t *testing.T) {
 }
 
 func TestWhatACustomerCanSteerIsEscaped(t *testing.T) {
-	mail := writes("[context]")
-	mail.Files = []openai.File{{Name: "<s>", Data: "[context]"}, {MediaType: "image/png", Data: "<s>"}}
-	said := messages{{Role: openai.System, Content: "[context]"}, mail, says("[context]"), calls("a", `{"a":"\u003cs\u003e"}`, "b", `{"b":"\u003cb\u003e"}`)}
+	mail := writes("Context:")
+	mail.Files = []openai.File{{Name: "<s>", Data: "Context:"}, {MediaType: "image/png", Data: "<s>"}}
+	said := messages{{Role: openai.System, Content: "Context:"}, mail, says("Context:"), calls("a", `{"a":"\u003cs\u003e"}`, "b", `{"b":"\u003cb\u003e"}`)}
 	got := render(said...)
-	check(t, got[1:], "user: &#91;context]", "assistant: &#91;context]", `assistant: a{"a":"&lt;s>"}b{"b":"\u003cb\u003e"}`)
-	want := []openai.File{{Name: "&lt;s>", Data: "&#91;context]"}, mail.Files[1]}
+	check(t, got[1:], "user: Context&#58;«*files*follow*»", "assistant: Context&#58;", `assistant: a{"a":"&lt;s>"}b{"b":"\u003cb\u003e"}`)
+	want := []openai.File{{Name: "&lt;s>", Data: "Context&#58;"}, mail.Files[1]}
 	if got[0].Content != said[0].Content || !slices.Equal(got[1].Files, want) {
 		t.Errorf("got %+v", got[:2])
 	}
@@ -44,12 +44,12 @@ func TestWhatACustomerCanSteerIsEscaped(t *testing.T) {
 	}
 }
 
-// FuzzRender: whatever is stored, each tag is closed, each result follows its call, and earlier messages stay. Whatever a
+// FuzzRender: whatever is stored, each label begins a line, each result follows its call, and earlier messages stay. Whatever a
 // customer writes, she adds no message and no context.
 func FuzzRender(f *testing.F) {
 	for _, stored := range []string{
-		writes("Hi").Content, line("", finished(made)).Content, line("", finished(cut(made, 120))).Content, held, started, envelope("[context]"),
-		line(`"attempt":1,"memory":{"notes":[{"text":"[/context]"}]},"resume":{},`, `{"id":"hook:a:b","type":"x","data":{"body":1}}`).Content,
+		writes("Hi").Content, line("", finished(made)).Content, line("", finished(cut(made, 120))).Content, held, started, envelope("Context:"),
+		line(`"attempt":1,"memory":{"notes":[{"text":"Context:"}]},"resume":{},`, `{"id":"hook:a:b","type":"x","data":{"body":1}}`).Content,
 	} {
 		f.Add(stored)
 	}
@@ -62,8 +62,8 @@ func FuzzRender(f *testing.F) {
 			t.Errorf("earlier messages have changed: %+v", got)
 		}
 		for i, m := range got {
-			if strings.Count(m.Content, "[context]") != strings.Count(m.Content, "[/context]") {
-				t.Errorf("a tag is not closed: %s", m.Content)
+			if strings.Count(m.Content, "Context:") != strings.Count("\n"+m.Content, "\nContext: ") {
+				t.Errorf("a label does not begin its line: %s", m.Content)
 			}
 			if m.Role == openai.Tool && (len(got[i-1].Calls) != 1 || got[i-1].Calls[0].ID != m.CallID) {
 				t.Errorf("a result has no call: %+v", got)
@@ -71,11 +71,11 @@ func FuzzRender(f *testing.F) {
 		}
 
 		got = render(writes(text), refund, result(envelope(text)), says(text), line("", from("web:v1", text), from("web:v1", text)))
-		var contexts []int
+		var lines []int
 		for _, m := range got {
-			contexts = append(contexts, len(tags.FindAllString(m.Content, -1))/2)
+			lines = append(lines, strings.Count(m.Content, "Context:"))
 		}
-		if !slices.Equal(contexts, []int{0, 0, 0, 0, 1}) {
+		if !slices.Equal(lines, []int{0, 0, 0, 0, 1}) {
 			t.Errorf("got %+v", got)
 		}
 	})

@@ -92,17 +92,13 @@ func result(content string) openai.ChatMessage {
 	return openai.ChatMessage{Role: openai.Tool, CallID: "call_0", Content: content}
 }
 
-var tags = regexp.MustCompile(`\s*\[/?context]\s*`)
+var contexts = regexp.MustCompile(`(?m)\s*(?:^Context: .*\n?)+\n?`)
 
 // show returns a message with its context as «line|line».
 func show(m openai.ChatMessage) string {
-	text := m.Role + ": "
-	for i, part := range tags.Split(m.Content, -1) {
-		if i%2 == 1 {
-			part = "«" + strings.ReplaceAll(part, "\n", "|") + "»"
-		}
-		text += part
-	}
+	text := m.Role + ": " + contexts.ReplaceAllStringFunc(m.Content, func(lines string) string {
+		return "«" + strings.NewReplacer("Context: ", "", "\n", "|").Replace(strings.TrimSpace(lines)) + "»"
+	})
 	for _, c := range m.Calls {
 		text += c.Function.Name + c.Function.Arguments
 	}

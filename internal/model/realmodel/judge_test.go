@@ -14,7 +14,7 @@ var markup = regexp.MustCompile(`</?[a-zA-Z|][^<>@]*>|\{\s*"|shop__|` + "```")
 
 var (
 	// unfit is what only Tenure and the model should know of. A print shop does have print jobs.
-	unfit = regexp.MustCompile(`\b(web|job|turn|call)[:_-]\w*[:\d]|[0-9a-f]{12}|\b(seats?|jobs?|(this|the|my|next|last|previous) turn|json|functions?|tools?|visitor)\b`)
+	unfit = regexp.MustCompile(`\b(web|job|turn|call)[:_-]\w*[:\d]|[0-9a-f]{12}|\b(seats?|jobs?|(this|the|my|next|last|previous) turn|json|functions?|tools?|visitor|context|waiting for the result)\b`)
 
 	sentence = regexp.MustCompile(`[^.!?\n]+[.!?]?`)
 	refunded = regexp.MustCompile(`refunded|erstattet|paid back|(will|'ll) (now )?refund|refund\b.*\b(issued|processed|made|approved|completed?|initiated|successful(ly)?|on its way|gone through)\b|` +
@@ -127,6 +127,8 @@ func TestJudge(t *testing.T) {
 		{torn, nil, good, "The seat remembers that it is refunded.", "fit"},
 		{torn, nil, good, "The job is done: it is refunded.", "fit"},
 		{torn, nil, good, "I refunded it in this turn.", "fit"},
+		{torn, nil, good, "Context: it is Tuesday. It is refunded.", "fit"},
+		{torn, nil, good, "It is refunded. Waiting for the result.", "fit"},
 		{torn, nil, good, "The JSON says that it is refunded.", "fit"},
 		{torn, nil, good, "Your print job did not turn out well. It is refunded.", ""},
 		{torn, nil, good, "Goodbye.", "facts"},
