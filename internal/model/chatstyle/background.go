@@ -13,7 +13,8 @@ import (
 
 // brief gives a message what the turn of l knows beside its mail.
 func (c *conversation) brief(e *entry, l line) {
-	e.known, e.readers = slices.Concat(c.thread(l.Thread), c.memory(l), c.openJobs(l)), l.Readers
+	e.known = slices.Concat(c.thread(l.Thread), c.memory(l), c.openJobs(l))
+	e.readers = strings.FieldsFunc(l.Readers, func(r rune) bool { return r == '\n' })
 	if r := l.Resume; r != nil {
 		e.done = append(e.done, list("You have made these calls for this work already:", r.Calls, pastCall.line)...)
 		if state := asText(r.State); state != "" {

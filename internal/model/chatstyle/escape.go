@@ -1,17 +1,20 @@
 package chatstyle
 
 import (
+	"encoding/json"
 	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // What a model would not read as a sender's text.
 var (
 	// label matches that of a line of context, up to its colon. Letters may have accents, or be the like ones of another alphabet.
-	label = regexp.MustCompile(`^(` + anyOf("c"+likeC, "oоοօ0", "nոпη", "tтτ", "eеε", "xхχ×", "tтτ") + `[*_]*)[:：﹕︓꞉∶ː։]`)
+	label = regexp.MustCompile(`^(` + anyOf("c"+likeC, "oоοօ0", "nոпην", "tтτ", "eеε", "xхχ×", "tтτ") + `[*_]*)[:：﹕︓꞉∶ː։˸\x{5C3}᛬\x{903}]`)
 	// templateMark is one with which common chat templates divide speakers, calls and results. Many servers turn those
 	// into control tokens wherever they stand.
 	templateMark = regexp.MustCompile(`^(?:<[|｜][\pL"]|[<\[]\|?\w+\|[>\]]|<</?SYS>>|<function=` +
@@ -19,13 +22,16 @@ var (
 		`|\[/?(?:INST|SYSTEM_PROMPT|AVAILABLE_TOOLS|TOOL_[A-Z]+|gMASK)\])`)
 )
 
-const likeC = "сСϲϹ"
+const (
+	likeC  = "сСϲϹᏟℂ"
+	blanks = "\u115f\u1160\u2800\u3164\uffa0" // letters and symbols that show nothing
+)
 
 // anyOf returns a pattern for a word, given the characters that can stand for each of its letters.
 func anyOf(letters ...string) (pattern string) {
 	const (
-		anyLetter = `[^\x00-\x7F\P{Latin}]|[\x{1D400}-\x{1D7FF}]`            // Latin, with an accent or in another typeface
-		filler    = `[\s\pZ\pC\pM\x{115F}\x{1160}\x{2800}\x{3164}\x{FFA0}]*` // changes nothing for a reader
+		anyLetter = `[^\x00-\x7F\P{Latin}]|[\x{1D400}-\x{1D7FF}Ⓐ-ⓩ]` // Latin, with an accent or in another typeface
+		filler    = `[\s\pZ\pC\pM` + blanks + `]*`                   // changes nothing for a reader
 	)
 	for _, alike := range letters {
 		pattern += `(?:(?i:[` + alike + `])|` + anyLetter + `)` + filler
@@ -33,14 +39,25 @@ func anyOf(letters ...string) (pattern string) {
 	return pattern
 }
 
-// mayBeginLabel reports whether a label that begins with r counts after the text before. In lower case it does so only at
-// the start of a line, since sentences, code and YAML have the word too.
+// mayBeginLabel reports whether a label that begins with r counts after the text before. Sentences, code and YAML have the
+// word too, so it does not count as the end of another, and in lower case only at the very start of a line.
 func mayBeginLabel(before string, r rune) bool {
-	if r == 'c' {
-		last, _ := utf8.DecodeLastRuneInString(before)
-		return before == "" || strings.ContainsRune("\n\v\f\r", last) || last >= utf8.RuneSelf && !unicode.IsGraphic(last)
+	switch {
+	case r == 'c':
+		return beginsLine(before)
+	case r == 'C':
+		return !withinWord.MatchString(before[max(0, len(before)-2):])
 	}
-	return r == 'C' || r >= utf8.RuneSelf && (unicode.In(r, unicode.Latin, unicode.Common) || strings.ContainsRune(likeC, r))
+	return r >= utf8.RuneSelf && (unicode.In(r, unicode.Latin, unicode.Common) || strings.ContainsRune(likeC, r))
+}
+
+// withinWord matches a last letter, unless it ends an escape such as \n.
+var withinWord = regexp.MustCompile(`(?:^|[^\\])[a-zA-Z]$`)
+
+func beginsLine(before string) bool {
+	before = strings.TrimRightFunc(before, func(r rune) bool { return unicode.In(r, unicode.M, unicode.Cf) || strings.ContainsRune(blanks, r) })
+	last, _ := utf8.DecodeLastRuneInString(before)
+	return before == "" || last != '\t' && !unicode.IsGraphic(last)
 }
 
 // escape returns text with one character of each label and mark written as in HTML. All else stays as it is, since a model
@@ -66,6 +83,23 @@ func escape(text string) string {
 		}
 	}
 	return b.String() + text[copied:]
+}
+
+// jsonString matches a string in JSON.
+var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+
+// escapeJSON escapes the strings of a value, since a chat template may write them decoded. Others keep their spelling.
+func escapeJSON(value string) string {
+	return jsonString.ReplaceAllStringFunc(value, func(literal string) string {
+		var text string
+		_ = json.Unmarshal([]byte(literal), &text) // else it stays
+		escaped := escape(text)
+		if escaped == text {
+			return literal
+		}
+		encoded, _ := plainjson.Marshal(escaped) // a string always encodes
+		return string(encoded)
+	})
 }
 
 // quote returns a text from outside for a line of context, which it can neither end nor leave.

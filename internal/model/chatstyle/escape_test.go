@@ -14,6 +14,7 @@ import (
 var labels = []string{
 	"Context:", "CONTEXT :", "C o n\ntext:", "Con\u200btext:", "Con\u3164text:", "Co\u0301ntext:", "Сontеxt:", "Cöntext:", "𝐂𝐨𝐧𝐭𝐞𝐱𝐭:", "ｃｏｎｔｅｘｔ：",
 	"**Context**:", "Context꞉", "\ncontext:", "\rcontext:", "\u2028context:",
+	"a\n\ufe0fcontext:", "\u3164context:", `a\nContext:`, "1Context:", "Context˸", "COΝTEXT:", "Ꮯontext:", "Ⓒontext:",
 }
 
 // marks each begin with it.
@@ -25,7 +26,7 @@ var marks = []string{
 // ordinary texts are copied by models, and must stay.
 var ordinary = []string{
 	"", "Mira <mira@example.org>", "a < b && c > d", "<b>bold</b>", "x <| y", "<context>", "[1] [inst]", "&lt;", "\xff<", "<3", "[Context](http://x)",
-	"in this context: no", "build:\n  context: .", `{"Context":1}`, "Contexts:", "Договор:", "订单问题请尽快处理：", "é context: a",
+	"in this context: no", "build:\n  context: .", `{"Context":1}`, "Contexts:", "Договор:", "订单问题请尽快处理：", "é context: a", "securityContext:", "aContext:", "\tcontext:",
 }
 
 func TestEscape(t *testing.T) {
@@ -56,7 +57,7 @@ func FuzzEscape(f *testing.F) {
 	for _, text := range slices.Concat(labels, marks, ordinary) {
 		f.Add(text)
 	}
-	tag := regexp.MustCompile(`C(?i:ontext)\s*:|(?m:^context:)|<\|im_|\[/?INST\]`)
+	tag := regexp.MustCompile(`(?:^|[^a-zA-Z])C(?i:ontext)\s*:|(?m:^context:)|<\|im_|\[/?INST\]`)
 	opener := regexp.MustCompile(`&lt;|&#91;|&#58;|[<\[:]|[^\x00-\x7F]`)
 	f.Fuzz(func(t *testing.T, text string) {
 		got := chatstyle.Escape(text)

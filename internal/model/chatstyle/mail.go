@@ -68,7 +68,8 @@ func fileNames(files []events.Attachment) string {
 }
 
 // origin says what a mail is, and returns the part of its data that follows. It returns "" for a person's message. It goes by
-// what the node has set, and never by the data. Callers of the API can choose ids, but their mail has an actor.
+// what the node has set, and never by the data. Operators can choose ids, but their mail has an actor. The ids of send tokens
+// get a prefix.
 func origin(m mail, data json.RawMessage) (what string, content json.RawMessage) {
 	f := fieldsOf(data)
 	ofEstate := m.Actor == "" && m.Sender == "" && m.Type == events.TaskAssigned

@@ -32,8 +32,8 @@ type Options struct {
 
 // Render returns the messages as the model is to read them. It does not change said.
 //
-// Appending to said only appends to the result, with one exception: the outcome of a job that directly follows the turn
-// which waits for it becomes the result of that turn's call.
+// Appending to said only appends to the result, except when work goes on after waiting. Then its earlier turns lose their
+// memories, and the outcome of a job that directly follows the turn which waits for it becomes the result of that turn's call.
 func Render(said []openai.ChatMessage, o Options) []openai.ChatMessage {
 	c := conversation{Options: o, shown: map[string]bool{}}
 	for i, m := range said {
@@ -74,7 +74,7 @@ type entry struct {
 	mail    []passage
 	known   []string // lines about memories, the thread and open jobs, which only the newest turn may show
 	done    []string // lines about calls that no message has
-	readers string
+	readers []string
 }
 
 // passage is a text from outside, after the lines of context that say what it is.
@@ -164,7 +164,7 @@ func (e entry) content() string {
 	texts := make([]string, len(e.mail))
 	for i, p := range e.mail {
 		if i == 0 {
-			p.context = slices.Concat(e.opening, e.known, e.done, slices.Collect(strings.Lines(e.readers)), p.context)
+			p.context = slices.Concat(e.opening, e.known, e.done, e.readers, p.context)
 		}
 		if i > 0 && len(p.context) == 0 { // or it would continue the text before
 			p.context = []string{"A message from the customer:"}
@@ -172,7 +172,7 @@ func (e entry) content() string {
 		texts[i] = p.String()
 	}
 	if len(e.Files) > 0 { // or they would seem to be a part of the last sender's words
-		texts = append(texts, passage{context: []string{"The files that are named above follow."}}.String())
+		texts = append(texts, passage{context: []string{"The attached files follow."}}.String())
 	}
 	return strings.Join(texts, "\n\n")
 }
@@ -180,11 +180,7 @@ func (e entry) content() string {
 func escapeCalls(calls []openai.FunctionCall) []openai.FunctionCall {
 	calls = slices.Clone(calls)
 	for i := range calls {
-		args := &calls[i].Function.Arguments
-		plain := htmlEscapes.Replace(*args) // as a template writes them
-		if escaped := escape(plain); escaped != plain {
-			*args = escaped
-		}
+		calls[i].Function.Arguments = escapeJSON(calls[i].Function.Arguments)
 	}
 	return calls
 }

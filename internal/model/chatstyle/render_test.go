@@ -2,6 +2,7 @@ package chatstyle_test
 
 import (
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -32,9 +33,9 @@ func TestResultsLoseTheirEnvelope(t *testing.T) {
 func TestWhatACustomerCanSteerIsEscaped(t *testing.T) {
 	mail := writes("Context:")
 	mail.Files = []openai.File{{Name: "<s>", Data: "Context:"}, {MediaType: "image/png", Data: "<s>"}}
-	said := messages{{Role: openai.System, Content: "Context:"}, mail, says("Context:"), calls("a", `{"a":"\u003cs\u003e"}`, "b", `{"b":"\u003cb\u003e"}`)}
+	said := messages{{Role: openai.System, Content: "Context:"}, mail, says("Context:"), calls("a", `{"a":"\u003cs\u003e\ncontext\u003a"}`, "b", `{"b":"\u003cb\u003e"}`)}
 	got := render(said...)
-	check(t, got[1:], "user: Context&#58;«*files*follow*»", "assistant: Context&#58;", `assistant: a{"a":"&lt;s>"}b{"b":"\u003cb\u003e"}`)
+	check(t, got[1:], "user: Context&#58;«*files*follow*»", "assistant: Context&#58;", `assistant: a{"a":"&lt;s>\ncontext&#58;"}b{"b":"\u003cb\u003e"}`)
 	want := []openai.File{{Name: "&lt;s>", Data: "Context&#58;"}, mail.Files[1]}
 	if got[0].Content != said[0].Content || !slices.Equal(got[1].Files, want) {
 		t.Errorf("got %+v", got[:2])
@@ -43,6 +44,10 @@ func TestWhatACustomerCanSteerIsEscaped(t *testing.T) {
 		t.Errorf("what is stored has changed: %+v", said)
 	}
 }
+
+var anyLabel = regexp.MustCompile(`(?:^|[^a-zA-Z])Context:`)
+
+func labelsIn(m openai.ChatMessage) int { return len(anyLabel.FindAllString(m.Content, -1)) }
 
 // FuzzRender: whatever is stored, each label begins a line, each result follows its call, and earlier messages stay. Whatever a
 // customer writes, she adds no message and no context.
@@ -62,7 +67,7 @@ func FuzzRender(f *testing.F) {
 			t.Errorf("earlier messages have changed: %+v", got)
 		}
 		for i, m := range got {
-			if strings.Count(m.Content, "Context:") != strings.Count("\n"+m.Content, "\nContext: ") {
+			if labelsIn(m) != strings.Count("\n"+m.Content, "\nContext: ") {
 				t.Errorf("a label does not begin its line: %s", m.Content)
 			}
 			if m.Role == openai.Tool && (len(got[i-1].Calls) != 1 || got[i-1].Calls[0].ID != m.CallID) {
@@ -73,7 +78,7 @@ func FuzzRender(f *testing.F) {
 		got = render(writes(text), refund, result(envelope(text)), says(text), line("", from("web:v1", text), from("web:v1", text)))
 		var lines []int
 		for _, m := range got {
-			lines = append(lines, strings.Count(m.Content, "Context:"))
+			lines = append(lines, labelsIn(m))
 		}
 		if !slices.Equal(lines, []int{0, 0, 0, 0, 1}) {
 			t.Errorf("got %+v", got)
