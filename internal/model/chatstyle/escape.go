@@ -42,10 +42,10 @@ func anyOf(letters ...string) (pattern string) {
 // mayBeginLabel reports whether a label that begins with r counts after the text before. Sentences, code and YAML have the
 // word too, so it does not count as the end of another, and in lower case only at the very start of a line.
 func mayBeginLabel(before string, r rune) bool {
-	switch {
-	case r == 'c':
+	switch r {
+	case 'c':
 		return beginsLine(before)
-	case r == 'C':
+	case 'C':
 		return !withinWord.MatchString(before[max(0, len(before)-2):])
 	}
 	return r >= utf8.RuneSelf && (unicode.In(r, unicode.Latin, unicode.Common) || strings.ContainsRune(likeC, r))

@@ -60,8 +60,9 @@ func (p pastCall) result() (string, []openai.Image) {
 		return because("Not done: the request was denied.", p.Why), nil
 	case events.JobFailed:
 		return "error: " + p.Why, nil
+	default:
+		return because("It is not known whether this call was made. Find that out before you repeat it.", p.Why), nil
 	}
-	return because("It is not known whether this call was made. Find that out before you repeat it.", p.Why), nil
 }
 
 func because(sentence, why string) string {

@@ -3,6 +3,7 @@ package realmodel_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -89,7 +90,7 @@ func (p *tap) forward(w http.ResponseWriter, r *http.Request, url string) error 
 	defer response.Body.Close()
 	said, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answers %s: %.500s (%v)", url, response.Status, said, err)
+		return errors.Join(fmt.Errorf("%s answers %s: %.500s", url, response.Status, said), err)
 	}
 	p.mu.Lock()
 	p.exchanges = append(p.exchanges, exchange{body, readAnswer(said)})
