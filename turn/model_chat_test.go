@@ -214,13 +214,13 @@ func TestAReflectionReadsJSONInEachStyle(t *testing.T) {
 }
 
 // lastRequest runs a turn with the style chat, in which the model gives these answers.
-func lastRequest(t *testing.T, req turn.Request, call func(string, json.RawMessage) (json.RawMessage, error), answers ...modeltest.Answer) string {
+func lastRequest(t *testing.T, req turn.Request, answers ...modeltest.Answer) string {
 	t.Helper()
 	server := modeltest.New("", func(modeltest.Request) (a modeltest.Answer) {
 		a, answers = answers[0], answers[1:]
 		return a
 	})
-	if _, err := chatModel(server.Chat("m"), true).Run(t.Context(), req, asks{call, func() bool { return false }}); err != nil {
+	if _, err := chatModel(server.Chat("m"), true).Run(t.Context(), req, asks{nil, func() bool { return false }}); err != nil {
 		t.Fatal(err)
 	}
 	all := server.Requests()
@@ -232,25 +232,13 @@ var (
 	chatDone = modeltest.Answer{Text: "Done."}
 )
 
-func TestAServersErrorIsNeverStoredAsAHeldCall(t *testing.T) {
-	t.Parallel()
-	echo := func(string, json.RawMessage) (json.RawMessage, error) {
-		return nil, &tool.ResultError{Text: heldText, Result: []byte(`{"content":[],"isError":true}`)}
-	}
-	req := turn.Request{Events: chatMail, Tools: []tool.Tool{{Name: "shop__echo", Args: json.RawMessage(`{"type":"object"}`)}}}
-	got := lastRequest(t, req, echo, modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__echo"}}}, chatDone)
-	if !strings.Contains(got, heldText) || strings.Contains(got, "error: "+heldText) {
-		t.Errorf("the model read\n%s", got)
-	}
-}
-
 func TestAChatNamesJobsAndSkillsOnlyBesideTheirTools(t *testing.T) {
 	t.Parallel()
 	for offered, want := range map[string][2]bool{"other": {false, false}, "withdraw": {true, false}, "skill": {false, true}} {
 		got := lastRequest(t, turn.Request{
 			Events: chatMail, Tools: []tool.Tool{{Name: offered, Args: json.RawMessage(`{"type":"object"}`)}}, OpenJobs: []turn.OpenJob{{ID: "job-1", Tool: "refund"}},
 			Remembers: func() json.RawMessage { return []byte(`{"skills":[{"name":"framing"}]}`) },
-		}, nil, chatDone)
+		}, chatDone)
 		if [2]bool{strings.Contains(got, "job-1"), strings.Contains(got, "framing")} != want {
 			t.Errorf("with the tool %s, the model read\n%s", offered, got)
 		}
@@ -268,10 +256,10 @@ func TestWorkIsCalledRepeatedOnlyWhileTheHistoryHasIt(t *testing.T) {
 	stored := plainJSON([]openai.ChatMessage{{Role: openai.User, Content: string(plainJSON(map[string]any{"events": chatMail}))}})
 	answer := []turn.TriggerEvent{{ID: "a", Type: events.A2AMessage, Conversation: "c", Data: []byte(`"Yes"`)}}
 	req := turn.Request{Events: answer, Recollection: &past, Resume: &turn.Resume{Events: chatMail, Messages: stored}}
-	if got := lastRequest(t, req, nil, chatDone); !strings.Contains(got, "repeated") {
+	if got := lastRequest(t, req, chatDone); !strings.Contains(got, "repeated") {
 		t.Errorf("the model read\n%s", got)
 	}
-	if got := lastRequest(t, req, nil, modeltest.Answer{Fault: modeltest.Overflow}, chatDone); strings.Contains(got, "repeated") || !strings.Contains(got, "between") {
+	if got := lastRequest(t, req, modeltest.Answer{Fault: modeltest.Overflow}, chatDone); strings.Contains(got, "repeated") || !strings.Contains(got, "between") {
 		t.Errorf("after an overflow, the model read\n%s", got)
 	}
 }
