@@ -161,7 +161,8 @@ func (p *chatPlay) mail(n int) turn.TriggerEvent {
 	case 5:
 		e.Type, e.Sender, data = events.A2ARequest, "bob", map[string]string{"question": words}
 	}
-	if e.Data = plainJSON(data); p.oneIn(4) {
+	e.Data = plainJSON(data)
+	if p.oneIn(4) {
 		e.Attachments = []events.Attachment{{Name: p.text(inField)}}
 	}
 	return e

@@ -110,7 +110,8 @@ func (h *pastMessages) addBeforeWork(turns []pastTurn, ofWork func(pastTurn) boo
 		turns = turns[:len(turns)-1]
 	}
 	for _, t := range turns {
-		if h.turns = append(h.turns, t.render(h.limit)); h.workEnds == 0 && ofWork(t) {
+		h.turns = append(h.turns, t.render(h.limit))
+		if h.workEnds == 0 && ofWork(t) {
 			h.workEnds = len(h.turns)
 		}
 	}

@@ -58,7 +58,8 @@ func (c *conversation) pause() {
 			if match == nil {
 				continue
 			}
-			if e.Content = p.text; len(match) > 1 {
+			e.Content = p.text
+			if len(match) > 1 {
 				c.held = append(c.held, heldCall{match[1], i})
 			}
 			break

@@ -67,7 +67,7 @@ func fileNames(files []events.Attachment) string {
 	return strings.Join(names, ", ")
 }
 
-// origin says what a mail is, and returns the part of its data that follows. It returns "" for a person's message. It goes by
+// origin returns a line that describes a mail, and the data to show after it. It returns "" for a person's message. It goes by
 // what the node has set, and never by the data. Operators can choose ids, but their mail has an actor. The ids of send tokens
 // get a prefix.
 func origin(m mail, data json.RawMessage) (what string, content json.RawMessage) {
@@ -137,7 +137,8 @@ func (c *conversation) personal(m mail, data json.RawMessage) (p passage) {
 	f := fieldsOf(data)
 	text, ok := f.take("text")
 	if !ok {
-		if p.text = asText(data); f != nil {
+		p.text = asText(data)
+		if f != nil {
 			p.context = append(p.context, "Mail with this data:")
 		}
 		return p

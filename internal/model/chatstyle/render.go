@@ -152,7 +152,8 @@ func (c *conversation) addResult(m openai.ChatMessage) {
 func (c *conversation) messages() []openai.ChatMessage {
 	messages := make([]openai.ChatMessage, len(c.entries))
 	for i, e := range c.entries {
-		if messages[i] = e.ChatMessage; e.Role == openai.User {
+		messages[i] = e.ChatMessage
+		if e.Role == openai.User {
 			messages[i] = openai.ChatMessage{Role: openai.User, Content: e.content(), Images: e.Images, Files: escapeFiles(e.Files)}
 		}
 	}
@@ -189,7 +190,8 @@ func escapeFiles(files []openai.File) []openai.File {
 	files = slices.Clone(files)
 	for i := range files {
 		f := &files[i]
-		if f.Name = escape(f.Name); f.MediaType == "" {
+		f.Name = escape(f.Name)
+		if f.MediaType == "" {
 			f.Data = escape(f.Data)
 		}
 	}

@@ -81,7 +81,8 @@ func (v visitor) look(want int) (replies []string, state string) {
 	for lines := bufio.NewScanner(r.Body); len(replies) < want && lines.Scan(); {
 		var event struct{ From, Text, State string }
 		json.Unmarshal([]byte(strings.TrimPrefix(lines.Text(), "data:")), &event)
-		if state = cmp.Or(event.State, state); event.From == "agent" {
+		state = cmp.Or(event.State, state)
+		if event.From == "agent" {
 			replies = append(replies, event.Text)
 		}
 	}

@@ -24,7 +24,8 @@ func Text(result []byte) (_ string, ok bool) {
 		if strings.TrimSpace(line) == "" {
 			continue
 		}
-		if lines = append(lines, line); isText {
+		lines = append(lines, line)
+		if isText {
 			structured = nil // MCP asks servers to repeat it as a text
 		}
 	}
