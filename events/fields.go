@@ -6,6 +6,8 @@ import (
 	"maps"
 	"reflect"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // Fields are payload fields that this build does not know. They are kept, so that an older
@@ -38,9 +40,7 @@ func marshalKeep(v any, unknown Fields) ([]byte, error) {
 // unmarshalKeep decodes data, one JSON object, into v and returns the fields
 // that v has no place for.
 func unmarshalKeep(data []byte, v any) (Fields, error) {
-	strict := json.NewDecoder(bytes.NewReader(data))
-	strict.DisallowUnknownFields()
-	if strict.Decode(v) == nil { // nearly always: only newer builds write other fields
+	if plainjson.UnmarshalKnown(data, v) { // nearly always: only newer builds write other fields
 		return nil, nil
 	}
 	if err := json.Unmarshal(data, v); err != nil {
@@ -81,7 +81,7 @@ func knows(t reflect.Type, name string) bool {
 
 // isObject says whether data is one JSON object, the only payload there is.
 func isObject(data []byte) bool {
-	return bytes.HasPrefix(bytes.TrimLeft(data, " \t\r\n"), []byte("{")) && json.Valid(data)
+	return bytes.HasPrefix(bytes.TrimLeft(data, " \t\r\n"), []byte("{")) && plainjson.Valid(data)
 }
 
 // UnknownOf returns the fields of e that this build does not know, for an

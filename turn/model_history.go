@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -197,7 +198,7 @@ func window(all []pastTurn, since time.Time, limit int) (from int) {
 
 // render returns the turn's messages. A record that was made under a much higher limit yields to the episode.
 func (t pastTurn) render(limit int) (said []openai.ChatMessage) {
-	if (t.size <= limit || t.episode == nil) && json.Unmarshal(t.messages, &said) == nil {
+	if (t.size <= limit || t.episode == nil) && plainjson.Unmarshal(t.messages, &said) == nil {
 		return said
 	}
 	if t.episode == nil {

@@ -232,7 +232,7 @@ var folders = map[string]folderRule{
 	"cmd/node/demo":   {nil, "the demo's agents know what every program on a seat knows: the protocol"},
 	"cmd/node/dev": {[]string{"broker", "company", "examples", "lines", "graph/client", "process/config", "plain/exit", "plain", "roster", "process", "process/statedir"},
 		"a fleet on one machine is nodes that are started, and nothing that a user could not start"},
-	"internal/support/plainjson":  {nil, "every folder may import it, so that JSON is left unescaped in one way"},
+	"internal/support/plainjson":  {nil, "every folder may import it, so that JSON is left unescaped, and decoded quickly, in one way"},
 	"internal/support/shorten":    {nil, "every folder may import it, so that no text is cut inside a character"},
 	"internal/support/timing":     {nil, "every folder may import it, so that pauses grow in one way"},
 	"internal/support/retry":      {[]string{"events"}, "every folder may import it, so that retries are paced in one way"},
@@ -281,18 +281,22 @@ const (
 	testsWhy = "a test library has no place in the product"
 )
 
+// jsonMirror is the package json of Go 1.27, for earlier versions. It counts as the standard library.
+const jsonMirror = "github.com/go-json-experiment/json"
+
 // thirdParty lists every module the code may import directly. The pure folders
-// appear in no row.
+// appear in no row but that of jsonMirror.
 var thirdParty = []thirdPartyRule{
 	{"github.com/nats-io/", []string{"broker", "bench"}, []string{"cmd", "internal/cli", "process", "sim", "internal/check/robust"}, natsWhy},
 	{"github.com/ThreeDotsLabs/watermill", []string{"broker"}, nil, "only broker/ knows watermill: its reordering after a Nack and its lost acks must not leak"},
 	{"github.com/dgraph-io/", []string{"badgerstore", "bench"}, nil, "only badgerstore/ knows Badger: rows and checkpoint share one transaction there"},
 	{"github.com/segmentio/encoding", []string{"badgerstore"}, nil, "it decodes disposable rows; events and input from outside go through the standard library"},
+	{jsonMirror, []string{"internal/support/plainjson", "openai"}, nil, "it stands in for package json only where a fuzz target compares the two"},
 	{"github.com/99designs/gqlgen", []string{"graph"}, nil, "GraphQL ends at graph/"},
 	{"github.com/vektah/gqlparser", []string{"internal/check", "graph"}, []string{"process", "internal/cli"}, "GraphQL ends at graph/"},
 	{"github.com/coder/websocket", []string{"graph", "internal/channel/slack"}, []string{"process"}, "only the API and Slack's Socket Mode speak WebSocket"},
 	{"cel.dev/cel-go", []string{"internal/support/expr"}, nil, "the expressions of rules are CEL"},
-	{"github.com/hashicorp/golang-lru/v2", []string{"graph", "internal/channel/webchat", "internal/support/expr"}, nil, "recent events, addresses and expressions are kept in memory"},
+	{"github.com/hashicorp/golang-lru/v2", []string{"graph", "internal/channel/webchat", "internal/support/expr", "turn"}, nil, "recent events, addresses, expressions and schemas are kept in memory"},
 	{"github.com/golang-jwt/jwt/v5", []string{"internal/channel/webchat"}, []string{"process"}, "sites sign their users in with the libraries that they have"},
 	{"github.com/coreos/go-oidc/v3", []string{"internal/api/signin"}, nil, "ID tokens are checked in one place"},
 	{"github.com/spf13/", []string{"cmd", "internal/cli", "process"}, nil, "commands are parsed in cmd/ alone; what a flag says of the node file is decided beside it"},
@@ -404,7 +408,7 @@ func TestArchitectureTableIsSound(t *testing.T) {
 			t.Errorf("third-party row %s has no reason", rule.prefix)
 		}
 		for _, folder := range rule.in {
-			if slices.Contains(pure, folder) {
+			if slices.Contains(pure, folder) && rule.prefix != jsonMirror {
 				t.Errorf("third-party row %s names the pure folder %s", rule.prefix, folder)
 			}
 		}

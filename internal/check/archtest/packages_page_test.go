@@ -25,7 +25,7 @@ else is in an area of ` + "`internal/`" + `, and so is every new package. An are
 
 const layersIntro = `
 A package imports only from lower layers; ` + "`internal/check/archtest`" + ` enforces both orders. *Pure* packages use no
-clock, context, I/O, goroutine or third-party module.
+clock, context, I/O, goroutine or third-party module, except the mirror of Go 1.27's JSON decoder.
 ` + "`tools/`" + ` holds the build's scripts and pinned tools, in modules of their own.
 `
 

@@ -55,6 +55,9 @@ func mayBeginLabel(before string, r rune) bool {
 var withinWord = regexp.MustCompile(`(?:^|[^\\])[a-zA-Z]$`)
 
 func beginsLine(before string) bool {
+	if n := len(before); n > 0 && before[n-1] >= ' ' && before[n-1] <= '~' {
+		return false
+	}
 	before = strings.TrimRightFunc(before, func(r rune) bool { return unicode.In(r, unicode.M, unicode.Cf) || strings.ContainsRune(blanks, r) })
 	last, _ := utf8.DecodeLastRuneInString(before)
 	return before == "" || last != '\t' && !unicode.IsGraphic(last)
@@ -71,7 +74,7 @@ func escape(text string) string {
 	}
 	for i, r := range text {
 		switch {
-		case i < copied:
+		case i < copied, r < utf8.RuneSelf && r != '<' && r != '[' && r != 'c' && r != 'C':
 		case r == '<' && templateMark.MatchString(text[i:]):
 			replace(i, i+1, "&lt;")
 		case r == '[' && templateMark.MatchString(text[i:]):

@@ -71,20 +71,20 @@ func fileNames(files []events.Attachment) string {
 // what the node has set, and never by the data. Operators can choose ids, but their mail has an actor. The ids of send tokens
 // get a prefix.
 func origin(m mail, data json.RawMessage) (what string, content json.RawMessage) {
-	f := fieldsOf(data)
 	ofEstate := m.Actor == "" && m.Sender == "" && m.Type == events.TaskAssigned
 	switch schedule := events.ScheduleOf(m.ID); {
 	case m.Type == "":
 		return "An earlier message, as you remember it:", data
 	case m.Type == events.PersonReplied:
+		f := fieldsOf(data)
 		by, _ := f.take("by")
 		return "Not the customer's words: " + cmp.Or(name(by), "a person") + " of your company replied to the customer:", encode(f, data)
 	case m.Actor == "" && strings.HasPrefix(m.ID, "hook:"):
-		return webhook(m, f, data)
+		return webhook(m, fieldsOf(data), data)
 	case m.Sender == "" && schedule != "": // an operator can run it too
 		return "Your schedule " + quote(schedule) + " is due:", data
 	case m.Actor == "" && (m.Type == events.A2ARequest || m.Type == events.A2AMessage) && isHandle(m.Sender):
-		return colleague(m, f, data)
+		return colleague(m, fieldsOf(data), data)
 	case ofEstate && strings.Contains(m.ID, ".assigned."):
 		return "This task is yours:", data
 	case ofEstate && strings.Contains(m.ID, ".reminder."):

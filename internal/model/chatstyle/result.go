@@ -22,6 +22,11 @@ func resultText(tool, stored string) string {
 		return stored
 	}
 	result, notes := []byte(stored), ""
+	if strings.HasSuffix(stored, "}") { // nearly always, it is whole and has no notes
+		if text, ok := toolresult.Text(result); ok {
+			return cmp.Or(text, noOutput)
+		}
+	}
 	var first json.RawMessage
 	if d := json.NewDecoder(strings.NewReader(stored)); d.Decode(&first) == nil {
 		result, notes = first, stored[d.InputOffset():] // about images that were dropped

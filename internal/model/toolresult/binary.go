@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -30,7 +31,7 @@ func SplitBinary(result json.RawMessage) (text string, images []openai.Image) {
 			Resource struct{ Blob json.RawMessage }
 		}
 	}
-	_ = json.Unmarshal(result, &r) // results of other shapes have no such parts
+	_ = plainjson.Unmarshal(result, &r) // results of other shapes have no such parts
 	for _, part := range r.Content {
 		for _, encoded := range []json.RawMessage{part.Data, part.Resource.Blob} {
 			if len(encoded) <= 32 || encoded[0] != '"' || !bytes.Contains(result, encoded) {
@@ -51,7 +52,7 @@ func SplitBinary(result json.RawMessage) (text string, images []openai.Image) {
 // then refuses the request.
 func imageIn(encoded json.RawMessage) (_ openai.Image, ok bool) {
 	var data []byte
-	if len(encoded) > maxImage || json.Unmarshal(encoded, &data) != nil {
+	if len(encoded) > maxImage || plainjson.Unmarshal(encoded, &data) != nil {
 		return openai.Image{}, false
 	}
 	mediaType := http.DetectContentType(data)

@@ -1,4 +1,4 @@
-// Package plainjson encodes JSON without escapes for HTML, and compares its numbers exactly.
+// Package plainjson encodes JSON without escapes for HTML, decodes it quickly, and compares its numbers exactly.
 //
 // People and models read what it writes, and the limits of a mail count its bytes. Package json would make six bytes
 // of each <, > and &.

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
-	"encoding/json"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/steps"
@@ -149,7 +149,7 @@ func textOf(m events.Mail) string {
 	var parts []string
 	words := wordsOf(m.Data)
 	var email struct{ Subject string }
-	if json.Unmarshal(m.Data, &email) == nil && email.Subject != words {
+	if plainjson.Unmarshal(m.Data, &email) == nil && email.Subject != words {
 		parts = append(parts, email.Subject)
 	}
 	for _, file := range m.Attachments {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
@@ -13,13 +14,13 @@ import (
 func Text(reply json.RawMessage) (text string, readable bool) { return textAt(reply, "text") }
 
 func textAt(data json.RawMessage, key string) (text string, readable bool) {
-	var fields map[string]json.RawMessage // a struct would also match keys in another case
-	_ = json.Unmarshal(data, &fields)     // data may have any form
+	var fields map[string]json.RawMessage  // a struct would also match keys in another case
+	_ = plainjson.Unmarshal(data, &fields) // data may have any form
 	// Beside other keys, null is not silence.
 	if value := fields[key]; value != nil && (value[0] == '"' || len(fields) == 1) {
 		data = value
 	}
-	readable = len(data) == 0 || json.Unmarshal(data, &text) == nil
+	readable = len(data) == 0 || plainjson.Unmarshal(data, &text) == nil
 	if strings.TrimSpace(text) == "" {
 		return "", readable
 	}
@@ -52,7 +53,7 @@ func MailOf(a steps.Attempt) (mail []events.Mail, whole bool) {
 			events.Mail
 			SenderName string `json:"sender_name"`
 		}
-		if json.Unmarshal(s.Input, &m) != nil {
+		if plainjson.Unmarshal(s.Input, &m) != nil {
 			whole = false
 			continue
 		}
