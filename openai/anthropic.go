@@ -219,10 +219,17 @@ func (s *anthropicStream) add(data []byte) (bool, error) {
 		Block        json.RawMessage `json:"content_block"`
 		Delta, Usage json.RawMessage
 	}
-	if err := json.Unmarshal(data, &event); err != nil {
+	piece := newPieceReader()
+	defer piece.release()
+	delta := piece.delta
+	if index, ok := piece.blockDelta(data); ok {
+		event.Type, event.Index = "content_block_delta", index
+		piece.teach(&s.frame, data)
+	} else if err := json.Unmarshal(data, &event); err != nil {
 		return false, err
+	} else {
+		delta = objectIn(event.Delta)
 	}
-	delta := objectIn(event.Delta)
 	s.note(hasWriting(delta), event.Type, event.Index)
 	switch event.Type {
 	case "message_start":

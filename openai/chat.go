@@ -28,6 +28,7 @@ type Chat struct {
 	Stall time.Duration
 	// OnText, if not nil, is called by Answer with each piece of a streamed answer's text, and must not block. It gets no
 	// reasoning that the endpoint marks as such. first is true when an answer begins: Answer may ask more than once.
+	// While the process reads very many streams, pieces that have arrived together may come as one.
 	OnText func(piece string, first bool)
 }
 

@@ -1,8 +1,9 @@
 package openai
 
 import (
-	"encoding/json"
 	"slices"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // encodeCompletion writes a request for a chat completion.
@@ -42,7 +43,7 @@ func completionMessages(r request) (messages []any) {
 		case m.written != nil:
 			messages = append(messages, m.fields())
 		default:
-			messages = append(messages, plainMessage(m))
+			messages = append(messages, (*plainMessage)(&r.messages[i]))
 		}
 		if m.Role == Tool && len(m.Images) > 0 {
 			images = append(images, completionParts("Images in the result of call "+m.CallID+":", m.Images)...)
@@ -58,7 +59,7 @@ func (m ChatMessage) hasReasoningContent() bool {
 	var read struct {
 		Reasoning *string `json:"reasoning_content"`
 	}
-	return m.Role == Assistant && json.Unmarshal(m.written, &read) == nil && read.Reasoning != nil
+	return m.Role == Assistant && plainjson.Unmarshal(m.written, &read) == nil && read.Reasoning != nil
 }
 
 // filled gives an answer stand-ins for the reasoning and the signature that it lacks.
@@ -91,7 +92,7 @@ func decodeCompletion(body []byte) (reply, error) {
 		} `json:"choices"`
 		Error *failure `json:"error"`
 	}
-	if err := json.Unmarshal(body, &answer); err != nil || len(answer.Choices) == 0 {
+	if err := plainjson.Unmarshal(body, &answer); err != nil || len(answer.Choices) == 0 {
 		return reply{failed: answer.Error}, err
 	}
 	choice := answer.Choices[0]

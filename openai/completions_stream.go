@@ -3,6 +3,8 @@ package openai
 import (
 	"encoding/json"
 	"slices"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // A completionStream assembles a chat completion from its chunks. It keeps fields that it does not know, since each
@@ -27,6 +29,14 @@ func newCompletionStream(text textSink) assembler {
 }
 
 func (s *completionStream) add(data []byte) (bool, error) {
+	piece := newPieceReader()
+	defer piece.release()
+	if piece.chunk(data) {
+		piece.teach(&s.frame, data)
+		written := s.extend(piece.delta)
+		s.note(written, len(s.calls), s.ended, s.usage != nil)
+		return false, nil
+	}
 	var chunk struct {
 		Choices []struct {
 			finish
@@ -38,7 +48,7 @@ func (s *completionStream) add(data []byte) (bool, error) {
 		Usage json.RawMessage `json:"usage"`
 		Groq  json.RawMessage `json:"x_groq"`
 	}
-	if err := json.Unmarshal(data, &chunk); err != nil {
+	if err := plainjson.Unmarshal(data, &chunk); err != nil {
 		return false, err
 	}
 	written := false
@@ -46,26 +56,7 @@ func (s *completionStream) add(data []byte) (bool, error) {
 		if choice.Index != 0 {
 			continue
 		}
-		delta := objectIn(choice.Delta)
-		written = hasWriting(delta)
-		if written && endingOf(s.ended) == unknownEnd { // that was the server's word for going on
-			s.ended = ""
-		}
-		calls, _ := delta["tool_calls"].([]any)
-		for _, call := range calls {
-			if fields, is := call.(object); is {
-				s.addCall(fields)
-			}
-		}
-		delete(delta, "tool_calls")
-		s.text(stringOf(delta["content"]))
-		parts, _ := delta["content"].([]any)
-		for _, part := range parts {
-			if part, _ := part.(object); part["type"] == "text" {
-				s.text(stringOf(part["text"]))
-			}
-		}
-		addDelta(s.message, delta)
+		written = s.extend(objectIn(choice.Delta))
 		s.ended = laterReason(s.ended, choice.reason())
 		s.failed, s.usage = newer(s.failed, choice.Error), newer(s.usage, choice.Usage)
 	}
@@ -75,6 +66,30 @@ func (s *completionStream) add(data []byte) (bool, error) {
 	s.usage = newer(s.usage, chunk.Usage)
 	s.note(written, len(s.calls), s.ended, s.usage != nil)
 	return false, nil // the usage follows the end of the answer
+}
+
+// extend adds a delta, and reports whether the model has written something in it.
+func (s *completionStream) extend(delta object) (written bool) {
+	written = hasWriting(delta)
+	if written && s.ended != "" && endingOf(s.ended) == unknownEnd { // that was the server's word for going on
+		s.ended = ""
+	}
+	calls, _ := delta["tool_calls"].([]any)
+	for _, call := range calls {
+		if fields, is := call.(object); is {
+			s.addCall(fields)
+		}
+	}
+	delete(delta, "tool_calls")
+	s.text(stringOf(delta["content"]))
+	parts, _ := delta["content"].([]any)
+	for _, part := range parts {
+		if part, _ := part.(object); part["type"] == "text" {
+			s.text(stringOf(part["text"]))
+		}
+	}
+	addDelta(s.message, delta)
+	return written
 }
 
 // newer returns value unless it is missing or null.

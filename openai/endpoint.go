@@ -102,9 +102,11 @@ func (e *Endpoint) post(ctx context.Context, question []byte, x exchange, silenc
 	defer response.Body.Close()
 	var from io.Reader = response.Body
 	if x.stream != nil && response.StatusCode == http.StatusOK {
-		buffered := bufio.NewReaderSize(silence.watch(from), streamBuffer)
+		paced := pace(ctx, from)
+		defer paced.end()
+		buffered := bufio.NewReaderSize(silence.watch(paced), streamBuffer)
 		if from = buffered; isStream(buffered) {
-			return e.readStream(buffered, x, silence)
+			return e.readStream(buffered, x, silence, paced.rests)
 		}
 	}
 	body, err := io.ReadAll(io.LimitReader(from, int64(x.most)+1))

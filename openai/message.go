@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"maps"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // ChatMessage is one contribution to a conversation. An answer keeps all that its endpoint wrote into it, because
@@ -68,7 +70,7 @@ func newCall(id, name, arguments string) FunctionCall {
 
 // argumentsIn returns a call's arguments, which are JSON within a string, or on some servers the JSON itself.
 func argumentsIn(raw json.RawMessage) (arguments string) {
-	if json.Unmarshal(raw, &arguments) != nil {
+	if plainjson.Unmarshal(raw, &arguments) != nil {
 		return string(raw)
 	}
 	return arguments
@@ -78,12 +80,15 @@ func argumentsIn(raw json.RawMessage) (arguments string) {
 type text string
 
 func (t *text) UnmarshalJSON(content []byte) error {
+	if bytes.HasPrefix(content, []byte(`"`)) {
+		return plainjson.Unmarshal(content, (*string)(t))
+	}
 	var parts []struct {
 		Type string `json:"type"`
 		Text string `json:"text"`
 	}
-	if json.Unmarshal(content, &parts) != nil {
-		return json.Unmarshal(content, (*string)(t))
+	if plainjson.Unmarshal(content, &parts) != nil {
+		return plainjson.Unmarshal(content, (*string)(t))
 	}
 	var all strings.Builder
 	for _, p := range parts {
@@ -110,7 +115,7 @@ func (m *ChatMessage) UnmarshalJSON(written []byte) error {
 		} `json:"tool_calls"`
 		Extra extra `json:"tenure"`
 	}{plain: (*plain)(m)}
-	err := json.Unmarshal(written, &read)
+	err := plainjson.Unmarshal(written, &read)
 	m.Content, m.written = string(read.Content), append(json.RawMessage(nil), written...)
 	m.origin, m.items, m.Images = read.Extra.Origin, read.Extra.Items, read.Extra.Images
 	m.Calls = nil

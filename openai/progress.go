@@ -14,6 +14,7 @@ type progress struct {
 	steps   int
 	written bool // the model has written something
 	stages  map[string]bool
+	frame   frame // of the last event; an assembler may teach it
 }
 
 func (p *progress) made() *progress { return p }
@@ -44,7 +45,7 @@ func hasWriting(delta any) bool {
 		return slices.ContainsFunc(delta, hasWriting)
 	case object:
 		for key, value := range delta {
-			if hasWriting(value) && writtenField.MatchString(key) {
+			if (key == "content" || key == "text" || writtenField.MatchString(key)) && hasWriting(value) {
 				return true
 			}
 		}

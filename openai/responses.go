@@ -188,7 +188,11 @@ func (s *responseStream) add(data []byte) (bool, error) {
 		Item, Response json.RawMessage
 		Delta          any
 	}
-	if err := json.Unmarshal(data, &event); err != nil {
+	reader := newPieceReader()
+	defer reader.release()
+	if kind, piece, ok := reader.responseDelta(data); ok {
+		event.Type, event.Delta = kind, piece
+	} else if err := json.Unmarshal(data, &event); err != nil {
 		return false, err
 	}
 	s.note(hasWriting(event.Delta), event.Type, s.begun)

@@ -16,7 +16,7 @@ const (
 	defaultStall = 5 * time.Minute // a model may think that long without a word
 	lingerFor    = 250 * time.Millisecond
 	maxStream    = 64 << 20 // bytes; each token comes in an event of some hundred
-	streamBuffer = 1 << 10
+	streamBuffer = 2 << 10
 )
 
 // An assembler puts the events of a stream together. Its result is the body that the endpoint would have sent without
@@ -36,13 +36,37 @@ type textSink func(piece string)
 // doneEvent ends the streams of chat completions. Some proxies send it in the other protocols too.
 const doneEvent = "[DONE]"
 
-// readStream returns the response that a stream of events adds up to.
-func (e *Endpoint) readStream(from *bufio.Reader, x exchange, silence *stallTimer) ([]byte, error) {
+// readStream returns the response that a stream of events adds up to. While bursts reports true, pieces of text that have
+// arrived together are taken as one.
+func (e *Endpoint) readStream(from *bufio.Reader, x exchange, silence *stallTimer, bursts func() bool) ([]byte, error) {
 	events := eventReader{from: from, left: maxStream}
 	silence.byEvent = true
 	progress := x.stream.made()
+	add := func(data []byte) (last bool, err error) {
+		if data == nil {
+			return false, nil
+		}
+		progress.frame.forget()
+		before := progress.steps
+		last, err = x.stream.add(data)
+		if progress.steps > before {
+			silence.timer.Reset(silence.limit)
+		}
+		return last, err
+	}
+	release := func() error {
+		_, err := add(progress.frame.release())
+		return err
+	}
+	events.beforeWait = release
 	for last := false; !last; {
 		name, data, err := events.next()
+		if err == nil && name != "error" && bursts() && progress.frame.hold(data) {
+			continue
+		}
+		if err := release(); err != nil {
+			return nil, e.streamBroke(err, progress)
+		}
 		if errors.Is(err, io.EOF) || err == nil && string(data) == doneEvent {
 			break
 		}
@@ -50,11 +74,7 @@ func (e *Endpoint) readStream(from *bufio.Reader, x exchange, silence *stallTime
 			if f, failed := failureEvent(name, data); failed {
 				return nil, e.failedMidway(f)
 			}
-			before := progress.steps
-			last, err = x.stream.add(data)
-			if progress.steps > before {
-				silence.timer.Reset(silence.limit)
-			}
+			last, err = add(data)
 		}
 		if err != nil {
 			return nil, e.streamBroke(err, progress)
@@ -121,17 +141,19 @@ func isStream(body *bufio.Reader) bool {
 
 // An eventReader reads server-sent events.
 type eventReader struct {
-	from *bufio.Reader
-	left int // bytes that may still come
-	line []byte
+	from       *bufio.Reader
+	left       int          // bytes that may still come
+	beforeWait func() error // is called before a read that may have to wait for the endpoint
+
+	line, data []byte // are used again
 }
 
 var errLongStream = errors.New("it is too long")
 
 // next returns the next event that has data, or io.EOF. A last event that lacks its empty line counts: if it is cut
-// off, it is no JSON.
+// off, it is no JSON. The data is valid until the next call.
 func (r *eventReader) next() (name string, data []byte, err error) {
-	for {
+	for data = r.data[:0]; ; {
 		line, err := r.readLine()
 		if err != nil && !errors.Is(err, io.EOF) {
 			return "", nil, err
@@ -148,10 +170,12 @@ func (r *eventReader) next() (name string, data []byte, err error) {
 		if len(line) > 0 && err == nil {
 			continue
 		}
+		r.data = data
 		if data = bytes.TrimSpace(data); len(data) > 0 {
 			return name, data, nil
 		}
-		if name = ""; err != nil {
+		name, data = "", r.data[:0]
+		if err != nil {
 			return "", nil, err
 		}
 	}
@@ -159,6 +183,11 @@ func (r *eventReader) next() (name string, data []byte, err error) {
 
 // readLine returns a line without its end. The line is valid until the next call.
 func (r *eventReader) readLine() ([]byte, error) {
+	if there, _ := r.from.Peek(r.from.Buffered()); bytes.IndexByte(there, '\n') < 0 {
+		if err := r.beforeWait(); err != nil {
+			return nil, err
+		}
+	}
 	for r.line = r.line[:0]; ; {
 		part, err := r.from.ReadSlice('\n')
 		if r.left -= len(part); r.left < 0 || len(r.line) > maxAnswer {

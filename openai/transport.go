@@ -13,6 +13,7 @@ const maxIdle = 1024
 var sharedTransport = sync.OnceValue(func() *http.Transport {
 	t := standardTransport.Clone()
 	t.MaxIdleConns, t.MaxIdleConnsPerHost = 4*maxIdle, maxIdle
+	t.WriteBufferSize = 16 << 10 // most requests then leave in one write
 	// Requests share an HTTP/2 connection. Without pings, a dead one would take their retries too.
 	t.HTTP2 = &http.HTTP2Config{SendPingTimeout: time.Minute}
 	return t

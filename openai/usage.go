@@ -3,6 +3,8 @@ package openai
 import (
 	"encoding/json"
 	"slices"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // TokenUsage is what an endpoint says that a request used. The figures are not validated.
@@ -26,7 +28,7 @@ func usageIn(body []byte) *TokenUsage {
 			} `json:"prompt_tokens_details"`
 		} `json:"usage"`
 	}
-	err := json.Unmarshal(body, &response)
+	err := plainjson.Unmarshal(body, &response)
 	u, more := response.Usage, extrasIn(body)
 	if err != nil || u.Input == nil {
 		return &TokenUsage{}
@@ -58,7 +60,7 @@ func extrasIn(body []byte) usageExtras {
 	var response struct {
 		Usage usageExtras `json:"usage"`
 	}
-	_ = json.Unmarshal(body, &response) // skips a figure of another type, which must not spoil the rest
+	_ = plainjson.Unmarshal(body, &response) // skips a figure of another type, which must not spoil the rest
 	return response.Usage
 }
 
@@ -79,7 +81,7 @@ func usageFields(body []byte) map[string]json.RawMessage {
 	var response struct {
 		Usage map[string]json.RawMessage `json:"usage"`
 	}
-	_ = json.Unmarshal(body, &response)
+	_ = plainjson.Unmarshal(body, &response)
 	return response.Usage
 }
 
@@ -104,7 +106,7 @@ func anthropicUsage(body []byte) *TokenUsage {
 			Written int64  `json:"cache_creation_input_tokens"`
 		} `json:"usage"`
 	}
-	err := json.Unmarshal(body, &response)
+	err := plainjson.Unmarshal(body, &response)
 	u := response.Usage
 	if err != nil || u.Input == nil || u.Output == nil {
 		return &TokenUsage{}
