@@ -123,6 +123,17 @@ func New[A any](name, does string, outside bool, call func(ctx context.Context, 
 	}}
 }
 
+// SharesSchema reports whether Args is a pointer or a map that nobody changes: New has made it, or a server has sent it.
+func (t Tool) SharesSchema() bool {
+	switch t.Args.(type) {
+	case *jsonschema.Schema:
+		return t.call != nil
+	case map[string]any:
+		return t.Hints != nil
+	}
+	return false
+}
+
 // OfServer returns t with what does its calls: a tool of an MCP server, which reads its arguments itself.
 func OfServer(t Tool, call func(ctx context.Context, args json.RawMessage) (json.RawMessage, error)) Tool {
 	t.call = func(ctx context.Context, _ Call, raw json.RawMessage) (any, error) { return call(ctx, raw) }

@@ -241,3 +241,6 @@ func (r Request) WithRecords(reader steps.Reader) (Request, func() *events.Excha
 	r.recording = &recording{records: &Records{Reader: reader}}
 	return r, func() *events.ExchangeKept { return r.recording.exchange }
 }
+
+// FunctionsOf describes tools to a model.
+var FunctionsOf = functionsOf

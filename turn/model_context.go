@@ -1,14 +1,12 @@
 package turn
 
 import (
-	"bytes"
 	"encoding/json"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/openai"
-	"github.com/seat-tenure/tenure/tool"
 )
 
 // minAbridged is the size in bytes below which shortening a text is not worth what is lost.
@@ -101,53 +99,6 @@ func turnIn(m *openai.ChatMessage) (t turnTexts) {
 		return turnTexts{}
 	}
 	return t
-}
-
-// functionsOf describes tools to a model.
-func functionsOf(tools []tool.Tool) []openai.Function {
-	functions := make([]openai.Function, len(tools))
-	for i, t := range tools {
-		functions[i] = openai.Function{Name: t.Name, Description: t.Does, Parameters: t.Args}
-		encoded, _ := json.Marshal(t.Args) // if it fails, so does the request
-		var schema map[string]any
-		d := json.NewDecoder(bytes.NewReader(encoded))
-		if d.UseNumber(); d.Decode(&schema) != nil || schema == nil {
-			continue
-		}
-		// OpenAI insists on keywords that JSON Schema makes optional. Other schemas keep the order of their keys.
-		bare := schema["properties"] == nil
-		if bare {
-			schema["type"], schema["properties"] = "object", struct{}{}
-		}
-		if addItems(schema) || bare {
-			encoded, _ = json.Marshal(schema) // a waiting turn holds it, and as maps it is several times as large
-			functions[i].Parameters = json.RawMessage(encoded)
-		}
-	}
-	return functions
-}
-
-// addItems gives each array in a schema the keyword items, and reports whether one lacked it.
-func addItems(schema any) (added bool) {
-	switch s := schema.(type) {
-	case []any:
-		for _, inner := range s {
-			added = addItems(inner) || added
-		}
-	case map[string]any:
-		if s["type"] == "array" && s["items"] == nil {
-			s["items"], added = struct{}{}, true
-		}
-		inner := []any{s["items"], s["anyOf"], s["oneOf"], s["allOf"], s["additionalProperties"]}
-		for _, keyword := range []string{"properties", "$defs", "definitions"} {
-			named, _ := s[keyword].(map[string]any)
-			for _, one := range named {
-				inner = append(inner, one)
-			}
-		}
-		added = addItems(inner) || added
-	}
-	return added
 }
 
 // maxBytesPerToken is about twice what tokenizers achieve on prose or JSON.
