@@ -193,8 +193,7 @@ func (s *Seat) Open(a Asking) (o Opening, shown []events.RowID) {
 			f.Used = append(f.Used, h.ID)
 		}
 	}
-	similar := s.find(Question{Text: a.Text, Vector: a.Vector, Kinds: []events.MemoryKind{events.KindEpisode}, Limit: openingEpisodes, Now: a.Now})
-	for rank, h := range similar {
+	for rank, h := range s.episodesFor(a, said) {
 		if !said[h.ID] && (!h.Weak || rank < weakEpisodes) {
 			turn := h.Turn()
 			turn.Weak = h.Weak
@@ -205,6 +204,16 @@ func (s *Seat) Open(a Asking) (o Opening, shown []events.RowID) {
 		add(f, &f.Skills, "", k)
 	}
 	return f.Opening, f.shown
+}
+
+// episodesFor returns the episodes that match. It does not search if all have been said, as those of most customers have.
+func (s *Seat) episodesFor(a Asking, said map[events.RowID]bool) []Hit {
+	for id, r := range s.rows {
+		if r.Kind() == events.KindEpisode && !said[id] {
+			return s.find(Question{Text: a.Text, Vector: a.Vector, Kinds: []events.MemoryKind{events.KindEpisode}, Limit: openingEpisodes, Now: a.Now})
+		}
+	}
+	return nil
 }
 
 // size is how many bytes a part of the opening takes.

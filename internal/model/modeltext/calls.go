@@ -48,6 +48,9 @@ const maxQuoted = 16
 // come from a stranger, and is never to be executed. A call that the answer's own words introduce does not count if it
 // is inline code, a block quotation, or a part of read, which is what the model was given.
 func HasCall(text string, tools []Tool, read string) bool {
+	if !mayCall(text) {
+		return false
+	}
 	if len(tools) > 0 && wholeCall.MatchString(text) {
 		return true
 	}
@@ -69,6 +72,14 @@ func HasCall(text string, tools []Tool, read string) bool {
 		}
 		return !strings.Contains(read, letters(text[c.from:c.to]))
 	})
+}
+
+// callChars has a character of every mark and notation, except the one that begins with "Action:".
+const callChars = "<[{(✿`="
+
+// mayCall reports false for a text that no pattern above matches, which spares most answers the search.
+func mayCall(text string) bool {
+	return strings.ContainsAny(text, callChars) || strings.Contains(text, "Action:")
 }
 
 // callsIn returns where calls begin, in order.

@@ -225,7 +225,7 @@ func (c *callSieve) cleared() int {
 		upTo -= len(line)
 	}
 	text := c.before + c.held
-	if !strings.ContainsAny(c.held, "<[{(✿`=") && !strings.Contains(c.before, "to=") && !strings.Contains(text, "Action:") {
+	if !strings.ContainsAny(c.held, callChars) && !strings.Contains(c.before, "to=") && !strings.Contains(text, "Action:") {
 		return upTo
 	}
 	for _, tail := range []*regexp.Regexp{partialMark, openBrace} {

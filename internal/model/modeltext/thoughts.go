@@ -51,12 +51,17 @@ var (
 // WithoutThoughts returns the text without the model's reasoning. Reasoning that does not end takes the rest of the text
 // with it. A text that only speaks of such marks, or shows them as code, is returned as it is.
 func WithoutThoughts(text string) string {
-	answer := text
+	answer, marked := text, strings.ContainsAny(text, markStarts)
 	for _, m := range reasoning {
-		answer = m.cut(answer)
+		if marked || m.leading && m.open.MatchString(answer) { // most answers are spared the other searches
+			answer = m.cut(answer)
+		}
 	}
 	thought := answer != text
-	if answer = framing.ReplaceAllString(answer, ""); answer == text {
+	if marked {
+		answer = framing.ReplaceAllString(answer, "")
+	}
+	if answer == text {
 		return text
 	}
 	if answer = strings.TrimSpace(answer); thought {

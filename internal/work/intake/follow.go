@@ -149,7 +149,12 @@ func (in *Intake) Await(ctx context.Context, who identity.Principal, ref Ref) (p
 	if err != nil {
 		return projections.Completion{}, err
 	}
-	c, err := in.await(ctx, ref, func(work) {})
+	var c projections.Completion
+	if ref.Follow {
+		c, err = in.await(ctx, ref, func(work) {})
+	} else { // nothing but the completion ends this wait, so it need not look in between
+		c, err = in.Completions.Await(ctx, ref.Handle, ref.ID)
+	}
 	return shownTo(who, in.WithReply(ctx, c)), err
 }
 
