@@ -59,6 +59,7 @@ type Conn struct {
 	closed chan struct{} // closed by the client when it has given up everything
 
 	wakes     *wakes
+	replies   replies
 	suspected chan struct{}  // see suspect
 	running   sync.WaitGroup // the loops of wakes, seekLeader and leaveFrozen
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -102,8 +103,7 @@ func (s *jsStream) multiLastOnce(ctx context.Context, request map[string]any) (m
 	defer cancel()
 	silent := time.AfterFunc(s.js.timeout, cancel)
 	defer silent.Stop()
-	inbox := s.js.conn.nc.NewInbox()
-	answers, err := s.js.conn.listen(inbox + ".*")
+	answers, inbox, err := s.js.conn.expect()
 	if err != nil {
 		return nil, eob, err
 	}
@@ -186,7 +186,7 @@ func directMessage(st events.Stream, m *nats.Msg) (events.Message, error) {
 	if err := errors.Join(err1, err2); err != nil {
 		return events.Message{}, fmt.Errorf("%w: an answer without position or time: %w", events.ErrUnavailable, err)
 	}
-	return events.Message{
-		Stream: st, Seq: seq, Subject: fromBroker(m, headerDirectSubj), At: at.UTC(), Header: ownHeader(m.Header), Data: m.Data,
-	}, nil
+	// Events keep parts of their subject, and a header's value pins the text of all headers.
+	subject := strings.Clone(fromBroker(m, headerDirectSubj))
+	return events.Message{Stream: st, Seq: seq, Subject: subject, At: at.UTC(), Header: ownHeader(m.Header), Data: m.Data}, nil
 }

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/nats-io/nats.go"
-
 	"github.com/seat-tenure/tenure/events"
 )
 
@@ -41,13 +39,11 @@ func (s *jsStream) GetEach(ctx context.Context, seqs ...uint64) ([]events.Messag
 func (s *jsStream) directEach(ctx context.Context, seqs []uint64) []events.Message {
 	found := make([]events.Message, len(seqs))
 	nc := s.js.conn.nc
-	inbox := nc.NewInbox()
-	answers := make(chan *nats.Msg, len(seqs))
-	sub, err := nc.ChanSubscribe(inbox+".*", answers)
+	answers, inbox, err := s.js.conn.expect()
 	if err != nil {
 		return found
 	}
-	defer func() { _ = sub.Unsubscribe() }()
+	defer answers.stop()
 	for i, seq := range seqs {
 		body := []byte(`{"seq":` + strconv.FormatUint(seq, 10) + `}`)
 		if nc.PublishRequest(api+"DIRECT.GET."+s.name, inbox+"."+strconv.Itoa(i), body) != nil {
@@ -57,11 +53,9 @@ func (s *jsStream) directEach(ctx context.Context, seqs []uint64) []events.Messa
 	ctx, cancel := s.js.conn.bound(ctx, askAnother)
 	defer cancel()
 	for range seqs {
-		var m *nats.Msg
-		select {
-		case <-ctx.Done():
+		m, err := answers.next(ctx)
+		if err != nil {
 			return found
-		case m = <-answers:
 		}
 		i, err := strconv.Atoi(m.Subject[len(inbox)+1:])
 		// A replica that does not have the message answers without a position.

@@ -51,6 +51,9 @@ func (s *jsStream) AppendBatch(ctx context.Context, ws []events.Write) (uint64, 
 	if len(ws) == 1 {
 		return s.Append(ctx, ws[0]) // spares the broker a batch
 	}
+	if s.queue != nil && len(ws) <= maxSeparate && separable(ws) { // only a single server has a queue
+		return s.appendSeparately(ctx, ws)
+	}
 	id := nuid.Next()
 	for i, w := range ws {
 		m := s.message(w)
@@ -99,6 +102,11 @@ func (s *jsStream) request(ctx context.Context, m *nats.Msg, check *events.Check
 	if err != nil {
 		return 0, sendError(err)
 	}
+	return s.acknowledged(answer, check)
+}
+
+// acknowledged returns the sequence that the answer to a write names.
+func (s *jsStream) acknowledged(answer *nats.Msg, check *events.Check) (uint64, error) {
 	var ack pubAck
 	if err := json.Unmarshal(answer.Data, &ack); err != nil {
 		return 0, fmt.Errorf("%w: the acknowledgement cannot be read: %w", events.ErrUnknown, err)

@@ -14,17 +14,18 @@ const unreadAnswers = 4 * MaxNewest
 // stored message has the headers that its sender chose.
 type listener struct {
 	messages chan *nats.Msg
-	peeked   *nats.Msg // taken from messages, and not yet returned by next
-	sub      *nats.Subscription
+	peeked   *nats.Msg       // taken from messages, and not yet returned by next
+	stop     func()          // must be called, once
 	closed   <-chan struct{} // the connection is
 }
 
 func (c *Conn) listen(subject string) (*listener, error) {
 	l := &listener{messages: make(chan *nats.Msg, unreadAnswers), closed: c.closed}
-	var err error
-	if l.sub, err = c.nc.ChanSubscribe(subject, l.messages); err != nil {
+	sub, err := c.nc.ChanSubscribe(subject, l.messages)
+	if err != nil {
 		return nil, askError(err)
 	}
+	l.stop = func() { _ = sub.Unsubscribe() } // it fails only where the connection is closed, and the subscription with it
 	return l, nil
 }
 
@@ -53,6 +54,3 @@ func (l *listener) next(ctx context.Context) (*nats.Msg, error) {
 		return nil, nats.ErrConnectionClosed
 	}
 }
-
-// stop fails only where the connection is closed, and the subscription with it.
-func (l *listener) stop() { _ = l.sub.Unsubscribe() }

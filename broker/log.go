@@ -67,7 +67,7 @@ func (l *Log) Append(ctx context.Context, st events.Stream, w events.Write) (eve
 	return l.settle(ctx, st, []events.Write{w}, func(ctx context.Context, ws []events.Write) (uint64, error) { return s.Append(ctx, ws[0]) })
 }
 
-// AppendBatch stores all of ws or none. Errors as Append; a conflict or
+// AppendBatch stores all of ws or none, unless they are Separable. Errors as Append; a conflict or
 // ErrExists does not say which member met it, and after ErrBusy the caller may
 // fall back to single writes where it does not need all or none.
 func (l *Log) AppendBatch(ctx context.Context, st events.Stream, ws []events.Write) (events.Receipt, error) {
@@ -85,7 +85,8 @@ func (l *Log) settle(ctx context.Context, st events.Stream, ws []events.Write, s
 	var conflict *events.ConflictError
 	switch {
 	case err == nil:
-		for i, w := range ws { // a batch takes consecutive sequences
+		// A batch takes consecutive sequences. A separable one may have begun earlier, and a floor that is too high only costs a read.
+		for i, w := range ws {
 			l.store.floors().note(w.Subject, r.Seq-uint64(len(ws)-1-i))
 		}
 	case errors.As(err, &conflict):

@@ -32,7 +32,7 @@ type Stream interface {
 	// AppendBatch makes one attempt to store all of ws or none, in order and
 	// without another message between them, and returns the last one's
 	// sequence. At most MaxBatch. Errors as Append; ErrExists and a conflict do
-	// not say which member met them.
+	// not say which member met them. See events.Write.Separable for an exception.
 	AppendBatch(ctx context.Context, ws []events.Write) (last uint64, err error)
 
 	// Get returns the message at seq; ErrNotFound when the leader has none there.

@@ -7,7 +7,11 @@ import (
 )
 
 // TurnWrite encodes a record for AppendTurns. The two are apart so that the caller can shorten what is too large.
-func (s *Shell) TurnWrite(e events.Event) (events.Write, error) { return s.write(s.meta(), e, nil) }
+func (s *Shell) TurnWrite(e events.Event) (events.Write, error) {
+	w, err := s.write(s.meta(), e, nil)
+	w.Separable = true
+	return w, err
+}
 
 // AppendTurns appends records to TURNS. Readers tolerate copies, so the caller may repeat it after any error.
 func (s *Shell) AppendTurns(ctx context.Context, ws []events.Write) (err error) {

@@ -14,6 +14,7 @@ func (s *Shell) RecordUsage(ctx context.Context, records ...events.Event) (posit
 		if ws[i], err = s.write(s.meta(), e, nil); err != nil {
 			return 0, err
 		}
+		ws[i].Separable = true
 	}
 	var r events.Receipt
 	if len(ws) == 1 {

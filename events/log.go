@@ -63,6 +63,10 @@ type Write struct {
 	Header  Header
 	Data    []byte
 	Check   *Check // nil: unconditional
+	// Separable says that readers need neither the other members of its batch beside it, nor only one copy. If all
+	// members say so and have no Check, they may be stored one by one, in order. An error may then leave any of them
+	// stored, so that the repeat stores an earlier one after a later one.
+	Separable bool
 }
 
 // Check is a compare-and-set condition: the newest message under Subject must

@@ -4,9 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/knowledge"
 )
 
@@ -120,7 +123,11 @@ func (s *seat) keepWaiting() {
 	if !s.closed && len(s.episodes) > 0 {
 		group := s.episodes[:min(len(s.episodes), maxGroup)]
 		s.writer.Go(func() {
+			began := time.Now()
 			s.keepGroup(group)
+			if len(group) < maxGroup {
+				retry.Sleep(s.life, timing.Gather(len(group), time.Since(began)))
+			}
 			s.keepWaiting()
 		})
 		return

@@ -1,11 +1,13 @@
 package sim_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -180,7 +182,22 @@ func (l *lane) Append(ctx context.Context, w events.Write) (uint64, error) {
 	return seq, err
 }
 
+// AppendBatch stores separable writes in two parts, as a single server may, so that faults and other writers get between them.
+// Now and then it refuses the first part, and stores the second all the same.
 func (l *lane) AppendBatch(ctx context.Context, ws []events.Write) (uint64, error) {
+	half := len(ws) / 2
+	if half == 0 || slices.ContainsFunc(ws, func(w events.Write) bool { return !w.Separable || w.Check != nil }) {
+		return l.appendWhole(ctx, ws)
+	}
+	err := fmt.Errorf("%w: the first members were refused", events.ErrBusy)
+	if slow, _ := l.w.ways(); slow == 0 || rand.IntN(4) > 0 { // only on a way that has a fault already
+		_, err = l.appendWhole(ctx, ws[:half])
+	}
+	last, errLast := l.appendWhole(ctx, ws[half:])
+	return last, cmp.Or(err, errLast)
+}
+
+func (l *lane) appendWhole(ctx context.Context, ws []events.Write) (uint64, error) {
 	stamped := make([]events.Write, len(ws))
 	for i, w := range ws {
 		stamped[i] = l.w.stamped(w)

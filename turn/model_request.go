@@ -60,6 +60,8 @@ type modelRun struct {
 	past *pastMessages
 	sent []openai.ChatMessage // the last request
 
+	awaitSteps func(context.Context) // waits until the last round is stored; nil if there is nothing to wait for
+
 	called                       bool // the model has called a tool
 	rounds, corrections, reviews int
 	probes                       int  // short requests that were answered in place of the one at hand
@@ -78,7 +80,7 @@ type modelRun struct {
 // available in later attempts, and once the run has begun, for then the turn may not be run again (B1).
 func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (_ openai.ChatMessage, err error) {
 	if r.rounds > 0 || r.reviewing { // so that a crash loses at most this round
-		steps.From(ctx).Sync(ctx)
+		r.awaitSteps = steps.From(ctx).BeginSync()
 	}
 	r.probes = 0
 	began := time.Now()
@@ -158,7 +160,11 @@ func (r *modelRun) mayAsk(ctx context.Context) error {
 	if err := meter.From(ctx).Step(ctx); err != nil {
 		return err
 	}
-	return r.calls.Fence() // the check may have waited
+	if r.awaitSteps != nil { // they were being stored during that check
+		r.awaitSteps(ctx)
+		r.awaitSteps = nil
+	}
+	return r.calls.Fence() // both may have waited
 }
 
 // request makes one request, if it may.

@@ -6,10 +6,12 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 const (
@@ -96,6 +98,7 @@ func (o *outbox) drain(ctx context.Context, size int) error {
 		if len(batch) == 0 {
 			return nil
 		}
+		began := time.Now()
 		writing, cancel := context.WithTimeout(ctx, brokerTimeout)
 		position, err := o.shell.RecordUsage(writing, batch...)
 		cancel()
@@ -107,6 +110,9 @@ func (o *outbox) drain(ctx context.Context, size int) error {
 		close(o.progress)
 		o.progress = make(chan struct{})
 		o.mu.Unlock()
+		if len(batch) < maxBatch {
+			retry.Sleep(ctx, timing.Gather(len(batch), time.Since(began)))
+		}
 	}
 }
 

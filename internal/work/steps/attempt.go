@@ -25,7 +25,9 @@ type Recorder struct {
 	pending []events.TurnStep
 	extra   []events.Event // written behind them
 	part    string
+	queued  int  // bytes of both
 	listed  bool // it is in w.dirty
+	due     bool // the next write takes them
 }
 
 type contextKey struct{}
@@ -96,8 +98,13 @@ func historyToken(scope, conversation string) string {
 }
 
 // Sync waits until the steps so far are stored, but only briefly, and not at all while the stream does not answer.
-func (r *Recorder) Sync(ctx context.Context) {
-	if r != nil {
-		r.w.Sync(ctx)
+func (r *Recorder) Sync(ctx context.Context) { r.BeginSync()(ctx) }
+
+// BeginSync is Sync in two halves, for a caller who has something else to wait for meanwhile.
+func (r *Recorder) BeginSync() (wait func(context.Context)) {
+	if r == nil {
+		return func(context.Context) {}
 	}
+	written := r.w.hurry(&r.due)
+	return func(ctx context.Context) { r.w.await(ctx, written) }
 }

@@ -296,3 +296,31 @@ func TestTrimTakesTheOldest(t *testing.T) {
 		}
 	})
 }
+
+// On a busy node somebody always waits for a write. The steps of the others still collect, but no longer than on an idle one.
+func TestSyncStoresOnlyWhatIsDue(t *testing.T) {
+	withRig(t, func(t *testing.T, r *rig) {
+		waits, other, ended := r.begin("s", "", "waits"), r.begin("s", "", "other"), r.begin("s", "", "ended")
+		ended.End(events.TurnStep{}, false)
+		for range 3 {
+			other.Add(events.TurnStep{Kind: events.StepCall})
+			waits.Add(events.TurnStep{Kind: events.StepCall})
+			waits.Sync(t.Context())
+			r.advance(60 * time.Millisecond)
+		}
+		if len(r.mail("waits")[0].Steps) != 3 || len(r.mail("ended")) != 1 || len(r.mail("other")) != 0 {
+			t.Errorf("stored %+v, %+v and %+v", r.mail("waits"), r.mail("ended"), r.mail("other"))
+		}
+		r.advance(30 * time.Millisecond)
+		if got := r.mail("other"); len(got) != 1 || len(got[0].Steps) != 3 || r.info().Messages != 5 {
+			t.Errorf("%d messages with %+v", r.info().Messages, got)
+		}
+		for i, all := range []func(){func() { r.Sync(t.Context()) }, func() { r.Flush(t.Context()) }} {
+			other.Add(events.TurnStep{Kind: events.StepCall})
+			all()
+			if got := len(r.mail("other")[0].Steps); got != 4+i {
+				t.Errorf("%d steps are stored, want %d", got, 4+i)
+			}
+		}
+	})
+}

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 const (
@@ -46,7 +48,8 @@ type Writer struct {
 	mu      sync.Mutex // guards what follows, and the Recorders
 	dirty   []*Recorder
 	queued  int
-	written chan struct{} // is closed when all that was added before has been stored or given up
+	allDue  bool          // the next write takes the steps of every attempt
+	written chan struct{} // is closed when all that was due before has been stored or given up
 	stalled bool          // the last write failed or is slow, so no turn waits
 }
 
@@ -80,6 +83,7 @@ func (w *Writer) add(r *Recorder, s events.TurnStep, part string) {
 		return
 	}
 	r.number, r.part = r.number+1, part
+	r.due = r.due || s.Kind == events.StepEnded // so that no later attempt is stored before it
 	if s.Number = r.number; (s.Number <= maxSteps || s.Kind == events.StepEnded) && w.admit(r, size(s)) {
 		r.pending = append(r.pending, s)
 	}
@@ -99,7 +103,8 @@ func (w *Writer) admit(r *Recorder, bytes int) bool {
 		w.stall(errors.New("too many steps wait to be stored"))
 		return false
 	}
-	if w.queued += bytes; !r.listed {
+	w.queued, r.queued = w.queued+bytes, r.queued+bytes
+	if !r.listed {
 		r.listed, w.dirty = true, append(w.dirty, r)
 		poke(w.wake)
 	}
@@ -122,15 +127,26 @@ func poke(c chan struct{}) {
 }
 
 // Sync is Recorder.Sync for all attempts.
-func (w *Writer) Sync(ctx context.Context) {
+func (w *Writer) Sync(ctx context.Context) { w.await(ctx, w.hurry(&w.allDue)) }
+
+// hurry sets due, which mu guards, and has the next write begin. It returns what is closed after that write, or nil if nobody
+// is to wait.
+func (w *Writer) hurry(due *bool) <-chan struct{} {
 	w.mu.Lock()
-	written, stalled := w.written, w.stalled
-	w.mu.Unlock()
-	if stalled {
-		return
+	defer w.mu.Unlock()
+	*due = true
+	if w.stalled {
+		return nil
 	}
 	poke(w.wake)
 	poke(w.urgent)
+	return w.written
+}
+
+func (w *Writer) await(ctx context.Context, written <-chan struct{}) {
+	if written == nil {
+		return
+	}
 	patience := time.NewTimer(syncFor)
 	defer patience.Stop()
 	select {
@@ -148,6 +164,7 @@ func (w *Writer) Sync(ctx context.Context) {
 func (w *Writer) Flush(ctx context.Context) error {
 	w.mu.Lock()
 	written := w.written
+	w.allDue = true
 	w.mu.Unlock()
 	poke(w.wake)
 	poke(w.urgent)
@@ -171,45 +188,60 @@ func (w *Writer) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 		case <-w.wake:
-			w.gather(ctx)
-			w.flush(writing)
+			w.gather(ctx, writing)
+			w.flush(writing, true)
 		}
 	}
-	w.flush(writing)
+	w.flush(writing, true)
 	return nil
 }
 
-func (w *Writer) gather(ctx context.Context) {
+// gather lets steps collect. Meanwhile it stores only those that somebody waits for: on a busy node the others would
+// otherwise each become a message.
+func (w *Writer) gather(ctx, writing context.Context) {
 	gathered := time.NewTimer(gatherFor)
 	defer gathered.Stop()
-	select {
-	case <-ctx.Done():
-	case <-w.urgent:
-	case <-gathered.C:
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-gathered.C:
+			return
+		case <-w.urgent:
+			began := time.Now()
+			if records := w.flush(writing, false); records < maxBatch {
+				retry.Sleep(ctx, timing.Gather(records, time.Since(began)))
+			}
+		}
 	}
 }
 
-// take empties the queue.
-func (w *Writer) take() (all []events.Event, written chan struct{}) {
+// take removes from the queue the steps that are due, or all of them.
+func (w *Writer) take(everything bool) (all []events.Event, written chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, r := range w.dirty {
+	w.dirty = slices.DeleteFunc(w.dirty, func(r *Recorder) (taken bool) {
+		if !everything && !w.allDue && !r.due {
+			return false
+		}
 		if e := r.head; len(r.pending) > 0 {
 			e.Part, e.Steps = r.part, r.pending
 			all = append(all, e)
 		}
-		all = append(all, r.extra...)
-		r.pending, r.extra, r.listed = nil, nil, false
-	}
-	written, w.written, w.dirty, w.queued = w.written, make(chan struct{}), nil, 0
+		all, w.queued = append(all, r.extra...), w.queued-r.queued
+		r.pending, r.extra, r.queued, r.listed, r.due = nil, nil, 0, false, false
+		return true
+	})
+	written, w.written, w.allDue = w.written, make(chan struct{}), false
 	return all, written
 }
 
-func (w *Writer) flush(ctx context.Context) {
-	all, written := w.take()
+// flush returns how many records it has taken.
+func (w *Writer) flush(ctx context.Context, everything bool) int {
+	all, written := w.take(everything)
 	defer close(written)
 	if len(all) == 0 {
-		return
+		return 0
 	}
 	var hide func(string) string
 	if w.Hider != nil {
@@ -235,6 +267,7 @@ func (w *Writer) flush(ctx context.Context) {
 		}
 		ws = ws[n:]
 	}
+	return len(all)
 }
 
 // store appends a batch, and retries while that may help.
