@@ -313,3 +313,33 @@ func BenchmarkUnwatchedTurn(b *testing.B) {
 		})
 	}
 }
+
+func TestManyWatchedTurnsTravelInFewerUpdates(t *testing.T) {
+	for turns, want := range map[int][2]int{1: {100, 100}, 600: {7, 12}} {
+		inNetwork(t, func(t *testing.T, _ *network, a, b, _ *live.Hub) {
+			var writers []*preview.Writer
+			var last *live.Reader
+			for i := range turns {
+				w, _ := a.Begin("s", 1, []string{fmt.Sprint(i)})
+				writers, last = append(writers, w), watch(b, fmt.Sprint(i))
+			}
+			pass(500 * time.Millisecond)
+			text, updates := "", 0
+			for i := range 120 {
+				for _, w := range writers {
+					if i < 100 {
+						w.Text("x ")
+					}
+				}
+				pass(20 * time.Millisecond)
+				news, _ := last.Next()
+				for _, e := range news {
+					text, updates = text+e.Text, updates+1
+				}
+			}
+			if text != strings.Repeat("x ", 100) || updates < want[0] || updates > want[1] {
+				t.Errorf("%d turns: %d updates with %q", turns, updates, text)
+			}
+		})
+	}
+}

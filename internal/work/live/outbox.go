@@ -8,8 +8,13 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
-// pace is the pause after a message to a node. What comes meanwhile travels together.
-const pace = 4 * time.Millisecond
+// The pause after a message to a node. What comes meanwhile travels together, and reaches each caller in one write. So the
+// pause grows with the number of mails that the last messages were about.
+const (
+	minPace    = 4 * time.Millisecond
+	pacePerKey = 500 * time.Microsecond
+	maxPace    = 250 * time.Millisecond
+)
 
 // outbox notes about which mail each node is to be sent something. A node gets one message at a time, so one that
 // does not answer delays no other.
@@ -48,10 +53,16 @@ func (o *outbox) run(ctx context.Context, send func(ctx context.Context, node st
 		}
 		for _, node := range o.claim() {
 			senders.Go(func() {
+				sent := 0 // keys since the last pause
 				for keys := o.take(node); len(keys) > 0; keys = o.take(node) {
-					if send(ctx, node, keys); len(keys) < maxKeys && !retry.Sleep(ctx, pace) {
+					send(ctx, node, keys)
+					if sent += len(keys); len(keys) == maxKeys {
+						continue
+					}
+					if !retry.Sleep(ctx, min(max(time.Duration(sent)*pacePerKey, minPace), maxPace)) {
 						return
 					}
+					sent = 0
 				}
 			})
 		}
