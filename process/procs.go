@@ -6,13 +6,14 @@ import (
 	"sync"
 )
 
-// syncingStreams is how many streams each turn writes to.
-const syncingStreams = 4
+// smallMachine is the number of processors from which one that waits for the disk is not missed.
+const smallMachine = 8
 
-// addSyncThreads raises GOMAXPROCS on a small machine, unless the operator has set it. A goroutine in a short fsync
-// keeps its scheduler slot, so the embedded broker's streams would hold them all while the cores are idle.
+// addSyncThreads raises GOMAXPROCS by one on a small machine, unless the operator has set it. A goroutine in a short fsync
+// keeps its scheduler slot, so the embedded broker's streams would hold them all while the cores are idle. Further slots
+// only take turns on the cores, which costs a busy node a fifth more processor time.
 var addSyncThreads = sync.OnceFunc(func() {
-	if procs := runtime.GOMAXPROCS(0); procs < 2*syncingStreams && os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(procs + syncingStreams)
+	if procs := runtime.GOMAXPROCS(0); procs < smallMachine && os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(procs + 1)
 	}
 })
