@@ -3,6 +3,7 @@ package broker_test
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -259,4 +260,27 @@ func contractMemoryForeign(t *testing.T, f fleet) {
 	wantErr(t, "over 12 foreign messages", err, events.ErrConflict)
 	_, err = r.Read(t.Context(), "ada", next)
 	wantErr(t, "over 12 foreign messages", err, events.ErrConflict)
+}
+
+// A copy is brought up to date however much has changed, and its rows can be listed.
+func contractMemoryChanges(t *testing.T, f fleet) {
+	r := newRemembering(t, f)
+	opened := r.open(0)
+	for _, n := range []int{3, 600} {
+		rows, err := r.Read(t.Context(), "ada", opened)
+		r.holds("before", rows, err)
+		from := opened
+		r.put(fmt.Sprint(n), texts(n)...)
+		mustAppend(t, r.stream(events.StreamMemories), foreign(r.subjects.MemoryRow("ada", note("fact 0"))))
+		mustAppend(t, r.stream(events.StreamMemories), write(r.subjects.MemoryRow("adam", note("x")), "", nil))
+		opened = r.open(r.open(opened))
+		changes, err := r.Changes(t.Context(), "ada", from, opened)
+		r.holds(fmt.Sprint(n, " changes"), merged(rows, changes), err)
+	}
+	if stored, err := r.Stored(t.Context(), "ada", opened); err != nil || !slices.Equal(stored, slices.Sorted(maps.Keys(r.want))) {
+		t.Errorf("%d rows are listed, want %d: %v", len(stored), len(r.want), err)
+	}
+	if _, err := r.Changes(t.Context(), "ada", opened, opened); !errors.Is(err, broker.ErrTooMuch) {
+		t.Errorf("a copy that is not older than the takeover: %v", err)
+	}
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/follow"
 )
 
 // maxSingly is how many messages After reads one by one.
@@ -37,6 +39,13 @@ func (m *Memories) Read(ctx context.Context, handle string, opened uint64) ([]ev
 	return bySeq(r.found), err
 }
 
+// Stored lists the subjects of the seat's rows, sorted, once the leader has the takeover at opened.
+func (m *Memories) Stored(ctx context.Context, handle string, opened uint64) ([]string, error) {
+	r := m.reading(handle)
+	r.opened = opened
+	return r.names(ctx)
+}
+
 // Warm is Read for a node that has not taken the memory over. The answer may be behind: After
 // completes it from upTo on, unless rows are dropped meanwhile.
 func (m *Memories) Warm(ctx context.Context, handle string) (rows []events.Message, upTo uint64, err error) {
@@ -49,9 +58,18 @@ func (m *Memories) Warm(ctx context.Context, handle string) (rows []events.Messa
 // After returns the events of the seat's memory behind from, up to upTo, in order, from the
 // leader. It fails with ErrTooMuch when there are so many that Read is faster.
 func (m *Memories) After(ctx context.Context, handle string, from, upTo uint64) ([]events.Message, error) {
+	msgs, err := m.walk(ctx, handle, from, upTo, maxSingly)
+	if err != nil {
+		return nil, err
+	}
+	return msgs, nil
+}
+
+// walk is After with another limit. With ErrTooMuch it returns the first of the events.
+func (m *Memories) walk(ctx context.Context, handle string, from, upTo uint64, limit int) ([]events.Message, error) {
 	var msgs []events.Message
 	subjects := m.store.Subjects()
-	for range maxSingly {
+	for range limit {
 		if from >= upTo {
 			return msgs, nil
 		}
@@ -65,6 +83,45 @@ func (m *Memories) After(ctx context.Context, handle string, from, upTo uint64) 
 			return nil, err
 		}
 		switch from = msg.Seq; {
+		case msg.Foreign():
+			m.passed(msg)
+		case msg.Subject != subjects.MemoryTenure(handle):
+			msgs = append(msgs, msg)
+		}
+	}
+	return msgs, ErrTooMuch
+}
+
+// Limits of Changes.
+const (
+	fewChanges    = 32              // that are read one by one, which spares the broker a consumer
+	maxChanges    = 64 << 20        // bytes
+	changesWithin = 2 * time.Second // for the next of them
+)
+
+// Changes is After up to the takeover at opened, also for the many events that a busy seat writes during a handoff. Those
+// come from a consumer, and count only if it delivers the takeover too. Otherwise the error is ErrTooMuch, as it is if the
+// stream was set back.
+func (m *Memories) Changes(ctx context.Context, handle string, from, opened uint64) ([]events.Message, error) {
+	if opened <= from {
+		return nil, ErrTooMuch
+	}
+	msgs, err := m.walk(ctx, handle, from, opened, fewChanges)
+	if !errors.Is(err, ErrTooMuch) {
+		return msgs, err
+	}
+	if len(msgs) > 0 {
+		from = msgs[len(msgs)-1].Seq
+	}
+	subjects, room := m.store.Subjects(), maxChanges
+	span := follow.Span{From: from + 1, To: opened, Filters: []string{subjects.Memory(handle)}, More: follow.Always, Patience: changesWithin, Name: events.StreamMemories}
+	for msg, err := range follow.Read(ctx, m.stream(), span) {
+		room -= len(msg.Data)
+		switch {
+		case err != nil || room < 0:
+			return nil, errors.Join(ErrTooMuch, err)
+		case msg.Seq == opened:
+			return msgs, nil
 		case msg.Foreign():
 			m.passed(msg)
 		case msg.Subject != subjects.MemoryTenure(handle):

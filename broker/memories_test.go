@@ -2,6 +2,7 @@ package broker_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -87,6 +88,21 @@ func TestMemoryReplicaStaysBehind(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 			wantErr(t, name+" with a deadline", read(ctx), events.ErrUnavailable)
 			cancel()
+		}
+	})
+}
+
+// TestChangesNeedTheTakeover: without it, nothing says that the consumer has delivered all.
+func TestChangesNeedTheTakeover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRemembering(t, memoryFleet(t))
+		r.put("1", texts(300)...)
+		other := mustAppend(t, r.stream(events.StreamMemories), write(r.subjects.MemoryTenure("adam"), "", nil))
+		for _, name := range []string{"the stream ends", "it goes on"} {
+			if got, err := r.Changes(t.Context(), "ada", 0, other); !errors.Is(err, broker.ErrTooMuch) {
+				t.Errorf("%s: got %d changes, %v", name, len(got), err)
+			}
+			r.put("2", "later")
 		}
 	})
 }

@@ -150,6 +150,12 @@ func (s *Seat) Indexed() bool { return s.index != nil }
 // Index makes the index that the first Recall would make.
 func (s *Seat) Index() { s.words() }
 
+// Prepare makes all that a seat's first turn would make: the index, and the lookup of rows.
+func (s *Seat) Prepare() {
+	s.words()
+	s.listRows()
+}
+
 // Adopt takes over the index of a copy that was made of the seat a while ago. The copy is of no use then.
 func (s *Seat) Adopt(c *Seat) {
 	if s.index != nil {

@@ -72,15 +72,20 @@ func deskWith(t *testing.T, f *seattest.Fleet, node string, e *openai.Embeddings
 // up claims the seat from whoever had it and brings its memory up.
 func (d *desk) up() *desk {
 	d.t.Helper()
+	if err := d.tryUp(); err != nil {
+		d.t.Fatal(err)
+	}
+	return d
+}
+
+func (d *desk) tryUp() error {
+	d.t.Helper()
 	old := func(uint64) (time.Duration, bool) { return time.Hour, true }
 	var err error
 	if d.tenure, err = d.shell.Claim(d.t.Context(), events.SeatLease("dev"), commands.Claim{TTL: time.Minute, Protocol: 4}, old); err != nil {
 		d.t.Fatal(err)
 	}
-	if err := d.Up(d.t.Context(), part.Held{Tenure: d.tenure}); err != nil {
-		d.t.Fatal(err)
-	}
-	return d
+	return d.Up(d.t.Context(), part.Held{Tenure: d.tenure})
 }
 
 func (d *desk) down(mode part.Mode) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -51,13 +50,6 @@ func (r *jobRows) put(j events.JobRecorded, seq uint64) {
 	}
 	r.at[j.Key] = seq
 	r.set(all)
-}
-
-// hasJobs reports whether any of a seat's rows is a job. Jobs are dropped without a trace, so an old copy of
-// them cannot be brought up to date.
-func (m *Memories) hasJobs(handle string, rows []events.Message) bool {
-	prefix := m.Subjects.Job(handle, "")
-	return slices.ContainsFunc(rows, func(row events.Message) bool { return strings.HasPrefix(row.Subject, prefix) })
 }
 
 // Jobs returns the job records of a seat that this node holds. The caller must not change them.

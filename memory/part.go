@@ -1,6 +1,7 @@
 // Package memory keeps what each seat remembers on the node that holds it. Read it in this order:
 //
 //   - part.go, openings.go and preload.go: the memory comes up with the seat, whole, and ends with its tenure.
+//   - warm.go: it is prepared on the node to which the seat is handed.
 //   - unreadable.go: rows that cannot be decoded.
 //   - swapped.go: the stream of memories was restored or recreated alone.
 //   - seat.go, write.go and group.go: one seat's memory, and how it changes.
@@ -18,10 +19,8 @@ package memory
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
@@ -110,37 +109,6 @@ func New(d Deps) *Memories {
 // Name implements part.Part.
 func (m *Memories) Name() string { return "memory" }
 
-// copied has a seat's rows as they were at a position.
-type copied struct {
-	rows []events.Message
-	upTo uint64
-}
-
-// Warm implements part.Part. It only reads: a write would fence the source, which still changes rows.
-func (m *Memories) Warm(ctx context.Context, handle string) error {
-	m.mu.Lock()
-	erasures := m.erasures
-	m.mu.Unlock()
-	rows, upTo, err := m.Rows.Warm(ctx, handle)
-	if err != nil {
-		return err
-	}
-	c := &copied{rows, upTo}
-	m.mu.Lock()
-	if m.erasures == erasures {
-		m.warm[handle] = c
-	}
-	m.mu.Unlock()
-	context.AfterFunc(ctx, func() {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if m.warm[handle] == c {
-			delete(m.warm, handle)
-		}
-	})
-	return nil
-}
-
 // Up implements part.Part. It takes the memory over, which fences the previous holder, and then reads
 // all rows. An error refuses the seat: no turn begins with half a memory.
 func (m *Memories) Up(ctx context.Context, held part.Held) error {
@@ -151,7 +119,7 @@ func (m *Memories) Up(ctx context.Context, held part.Held) error {
 		return err
 	}
 	if !s.fence.First && time.Since(t.read) > preloadFresh {
-		if t.rows, err = m.read(ctx, handle, s.fence.Opened); err != nil {
+		if t.rows, err = m.read(ctx, s); err != nil {
 			return fmt.Errorf("read what %s remembers: %w", handle, err)
 		}
 	}
@@ -167,27 +135,6 @@ func (m *Memories) Up(ctx context.Context, held part.Held) error {
 		s.finishForgetting()
 	})
 	return nil
-}
-
-// read returns the seat's rows as of its takeover, from the prepared copy if there is one.
-func (m *Memories) read(ctx context.Context, handle string, opened uint64) ([]events.Message, error) {
-	m.mu.Lock()
-	warm := m.warm[handle]
-	delete(m.warm, handle)
-	m.mu.Unlock()
-	if warm == nil || m.hasJobs(handle, warm.rows) {
-		return m.Rows.Read(ctx, handle, opened)
-	}
-	since, err := m.Rows.After(ctx, handle, warm.upTo, opened)
-	if errors.Is(err, broker.ErrTooMuch) || trimmed(since, m.Subjects.MemoryTrim(handle)) {
-		return m.Rows.Read(ctx, handle, opened)
-	}
-	return append(warm.rows, since...), err
-}
-
-// trimmed reports whether rows were dropped that a copy from before still has.
-func trimmed(since []events.Message, subject string) bool {
-	return slices.ContainsFunc(since, func(m events.Message) bool { return m.Subject == subject })
 }
 
 // flushFor bounds how long a release waits for what is not written yet.
