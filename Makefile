@@ -32,6 +32,8 @@ BENCHTIME     ?= 1s
 BENCH_OUT     ?= docs/bench
 NODES         ?= 100
 SEATS         ?= 10000
+COMMA         := ,
+STORED        ?= $(if $(SHORT),300$(COMMA)600,3000$(COMMA)10000$(COMMA)100000)
 
 # Seconds after the start of `make ci` by which each stage has ended; what one does not
 # use, the next ones have. They leave room for a busy machine with empty caches.
@@ -296,6 +298,17 @@ bench-conversations: .cache/restate/node_modules ## one role with many conversat
 	go build -o $(BIN)/bench-conversations ./bench/conversations
 	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-conversations -restate $(CURDIR)/.cache/restate/node_modules \
 		$(if $(SHORT),-short,-out $(BENCH_OUT)/conversations.json) $(if $(ONLY),-only $(ONLY))
+
+SUPPORT = go list -deps ./cmd/node >/dev/null && go build -o $(BIN)/bench-support ./bench/support && \
+	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-support
+
+.PHONY: bench-support
+bench-support: .cache/restate/node_modules ## a model that streams and calls a tool, beside Restate, into docs/bench/support.json (Node.js 22, iproute2); ONLY=200-3s,1000-3s chooses
+	$(SUPPORT) -restate $(CURDIR)/.cache/restate/node_modules $(if $(SHORT),-short,-out $(BENCH_OUT)/support.json) $(if $(ONLY),-only $(ONLY)) $(ARGS)
+
+.PHONY: bench-stored
+bench-stored: ## that work, a restart and a move, after 3,000, 10,000 and 100,000 customers, into docs/bench/stored.json (iproute2); ARGS='-seeds DIR' keeps their data
+	$(SUPPORT) -stored $(STORED) $(if $(SHORT),-short,-rounds 3 -out $(BENCH_OUT)/stored.json) $(ARGS)
 
 FAILOVER = -tenure $(CURDIR)/bin/tenure $(ARGS)
 

@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,9 +26,11 @@ type Workload struct {
 // String is the workload's part in the names of figures, such as 100-1s.
 func (w Workload) String() string { return fmt.Sprintf("%d-%v", w.Conversations, w.Wait) }
 
-// A System serves conversations with a JavaScript handler in one process, which waits as long as a message says.
+// A System serves conversations.
 type System struct {
 	Name string
+	// Variant marks a copy of the first system with a feature switched on. Its ratios have the first system below the line.
+	Variant bool
 	// Start starts that many servers on an empty folder, and returns when they take messages.
 	Start func(ctx context.Context, dir string, servers int) (*Serving, error)
 }
@@ -40,10 +43,17 @@ type Serving struct {
 	Profile   func(name string) (stop func() error)
 	Processes []int                // with their descendants, all of the system
 	Stop      func() (logs string) // that may explain a failure
+
+	sent atomic.Int64 // messages that were answered
 }
 
 // Comparison says how systems are measured.
 type Comparison struct {
+	Name string // that figures begin with; "" is conversations
+	// Message returns the n-th message from the i-th of a workload's senders. If it is nil, each has one conversation, and
+	// tells the handler how long to wait.
+	Message func(w Workload, i, n int) (conversation, body string)
+
 	Servers    int
 	Workloads  []Workload // run in this order on the same servers, so memory is telling only while they grow
 	Rounds     int
@@ -57,9 +67,11 @@ const (
 	addedP99 = "added-p99"
 	memory   = "memory"
 	cpu      = "cpu"
+	harness  = "harness" // the processor time of this process, which has the senders and any mocks
+	disk     = "disk"    // of all messages so far
 )
 
-var units = [][2]string{{rate, "messages/s"}, {addedP50, "ms"}, {addedP99, "ms"}, {memory, "MB"}, {cpu, "ms/message"}}
+var units = [][2]string{{rate, "messages/s"}, {addedP50, "ms"}, {addedP99, "ms"}, {memory, "MB"}, {cpu, "ms/message"}, {harness, "ms/message"}, {disk, "kB/message"}}
 
 // Run measures the systems in turn, each round on empty data and in the reverse order of the last. The ratios are of the
 // first system over each other one, and over the ideal rate.
@@ -81,7 +93,11 @@ func (c Comparison) Run(ctx context.Context, systems ...System) ([]measure.Figur
 				figures = append(figures, rates.Figures("", u[1], measure.Contender{Name: prefix + s.Name + "/" + u[0]})...)
 			}
 			for _, s := range systems[1:] {
-				figures = append(figures, rates.Ratio(prefix+first+"-over-"+s.Name+"/"+u[0], prefix+first+"/"+u[0], prefix+s.Name+"/"+u[0], 0))
+				a, b := first, s.Name
+				if s.Variant {
+					a, b = b, a
+				}
+				figures = append(figures, rates.Ratio(prefix+a+"-over-"+b+"/"+u[0], prefix+a+"/"+u[0], prefix+b+"/"+u[0], 0))
 			}
 		}
 		if w.Wait > 0 {
@@ -93,7 +109,7 @@ func (c Comparison) Run(ctx context.Context, systems ...System) ([]measure.Figur
 }
 
 func (c Comparison) prefix(w Workload) string {
-	return fmt.Sprintf("conversations/R%d/%v/", c.Servers, w)
+	return fmt.Sprintf("%s/R%d/%v/", cmp.Or(c.Name, "conversations"), c.Servers, w)
 }
 
 // round adds one value of each figure of a system to rates.
@@ -112,11 +128,13 @@ func (c Comparison) round(ctx context.Context, s System, rates measure.Rates) (e
 			err = fmt.Errorf("%w\n%s", err, logs)
 		}
 	}()
+	empty := sizeOf(dir)
 	for _, w := range c.Workloads {
 		found, err := c.measure(ctx, serving, w)
 		if err != nil {
 			return fmt.Errorf("%v: %w", w, err)
 		}
+		found[disk] = float64(sizeOf(dir)-empty) / 1000 / float64(serving.sent.Load())
 		for what, value := range found {
 			name := c.prefix(w) + s.Name + "/" + what
 			rates[name] = append(rates[name], value)
@@ -182,6 +200,7 @@ func (c Comparison) measure(ctx context.Context, s *Serving, w Workload) (map[st
 		addedP99: milliseconds(measure.Percentile(added, 99)),
 		memory:   float64(used.memory) / (1 << 20),
 		cpu:      milliseconds(used.cpu) / messages,
+		harness:  milliseconds(used.own) / messages,
 	}, nil
 }
 
@@ -194,12 +213,17 @@ func (c Comparison) converse(ctx context.Context, s *Serving, w Workload, i int,
 	if err := pause(ctx, w.Wait*time.Duration(i)/time.Duration(w.Conversations)); err != nil {
 		return err
 	}
-	conversation, body := fmt.Sprintf("c-%v-%d", w, i), fmt.Sprintf(`{"text":"hello","wait":%d}`, w.Wait.Milliseconds())
+	message := c.Message
+	if message == nil {
+		message = waiting
+	}
 	for n := 0; !f.over.Load(); n++ {
+		conversation, body := message(w, i, n)
 		sent := time.Now()
 		if err := s.Send(ctx, i%c.Servers, conversation, fmt.Sprintf("%s-%d", conversation, n), body); err != nil {
 			return err
 		}
+		s.sent.Add(1)
 		e := exchange{sent, time.Now()}
 		if begun(); f.measured.Load() {
 			ended()
@@ -211,6 +235,10 @@ func (c Comparison) converse(ctx context.Context, s *Serving, w Workload, i int,
 	return nil
 }
 
+func waiting(w Workload, i, _ int) (conversation, body string) {
+	return fmt.Sprintf("c-%v-%d", w, i), fmt.Sprintf(`{"text":"hello","wait":%d}`, w.Wait.Milliseconds())
+}
+
 // watch returns the processor time that the system takes until then, and its memory at that time.
 func (s *Serving) watch(ctx context.Context, name string, until time.Time) (usage, error) {
 	stop := func() error { return nil }
@@ -220,9 +248,12 @@ func (s *Serving) watch(ctx context.Context, name string, until time.Time) (usag
 	before, errBefore := usageOf(s.Processes)
 	interrupted := pause(ctx, time.Until(until))
 	after, errAfter := usageOf(s.Processes)
-	after.cpu -= before.cpu
+	after.cpu, after.own = after.cpu-before.cpu, after.own-before.own
 	return after, errors.Join(errBefore, interrupted, errAfter, stop())
 }
+
+// readyID begins the ids of the messages that ready sends.
+const readyID = "ready-"
 
 // ready sends messages without a wait through every server, until each is answered. They are enough to reach every
 // partition of a system that has some.
@@ -233,7 +264,7 @@ func (s *Serving) ready(ctx context.Context, servers int) error {
 	g.SetLimit(16)
 	for i := range 200 {
 		g.Go(func() error {
-			id := fmt.Sprint("ready-", i)
+			id := fmt.Sprint(readyID, i)
 			return poll.For(ctx, peerUpWithin, 10*lookEvery, func() error {
 				return s.Send(ctx, i%servers, id, id, `{"text":"hello","wait":0}`)
 			})

@@ -28,8 +28,9 @@ func Build(ctx context.Context, dir string) (program string, err error) {
 // node is one process.
 type node struct {
 	*launcher.Process
-	api *client.Client
-	dir string // its data, where its token is
+	api   *client.Client
+	dir   string // its data, where its token is
+	began time.Time
 }
 
 // company is a company of that many seats.
@@ -61,12 +62,12 @@ func start(ctx context.Context, program, dataDir string, flags ...string) (*node
 	if err != nil {
 		return nil, err
 	}
-	return &node{Process: p, api: api, dir: dataDir}, nil
+	return &node{Process: p, api: api, dir: dataDir, began: time.Now()}, nil
 }
 
 // stop tells the process to stop and waits until it has.
 func (n *node) stop() error {
-	if err := n.Signal(syscall.SIGTERM); err != nil {
+	if err := n.Stop(syscall.SIGTERM, upWithin); !n.Ended() {
 		return err
 	}
 	return n.Err()

@@ -1,7 +1,9 @@
 package nodes
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -35,13 +37,20 @@ metadata-client.addresses = [%s]
 
 // RestateObjects is Restate with a virtual object for each conversation. modules is as for Restate.
 func RestateObjects(modules string) System {
+	return RestateHandler(modules, func() (string, error) { return restateWaiting, nil }, "")
+}
+
+// RestateHandler is RestateObjects with other JavaScript. That must serve the handler turn of the object conversation at
+// the address in its first argument, and each of its results must have lastWord.
+func RestateHandler(modules string, source func() (string, error), lastWord string) System {
 	return System{Name: "restate", Start: func(ctx context.Context, dir string, servers int) (*Serving, error) {
+		script, errScript := source()
 		addrs, err := launcher.FreeAddrs(ctx, 3*servers+1)
-		if err != nil {
+		if err := errors.Join(errScript, err); err != nil {
 			return nil, err
 		}
 		admin, ingress, fabric, service := addrs[:servers], addrs[servers:2*servers], addrs[2*servers:3*servers], addrs[3*servers]
-		handler := Command(ctx, "node", "-e", restateWaiting, service)
+		handler := Command(ctx, "node", "-e", script, service)
 		handler.Env = append(os.Environ(), "NODE_PATH="+modules, "RESTATE_LOGGING=ERROR")
 		commands, members := []*exec.Cmd{handler}, ""
 		for _, addr := range fabric {
@@ -60,7 +69,11 @@ func RestateObjects(modules string) System {
 		}
 		client := manyCallers()
 		s := &Serving{Send: func(ctx context.Context, server int, conversation, id, body string) error {
-			return post(ctx, client, ingress[server]+"/conversation/"+conversation+"/turn", id, body)
+			result, err := roundTrip(ctx, client, "http://"+ingress[server]+"/conversation/"+conversation+"/turn", "", id, body)
+			if err == nil && !bytes.Contains(result, []byte(lastWord)) {
+				err = fmt.Errorf("message %s got no whole reply: %s", id, result)
+			}
+			return err
 		}}
 		s.Stop = func() string {
 			client.CloseIdleConnections()

@@ -3,18 +3,21 @@ package nodes
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
 // usage is what processes have taken.
 type usage struct {
 	cpu    time.Duration
-	memory int // bytes of proportional set size, which counts shared pages once
+	own    time.Duration // the processor time of this process
+	memory int           // bytes of proportional set size, which counts shared pages once
 }
 
 // clockTick is the unit of times in /proc, the same on every Linux.
@@ -42,6 +45,7 @@ func usageOf(roots []int) (sum usage, err error) {
 		}
 		children[parent], took[pid] = append(children[parent], pid), time.Duration(user+system)*clockTick
 	}
+	sum.own = took[os.Getpid()]
 	for left := slices.Clone(roots); len(left) > 0; left = append(left[1:], children[left[0]]...) {
 		size, err := proportionalSize(left[0])
 		if err != nil {
@@ -64,4 +68,15 @@ func proportionalSize(pid int) (int, error) {
 		}
 	}
 	return 0, fmt.Errorf("process %d ended while it was measured", pid)
+}
+
+// sizeOf returns the bytes of the files in a folder, without holes and without room that is only reserved.
+func sizeOf(dir string) (bytes int64) {
+	_ = filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error {
+		if err == nil { // else the file has just been removed
+			bytes += min(info.Size(), info.Sys().(*syscall.Stat_t).Blocks*512)
+		}
+		return nil
+	})
+	return bytes
 }

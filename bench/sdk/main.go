@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
 
@@ -19,14 +18,13 @@ import (
 	"github.com/seat-tenure/tenure/bench/nodes"
 )
 
-const goal = 0.9 // of the ideal rate
-
-var (
-	program = flag.String("tenure", "", "absolute path of the program to measure; empty builds the checkout")
-	rounds  = flag.Int("rounds", 3, "how often a node is started and measured")
-)
+var suite = nodes.Suite{
+	Comparison: nodes.Comparison{Workloads: []nodes.Workload{{Conversations: 200, Wait: time.Second}}, Rounds: 3, Warm: 2 * time.Second, Slot: 4 * time.Second},
+	Goals:      map[string]measure.Figure{"-over-ideal/rate": {Goal: 0.9}},
+}
 
 func main() {
+	suite.Flags(flag.CommandLine)
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -45,30 +43,9 @@ func run(ctx context.Context) error {
 	if _, err := os.Stat(agent); err != nil {
 		return fmt.Errorf("run this from the root of the checkout: %w", err)
 	}
-	dir, err := os.MkdirTemp("", "tenure-bench-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	if *program == "" {
-		if *program, err = nodes.Build(ctx, dir); err != nil {
-			return err
-		}
-	}
-	c := nodes.Comparison{
-		Servers: 1, Workloads: []nodes.Workload{{Conversations: 200, Wait: time.Second}},
-		Rounds: max(*rounds, 1), Warm: 2 * time.Second, Slot: 4 * time.Second,
-	}
 	handler := []string{"env", "PYTHONPATH=" + filepath.Join(root, "sdk/python/src"), "python3", "-B", agent}
-	figures, err := c.Run(ctx, nodes.MultiplexedHandler("python", *program, "", handler))
-	if err != nil {
-		return err
-	}
-	for i, f := range figures {
-		if strings.HasSuffix(f.Name, "-over-ideal/rate") {
-			figures[i].Goal = goal
-		}
-	}
-	fmt.Fprint(os.Stdout, measure.Text(figures))
-	return nil
+	return suite.Single(ctx, func(c nodes.Comparison, program, profiles string) ([]measure.Figure, error) {
+		c.Servers = max(c.Servers, 1)
+		return c.Run(ctx, nodes.MultiplexedHandler("python", program, profiles, handler))
+	})
 }
