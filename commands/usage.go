@@ -14,7 +14,9 @@ func (s *Shell) RecordUsage(ctx context.Context, records ...events.Event) (posit
 		if ws[i], err = s.write(s.meta(), e, nil); err != nil {
 			return 0, err
 		}
-		ws[i].Separable = true
+		// A session's total is the one that was stored last, so its charges must keep their order.
+		charge, is := e.(events.UsageCharged)
+		ws[i].Separable = is && charge.Session == ""
 	}
 	var r events.Receipt
 	if len(ws) == 1 {
