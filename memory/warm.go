@@ -22,12 +22,12 @@ const (
 // copied is a seat's memory as it was at a position.
 type copied struct {
 	knows knowledge.Seat
-	rest  []events.Message // that knows does not have, such as jobs, vectors and rows that cannot be decoded
+	rest  []events.Message // that knows does not have, such as jobs and vectors
 	upTo  uint64
 }
 
 // Warm implements part.Part. It only reads: a write would fence the source, which still changes rows. It also folds and
-// indexes the rows, so that the seat's downtime does not grow with them.
+// indexes the rows, so that the seat's downtime grows little with them.
 func (m *Memories) Warm(ctx context.Context, handle string) error {
 	began := time.Now()
 	m.mu.Lock()
@@ -45,8 +45,10 @@ func (m *Memories) Warm(ctx context.Context, handle string) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if time.Since(began) > foldFor || !m.fold(&c.knows, handle, row) {
+		if _, kind := m.rowAt(handle, row.Subject); kind == events.KindVector || time.Since(began) > foldFor { // as in seat.hydrate
 			c.rest = append(c.rest, row)
+		} else if !c.fold(m.Subjects, row) {
+			return nil // that row may be replaced or dropped until the takeover, so Up reads everything
 		}
 	}
 	m.mu.Lock()
@@ -64,19 +66,16 @@ func (m *Memories) Warm(ctx context.Context, handle string) error {
 	return nil
 }
 
-// fold applies a row to k if it is what the seat knows. Vectors are left for later, as in seat.hydrate.
-func (m *Memories) fold(k *knowledge.Seat, handle string, row events.Message) bool {
-	if _, kind := m.rowAt(handle, row.Subject); kind == events.KindVector {
-		return false
-	}
-	r, _ := events.Decode(m.Subjects, row) // seat.hydrate reports the error
+// fold takes in a row, and reports whether it could be decoded.
+func (c *copied) fold(subjects events.Subjects, row events.Message) bool {
+	r, err := events.Decode(subjects, row)
 	switch r.Event.(type) {
 	case events.MemoryEvent, events.MemoryTrimmed:
-		k.Apply(r)
-		return true
+		c.knows.Apply(r)
 	default:
-		return false
+		c.rest = append(c.rest, row)
 	}
+	return err == nil
 }
 
 // read returns the rows that s lacks as of its takeover. If there is a prepared copy, s gets that first. Nothing else uses s yet.
@@ -96,7 +95,7 @@ func (m *Memories) read(ctx context.Context, s *seat) ([]events.Message, error) 
 	if err != nil {
 		return nil, err
 	}
-	// No event says that a row was dropped, so the list of the rows has to.
+	// No event says that a row was dropped, so compare the copy with the list of stored rows.
 	stored, err := m.Rows.Stored(ctx, handle, opened)
 	if err != nil {
 		return nil, err

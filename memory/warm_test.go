@@ -3,12 +3,14 @@ package memory_test
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
+	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
@@ -117,19 +119,49 @@ func TestPreparedCopyIsUsed(t *testing.T) {
 	})
 }
 
-func TestPreparedCopyKeepsARefusal(t *testing.T) {
+func TestUnreadableRowIsJudgedAtTheTakeover(t *testing.T) {
+	t.Parallel()
+	for _, replaced := range []bool{false, true} {
+		play(t, func(t *testing.T, f *seattest.Fleet) {
+			a, b := deskOf(t, f, "a").up(), deskOf(t, f, "b")
+			a.says("remember", args(`{"text":%q}`, friday), `"stored"`)
+			stream, subject := a.conn.Stream(events.StreamMemories), f.Subjects.MemoryRow("dev", note(friday))
+			readable, errRead := stream.Last(t.Context(), subject)
+			newer := events.Write{Subject: subject, Header: events.Header{events.HeaderType: {"of_a_newer_build"}, events.HeaderVersion: {"1"}}, Data: []byte("{}")}
+			_, err := stream.Append(t.Context(), newer)
+			err = errors.Join(errRead, err, b.Warm(t.Context(), "dev"))
+			if err == nil && replaced {
+				_, err = stream.Append(t.Context(), events.Write{Subject: subject, Header: readable.Header, Data: readable.Data})
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := b.tryUp(); (err == nil) != replaced || err != nil && !strings.Contains(err.Error(), "a newer build") {
+				t.Errorf("replaced: %t; the seat comes up with %v", replaced, err)
+			}
+		})
+	}
+}
+
+// After a pass has merged turns and dropped them, the prepared copy answers as a whole read does.
+func TestPreparedCopyFollowsALearningPass(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		a, b := deskOf(t, f, "a").up(), deskOf(t, f, "b")
-		newer := events.Write{Subject: f.Subjects.MemoryRow("dev", note(friday)), Header: events.Header{}, Data: []byte("{}")}
-		newer.Header.Set(events.HeaderType, "of_a_newer_build")
-		newer.Header.Set(events.HeaderVersion, "1")
-		_, err := a.conn.Stream(events.StreamMemories).Append(t.Context(), newer)
-		if err := errors.Join(err, b.Warm(t.Context(), "dev")); err != nil {
+		a.turns(0, 501)
+		f.Advance(31 * 24 * time.Hour)
+		if err := b.Warm(t.Context(), "dev"); err != nil {
 			t.Fatal(err)
 		}
-		if err := b.tryUp(); err == nil || !strings.Contains(err.Error(), "a newer build") {
-			t.Errorf("the seat comes up with %v", err)
+		a.learns()
+		f.Advance(31 * 24 * time.Hour)
+		a.learns()
+		a.down(part.Voluntary)
+		all := knowledge.Inquiry{Want: knowledge.WantRows}
+		copied := b.up().asks(all)
+		whole := deskOf(t, f, "c").up().asks(all)
+		if whole.Total == 0 || whole.Total >= 501 || copied.Total != whole.Total || !reflect.DeepEqual(copied.Rows, whole.Rows) {
+			t.Errorf("the copy has %d rows, and the log %d", copied.Total, whole.Total)
 		}
 	})
 }
