@@ -18,8 +18,8 @@ type pieceReader struct {
 	text    []byte
 	delta   object
 
-	from, to int    // bytes of the event that are its joinable text; to is 0 if it has none, or a second text
-	last     [2]int // bytes of the string that was read last
+	from, to int    // offsets of the event's joinable text; to is 0 if it has none, or a second text
+	last     [2]int // offsets of the string that was read last
 }
 
 var pieceReaders = sync.Pool{New: func() any { return &pieceReader{delta: object{}} }}

@@ -25,7 +25,7 @@ import (
 type Tool struct {
 	Name string
 	Does string // what it does, for the agent
-	Args any    // JSON schema of its arguments
+	Args any    // JSON schema of its arguments; replace it to change it, since turns share it
 	// Outside: a call may have effects beyond this turn that a re-run would repeat, the
 	// open-world annotation of rule B2. A tool without it proves nothing.
 	Outside bool
@@ -121,17 +121,6 @@ func New[A any](name, does string, outside bool, call func(ctx context.Context, 
 		}
 		return call(ctx, c, args)
 	}}
-}
-
-// SharesSchema reports whether Args is a pointer or a map that nobody changes: New has made it, or a server has sent it.
-func (t Tool) SharesSchema() bool {
-	switch t.Args.(type) {
-	case *jsonschema.Schema:
-		return t.call != nil
-	case map[string]any:
-		return t.Hints != nil
-	}
-	return false
 }
 
 // OfServer returns t with what does its calls: a tool of an MCP server, which reads its arguments itself.

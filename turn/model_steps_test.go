@@ -17,13 +17,13 @@ import (
 	"github.com/seat-tenure/tenure/turn"
 )
 
-// slowSteps takes a second to store steps, and counts them.
+// slowSteps takes a while to store steps, and counts them.
 type slowSteps struct{ stored atomic.Int32 }
 
 func (*slowSteps) TurnWrite(events.Event) (events.Write, error) { return events.Write{}, nil }
 
 func (s *slowSteps) AppendTurns(context.Context, []events.Write) error {
-	<-time.After(time.Second)
+	<-time.After(10 * time.Millisecond)
 	s.stored.Add(1)
 	return nil
 }

@@ -40,7 +40,7 @@ type encodedSchema struct {
 // parametersOf returns a tool's schema as endpoints take it.
 func parametersOf(t tool.Tool) any {
 	schema, v := t.Args, reflect.ValueOf(t.Args)
-	shared := t.SharesSchema()
+	shared := v.Kind() == reflect.Pointer || v.Kind() == reflect.Map && t.Hints != nil // as tool.New and servers make them
 	var address schemaAddress
 	if shared {
 		address = schemaAddress{v.Type(), v.Pointer()}

@@ -23,7 +23,7 @@ type Suite struct {
 	short                                 bool
 }
 
-// Flags defines the suite's flags. Rounds, Slot and Warm are the defaults of theirs.
+// Flags defines the suite's flags. The values of Rounds, Slot and Warm become their flags' defaults.
 func (s *Suite) Flags(f *flag.FlagSet) {
 	f.StringVar(&s.restate, "restate", "", "absolute path of node_modules with Restate's server and SDK; empty leaves Restate out")
 	f.StringVar(&s.program, "tenure", "", "absolute path of the program to measure; empty builds the checkout")

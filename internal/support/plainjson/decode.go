@@ -9,7 +9,7 @@ import (
 
 // Unmarshal is json.Unmarshal in less than half the time, for what every turn decodes. It uses the decoder that Go 1.27
 // has in package json. If that fails, package json decodes the data, so errors keep their types and their words.
-// v must have no json.Number, which that decoder takes for a string. It also accepts escapes within a time.
+// v must have no json.Number, which that decoder takes for a string. Unlike package json, Unmarshal accepts escapes within a time.
 func Unmarshal(data []byte, v any) error {
 	if jsonv1.Unmarshal(data, v) == nil {
 		return nil
