@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"reflect"
 
+	"github.com/google/jsonschema-go/jsonschema"
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/seat-tenure/tenure/openai"
@@ -40,7 +41,8 @@ type encodedSchema struct {
 // parametersOf returns a tool's schema as endpoints take it.
 func parametersOf(t tool.Tool) any {
 	schema, v := t.Args, reflect.ValueOf(t.Args)
-	shared := v.Kind() == reflect.Pointer || v.Kind() == reflect.Map && t.Hints != nil // as tool.New and servers make them
+	_, generated := schema.(*jsonschema.Schema)
+	shared := generated || v.Kind() == reflect.Map && t.Hints != nil // as tool.New and servers make them
 	var address schemaAddress
 	if shared {
 		address = schemaAddress{v.Type(), v.Pointer()}

@@ -34,7 +34,7 @@ func TestAModelGetsTheSchemaThatAToolHasNow(t *testing.T) {
 			runtime.GC()
 		}
 		own["title"] = i
-		for _, one := range []tool.Tool{{Args: own}, {Hints: json.RawMessage("{}"), Args: maps.Clone(own)}} {
+		for _, one := range []tool.Tool{{Args: own}, {Args: &own}, {Hints: json.RawMessage("{}"), Args: maps.Clone(own)}} {
 			if got, want := string(parameters(one)), fmt.Sprintf(`{"properties":{},"title":%d,"type":"object"}`, i); got != want {
 				t.Fatalf("got %s, want %s", got, want)
 			}

@@ -321,7 +321,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/yuin/goldmark", []string{"internal/channel/email"}, nil, "only e-mail is sent as HTML"},
 	{"go.opentelemetry.io/", []string{"internal/support/tracing"}, []string{"turn", "process", "internal/cli"}, "what a span records is decided in one place"},
 	{"google.golang.org/protobuf", nil, []string{"internal/cli"}, "tests read the spans that nodes export"},
-	{"github.com/google/jsonschema-go", []string{"tool"}, []string{"company", "internal/api/companyschema"}, "what a tool's arguments may be is read off their type, once"},
+	{"github.com/google/jsonschema-go", []string{"turn", "tool"}, []string{"company", "internal/api/companyschema"}, "what a tool's arguments may be is read off their type, once"},
 	{"github.com/google/uuid", append([]string{"company"}, shell...), nil, "ids are minted at the edge and travel inside commands; company/ derives an agent's from its name (G1)"},
 	{"github.com/klauspost/compress", []string{"broker", "badgerstore", "cmd", "internal/cli", "bench", "internal/agent/session"}, nil, "compression belongs to what stores or ships"},
 	{"golang.org/x/sync", shell, nil, "goroutines belong to the shell"},
