@@ -127,9 +127,8 @@ func TestUnreadableRowIsJudgedAtTheTakeover(t *testing.T) {
 			a.says("remember", args(`{"text":%q}`, friday), `"stored"`)
 			stream, subject := a.conn.Stream(events.StreamMemories), f.Subjects.MemoryRow("dev", note(friday))
 			readable, errRead := stream.Last(t.Context(), subject)
-			newer := events.Write{Subject: subject, Header: events.Header{events.HeaderType: {"of_a_newer_build"}, events.HeaderVersion: {"1"}}, Data: []byte("{}")}
-			_, err := stream.Append(t.Context(), newer)
-			err = errors.Join(errRead, err, b.Warm(t.Context(), "dev"))
+			spoil(t, f, strings.TrimPrefix(subject, seattest.Prefix+".memories.dev."), "of_a_newer_build", "1")
+			err := errors.Join(errRead, b.Warm(t.Context(), "dev"))
 			if err == nil && replaced {
 				_, err = stream.Append(t.Context(), events.Write{Subject: subject, Header: readable.Header, Data: readable.Data})
 			}
@@ -157,11 +156,12 @@ func TestPreparedCopyFollowsALearningPass(t *testing.T) {
 		f.Advance(31 * 24 * time.Hour)
 		a.learns()
 		a.down(part.Voluntary)
+		b.conn.Faults.Replicas(make([]uint64, 1000)...) // so that only the copy can bring the seat up
 		all := knowledge.Inquiry{Want: knowledge.WantRows}
 		copied := b.up().asks(all)
 		whole := deskOf(t, f, "c").up().asks(all)
-		if whole.Total == 0 || whole.Total >= 501 || copied.Total != whole.Total || !reflect.DeepEqual(copied.Rows, whole.Rows) {
-			t.Errorf("the copy has %d rows, and the log %d", copied.Total, whole.Total)
+		if whole.Total == 0 || episodes(t, f) >= 501 || copied.Total != whole.Total || !reflect.DeepEqual(copied.Rows, whole.Rows) {
+			t.Errorf("the copy has %d rows, and the log %d, with %d episodes", copied.Total, whole.Total, episodes(t, f))
 		}
 	})
 }
