@@ -38,7 +38,7 @@ func (c *Conn) expect() (_ *listener, inbox string, _ error) {
 	return &listener{messages: messages, closed: c.closed, stop: func() { r.forget(token) }}, r.prefix + token, nil
 }
 
-// deliver drops what nobody waits for, or has room for. That is no worse than a message that the network loses.
+// deliver drops a message if its reader has left or its channel is full. Readers already handle lost messages.
 func (r *replies) deliver(m *nats.Msg) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -63,9 +63,9 @@ type Write struct {
 	Header  Header
 	Data    []byte
 	Check   *Check // nil: unconditional
-	// Separable says that readers need neither the other members of its batch beside it, nor only one copy. If all
-	// members say so and have no Check, they may be stored one by one, in order. An error may then leave any of them
-	// stored, so that the repeat stores an earlier one after a later one.
+	// Separable marks a write whose readers tolerate a partial batch and duplicates. If all members of a batch are
+	// separable and have no Check, they may be stored one by one, in order. After an error, any subset may be stored,
+	// so a retry can store an earlier member after a later one.
 	Separable bool
 }
 

@@ -29,7 +29,7 @@ func (w Workload) String() string { return fmt.Sprintf("%d-%v", w.Conversations,
 // A System serves conversations.
 type System struct {
 	Name string
-	// Variant marks a copy of the first system with a feature switched on. Its figures are divided by the first system's.
+	// Variant marks a copy of the first system with a feature switched on. Its ratios are this system over the first.
 	Variant bool
 	// Start starts that many servers on an empty folder, and returns when they take messages.
 	Start func(ctx context.Context, dir string, servers int) (*Serving, error)

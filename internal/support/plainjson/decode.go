@@ -7,7 +7,7 @@ import (
 	jsonv1 "github.com/go-json-experiment/json/v1"
 )
 
-// Unmarshal is json.Unmarshal in less than half the time, for what every turn decodes. It uses the decoder that Go 1.27
+// Unmarshal is a faster json.Unmarshal, for what every turn decodes. It uses the decoder that Go 1.27
 // has in package json. If that fails, package json decodes the data, so errors keep their types and their words.
 // v must have no json.Number, which that decoder takes for a string. Unlike package json, Unmarshal accepts escapes within a time.
 func Unmarshal(data []byte, v any) error {
@@ -23,5 +23,5 @@ var strict = jsonv2.JoinOptions(jsonv1.DefaultOptionsV1(), jsonv2.RejectUnknownM
 // that v has no field for, and v may then be partly set.
 func UnmarshalKnown(data []byte, v any) bool { return jsonv2.Unmarshal(data, v, strict) == nil }
 
-// Valid is json.Valid in less than half the time.
+// Valid is json.Valid, by the same decoder.
 func Valid(data []byte) bool { return jsonv1.Valid(data) }
