@@ -87,6 +87,7 @@ func seatIn(e events.Event) (handle string, handoff bool) {
 func (r *Runner) fold(rec events.Recorded, handle string, handoff bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.folded = max(r.folded, rec.Seq)
 	switch rec.Event.(type) {
 	case events.LeaseReleased, events.LeaseDeclined:
 		r.free[handle] = aggregates.EvolveLease(aggregates.Lease{}, rec.Seq, rec.Event)
@@ -161,7 +162,7 @@ func (r *Runner) nodeBegan(owner events.Incarnation) {
 func (r *Runner) seed(s sagas.Handoff) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if s.Last <= r.read {
+	if s.Last <= r.folded {
 		return
 	}
 	if f := r.folds[s.Handle]; f == nil || f.state.Last < s.Last {

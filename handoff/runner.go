@@ -95,6 +95,7 @@ type Runner struct {
 	failing map[events.Incarnation]failure
 	live    bool   // the log was read up to the head that the start saw
 	read    uint64 // position of the newest event given to Edge
+	folded  uint64 // position of the newest event given to fold, which comes a moment later
 	closed  bool
 }
 

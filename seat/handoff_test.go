@@ -7,8 +7,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/handoff"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/sagas"
 	"github.com/seat-tenure/tenure/seat"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
@@ -112,10 +116,28 @@ func (mute) Report(context.Context, commands.Tenure, events.NodeFacts) (commands
 // that declines, as when a whole fleet is told to stop at once: it gives its
 // seats back plainly then, long before a heartbeat (H4, design §5).
 func TestDrainDeclined(t *testing.T) {
+	for name, late := range map[string]time.Duration{"at once": 0, "before the request returns": 100 * time.Millisecond} {
+		t.Run(name, func(t *testing.T) { drainDeclined(t, late) })
+	}
+}
+
+// answeredLate are steps of handoffs whose answers take a while.
+type answeredLate struct {
+	handoff.Steps
+	by time.Duration
+}
+
+func (l answeredLate) Handoff(ctx context.Context, handle string, command func(sagas.Handoff, aggregates.Lease) sagas.HandoffCommand) (sagas.Handoff, error) {
+	defer retry.Sleep(ctx, l.by)
+	return l.Steps.Handoff(ctx, handle, command)
+}
+
+func drainDeclined(t *testing.T, late time.Duration) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)
 		f.Seats(handles(4)...)
-		a := f.Start(seattest.Config{ID: "a"})
+		a := f.Start(seattest.Config{ID: "a", Handoffs: func(s handoff.Steps) handoff.Steps { return answeredLate{s, late} }})
 		b := f.Start(seattest.Config{ID: "b", Leases: func(l seat.Leases) seat.Leases { return mute{l} }})
 		holds(f, []*seattest.Node{a, b}, 2, 2)
 		f.Advance(time.Minute)

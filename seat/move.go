@@ -39,23 +39,32 @@ func (h *Host) moveOrRelease(ctx context.Context, handle string, to events.Incar
 		return false
 	}
 	h.work.Go(func() {
-		defer h.endMove(handle)
 		if _, before := f.offered.Load(handle); to != "" && !before {
 			_, err := h.handoffs.Request(ctx, handle, epoch, to, f.saga, f.by, f.patience)
 			if unanswered(err) { // a silent log costs no seat (A2); it may have stored the request
 				h.log.Warn(logHandoffSilence, keySeat, handle, "to", to, keyErr, err)
+				h.endMove(handle) // a drain that was woken would ask again without a pause
 				return
 			}
 			f.offered.Store(handle, true)
 			var already *sagas.OpenError
 			if err == nil || errors.As(err, &already) {
+				h.finishMove(handle)
 				return
 			}
 			h.log.Warn(logHandoffRefused, keySeat, handle, "to", to, keyErr, err)
 		}
 		h.giveUp(ctx, handle, epoch, f.plain, f.patience)
+		h.finishMove(handle)
 	})
 	return true
+}
+
+// finishMove ends a move, and wakes a drain. That has passed over the seat while it was marked as moving, and the handoff or the
+// wait for a turn may be over by now.
+func (h *Host) finishMove(handle string) {
+	h.endMove(handle)
+	poke(h.freed)
 }
 
 // unanswered reports whether err leaves the request undecided, so that it may succeed if it is sent again.
@@ -78,7 +87,6 @@ func (h *Host) giveUp(ctx context.Context, handle string, epoch uint64, reason e
 		}
 	}
 	h.deps.Gates.Lift(handle, func(holds sagas.Holds) sagas.Holds { return holds.Lift(hold) })
-	poke(h.freed) // a drain may have to begin anew
 }
 
 // wantedAgain reports whether a later revision of the company puts back a seat that an earlier one made leave. It

@@ -18,7 +18,7 @@ func (h *Host) Move(ctx context.Context, handle string, epoch uint64, node, by s
 	if epoch, err = h.take(handle, epoch); err != nil {
 		return "", 0, err
 	}
-	defer h.endMove(handle)
+	defer h.finishMove(handle)
 	sight, err := h.look(ctx)
 	if err != nil {
 		return "", 0, err
@@ -83,7 +83,7 @@ func (h *Host) giveBackFor(ctx context.Context, handle string, epoch uint64, rea
 	}
 	ctx = context.WithoutCancel(ctx)
 	h.work.Go(func() {
-		defer h.endMove(handle)
+		defer h.finishMove(handle)
 		h.giveUp(ctx, handle, epoch, reason, anyTurn)
 	})
 	return nil
