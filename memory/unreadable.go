@@ -47,6 +47,16 @@ func (s *seat) hydrate(rows []events.Message) (vectors []events.Message, refused
 	return vectors, refused
 }
 
+// cannotDecode reports whether a row is unreadable for this build. Of a vector it reads only the header, as hydrate does.
+func (s *seat) cannotDecode(row events.Message) bool {
+	vector := strings.HasPrefix(row.Subject, s.vectorsAt())
+	if vector {
+		row.Data = nil
+	}
+	_, err := events.Decode(s.Subjects, row)
+	return errors.As(err, new(*events.UnknownError)) || err != nil && !vector
+}
+
 // refusalFor returns why the seat cannot start without a row that failed to decode, or nil if it can.
 func (s *seat) refusalFor(subject string, err error) error {
 	id, kind := s.rowAt(s.handle, subject)

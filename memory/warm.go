@@ -47,8 +47,8 @@ func (m *Memories) Warm(ctx context.Context, handle string) error {
 		}
 		if _, kind := m.rowAt(handle, row.Subject); kind == events.KindVector || time.Since(began) > foldFor { // as in seat.hydrate
 			c.rest = append(c.rest, row)
-		} else if !c.fold(m.Subjects, row) {
-			return nil // that row may be replaced or dropped until the takeover, so Up reads everything
+		} else {
+			c.fold(m.Subjects, row)
 		}
 	}
 	m.mu.Lock()
@@ -66,16 +66,15 @@ func (m *Memories) Warm(ctx context.Context, handle string) error {
 	return nil
 }
 
-// fold takes in a row, and reports whether it could be decoded.
-func (c *copied) fold(subjects events.Subjects, row events.Message) bool {
-	r, err := events.Decode(subjects, row)
+// fold takes in a row.
+func (c *copied) fold(subjects events.Subjects, row events.Message) {
+	r, _ := events.Decode(subjects, row) // an unreadable row is judged at the takeover
 	switch r.Event.(type) {
 	case events.MemoryEvent, events.MemoryTrimmed:
 		c.knows.Apply(r)
 	default:
 		c.rest = append(c.rest, row)
 	}
-	return err == nil
 }
 
 // read returns the rows that s lacks as of its takeover. If there is a prepared copy, s gets that first. Nothing else uses s yet.
@@ -104,11 +103,15 @@ func (m *Memories) read(ctx context.Context, s *seat) ([]events.Message, error) 
 		_, there := slices.BinarySearch(stored, subject)
 		return !there
 	}
+	rows := slices.DeleteFunc(append(warm.rest, since...), func(row events.Message) bool { return dropped(row.Subject) })
+	if slices.ContainsFunc(rows, s.cannotDecode) { // that version may have been replaced, and only the newest counts
+		return m.Rows.Read(ctx, handle, opened)
+	}
 	s.knows = warm.knows
 	for id := range s.knows.Positions() {
 		if dropped(m.Subjects.MemoryRow(handle, id)) {
 			s.knows.Drop(id)
 		}
 	}
-	return slices.DeleteFunc(append(warm.rest, since...), func(row events.Message) bool { return dropped(row.Subject) }), nil
+	return rows, nil
 }

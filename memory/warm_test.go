@@ -142,6 +142,34 @@ func TestUnreadableRowIsJudgedAtTheTakeover(t *testing.T) {
 	}
 }
 
+// A version that the source replaces before the takeover refuses no seat, whenever it was written.
+func TestReplacedRowRefusesNoSeat(t *testing.T) {
+	t.Parallel()
+	key := events.RowKey(friday)
+	for _, c := range []struct {
+		subject, name string
+		afterWarm     bool
+	}{{"vector." + key, "vectors-kept", false}, {"vector." + key, "vectors-kept", true}, {"note." + key, "note-kept", true}} {
+		play(t, func(t *testing.T, f *seattest.Fleet) {
+			a, b := deskOf(t, f, "a").up(), deskOf(t, f, "b")
+			a.says("remember", args(`{"text":%q}`, friday), `"stored"`)
+			if !c.afterWarm {
+				spoil(t, f, c.subject, c.name, "99")
+			}
+			if err := b.Warm(t.Context(), "dev"); err != nil {
+				t.Fatal(err)
+			}
+			if c.afterWarm {
+				spoil(t, f, c.subject, c.name, "99")
+			}
+			spoil(t, f, c.subject, c.name, "1") // only damaged, and a seat can do without such a row
+			if err := b.tryUp(); err != nil {
+				t.Errorf("%+v: the seat comes up with %v", c, err)
+			}
+		})
+	}
+}
+
 // After a pass has merged turns and dropped them, the prepared copy answers as a whole read does.
 func TestPreparedCopyFollowsALearningPass(t *testing.T) {
 	t.Parallel()
