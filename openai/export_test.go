@@ -63,3 +63,6 @@ func Paced(ctx context.Context, from io.Reader, streams int64) io.Reader {
 	r.processors, r.streams = 2, func() int64 { return streams }
 	return r
 }
+
+// Schemas as endpoints get them, without and with the cache.
+var MendSchema, MendedSchema = mendSchema, mendedSchema

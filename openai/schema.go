@@ -5,7 +5,41 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	lru "github.com/hashicorp/golang-lru/v2"
 )
+
+// Limits of mendedSchemas.
+const (
+	maxMended      = 1024
+	maxMendedBytes = 16 << 10 // of a schema
+)
+
+// mendedSchemas has results of mendSchema, since every request of a seat offers the same tools.
+var mendedSchemas, _ = lru.New[mending, json.RawMessage](maxMended) // the size is positive
+
+type mending struct {
+	schema        string
+	simple, typed bool
+}
+
+// mendedSchema is mendSchema, with a cache for schemas that are already encoded.
+func mendedSchema(parameters any, simple, typed bool) any {
+	encoded, ok := parameters.(json.RawMessage)
+	if !ok || len(encoded) > maxMendedBytes {
+		return mendSchema(parameters, simple, typed)
+	}
+	key := mending{string(encoded), simple, typed}
+	if mended, ok := mendedSchemas.Get(key); ok {
+		return mended
+	}
+	mended, err := json.Marshal(mendSchema(encoded, simple, typed))
+	if err != nil {
+		return parameters // the request fails, and says why
+	}
+	mendedSchemas.Add(key, mended)
+	return json.RawMessage(mended)
+}
 
 // mendSchema returns the schema of a tool's arguments in a form that more endpoints take. It only ever allows more than
 // before, and the tool still checks its arguments. What it removes the model can read in the description.

@@ -177,7 +177,7 @@ func (w workarounds) offer(functions []Function, api API) []Function {
 	for i, f := range functions {
 		simple := slices.Contains(w.simplified, f.Name)
 		if flat || w.typed || simple {
-			functions[i].Parameters = mendSchema(f.Parameters, simple, w.typed || simple)
+			functions[i].Parameters = mendedSchema(f.Parameters, simple, w.typed || simple)
 		}
 	}
 	return functions

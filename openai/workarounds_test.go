@@ -278,3 +278,20 @@ func TestPhasesOfEarlierAnswers(t *testing.T) {
 		t.Errorf("an endpoint that knows no phase refused %d requests, and read the thinking %q", *refusals, r.Thinking)
 	}
 }
+
+func TestACachedSchemaIsMendedAsAnyOther(t *testing.T) {
+	t.Parallel()
+	for _, schema := range []string{
+		`{"type":"object","properties":{"url":{"type":"string","format":"uri"},"data":{"maximum":12345678901234567890}}}`,
+		`{"anyOf":[{"properties":{"b":{},"a":{}}}]}`, `{"type":"object","properties":{}}`, `{`,
+	} {
+		for i := range 8 { // each kind of mending twice
+			simple, typed := i&1 != 0, i&2 != 0
+			want, wantErr := json.Marshal(openai.MendSchema(json.RawMessage(schema), simple, typed))
+			got, err := json.Marshal(openai.MendedSchema(json.RawMessage(schema), simple, typed))
+			if string(got) != string(want) || (err == nil) != (wantErr == nil) {
+				t.Errorf("%s, simple %t, typed %t: got %s, %v; want %s, %v", schema, simple, typed, got, err, want, wantErr)
+			}
+		}
+	}
+}

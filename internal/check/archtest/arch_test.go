@@ -296,7 +296,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/vektah/gqlparser", []string{"internal/check", "graph"}, []string{"process", "internal/cli"}, "GraphQL ends at graph/"},
 	{"github.com/coder/websocket", []string{"graph", "internal/channel/slack"}, []string{"process"}, "only the API and Slack's Socket Mode speak WebSocket"},
 	{"cel.dev/cel-go", []string{"internal/support/expr"}, nil, "the expressions of rules are CEL"},
-	{"github.com/hashicorp/golang-lru/v2", []string{"graph", "internal/channel/webchat", "internal/support/expr", "turn"}, nil, "recent events, addresses, expressions and schemas are kept in memory"},
+	{"github.com/hashicorp/golang-lru/v2", []string{"graph", "internal/channel/webchat", "internal/support/expr", "turn", "openai"}, nil, "recent events, addresses, expressions and schemas are kept in memory"},
 	{"github.com/golang-jwt/jwt/v5", []string{"internal/channel/webchat"}, []string{"process"}, "sites sign their users in with the libraries that they have"},
 	{"github.com/coreos/go-oidc/v3", []string{"internal/api/signin"}, nil, "ID tokens are checked in one place"},
 	{"github.com/spf13/", []string{"cmd", "internal/cli", "process"}, nil, "commands are parsed in cmd/ alone; what a flag says of the node file is decided beside it"},
