@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
@@ -244,3 +245,10 @@ func (r Request) WithRecords(reader steps.Reader) (Request, func() *events.Excha
 
 // FunctionsOf describes tools to a model.
 var FunctionsOf = functionsOf
+
+// Resumed returns the steps that a model's attempt goes on from.
+func Resumed(ctx context.Context, r Request, run string, reader steps.Reader, ranBefore bool) []events.TurnStep {
+	r, _ = r.WithRecords(reader)
+	a := &attempt{box: &mailbox{m: new(commands.Mailbox)}, turn: &Turn{Request: r, Run: run}, agent: Agent{Runner: Model{}}, ranBefore: ranBefore}
+	return new(Worker).resume(ctx, a)
+}

@@ -259,6 +259,7 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 	for _, t := range a.todo {
 		before, _ := aggregates.OpenMail(m.Cursor().Open, t.seq)
 		most, again, a.cuts = max(most, before.Attempts), again || before.Running, max(a.cuts, before.Cuts)
+		a.ranBefore = a.ranBefore || before.RanAt != 0
 	}
 	if most >= Budget { // it is alone: what failed so often runs singly
 		return w.abandon(ctx, a, fmt.Sprintf("%d turns were started on it and none completed", most))
