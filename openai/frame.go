@@ -10,6 +10,7 @@ import (
 type frame struct {
 	head, tail []byte // up to the opening quotation mark, and from the closing one; empty if there is no frame
 	text       []byte // of the events that were held back
+	joined     []byte // is used again
 }
 
 // maxHeld keeps a joined event within maxPieceEvent, unless its frame is unusually large.
@@ -34,12 +35,12 @@ func (f *frame) hold(event []byte) bool {
 	return true
 }
 
-// release returns the events that were held back as one, or nil if there are none.
+// release returns the events that were held back as one, or nil if there are none. It is valid until the next call.
 func (f *frame) release() []byte {
 	if len(f.text) == 0 {
 		return nil
 	}
-	event := bytes.Join([][]byte{f.head, f.text, f.tail}, nil)
+	f.joined = append(append(append(f.joined[:0], f.head...), f.text...), f.tail...)
 	f.text = f.text[:0]
-	return event
+	return f.joined
 }

@@ -13,9 +13,10 @@ import (
 // Waking for a piece of a stream costs several times as much as reading one more. So a node with many streams reads each
 // in bursts, as a network card moderates its interrupts.
 const (
-	pausePerStream = 600 * time.Microsecond // for each stream that a processor has
-	minPause       = 50 * time.Millisecond  // a shorter one gathers too few pieces to pay for itself
-	maxPause       = 150 * time.Millisecond
+	pausePerStream = time.Millisecond      // for each stream that a processor has
+	busyFrom       = 85                    // streams for each processor
+	minPause       = 50 * time.Millisecond // a shorter one gathers too few pieces to pay for itself
+	maxPause       = 300 * time.Millisecond
 	// A read that takes this long has waited for the endpoint.
 	waitedFor = time.Millisecond
 )
@@ -23,10 +24,11 @@ const (
 // openStreams counts those of the process.
 var openStreams atomic.Int64
 
-// pauseFor returns how long a stream of that age rests after it has caught up. A short answer, such as a call, is not held up.
+// pauseFor returns how long a stream of that age rests after it has caught up. A short answer, such as a call, is held up little.
 func pauseFor(streams int64, processors int, age time.Duration) time.Duration {
-	pause := min(time.Duration(streams)*pausePerStream/time.Duration(processors), age/4, maxPause)
-	if pause < minPause {
+	each := streams / int64(processors)
+	pause := min(time.Duration(each)*pausePerStream, age/2, maxPause)
+	if each < busyFrom || pause < minPause {
 		return 0
 	}
 	return pause

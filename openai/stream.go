@@ -16,7 +16,7 @@ const (
 	defaultStall = 5 * time.Minute // a model may think that long without a word
 	lingerFor    = 250 * time.Millisecond
 	maxStream    = 64 << 20 // bytes; each token comes in an event of some hundred
-	streamBuffer = 2 << 10
+	streamBuffer = 4 << 10
 )
 
 // An assembler puts the events of a stream together. Its result is the body that the endpoint would have sent without

@@ -34,6 +34,6 @@ func Later(a, b time.Time) time.Time {
 // Gather returns how long a loop that writes batches rests after one of so many items, which took that long. A small batch
 // means that the loop keeps up, and a quick one that the node has time to spare. Otherwise fewer, larger writes cost less.
 func Gather(items int, took time.Duration) time.Duration {
-	const few, each, limit = 4, 4 * time.Millisecond, 50 * time.Millisecond
+	const few, each, limit = 4, 4 * time.Millisecond, 120 * time.Millisecond
 	return min(time.Duration(max(items-few, 0))*each, took, limit)
 }

@@ -46,7 +46,7 @@ func TestOnlyLargeAndSlowBatchesAreFollowedByARest(t *testing.T) {
 	for _, c := range []struct {
 		items      int
 		took, want time.Duration
-	}{{0, time.Hour, 0}, {4, time.Hour, 0}, {6, time.Hour, 8 * ms}, {500, 3 * ms, 3 * ms}, {500, time.Hour, 50 * ms}} {
+	}{{0, time.Hour, 0}, {4, time.Hour, 0}, {6, time.Hour, 8 * ms}, {500, 3 * ms, 3 * ms}, {500, time.Hour, 120 * ms}} {
 		if got := timing.Gather(c.items, c.took); got != c.want {
 			t.Errorf("after %d items in %v: %v, want %v", c.items, c.took, got, c.want)
 		}
