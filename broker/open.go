@@ -16,6 +16,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
@@ -255,7 +256,7 @@ func (j *JetStream) askWith(ctx context.Context, send requester, subject string,
 	if bytes.Contains(msg.Data, []byte(`"error"`)) {
 		err = json.Unmarshal(msg.Data, &failed)
 	}
-	if err := errors.Join(err, json.Unmarshal(msg.Data, answer)); err != nil {
+	if err := errors.Join(err, plainjson.Unmarshal(msg.Data, answer)); err != nil {
 		return fmt.Errorf("%w: its answer cannot be read: %w", events.ErrUnavailable, err)
 	}
 	if failed.Error != nil {

@@ -59,7 +59,7 @@ func (m ChatMessage) hasReasoningContent() bool {
 	var read struct {
 		Reasoning *string `json:"reasoning_content"`
 	}
-	return m.Role == Assistant && plainjson.Unmarshal(m.written, &read) == nil && read.Reasoning != nil
+	return m.Role == Assistant && m.written != nil && plainjson.Unmarshal(m.written, &read) == nil && read.Reasoning != nil
 }
 
 // filled gives an answer stand-ins for the reasoning and the signature that it lacks.

@@ -128,6 +128,9 @@ func (m *ChatMessage) UnmarshalJSON(written []byte) error {
 
 // refusal returns why the model declined to answer, or "".
 func (m ChatMessage) refusal() string {
+	if !bytes.Contains(m.written, []byte(`"refusal"`)) {
+		return ""
+	}
 	var read struct {
 		Refusal string
 		Content []struct{ Refusal string }

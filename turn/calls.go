@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/rules"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
@@ -139,7 +140,7 @@ func (c *fencedCalls) doRecorded(ctx context.Context, t tool.Tool, call events.O
 // one. For anything else that is not an object it does so too, and reports false.
 func object(args json.RawMessage) (_ json.RawMessage, is bool) {
 	var o map[string]json.RawMessage
-	if err := json.Unmarshal(args, &o); o == nil || err != nil {
+	if err := plainjson.Unmarshal(args, &o); o == nil || err != nil {
 		return json.RawMessage(`{}`), err == nil
 	}
 	return args, true

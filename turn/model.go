@@ -130,6 +130,7 @@ func (r *modelRun) converse(ctx context.Context) (_ Reply, err error) {
 			return Reply{}, err
 		}
 		r.took(*answered, results)
+		r.next = r.continued(r.said[len(r.said)-len(results)-1:])
 		if err := r.calls.Fence(); errors.Is(err, errAsked) {
 			return Reply{Messages: storedMessages(r.said)}, err
 		}
@@ -141,7 +142,7 @@ func (r *modelRun) converse(ctx context.Context) (_ Reply, err error) {
 func (r *modelRun) consider(ctx context.Context, answer openai.ChatMessage) (text string, final bool, err error) {
 	text = modeltext.WithoutThoughts(answer.Content)
 	step := events.TurnStep{Kind: events.StepCorrection}
-	if step.Text, err = r.correction(text, r.past.around(r.said, r.at)); step.Text == "" && err == nil {
+	if step.Text, err = r.correction(text); step.Text == "" && err == nil && r.Review != "" {
 		asked := r.past.recap() + r.said[1].Content
 		if r.at > 1 { // it continues earlier work
 			asked += r.said[r.at].Content

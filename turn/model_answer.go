@@ -21,7 +21,7 @@ const (
 )
 
 // correction returns what to tell a model whose text cannot be the reply, or "" if it can be. An error ends the turn.
-func (r *modelRun) correction(text string, said []openai.ChatMessage) (string, error) {
+func (r *modelRun) correction(text string) (string, error) {
 	correction, fault := "", ""
 	switch {
 	case modeltext.Blank(text):
@@ -29,7 +29,7 @@ func (r *modelRun) correction(text string, said []openai.ChatMessage) (string, e
 			return "", nil
 		}
 		correction, fault = answerWasEmpty, "answered with neither text nor a call; its context or its limit of tokens may be too short for the turn"
-	case modeltext.HasCall(text, signatures(r.req.Tools), readIn(said)):
+	case modeltext.HasCall(text, signatures(r.req.Tools), r.quotable):
 		correction, fault = answerHadCall, "writes its calls as text; use a model that can call tools, and check its server's chat template and tool parser"
 	default:
 		r.shown.accept(text)
@@ -48,10 +48,10 @@ func (r *modelRun) awaited() bool {
 	return !reflects && r.req.Briefing.Readers != nobodyWaits
 }
 
-// readIn returns what a model may quote of a conversation: the mail, and the results of its calls.
-func readIn(said []openai.ChatMessage) string {
+// quotable returns what the model may quote of its conversation: the mail, and the results of its calls.
+func (r *modelRun) quotable() string {
 	var read strings.Builder
-	for _, m := range said {
+	for _, m := range r.past.around(r.said, r.at) {
 		if m.Role == openai.User || m.Role == openai.Tool {
 			read.WriteString(m.Content)
 		}

@@ -61,7 +61,7 @@ func (c *customer) text(place chatPlace) string {
 		return "Waiting for the result."
 	}
 	text := c.short()
-	for place == inAnswer && modeltext.HasCall(text, nil, "") { // it would be corrected, and the turn take longer
+	for place == inAnswer && modeltext.HasCall(text, nil, func() string { return "" }) { // it would be corrected, and the turn take longer
 		text = c.short()
 	}
 	if limit == 0 {

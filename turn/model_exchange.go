@@ -51,12 +51,34 @@ func (r *modelRun) exchange(reply Reply, err error) *events.ExchangeKept {
 	mail, rounds := pastMail(r.req, limit), pastRounds(r.said[r.at+1:], r.req.WorkKey, limit)
 	for {
 		said := slices.Concat([]openai.ChatMessage{mail}, slices.Concat(rounds...), []openai.ChatMessage{pastAnswer(answer)})
-		encoded, _ := json.Marshal(said) // strings always encode
+		encoded := encodePast(said)
 		if len(rounds) == 0 || len(encoded) <= min(maxExchange, r.past.limit/2) {
 			return &events.ExchangeKept{Since: r.past.since, Messages: encoded}
 		}
 		rounds = rounds[(len(rounds)+1)/2:]
 	}
+}
+
+// A plainMessage has only what every endpoint knows. Its JSON is that of a ChatMessage, without the cost of keeping more.
+type plainMessage openai.ChatMessage
+
+func encodePast(said []openai.ChatMessage) json.RawMessage {
+	past := make([]*plainMessage, len(said))
+	for i := range said {
+		past[i] = (*plainMessage)(&said[i])
+	}
+	encoded, _ := json.Marshal(past) // strings always encode
+	return encoded
+}
+
+func decodePast(encoded json.RawMessage) ([]openai.ChatMessage, error) {
+	past := make([]plainMessage, 0, 4) // mail, a call, its result and the answer
+	err := plainjson.Unmarshal(encoded, &past)
+	said := make([]openai.ChatMessage, len(past))
+	for i, m := range past {
+		said[i] = openai.ChatMessage(m)
+	}
+	return said, err
 }
 
 func pastAnswer(text string) openai.ChatMessage {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -197,9 +196,11 @@ func window(all []pastTurn, since time.Time, limit int) (from int) {
 }
 
 // render returns the turn's messages. A record that was made under a much higher limit yields to the episode.
-func (t pastTurn) render(limit int) (said []openai.ChatMessage) {
-	if (t.size <= limit || t.episode == nil) && plainjson.Unmarshal(t.messages, &said) == nil {
-		return said
+func (t pastTurn) render(limit int) []openai.ChatMessage {
+	if t.size <= limit || t.episode == nil {
+		if said, err := decodePast(t.messages); err == nil {
+			return said
+		}
 	}
 	if t.episode == nil {
 		return nil
@@ -213,7 +214,8 @@ func (h *pastMessages) around(said []openai.ChatMessage, at int) []openai.ChatMe
 	if h == nil || len(h.turns) == 0 {
 		return said
 	}
-	return slices.Concat(said[:1], slices.Concat(h.turns[:h.paused]...), said[1:at], slices.Concat(h.turns[h.paused:]...), said[at:])
+	type parts = [][]openai.ChatMessage
+	return slices.Concat(slices.Concat(parts{said[:1]}, h.turns[:h.paused], parts{said[1:at]}, h.turns[h.paused:], parts{said[at:]})...)
 }
 
 // halve drops the older half for the rest of the run, if the history is longer than so many bytes.

@@ -28,7 +28,7 @@ func imagesIn(r modeltest.Request) (images []openai.Image) {
 
 // looksAt has a model call a tool so many times, and returns the last request that it accepts. More than room images
 // overflow its context.
-func looksAt(t *testing.T, api openai.API, times, room int, result func(n int) (json.RawMessage, error)) (last modeltest.Request) {
+func looksAt(t *testing.T, api openai.API, chat bool, times, room int, result func(n int) (json.RawMessage, error)) (last modeltest.Request) {
 	t.Helper()
 	calls := 0
 	server := modeltest.New(api, func(r modeltest.Request) modeltest.Answer {
@@ -42,7 +42,7 @@ func looksAt(t *testing.T, api openai.API, times, room int, result func(n int) (
 	})
 	does := func(string, json.RawMessage) (json.RawMessage, error) { calls++; return result(calls) }
 	req := turn.Request{Tools: []tool.Tool{{Name: "look", Args: json.RawMessage(`{"type":"object"}`)}}}
-	if _, err := (turn.Model{Chat: server.Chat("m"), Task: "Look."}).Run(t.Context(), req, asks{does, func() bool { return false }}); err != nil {
+	if _, err := (turn.Model{Chat: server.Chat("m"), Task: "Look.", ChatStyle: chat}).Run(t.Context(), req, asks{does, func() bool { return false }}); err != nil {
 		t.Fatalf("%s: %v; refused: %q", api, err, server.Refusals())
 	}
 	return last
@@ -59,7 +59,7 @@ func TestModelSeesImages(t *testing.T) {
 		`{"type":"audio","data":%q},{"type":"resource","resource":{"blob":%q}},{"type":"image","data":%[1]q}],"structuredContent":{"png":%[1]q}}`, one.Data, sound, two.Data)
 	for _, api := range modelAPIs {
 		for _, err := range []error{nil, &tool.ResultError{Text: "Sheet 9", Result: result}} {
-			got := looksAt(t, api, 1, 20, func(int) (json.RawMessage, error) { return result, err })
+			got := looksAt(t, api, false, 1, 20, func(int) (json.RawMessage, error) { return result, err })
 			text := got.Last().Content
 			if !slices.Equal(imagesIn(got), []openai.Image{one, two}) || !strings.Contains(text, "Sheet 9") || strings.Contains(text, one.Data) || strings.Contains(text, sound) {
 				t.Errorf("%s, %v: it got %v and %s", api, err, imagesIn(got), text)
@@ -71,13 +71,16 @@ func TestModelSeesImages(t *testing.T) {
 // TestModelKeepsTheNewestImages: too many images for a provider, or for the context, cost the oldest and no text.
 func TestModelKeepsTheNewestImages(t *testing.T) {
 	t.Parallel()
-	for room, want := range map[int]int{100: 11, 3: 2} {
-		got := looksAt(t, openai.Anthropic, 22, room, func(n int) (json.RawMessage, error) {
+	for _, c := range []struct {
+		chat       bool
+		room, want int
+	}{{false, 100, 11}, {false, 3, 2}, {true, 100, 11}, {true, 3, 2}} {
+		got := looksAt(t, openai.Anthropic, c.chat, 22, c.room, func(n int) (json.RawMessage, error) {
 			return fmt.Appendf(nil, `{"content":[{"type":"image","data":%q},{"type":"text","text":%q}]}`, picture(n).Data, strings.Repeat("row ", 500)), nil
 		})
 		images, first := imagesIn(got), got.Messages[2].Content
-		if len(images) != want || images[want-1] != picture(22) || !strings.Contains(first, "left out") || strings.Contains(first, "shortened") {
-			t.Errorf("with room for %d it got %d images, and first %q", room, len(images), first)
+		if len(images) != c.want || images[c.want-1] != picture(22) || !strings.Contains(first, "left out") || strings.Contains(first, "shortened") {
+			t.Errorf("%+v: it got %d images, and first %q", c, len(images), first)
 		}
 	}
 }

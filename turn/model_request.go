@@ -59,6 +59,7 @@ type modelRun struct {
 	at   int
 	past *pastMessages
 	sent []openai.ChatMessage // the last request
+	next []openai.ChatMessage // the next request, if it is known without rendering said again
 
 	awaitSteps func(context.Context) // waits until the last round is stored; nil if there is nothing to wait for
 
@@ -137,7 +138,9 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 
 // ask asks the first model that is available.
 func (r *modelRun) ask(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
-	r.sent = r.prompted(said)
+	if r.sent, r.next = r.next, nil; r.sent == nil {
+		r.sent = r.prompted(said)
+	}
 	r.measure(r.sent)
 	return r.route.Ask(ctx, func(ctx context.Context, m provider.Model) (openai.ChatMessage, error) {
 		return r.request(ctx, m, r.sent, functions)

@@ -67,6 +67,15 @@ func (r *modelRun) prompted(said []openai.ChatMessage) []openai.ChatMessage {
 	return chatstyle.Render(all, o)
 }
 
+// continued returns the last request with the round that answered it, so that a chat's history is rendered once for all
+// rounds. It returns nil if prompted is needed: images may have left the earlier messages to make room.
+func (r *modelRun) continued(round []openai.ChatMessage) []openai.ChatMessage {
+	if images, _ := countImages(r.sent); !r.ChatStyle || images > 0 {
+		return nil
+	}
+	return slices.Concat(r.sent, chatstyle.Render(round, chatstyle.Options{}))
+}
+
 // shrink shortens a request that overflowed the model's context: the history while that is the longer part.
 func (r *modelRun) shrink(said []openai.ChatMessage) bool {
 	return !r.reviewing && r.past.halve(textSize(said[1:])) || shrink(said) || !r.reviewing && r.past.halve(0)

@@ -32,9 +32,6 @@ var review = tool.New("verdict", "Says whether the answer will do.", false, func
 // objection has the reviewer look at an answer. It returns what the agent is to mend, "" for nothing. An error ends
 // the turn.
 func (r *modelRun) objection(ctx context.Context, asked, answer string, before int) (string, error) {
-	if r.Review == "" {
-		return "", nil
-	}
 	r.reviewing = true
 	defer func() { r.reviewing = false }()
 	said, err := r.answer(ctx, []openai.ChatMessage{

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/knowledge"
 )
 
@@ -68,8 +69,11 @@ func (c *conversation) memory(l line) []string {
 	if text, cut := shortened(l.Memory); cut {
 		return []string{remembered, quote(text)}
 	}
+	if len(l.Memory) == 0 { // a history has none, and a seat may have none
+		return nil
+	}
 	var o knowledge.Opening
-	_ = json.Unmarshal(l.Memory, &o) // a seat may have no memory
+	_ = plainjson.Unmarshal(l.Memory, &o) // what cannot be read is not shown
 	var facts []string
 	for _, p := range o.People {
 		for _, fact := range p.Known {
@@ -124,6 +128,9 @@ type threadMessage struct {
 }
 
 func (c *conversation) thread(value json.RawMessage) []string {
+	if len(value) == 0 { // most turns have none
+		return nil
+	}
 	heading := "The thread so far:"
 	if text, cut := shortened(value); cut {
 		return []string{heading, quote(text)}
@@ -132,7 +139,7 @@ func (c *conversation) thread(value json.RawMessage) []string {
 		Messages []threadMessage
 		Dropped  int
 	}
-	_ = json.Unmarshal(value, &t) // most turns have none
+	_ = json.Unmarshal(value, &t) // what cannot be read is not shown
 	if t.Dropped > 0 {
 		heading = "The end of the thread so far:"
 	} else if len(t.Messages) == 1 { // the message that has woken the turn

@@ -34,6 +34,7 @@ type Options struct {
 //
 // Appending to said only appends to the result, except when work goes on after waiting. Then its earlier turns lose their
 // memories, and the outcome of a job that directly follows the turn which waits for it becomes the result of that turn's call.
+// An answer with calls and their results are rendered the same whatever precedes them.
 func Render(said []openai.ChatMessage, o Options) []openai.ChatMessage {
 	c := conversation{Options: o, entries: make([]entry, 0, len(said)), shown: map[string]bool{}}
 	for i, m := range said {

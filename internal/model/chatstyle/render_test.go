@@ -66,6 +66,10 @@ func FuzzRender(f *testing.F) {
 		if before := render(asked()...); !reflect.DeepEqual(got[:len(before)], before) {
 			t.Errorf("earlier messages have changed: %+v", got)
 		}
+		round := messages{refund, result(text)}
+		if alone := render(round...); !reflect.DeepEqual(render(slices.Concat(asked(), messages{user(text)}, round)...)[len(render(append(asked(), user(text))...)):], alone) {
+			t.Errorf("a round alone is %+v, and differs after other messages", alone)
+		}
 		for i, m := range got {
 			if labelsIn(m) != strings.Count("\n"+m.Content, "\nContext: ") {
 				t.Errorf("a label does not begin its line: %s", m.Content)

@@ -46,8 +46,8 @@ const maxQuoted = 16
 
 // HasCall reports whether the model seems to have tried to call a tool in this text. It does not say which: the text may
 // come from a stranger, and is never to be executed. A call that the answer's own words introduce does not count if it
-// is inline code, a block quotation, or a part of read, which is what the model was given.
-func HasCall(text string, tools []Tool, read string) bool {
+// is inline code, a block quotation, or a part of what read returns, which is what the model was given.
+func HasCall(text string, tools []Tool, read func() string) bool {
 	if !mayCall(text) {
 		return false
 	}
@@ -65,12 +65,12 @@ func HasCall(text string, tools []Tool, read string) bool {
 	if len(calls) > maxQuoted || Blank(text[:calls[0].from]) {
 		return true
 	}
-	read = letters(read)
+	given := letters(read())
 	return slices.ContainsFunc(calls, func(c span) bool {
 		if end := strings.LastIndexAny(text[c.from:], "})"); end >= 0 { // with its arguments
 			c.to = max(c.to, c.from+end)
 		}
-		return !strings.Contains(read, letters(text[c.from:c.to]))
+		return !strings.Contains(given, letters(text[c.from:c.to]))
 	})
 }
 

@@ -146,10 +146,12 @@ var attempts = []string{
 	"<post__book>\n<parcel>P-1</parcel>\n</post__book>", `<send to="ada"/>`,
 }
 
+func given(text string) func() string { return func() string { return text } }
+
 func TestHasCall(t *testing.T) {
 	t.Parallel()
 	for _, text := range attempts {
-		if !modeltext.HasCall(text, tools, "Book P-1.") {
+		if !modeltext.HasCall(text, tools, given("Book P-1.")) {
 			t.Errorf("no call in %q", text)
 		}
 	}
@@ -164,7 +166,7 @@ func TestHasCall(t *testing.T) {
 		`{"action": "send", "to": "ada"}`, `{"name": "Ada", "parameters": {"age": 36}}`, `{"person": {"name": "Ada"}}`,
 		"Call Ada (she knows).",
 	}, answers...) {
-		if modeltext.HasCall(text, tools, "") {
+		if modeltext.HasCall(text, tools, given("")) {
 			t.Errorf("a call in %q", text)
 		}
 	}
@@ -180,7 +182,7 @@ func TestQuotedCall(t *testing.T) {
 		"You wrote:\n" + strings.Replace(theirs, "1", "2", 1): true,
 		theirs: true,
 	} {
-		if got := modeltext.HasCall(text, tools, string(mail)); got != want {
+		if got := modeltext.HasCall(text, tools, given(string(mail))); got != want {
 			t.Errorf("%q: got %v", text, got)
 		}
 	}
@@ -195,7 +197,7 @@ func FuzzAnswer(f *testing.F) {
 		if len(got) > len(text) || utf8.ValidString(text) && !utf8.ValidString(got) {
 			t.Errorf("%q became %q", text, got)
 		}
-		if modeltext.HasCall(text, tools, text) && !modeltext.HasCall(text, tools, "") {
+		if modeltext.HasCall(text, tools, given(text)) && !modeltext.HasCall(text, tools, given("")) {
 			t.Errorf("%q has a call only if the model has read it", text)
 		}
 	})

@@ -105,7 +105,7 @@ func TestSieveShowsNoCallWrittenAsText(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		for _, call := range calls {
 			answer := rapid.SampledFrom([]string{"", "I will do that.\n", "<think>a</think>"}).Draw(t, "before") + call + "\n\n§ is done.\n\n"
-			if !modeltext.HasCall(modeltext.WithoutThoughts(answer), sieveTools, "") {
+			if !modeltext.HasCall(modeltext.WithoutThoughts(answer), sieveTools, given("")) {
 				t.Fatalf("%q is no call", answer)
 			}
 			if ever, _ := sift(modeltext.NewSieve(sieveTools, false), split(t, answer)); strings.Contains(ever, "§") {
