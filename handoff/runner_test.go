@@ -42,3 +42,14 @@ func TestSeatIsReservedForLessThanItsTTL(t *testing.T) {
 		}
 	}
 }
+
+// A drain would take the seat for idle, and release it in the middle of its handoff.
+func TestHandoffIsOpenWhileItsRequestIsBeingRead(t *testing.T) {
+	r := handoff.New(handoff.Deps{})
+	requested := events.HandoffRequested{}
+	requested.Handle, requested.Number, requested.To = "dev", 1, target
+	r.SeedWhileReading(sagas.EvolveHandoff(sagas.Handoff{}, 7, requested))
+	if _, open := r.Open("dev"); !open {
+		t.Error("the handoff is not open")
+	}
+}

@@ -47,9 +47,12 @@ func (h *Host) moveOrRelease(ctx context.Context, handle string, to events.Incar
 				return
 			}
 			f.offered.Store(handle, true)
-			var already *sagas.OpenError
-			if err == nil || errors.As(err, &already) {
+			if err == nil {
 				h.finishMove(handle)
+				return
+			}
+			if errors.As(err, new(*sagas.OpenError)) {
+				h.endMove(handle) // this node may not know that handoff yet, and a drain that was woken would release the seat
 				return
 			}
 			h.log.Warn(logHandoffRefused, keySeat, handle, "to", to, keyErr, err)
@@ -60,8 +63,7 @@ func (h *Host) moveOrRelease(ctx context.Context, handle string, to events.Incar
 	return true
 }
 
-// finishMove ends a move, and wakes a drain. That has passed over the seat while it was marked as moving, and the handoff or the
-// wait for a turn may be over by now.
+// finishMove ends a move, and wakes a drain. A drain skips a seat that is moving, so it must look again.
 func (h *Host) finishMove(handle string) {
 	h.endMove(handle)
 	poke(h.freed)

@@ -249,6 +249,10 @@ var FunctionsOf = functionsOf
 // Resumed returns the steps that a model's attempt goes on from.
 func Resumed(ctx context.Context, r Request, run string, reader steps.Reader, ranBefore bool) []events.TurnStep {
 	r, _ = r.WithRecords(reader)
-	a := &attempt{box: &mailbox{m: new(commands.Mailbox)}, turn: &Turn{Request: r, Run: run}, agent: Agent{Runner: Model{}}, ranBefore: ranBefore}
+	r.ranBefore = ranBefore
+	a := &attempt{box: &mailbox{m: new(commands.Mailbox)}, turn: &Turn{Request: r, Run: run}, agent: Agent{Runner: Model{}}}
 	return new(Worker).resume(ctx, a)
 }
+
+// RanBefore reports whether the cursor has an earlier attempt at the request's mail.
+func (r Request) RanBefore() bool { return r.ranBefore }

@@ -41,8 +41,8 @@ type encodedSchema struct {
 // parametersOf returns a tool's schema as endpoints take it.
 func parametersOf(t tool.Tool) any {
 	schema, v := t.Args, reflect.ValueOf(t.Args)
-	_, generated := schema.(*jsonschema.Schema)
-	shared := generated || v.Kind() == reflect.Map && t.Hints != nil // as tool.New and servers make them
+	_, typed := schema.(*jsonschema.Schema)
+	shared := typed || v.Kind() == reflect.Map && t.Hints != nil // the forms of tool.New and of servers; see tool.Tool.Args
 	var address schemaAddress
 	if shared {
 		address = schemaAddress{v.Type(), v.Pointer()}

@@ -29,7 +29,7 @@ func (w *Worker) resume(ctx context.Context, a *attempt) []events.TurnStep {
 	rerun := t.Attempt > 1 || a.continued
 	var earlier []steps.Attempt // also of a first attempt: one that waited was refunded
 	if err := r.records.read(ctx, rerun, func(ctx context.Context) (err error) {
-		if !rerun && !a.ranBefore { // it can have only old records, of mail that was parked and has been sent again
+		if !rerun && !t.ranBefore { // it can have only old records, of mail that was parked and has been sent again
 			has, err := r.records.Reader.HasOther(ctx, t.Seat, t.Events[0].Conversation, t.WorkKey, t.Run)
 			if err == nil && !has {
 				return nil

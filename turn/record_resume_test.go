@@ -39,16 +39,17 @@ func (s *recordStream) Subjects(ctx context.Context, filter string) (map[string]
 func TestOnlyMailWithAPastHasItsRecordsListed(t *testing.T) {
 	const thisRun = "2"
 	for name, c := range map[string]struct {
-		recorded        string // the run that has stored an answer
+		recorded        []string // the runs that have stored an answer
 		ranBefore       bool
 		stream          recordStream
 		taken, listings int
 	}{
 		"new mail":                                {},
-		"new mail whose first steps are stored":   {recorded: thisRun},
-		"parked mail that is sent again":          {recorded: "1", taken: 1, listings: 1},
-		"the same, and no replica answers":        {recorded: "1", stream: recordStream{err: events.ErrUnavailable}, taken: 1, listings: 1},
-		"a refunded attempt that a replica lacks": {recorded: "1", ranBefore: true, stream: recordStream{lags: true}, taken: 1, listings: 1},
+		"new mail whose first steps are stored":   {recorded: []string{thisRun}},
+		"parked mail that is sent again":          {recorded: []string{"1"}, taken: 1, listings: 1},
+		"the same, behind its first steps":        {recorded: []string{"1", thisRun}, taken: 1, listings: 1},
+		"the same, and no replica answers":        {recorded: []string{"1"}, stream: recordStream{err: events.ErrUnavailable}, taken: 1, listings: 1},
+		"a refunded attempt that a replica lacks": {recorded: []string{"1"}, ranBefore: true, stream: recordStream{lags: true}, taken: 1, listings: 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			const owner = events.Incarnation("a:0000abcd")
@@ -56,8 +57,8 @@ func TestOnlyMailWithAPastHasItsRecordsListed(t *testing.T) {
 			leveltest.Raise(t, f.Conn)
 			writer := steps.NewWriter(commands.New(broker.NewLog(f.Conn), f.Subjects, owner), slog.New(slog.DiscardHandler))
 			req := turn.Request{Seat: "s", Attempt: 1, WorkKey: turn.WorkKey([]string{"m"}), Events: []turn.TriggerEvent{{ID: "m"}}}
-			if c.recorded != "" {
-				a := events.TurnAttempt{Run: c.recorded, Attempt: 1, Epoch: 1, Owner: owner, Began: time.Now(), WorkKey: req.WorkKey, EventIDs: []string{"m"}}
+			for _, run := range c.recorded {
+				a := events.TurnAttempt{Run: run, Attempt: 1, Epoch: 1, Owner: owner, Began: time.Now(), WorkKey: req.WorkKey, EventIDs: []string{"m"}}
 				writer.Begin(req.Seat, a, nil).Add(events.TurnStep{Kind: events.StepAnswer, Text: "Done."})
 			}
 			stopped, stop := context.WithCancel(t.Context())
@@ -72,4 +73,23 @@ func TestOnlyMailWithAPastHasItsRecordsListed(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestARefundedAttemptCountsAsAPast(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, a := fleetOf(t), &agent{}
+		ranBefore := make(chan bool, 3)
+		a.set(func(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+			if ranBefore <- req.RanBefore(); len(ranBefore) == 1 {
+				return turn.Reply{}, &turn.WaitError{Until: time.Now().Add(time.Minute)}
+			}
+			return turn.Reply{JSON: []byte("{}")}, nil
+		})
+		send(t, f, "first", "second")
+		sit(t, f, a)
+		f.Advance(2 * time.Minute)
+		if len(ranBefore) != 3 || <-ranBefore || !<-ranBefore || <-ranBefore {
+			t.Errorf("of the turns on %q, only the second is to have a past", a.ids())
+		}
+	})
 }

@@ -88,6 +88,7 @@ type Request struct {
 	Recollection Recollection
 
 	answersWriter    bool // Briefing.Readers says no more than that the reply goes to whoever wrote
+	ranBefore        bool // the cursor has an earlier attempt at its mail, perhaps one that was refunded
 	recording        *recording
 	sizing           *sizing    // nil: nothing follows rate limits
 	run, traceParent string     // set for a kept program only

@@ -72,7 +72,6 @@ type attempt struct {
 	todo      []trigger // those of the batch that need the turn
 	due       DueJob    // that it resumes; nil for none
 	cuts      int       // how often the mail was cut short before
-	ranBefore bool      // the cursor has an earlier attempt at its mail, perhaps one that was refunded
 	agent     Agent
 	continued bool // it takes up a turn that was cut off, on a seat with lease_ttl
 	turn      *Turn

@@ -255,11 +255,11 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 	if v := w.takeUp(ctx, a); v != proceed {
 		return v
 	}
-	most, again := 0, false
+	most, again, ran := 0, false, false
 	for _, t := range a.todo {
 		before, _ := aggregates.OpenMail(m.Cursor().Open, t.seq)
 		most, again, a.cuts = max(most, before.Attempts), again || before.Running, max(a.cuts, before.Cuts)
-		a.ranBefore = a.ranBefore || before.RanAt != 0
+		ran = ran || before.RanAt != 0
 	}
 	if most >= Budget { // it is alone: what failed so often runs singly
 		return w.abandon(ctx, a, fmt.Sprintf("%d turns were started on it and none completed", most))
@@ -271,6 +271,7 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 		a.log.Warn(logRerun, "attempt", most+1)
 	}
 	a.turn = w.begin(m.Tenure, a.agent, a.todo, most+1)
+	a.turn.ranBefore = ran
 	return w.run(ctx, a)
 }
 

@@ -134,14 +134,16 @@ func (r Reader) Work(ctx context.Context, handle, conversation, workKey string) 
 	return all.sorted(), err
 }
 
-// HasOther reports whether a piece of work has a record of another attempt than run. It costs the broker much less than Work,
-// but it is only sure to find attempts that ended a while ago: it reads the last message of each subject, from any replica.
+// HasOther reports whether a piece of work may have a record of an attempt before run. It costs the broker much less than Work,
+// but a replica that lags may answer, so it can miss what was stored a moment ago.
 func (r Reader) HasOther(ctx context.Context, handle, conversation, workKey, run string) (bool, error) {
 	msgs, err := r.Stream.LastPerSubject(ctx, r.Subjects.Turns(handle, events.TurnToken(conversation), events.TurnToken(workKey), ""))
-	return slices.ContainsFunc(msgs, func(m events.Message) bool {
-		e, ok := r.decode(m)
-		return ok && e.Run != run
-	}), err
+	if err != nil || len(msgs) != 1 {
+		return len(msgs) > 0, err
+	}
+	first, err := r.Stream.Next(ctx, msgs[0].Subject, 1) // the last may be run's own, since attempts share their subjects
+	e, _ := r.decode(first)
+	return e.Run != run, err
 }
 
 // Mail returns the attempts that worked on a mail, alone or with others, oldest first.
