@@ -324,3 +324,16 @@ func TestSyncStoresOnlyWhatIsDue(t *testing.T) {
 		}
 	})
 }
+
+func TestAnEarlierAttemptIsFoundBehindALaterOne(t *testing.T) {
+	withRig(t, func(t *testing.T, r *rig) {
+		for _, want := range []bool{false, true} {
+			a := r.begin("s", "c", "1")
+			a.Add(events.TurnStep{Kind: events.StepStarted})
+			a.Sync(t.Context())
+			if got, err := r.HasOther(t.Context(), "s", "c", events.DigestAll("1"), fmt.Sprint(r.runs)); got != want || err != nil {
+				t.Errorf("run %d has another before it: %t, %v", r.runs, got, err)
+			}
+		}
+	})
+}
