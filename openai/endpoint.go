@@ -89,6 +89,7 @@ func (e *Endpoint) post(ctx context.Context, question []byte, x exchange, silenc
 		return nil, err
 	}
 	request.Header = e.header(ctx)
+	asked := time.Now()
 	response, err := e.client().Do(request)
 	if failed := (*url.Error)(nil); errors.As(err, &failed) {
 		err = failed.Err // it names the whole URL
@@ -102,7 +103,7 @@ func (e *Endpoint) post(ctx context.Context, question []byte, x exchange, silenc
 	defer response.Body.Close()
 	var from io.Reader = response.Body
 	if x.stream != nil && response.StatusCode == http.StatusOK {
-		paced := pace(ctx, from)
+		paced := pace(ctx, from, asked)
 		defer paced.end()
 		buffered := bufio.NewReaderSize(silence.watch(paced), streamBuffer)
 		if from = buffered; isStream(buffered) {

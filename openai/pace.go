@@ -24,7 +24,7 @@ const (
 // openStreams counts those of the process.
 var openStreams atomic.Int64
 
-// pauseFor returns how long a stream of that age rests after it has caught up. A short answer, such as a call, is held up little.
+// pauseFor returns how long the stream of a request of that age rests after it has caught up. A quick answer is held up little.
 func pauseFor(streams int64, processors int, age time.Duration) time.Duration {
 	each := streams / int64(processors)
 	pause := min(time.Duration(each)*pausePerStream, age/2, maxPause)
@@ -45,11 +45,11 @@ type pacedReader struct {
 	pause      time.Duration
 }
 
-// pace returns a reader of a stream. The caller must call its end.
-func pace(ctx context.Context, from io.Reader) *pacedReader {
+// pace returns a reader of a stream that was asked for at that time. The caller must call its end.
+func pace(ctx context.Context, from io.Reader, asked time.Time) *pacedReader {
 	openStreams.Add(1)
 	return &pacedReader{
-		from: from, rest: func(d time.Duration) { retry.Sleep(ctx, d) }, began: time.Now(),
+		from: from, rest: func(d time.Duration) { retry.Sleep(ctx, d) }, began: asked,
 		processors: min(runtime.GOMAXPROCS(0), runtime.NumCPU()), streams: openStreams.Load,
 	}
 }
