@@ -46,13 +46,13 @@ func (h *Host) moveOrRelease(ctx context.Context, handle string, to events.Incar
 				h.endMove(handle) // a drain that was woken would ask again without a pause
 				return
 			}
+			if errors.As(err, new(*sagas.OpenError)) { // this node may not know that handoff yet, and must not release its seat
+				h.endMove(handle)
+				return
+			}
 			f.offered.Store(handle, true)
 			if err == nil {
 				h.finishMove(handle)
-				return
-			}
-			if errors.As(err, new(*sagas.OpenError)) {
-				h.endMove(handle) // this node may not know that handoff yet, and a drain that was woken would release the seat
 				return
 			}
 			h.log.Warn(logHandoffRefused, keySeat, handle, "to", to, keyErr, err)

@@ -2,6 +2,7 @@ package seat_test
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -50,6 +51,39 @@ func TestUnansweredHandoffTakesNoSeat(t *testing.T) {
 		if count, _ := handoffs(f); count["handoff-completed"] != 3 || claimsOf(f, all) != 9 {
 			t.Errorf("%d claims, and handoffs: %v; want each of 3 seats handed over", claimsOf(f, all), count)
 		}
+	})
+}
+
+// openElsewhere are steps of handoffs that find an open one while open is set, which the node has not read.
+type openElsewhere struct {
+	handoff.Steps
+	open *atomic.Bool
+}
+
+func (o openElsewhere) Handoff(ctx context.Context, handle string, command func(sagas.Handoff, aggregates.Lease) sagas.HandoffCommand) (sagas.Handoff, error) {
+	if o.open.Load() {
+		return sagas.Handoff{}, &sagas.OpenError{}
+	}
+	return o.Steps.Handoff(ctx, handle, command)
+}
+
+func TestDrainReleasesNoSeatWhoseHandoffItHasNotRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, open := seattest.New(t, ttl), &atomic.Bool{}
+		f.Seats(handles(4)...)
+		a := f.Start(seattest.Config{ID: "a", Handoffs: func(s handoff.Steps) handoff.Steps { return openElsewhere{s, open} }})
+		b := f.Start(seattest.Config{ID: "b"})
+		holds(f, []*seattest.Node{a, b}, 2, 2)
+		f.Advance(time.Minute)
+		open.Store(true)
+		var stopping sync.WaitGroup
+		stopping.Go(func() { a.Stop() })
+		f.Advance(ttl / 2) // more than a heartbeat, after which the drain looks again
+		if n := len(a.Host.Held()); n != 2 {
+			t.Errorf("%d of 2 seats are left while their handoffs are open", n)
+		}
+		open.Store(false)
+		stopping.Wait()
 	})
 }
 
