@@ -57,8 +57,8 @@ func ReadStream(api API, from io.Reader, join bool, text func(string)) ([]byte, 
 }
 
 // Paced returns the reader of one of so many streams on two processors.
-func Paced(ctx context.Context, from io.Reader, streams int64) io.Reader {
-	r := pace(ctx, from, time.Now())
+func Paced(ctx context.Context, from io.Reader, streams int64, asked time.Time) io.Reader {
+	r := pace(ctx, from, asked)
 	r.end()
 	r.processors, r.streams = 2, func() int64 { return streams }
 	return r

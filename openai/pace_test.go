@@ -36,16 +36,18 @@ func TestOnlyABusyNodeReadsInBursts(t *testing.T) {
 		gap               time.Duration
 		length, mostWaits int
 		mostLate          time.Duration
+		thought           time.Duration // before the stream began
 	}{
-		"few streams":     {150, gap, 100, 100, 0},
-		"many":            {1000, gap, 100, 30, openai.MaxPause},
-		"very many":       {100_000, gap, 1000, 200, openai.MaxPause},
-		"a short answer":  {1000, gap, 4, 4, 0},
-		"a fast endpoint": {1000, time.Millisecond, 10_000, 300, openai.MaxPause},
+		"few streams":     {150, gap, 100, 100, 0, 0},
+		"many":            {1000, gap, 100, 30, openai.MaxPause, 0},
+		"very many":       {100_000, gap, 1000, 200, openai.MaxPause, 0},
+		"after thinking":  {1000, gap, 100, 8, openai.MaxPause, time.Second},
+		"a short answer":  {1000, gap, 4, 4, 0, 0},
+		"a fast endpoint": {1000, time.Millisecond, 10_000, 300, openai.MaxPause, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &ticking{began: time.Now(), gap: c.gap, length: c.length}
-			r := openai.Paced(t.Context(), s, c.streams)
+			r := openai.Paced(t.Context(), s, c.streams, s.began.Add(-c.thought))
 			n, err := io.Copy(io.Discard, r)
 			late := time.Since(s.began) - time.Duration(c.length)*c.gap
 			if err != nil || int(n) != c.length || s.waits > c.mostWaits || late > c.mostLate {
