@@ -1,0 +1,8 @@
+//go:build race && !go1.27
+
+package jobhost_test
+
+import "runtime"
+
+// These tests fire so many timers in bubbles that the race detector often crashes on two processors. See tools/race.
+func init() { runtime.GOMAXPROCS(1) }
