@@ -52,6 +52,17 @@ func TestDecide(t *testing.T) {
 	}
 }
 
+func TestAJobIsWokenOnceItsMailIsCompleted(t *testing.T) {
+	j := job.Record{Kind: events.JobQuestion, State: events.JobReady, Round: 1, Mail: make([]events.JobMail, 2)}
+	for _, want := range []string{"complete0 complete1", "complete1", "wake1"} {
+		due := job.Due(j)
+		if got := listed(due); got != want {
+			t.Fatalf("%q is due, want %q", got, want)
+		}
+		j, _ = job.Performed(j, due[0])
+	}
+}
+
 // TestRandomLives checks that jobs take only legal steps, leave earlier records intact, grant one call at most, and
 // end with their sandboxes stopped.
 func TestRandomLives(t *testing.T) {

@@ -73,12 +73,16 @@ func Owed(j Record) (owed []Effect) {
 }
 
 // Due lists the owed effects that may run at once. A person's replies leave in order, and so do the messages that go to
-// the history and the inbox.
+// the history and the inbox. A job is woken only when its mail is completed, so that no resume overtakes an answer (ADR 0038).
 func Due(j Record) (due []Effect) {
-	var posting, handing bool
+	var completing, posting, handing bool
 	for _, e := range Owed(j) {
 		behind := false
 		switch e.Kind {
+		case Complete:
+			completing = true
+		case Wake:
+			behind = completing
 		case PostReply:
 			behind, posting = posting, true
 		case Transcribe, Resend:
