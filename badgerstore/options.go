@@ -18,7 +18,6 @@ import (
 const (
 	memTable    = 16 << 20 // bytes; Badger bounds a transaction by 15 % of it
 	tableSize   = 8 << 20  // bytes; each table keeps a file open
-	blockCache  = 16 << 20 // bytes
 	valueLog    = 1 << 20  // bytes, the least there is: no row is large enough to go there
 	maxRebuilds = 3        // in one process; a disk that damages more is not to be trusted
 	maxWaiters  = 10_000   // calls of AwaitCompletion at once
@@ -82,7 +81,9 @@ func badgerOptions(dir string, log *slog.Logger) badger.Options {
 		WithLogger(badgerLog{log}).
 		WithMemTableSize(memTable).WithNumMemtables(3).WithBaseTableSize(tableSize).
 		WithValueLogFileSize(valueLog).
-		WithBlockCacheSize(blockCache).WithNumCompactors(2).
+		// Blocks are read in place from the mapped files, so a cache saves little. Badger warns of one that a scan overruns.
+		WithBlockCacheSize(0).
+		WithNumCompactors(2).
 		WithMetricsEnabled(false).
 		// There is one writer, so there is nothing to conflict with.
 		WithDetectConflicts(false).
@@ -101,7 +102,6 @@ func badgerOptions(dir string, log *slog.Logger) badger.Options {
 func memoryOptions(o badger.Options) badger.Options {
 	const table = 4 << 20
 	return o.WithInMemory(true).WithMemTableSize(table).WithBaseTableSize(table / 2).WithNumMemtables(1000).WithValueThreshold(table / 10).
-		WithBlockCacheSize(0).
 		WithNumCompactors(0).WithNumLevelZeroTablesStall(math.MaxInt)
 }
 
