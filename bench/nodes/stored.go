@@ -28,6 +28,7 @@ type Seeding struct {
 const (
 	firstReply = "first-reply" // from the start of the process
 	atRest     = "memory-at-rest"
+	anonAtRest = "anonymous-at-rest"
 	moveWait   = "move-wait" // the longest of a caller who sends one message after the other
 	moveTakes  = "move-takes"
 )
@@ -59,7 +60,7 @@ func (d Desk) Stored(ctx context.Context, c Comparison, s Seeding) ([]measure.Fi
 		}
 	}
 	var figures []measure.Figure
-	for _, u := range [][2]string{{rate, "messages/s"}, {cpu, "ms/message"}, {memory, "MB"}, {atRest, "MB"}, {firstReply, "s"}, {moveWait, "s"}, {moveTakes, "s"}} {
+	for _, u := range [][2]string{{rate, "messages/s"}, {cpu, "ms/message"}, {memory, "MB"}, {atRest, "MB"}, {anonAtRest, "MB"}, {firstReply, "s"}, {moveWait, "s"}, {moveTakes, "s"}} {
 		for _, size := range s.Sizes {
 			figures = append(figures, rates.Figures("", u[1], measure.Contender{Name: name(size, u[0])})...)
 			if u[0] == moveWait {
@@ -186,6 +187,7 @@ func (d Desk) measureStored(ctx context.Context, c Comparison, s Seeding, size i
 		return nil, fmt.Errorf("move the seat: %w", err)
 	}
 	found[firstReply], found[atRest] = first.Seconds(), float64(rest.memory)/(1<<20)
+	found[anonAtRest] = float64(rest.anon) / (1 << 20)
 	found[moveWait], found[moveTakes] = wait.Seconds(), takes.Seconds()
 	return found, nil
 }

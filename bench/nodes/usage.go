@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,6 +19,7 @@ type usage struct {
 	cpu    time.Duration
 	own    time.Duration // the processor time of this process
 	memory int           // bytes of proportional set size, which counts shared pages once
+	anon   int           // the part of memory that the kernel cannot reclaim, as it can mapped files
 }
 
 // clockTick is the unit of times in /proc, the same on every Linux.
@@ -47,18 +49,21 @@ func usageOf(roots []int) (sum usage, err error) {
 	}
 	sum.own = took[os.Getpid()]
 	for left := slices.Clone(roots); len(left) > 0; left = append(left[1:], children[left[0]]...) {
-		size, err := proportionalSize(left[0])
-		if err != nil {
+		size, errSize := proportionalSize(left[0], "Pss:", "VmRSS:")
+		anon, errAnon := proportionalSize(left[0], "Pss_Anon:", "RssAnon:")
+		if err := cmp.Or(errSize, errAnon); err != nil {
 			return sum, err
 		}
-		sum.cpu, sum.memory = sum.cpu+took[left[0]], sum.memory+size
+		sum.cpu += took[left[0]]
+		sum.memory += size
+		sum.anon += anon
 	}
 	return sum, nil
 }
 
 // proportionalSize falls back to the resident size, which is no smaller, for a process that hides its mappings.
-func proportionalSize(pid int) (int, error) {
-	for _, source := range [][2]string{{"smaps_rollup", "Pss:"}, {"status", "VmRSS:"}} {
+func proportionalSize(pid int, proportional, resident string) (int, error) {
+	for _, source := range [][2]string{{"smaps_rollup", proportional}, {"status", resident}} {
 		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, source[0]))
 		for line := range strings.Lines(string(text)) {
 			if fields := strings.Fields(line); len(fields) == 3 && fields[0] == source[1] {
