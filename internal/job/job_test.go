@@ -3,6 +3,7 @@ package job_test
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -52,14 +53,16 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func TestAJobIsWokenOnceItsMailIsCompleted(t *testing.T) {
-	j := job.Record{Kind: events.JobQuestion, State: events.JobReady, Round: 1, Mail: make([]events.JobMail, 2)}
-	for _, want := range []string{"complete0 complete1", "complete1", "wake1"} {
-		due := job.Due(j)
-		if got := listed(due); got != want {
-			t.Fatalf("%q is due, want %q", got, want)
+func TestMailThatReusesAnIndexOwesAnEffectOfItsOwn(t *testing.T) {
+	j, seen := job.Record{Kind: events.JobApproval, State: events.JobWaiting}, map[job.Effect]bool{}
+	for i := range 30 {
+		j = job.Join(j, events.JobMail{EventIDs: []string{fmt.Sprint("m", i)}}, events.Questions{}, "")
+		e := job.Owed(j)[0]
+		if seen[e] {
+			t.Fatalf("mail %d owes %+v, which a holder would take for done", i, e)
 		}
-		j, _ = job.Performed(j, due[0])
+		seen[e] = true
+		j, _ = job.Performed(j, e)
 	}
 }
 

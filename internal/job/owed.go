@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -12,7 +13,7 @@ type EffectKind string
 
 // The effects that a record can owe.
 const (
-	Complete EffectKind = "complete" // record Mail[N] in the ledger
+	Complete EffectKind = "complete" // record Mail[N] in the ledger; ID tells it from earlier mail at that index
 	Wake     EffectKind = "wake"     // send the control mail of round N
 	Close    EffectKind = "close"    // answer the seats that asked, complete the resume, erase the context
 	Post     EffectKind = "post"     // deliver the message ID to the reply address
@@ -54,7 +55,7 @@ func Owed(j Record) (owed []Effect) {
 	}
 	for i, m := range j.Mail {
 		if !m.Completed {
-			owed = append(owed, Effect{Kind: Complete, N: i})
+			owed = append(owed, Effect{Kind: Complete, N: i, ID: cmp.Or(m.EventIDs...)})
 		}
 	}
 	if j.State == events.JobReady && j.Claim == 0 && !j.Deferred {
@@ -73,16 +74,12 @@ func Owed(j Record) (owed []Effect) {
 }
 
 // Due lists the owed effects that may run at once. A person's replies leave in order, and so do the messages that go to
-// the history and the inbox. A job is woken only when its mail is completed, so that no resume overtakes an answer (ADR 0038).
+// the history and the inbox.
 func Due(j Record) (due []Effect) {
-	var completing, posting, handing bool
+	var posting, handing bool
 	for _, e := range Owed(j) {
 		behind := false
 		switch e.Kind {
-		case Complete:
-			completing = true
-		case Wake:
-			behind = completing
 		case PostReply:
 			behind, posting = posting, true
 		case Transcribe, Resend:

@@ -149,27 +149,6 @@ func TestMailAnswersTheOldestQuestion(t *testing.T) {
 	})
 }
 
-func TestAResumeWaitsForTheCompletionOfItsAnswer(t *testing.T) {
-	withRig(t, 15*time.Second, func(r *rig) {
-		held := make(chan struct{})
-		release := sync.OnceFunc(func() { close(held) })
-		defer release()
-		r.holds(r.boot(func(_ *rigNode, w events.Write, store func()) {
-			if w.Header.Get(events.HeaderType) == "turn-completed" && strings.Contains(string(w.Data), `"the-answer"`) {
-				<-held
-			}
-			store()
-		}))
-		id := r.suspend("q", callAsk)
-		r.say("the-answer", "ada", "Monday")
-		r.reaches(id, events.JobReady)
-		r.Advance(time.Second)
-		r.wantRan("q")
-		release()
-		r.wantResume(id, `"reply":"Monday"`)
-	})
-}
-
 func TestPauseHoldsResumesAndLaunches(t *testing.T) {
 	onOneNode(t, func(r *rig) {
 		asking, approval, running := r.sandboxAsks("q1").ID(), r.suspend("q2", callPay), r.suspend("q3", callSandbox)

@@ -111,6 +111,9 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 	key := a.due.j.Key
 	a.track(key, func(t *tracked) { t.resumes = true })
 	a.releases = append(a.releases, func() { a.track(key, func(t *tracked) { t.resumes = false }) }, a.occupy(key))
+	if err := a.completeMail(ctx, a.get(key)); err != nil {
+		return err
+	}
 	args, unread := Load(ctx, a.Store, a.due.j, a.due.j.Args)
 	unread = cmp.Or(unread, a.restore(ctx, a.due.j), a.restoreJoiners(ctx, a.due.j))
 	var calls, joined bool
@@ -128,7 +131,7 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 		return turn.ErrJobEnded
 	}
 	if err == nil && joined { // the turn would not know of that mail, nor answer who sent it
-		return &turn.WaitError{Why: "another turn has just joined " + a.due.ID(), Harmless: true}
+		return justJoined(a.due.j)
 	}
 	if err = cmp.Or(err, unread); err != nil {
 		return err
@@ -157,6 +160,31 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 	a.turn.Events[0].Attachments = a.laterFiles(a.get(key))
 	a.turn.Events[0].Data, err = a.outcome(ctx, a.get(key))
 	return err
+}
+
+// completeMail records the mail of j in the ledger, so that no resume overtakes the mail that waits for it. A turn that is
+// still joining writes its own completion. After a failed write the resume goes on (K3), and the effect stays owed.
+func (a *attempt) completeMail(ctx context.Context, j job.Record) error {
+	var shared bool
+	a.track(j.Key, func(t *tracked) { shared = t.busy > 1 })
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	for _, e := range job.Owed(j) {
+		if e.Kind != job.Complete {
+			continue
+		}
+		if shared {
+			return justJoined(j)
+		}
+		if a.perform(ctx, j, e) != nil {
+			break
+		}
+	}
+	return nil
+}
+
+func justJoined(j job.Record) error {
+	return &turn.WaitError{Why: "another turn has just joined " + j.ID(), Harmless: true}
 }
 
 // recorded returns what the records of earlier attempts say of a call.

@@ -1,0 +1,59 @@
+package jobhost_test
+
+import (
+	"errors"
+	"math"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+// delayCompletion makes each write of the mail's completion take a second.
+func (r *rig) delayCompletion(id string) {
+	conn := r.node().Conn
+	conn.Faults.Slow(events.StreamWork, conn.Subjects().Work("dev", id), math.MaxInt, time.Second)
+}
+
+func TestAResumeWaitsForTheCompletionOfItsAnswer(t *testing.T) {
+	onOneNode(t, func(r *rig) {
+		id := r.suspend("q", callAsk)
+		r.delayCompletion("answer")
+		r.say("answer", "ada", "Monday")
+		r.Advance(time.Second / 2)
+		if ran, state := r.ran(), r.job(id).State; len(ran) != 1 || state != events.JobReady {
+			t.Errorf("before the answer is completed, the job is %s, and these have run: %q", state, ran)
+		}
+		r.wantResume(id, `"reply":"Monday"`)
+	})
+}
+
+func TestAJobResumesAlthoughTheLedgerRefusesItsAnswer(t *testing.T) {
+	onOneNode(t, func(r *rig) {
+		id, conn := r.suspend("q", callAsk), r.node().Conn
+		conn.Faults.Refuse(events.StreamWork, conn.Subjects().Work("dev", "answer"), math.MaxInt, errors.New("no room"))
+		r.say("answer", "ada", "Monday")
+		r.wantResume(id, `"reply":"Monday"`)
+	})
+}
+
+// A turn's own completion has details that the job's record lacks.
+func TestAResumeLeavesTheCompletionOfAJoinerToItsTurn(t *testing.T) {
+	onOneNode(t, func(r *rig) {
+		r.model.Store(true)
+		r.setConcurrency(4, "    memory: {scope: sender}\n")
+		r.post(events.Mail{ID: "m1", Sender: "web:kim", Data: asJSON([]string{callAsk})})
+		id, conn := r.jobOf("m1"), r.node().Conn
+		conn.Faults.Slow(events.StreamMail, conn.Subjects().Mail("dev", events.Control), 1, time.Second/2)
+		conn.Faults.Slow(events.StreamWork, conn.Subjects().Work("dev", "m2"), 1, time.Second)
+		r.must(r.decide(id, job.Answer))
+		r.Advance(time.Second / 10)
+		r.post(events.Mail{ID: "m2", Sender: "web:kim", Data: asJSON([]string{callAsk})})
+		r.Advance(time.Second * 3 / 4)
+		if _, completed, _ := r.Op.Completed(t.Context(), "dev", "m2"); completed || len(r.ran()) != 2 {
+			t.Errorf("while m2 is still being completed, the ledger has it: %t; these have run: %q", completed, r.ran())
+		}
+		r.wantResume(id, `"joined"`)
+	})
+}
