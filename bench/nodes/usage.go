@@ -19,7 +19,7 @@ type usage struct {
 	cpu    time.Duration
 	own    time.Duration // the processor time of this process
 	memory int           // bytes of proportional set size, which counts shared pages once
-	anon   int           // the part of memory that the kernel cannot reclaim, as it can mapped files
+	anon   int           // the anonymous part of memory; the rest is mapped files, which the kernel can reclaim
 }
 
 // clockTick is the unit of times in /proc, the same on every Linux.
