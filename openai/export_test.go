@@ -56,6 +56,8 @@ func ReadStream(api API, from io.Reader, join bool, text func(string)) ([]byte, 
 	return new(Endpoint).readStream(bufio.NewReaderSize(from, streamBuffer), x, silence, func() bool { return join })
 }
 
+var PauseFor = pauseFor
+
 // Paced returns the reader of one of so many streams on two processors.
 func Paced(ctx context.Context, from io.Reader, streams int64, asked time.Time) io.Reader {
 	r := pace(ctx, from, asked)

@@ -13,10 +13,10 @@ import (
 // Waking for a piece of a stream costs several times as much as reading one more. So a node with many streams reads each
 // in bursts, as a network card moderates its interrupts.
 const (
-	pausePerStream = time.Millisecond      // for each stream that a processor has
-	busyFrom       = 85                    // streams for each processor
-	minPause       = 50 * time.Millisecond // a shorter one gathers too few pieces to pay for itself
-	maxPause       = 300 * time.Millisecond
+	pauseUnit = 10 * time.Microsecond // times the square of the streams for each processor: 100 ms for 100, 400 ms for 200
+	busyFrom  = 85                    // streams for each processor
+	minPause  = 50 * time.Millisecond // a shorter one gathers too few pieces to pay for itself
+	maxPause  = 600 * time.Millisecond
 	// A read that takes this long has waited for the endpoint.
 	waitedFor = time.Millisecond
 )
@@ -27,7 +27,7 @@ var openStreams atomic.Int64
 // pauseFor returns how long the stream of a request of that age rests after it has caught up. A quick answer is held up little.
 func pauseFor(streams int64, processors int, age time.Duration) time.Duration {
 	each := streams / int64(processors)
-	pause := min(time.Duration(each)*pausePerStream, age/2, maxPause)
+	pause := min(time.Duration(each*each)*pauseUnit, age/2, maxPause)
 	if each < busyFrom || pause < minPause {
 		return 0
 	}

@@ -29,6 +29,16 @@ func (s *ticking) Read([]byte) (int, error) {
 	return 1, nil
 }
 
+func TestThePauseGrowsWithTheSquareOfTheStreams(t *testing.T) {
+	for streams, want := range map[int64]time.Duration{
+		168: 0, 200: 100 * time.Millisecond, 400: 400 * time.Millisecond, 1000: 600 * time.Millisecond,
+	} {
+		if got := openai.PauseFor(streams, 2, time.Minute); got != want {
+			t.Errorf("%d streams on two processors rest for %v, want %v", streams, got, want)
+		}
+	}
+}
+
 func TestOnlyABusyNodeReadsInBursts(t *testing.T) {
 	const gap = 20 * time.Millisecond
 	for name, c := range map[string]struct {
