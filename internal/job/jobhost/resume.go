@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -111,9 +112,7 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 	key := a.due.j.Key
 	a.track(key, func(t *tracked) { t.resumes = true })
 	a.releases = append(a.releases, func() { a.track(key, func(t *tracked) { t.resumes = false }) }, a.occupy(key))
-	if err := a.completeMail(ctx, a.get(key)); err != nil {
-		return err
-	}
+	a.completeMail(ctx, a.get(key))
 	args, unread := Load(ctx, a.Store, a.due.j, a.due.j.Args)
 	unread = cmp.Or(unread, a.restore(ctx, a.due.j), a.restoreJoiners(ctx, a.due.j))
 	var calls, joined bool
@@ -131,7 +130,7 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 		return turn.ErrJobEnded
 	}
 	if err == nil && joined { // the turn would not know of that mail, nor answer who sent it
-		return justJoined(a.due.j)
+		return &turn.WaitError{Why: "another turn has just joined " + a.due.ID(), Harmless: true}
 	}
 	if err = cmp.Or(err, unread); err != nil {
 		return err
@@ -162,29 +161,31 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 	return err
 }
 
-// completeMail records the mail of j in the ledger, so that no resume overtakes the mail that waits for it. A turn that is
-// still joining writes its own completion. After a failed write the resume goes on (K3), and the effect stays owed.
-func (a *attempt) completeMail(ctx context.Context, j job.Record) error {
-	var shared bool
-	a.track(j.Key, func(t *tracked) { shared = t.busy > 1 })
-	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+// completeMail records the mail of j in the ledger, so that no resume overtakes the mail that waits for it. It leaves a turn that
+// is still joining to write its own completion. If the ledger fails or is slow, the resume goes on (K3). The effects stay owed.
+func (a *attempt) completeMail(ctx context.Context, j job.Record) {
+	const patience, pause = 5 * time.Second, 10 * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	for _, e := range job.Owed(j) {
 		if e.Kind != job.Complete {
 			continue
 		}
-		if shared {
-			return justJoined(j)
+		for a.shared(j.Key) {
+			if !retry.Sleep(ctx, pause) {
+				return
+			}
 		}
 		if a.perform(ctx, j, e) != nil {
-			break
+			return
 		}
 	}
-	return nil
 }
 
-func justJoined(j job.Record) error {
-	return &turn.WaitError{Why: "another turn has just joined " + j.ID(), Harmless: true}
+// shared reports whether another turn works on the job that this one occupies.
+func (a *attempt) shared(key string) (is bool) {
+	a.track(key, func(t *tracked) { is = t.busy > 1 })
+	return is
 }
 
 // recorded returns what the records of earlier attempts say of a call.

@@ -10,16 +10,16 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 )
 
-// delayCompletion makes each write of the mail's completion take a second.
-func (r *rig) delayCompletion(id string) {
+// delayCompletion makes each write of the mail's completion take that long.
+func (r *rig) delayCompletion(id string, d time.Duration) {
 	conn := r.node().Conn
-	conn.Faults.Slow(events.StreamWork, conn.Subjects().Work("dev", id), math.MaxInt, time.Second)
+	conn.Faults.Slow(events.StreamWork, conn.Subjects().Work("dev", id), math.MaxInt, d)
 }
 
 func TestAResumeWaitsForTheCompletionOfItsAnswer(t *testing.T) {
 	onOneNode(t, func(r *rig) {
 		id := r.suspend("q", callAsk)
-		r.delayCompletion("answer")
+		r.delayCompletion("answer", time.Second)
 		r.say("answer", "ada", "Monday")
 		r.Advance(time.Second / 2)
 		if ran, state := r.ran(), r.job(id).State; len(ran) != 1 || state != events.JobReady {
@@ -35,6 +35,19 @@ func TestAJobResumesAlthoughTheLedgerRefusesItsAnswer(t *testing.T) {
 		conn.Faults.Refuse(events.StreamWork, conn.Subjects().Work("dev", "answer"), math.MaxInt, errors.New("no room"))
 		r.say("answer", "ada", "Monday")
 		r.wantResume(id, `"reply":"Monday"`)
+	})
+}
+
+func TestAJobResumesAlthoughTheCompletionOfItsAnswerHangs(t *testing.T) {
+	onOneNode(t, func(r *rig) {
+		id := r.suspend("q", callAsk)
+		r.delayCompletion("answer", time.Minute)
+		r.say("answer", "ada", "Monday")
+		r.Advance(6 * time.Second)
+		if ran := r.ran(); len(ran) != 2 {
+			t.Errorf("the job is %s, and these have run: %q", r.job(id).State, ran)
+		}
+		r.Advance(time.Minute)
 	})
 }
 
