@@ -92,6 +92,7 @@ var workForgeries = []forgery{
 	{audit.RuleUsage, "a charge was written by", func(s *shop) { s.by(beta, charge("a", 1, 10)) }},
 	{audit.RuleUsage, "a mail of a chain was written by", func(s *shop) { s.by(beta, events.ChainExtended{Handle: "dev", Chain: "c", Mail: "m"}) }},
 	{audit.RuleUsage, "two different totals", adds(charge("a", 1, 10), charge("a", 1, 0))},
+	{audit.RuleUsage, "has two different totals", adds(events.ChargesGrouped{Handle: "dev", Charges: []events.UsageCharged{charge("a", 1, 10), charge("a", 1, 0)}})},
 	{audit.RuleUsage, "which another process began", func(s *shop) { s.add(charge("a", 1, 10)); s.move(beta); s.add(charge("a", 2, 0)) }},
 	{audit.RuleSteps, "epoch 2 of node-0:0badcafe, which never claimed", func(s *shop) {
 		s.add(with(s.attempt("r", "m1"), func(e *events.TurnRecorded) { e.Epoch = 2 }))

@@ -100,8 +100,10 @@ func (a *Auditor) judgeRest(rec events.Recorded) bool {
 		a.rests(RuleMemory, claimOf{e.Handle, rec.Meta.Epoch, rec.Meta.Source, rec.Meta})
 	case events.MemoryEvent:
 		a.remembered(rec, e)
-	case events.UsageCharged:
-		a.charged(rec, e)
+	case events.UsageCharged, events.ChargesGrouped:
+		for _, charge := range events.ChargesOf(e) {
+			a.charged(rec, charge)
+		}
 	case events.ChainExtended:
 		a.byHolder(rec, RuleUsage, e.Handle, "a mail of a chain")
 	case events.EstateRecord:

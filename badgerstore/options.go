@@ -81,7 +81,7 @@ func badgerOptions(dir string, log *slog.Logger) badger.Options {
 		WithLogger(badgerLog{log}).
 		WithMemTableSize(memTable).WithNumMemtables(3).WithBaseTableSize(tableSize).
 		WithValueLogFileSize(valueLog).
-		// Blocks are read in place from the mapped files, so a cache saves little. Badger warns of one that a scan overruns.
+		// Blocks are read in place from the mapped files, so a cache saves little. With one, Badger logs warnings after a long scan.
 		WithBlockCacheSize(0).
 		WithNumCompactors(2).
 		WithMetricsEnabled(false).

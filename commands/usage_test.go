@@ -2,7 +2,9 @@ package commands_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
@@ -25,15 +28,55 @@ func (b *batches) AppendBatch(_ context.Context, _ events.Stream, ws []events.Wr
 	return events.Receipt{}, nil
 }
 
+func charge(seat, attempt string) events.UsageCharged {
+	return events.UsageCharged{Handle: seat, Attempt: attempt, Number: 1}
+}
+
+func TestChargesOfASeatAreGroupedFromLevelFour(t *testing.T) {
+	chain := events.ChainExtended{Handle: "dev", Chain: "c", Mail: "m", To: "ops", Limit: 1}
+	for at, want := range map[int]string{
+		level.Three: "[dev/1] [ops/2] [] [dev/3] [dev/4]",
+		level.Four:  "[dev/1 dev/3 dev/4] [ops/2] []",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := seattest.New(t, time.Minute)
+			leveltest.RaiseTo(t, f.Conn, at)
+			if err := f.Op.Require(t.Context(), at, "the test"); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := f.Op.RecordUsage(t.Context(), charge("dev", "1"), charge("ops", "2"), chain, charge("dev", "3"), charge("dev", "4")); err != nil {
+				t.Fatal(err)
+			}
+			var records []string
+			for _, r := range f.History(events.StreamUsage) {
+				if _, marker := r.Event.(events.StreamMarked); marker {
+					continue
+				}
+				var charges []string
+				for _, c := range events.ChargesOf(r.Event) {
+					charges = append(charges, c.Handle+"/"+c.Attempt)
+				}
+				records = append(records, fmt.Sprint(charges))
+			}
+			if got := strings.Join(records, " "); got != want {
+				t.Errorf("level %d stores %s, want %s", at, got, want)
+			}
+		})
+	}
+}
+
 func TestChargesOfASessionKeepTheirOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, time.Minute)
 		leveltest.Raise(t, f.Conn)
 		log := &batches{Log: broker.NewLog(f.Conn)}
 		shell := commands.New(log, f.Subjects, "a:0000abcd")
+		if err := shell.Require(t.Context(), level.Four, "the test"); err != nil {
+			t.Fatal(err)
+		}
 		for _, session := range []string{"", "s"} {
 			first := events.UsageCharged{Handle: "dev", Attempt: "1", Number: 1, Session: session}
-			if _, err := shell.RecordUsage(t.Context(), first, events.UsageCharged{Handle: "dev", Attempt: "2", Number: 1}); err != nil {
+			if _, err := shell.RecordUsage(t.Context(), charge("dev", "0"), first, charge("ops", "2")); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -135,6 +135,8 @@ func TestEncodeRefusesWhatDecodeWould(t *testing.T) {
 		"a negative TTL":  events.LeaseClaimed{Lease: events.SeatLease("dev"), Epoch: 1, Owner: alpha, TTL: -1},
 		"an empty reason": events.LeaseReleased{Lease: events.SeatLease("dev"), Epoch: 1, Owner: alpha},
 		"no such mailbox": events.CursorCreated{CursorBody: events.CursorBody{Handle: "dev", Mailbox: "outbox"}},
+		"an empty group":  events.ChargesGrouped{Handle: "dev"},
+		"a bad charge":    events.ChargesGrouped{Handle: "dev", Charges: []events.UsageCharged{{Attempt: "a", Number: 1}, {Attempt: "b"}}},
 	} {
 		if w, err := events.Encode(fleet, minMeta, e); err == nil {
 			t.Errorf("%s: encoded to %s %s, want an error", name, w.Subject, w.Data)

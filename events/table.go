@@ -114,6 +114,7 @@ var table = []row{
 	{"row-forgotten", 1, StreamMemories, atRow, RowForgotten{}},
 
 	{"usage-charged", 1, StreamUsage, atCharge, UsageCharged{}},
+	{"charges-grouped", 1, StreamUsage, atCharge, ChargesGrouped{}},
 	{"chain-extended", 1, StreamUsage, atChain, ChainExtended{}},
 	{"job-recorded", 1, StreamMemories, atJob, JobRecorded{}},
 	{"job-part-stored", 1, StreamMemories, atJobPart, JobPartStored{}},

@@ -2,6 +2,7 @@ package events
 
 import (
 	"errors"
+	"slices"
 	"time"
 )
 
@@ -51,6 +52,42 @@ func (e UsageCharged) validate() error {
 		return errors.New("number must be positive, and no total negative")
 	}
 	return present("attempt", e.Attempt)
+}
+
+// ChargesGrouped stands for several charges of one seat, in their order. One message costs the broker and every reader much less
+// than a batch. It exists from feature level 4; ChargesOf reads both forms.
+type ChargesGrouped struct {
+	Handle  string         `json:"-"`
+	Charges []UsageCharged `json:"charges"` // without their Handle, and without fields that this build does not know
+	Kept
+}
+
+func (e ChargesGrouped) validate() error {
+	if len(e.Charges) == 0 {
+		return errors.New("charges is empty")
+	}
+	for _, c := range e.Charges {
+		if err := c.validate(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ChargesOf returns the charges that an event records, in their order.
+func ChargesOf(e Event) []UsageCharged {
+	switch e := e.(type) {
+	case UsageCharged:
+		return []UsageCharged{e}
+	case ChargesGrouped:
+		charges := slices.Clone(e.Charges)
+		for i := range charges {
+			charges[i].Handle = e.Handle
+		}
+		return charges
+	default:
+		return nil
+	}
 }
 
 // ChainExtended asks to send one more mail deep in a chain. The first Limit mails of a chain, in the order of the

@@ -145,8 +145,10 @@ func TestFallbackTakesOverInMidTurn(t *testing.T) {
 		}
 		var total events.Usage
 		for _, r := range f.History(events.StreamUsage) {
-			if e, is := r.Event.(events.UsageCharged); is && e.Handle == "support" {
-				total = e.Total
+			for _, e := range events.ChargesOf(r.Event) {
+				if e.Handle == "support" {
+					total = e.Total
+				}
 			}
 		}
 		if want := int64(1000*10 + 100*100 + 2*(1000*1+100*2)); total.MicroUSD != want || total.Turns != 1 || total.Unreported != 0 {

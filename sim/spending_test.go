@@ -123,9 +123,9 @@ func TestMailThatNoBudgetFitsIsParked(t *testing.T) {
 		if s.tally() != 3*requestTokens || fmt.Sprint(knew) != "[false true true]" || len(parked) != 1 || !strings.Contains(fmt.Sprint(parked), "over_budget") {
 			t.Errorf("attempts knew earlier calls: %v; parked: %v", knew, parked)
 		}
-		for _, e := range recordsOf[events.UsageCharged](s, events.StreamUsage) {
-			if e.Handle == "sink" {
-				t.Errorf("an uncapped echo wrote %+v", e)
+		for _, r := range s.History(events.StreamUsage) {
+			if charges := events.ChargesOf(r.Event); len(charges) > 0 && charges[0].Handle == "sink" {
+				t.Errorf("an uncapped echo wrote %+v", charges)
 			}
 		}
 		if done := recordsOf[events.TurnCompleted](s, events.StreamWork); len(done) != 3 {

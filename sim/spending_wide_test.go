@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 )
 
@@ -40,6 +41,9 @@ func TestCapsBindAWideSeat(t *testing.T) {
 				s.Advance(2 * s.TTL)
 				if got := s.tally() / requestTokens; got < c.least || got > c.most {
 					t.Errorf("%d requests under the cap, want %d to %d", got, c.least, c.most)
+				}
+				if len(recordsOf[events.ChargesGrouped](s, events.StreamUsage)) == 0 {
+					t.Error("no charges were grouped, so that form went untried")
 				}
 				s.revise(limit, "day: 1000000")
 				s.Advance(2 * s.TTL)

@@ -123,8 +123,12 @@ func TestWideSeatStartsExactlyItsTurns(t *testing.T) {
 		if widths, done := s.after(time.Minute); done != 37 || len(widths) != 37 || slices.Max(widths) != 37 {
 			t.Errorf("%d turns are done, at widths of %v", done, widths)
 		}
-		if claims := len(s.f.History(events.StreamUsage)); claims > 3*37+1 {
-			t.Errorf("%d records of usage: attempts were started in vain", claims)
+		claims := 0
+		for _, r := range s.f.History(events.StreamUsage) {
+			claims += len(events.ChargesOf(r.Event))
+		}
+		if claims > 3*37+1 {
+			t.Errorf("%d charges: attempts were started in vain", claims)
 		}
 	})
 }

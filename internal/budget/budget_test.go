@@ -24,6 +24,18 @@ func Example() {
 	// Output: the budget of desk is exhausted (cap: 1000 tokens a week); mail waits until it resets at 2026-03-09T00:00:00Z or is raised
 }
 
+func TestGroupedChargesCountForTheirSeat(t *testing.T) {
+	ledger := budget.NewLedger(time.UTC)
+	ledger.Apply(events.ChargesGrouped{Handle: "desk", Charges: []events.UsageCharged{
+		{Attempt: "a", Number: 1, Total: events.Usage{Input: 5}},
+		{Attempt: "b", Number: 1, Total: events.Usage{Input: 20}},
+		{Attempt: "a", Number: 2, Total: events.Usage{Input: 7}},
+	}}, noon)
+	if used := ledger.Used("desk", budget.Day, noon); used.Input != 27 {
+		t.Errorf("the seat has used %d tokens, want 27", used.Input)
+	}
+}
+
 func TestWindows(t *testing.T) {
 	for _, c := range []struct {
 		zone     string

@@ -64,8 +64,10 @@ func (l *Ledger) Apply(e events.Event, at time.Time) {
 		maps.DeleteFunc(l.chains, func(_ string, c *chain) bool { return c.Day < day-chainDays })
 	}
 	switch e := e.(type) {
-	case events.UsageCharged:
-		l.charge(e)
+	case events.UsageCharged, events.ChargesGrouped:
+		for _, c := range events.ChargesOf(e) {
+			l.charge(c)
+		}
 	case events.ChainExtended:
 		l.extend(e, at)
 	default: // a marker

@@ -146,11 +146,17 @@ func (m *Meter) apply(batch []events.Message, caughtUp bool) (err error) {
 				if r, err = events.Decode(m.store.Subjects(), msg); err != nil {
 					return
 				}
-				v.Apply(r.Event, r.At)
-				if e, is := r.Event.(events.UsageCharged); is && r.Meta.Source == m.shell.Self() {
-					charged[e.Handle] = true
-					m.booked(e)
-					m.judge(e.Attempt, c, r.At)
+				charges := events.ChargesOf(r.Event)
+				if len(charges) == 0 {
+					v.Apply(r.Event, r.At)
+				}
+				for _, e := range charges { // one by one, because a claim is judged by what came before it
+					v.Apply(e, r.At)
+					if r.Meta.Source == m.shell.Self() {
+						charged[e.Handle] = true
+						m.booked(e)
+						m.judge(e.Attempt, c, r.At)
+					}
 				}
 			}
 			v.position, v.stored = msg.Seq, msg.At

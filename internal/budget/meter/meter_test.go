@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -56,7 +58,7 @@ func start(tb testing.TB, at int) rig { return startWith(tb, at, document) }
 func startWith(tb testing.TB, at int, document string) rig {
 	f, log := seattest.New(tb, 15*time.Second), &seattest.Records{}
 	c, err := company.Parse("company.yaml", []byte(document))
-	if f.Seats("desk"); err == nil && at == level.Two {
+	if f.Seats("desk"); err == nil && at >= level.Two {
 		leveltest.Raise(tb, f.Conn)
 		err = f.Op.Require(tb.Context(), at, "the test")
 	}
@@ -139,6 +141,29 @@ func TestWhatAttemptsCount(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestClaimsInOneRecordAreJudgedInTheirOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := startWith(t, level.Four, strings.Replace(document, "tokens: {day: 1000B, month: 1000B}", "turns: {day: 5}", 1))
+		m.used(t)
+		m.fleet.Conn.Faults.Slow(events.StreamUsage, ">", 1, 100*time.Millisecond) // the others queue behind the first
+		var admitted atomic.Int64
+		var starting sync.WaitGroup
+		for range 12 {
+			starting.Go(func() {
+				if _, err := m.Start(t.Context(), "desk", ""); err == nil {
+					admitted.Add(1)
+				}
+			})
+			synctest.Wait()
+		}
+		starting.Wait()
+		grouped := slices.ContainsFunc(m.fleet.History(events.StreamUsage), func(r events.Recorded) bool { return len(events.ChargesOf(r.Event)) == 11 })
+		if used := m.used(t); admitted.Load() != 5 || used.Turns != 5 || !grouped {
+			t.Errorf("%d attempts were admitted and %d counted, want 5; one record has the claims that waited: %t", admitted.Load(), used.Turns, grouped)
+		}
+	})
 }
 
 func TestLaunchesCountOnce(t *testing.T) {

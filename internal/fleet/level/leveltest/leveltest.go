@@ -22,13 +22,19 @@ type TB interface {
 // named Acme, with no roles.
 func Raise(tb TB, store broker.Store) {
 	tb.Helper()
-	if err := raise(tb.Context(), store); err != nil {
+	RaiseTo(tb, store, level.Max)
+}
+
+// RaiseTo is Raise for any level.
+func RaiseTo(tb TB, store broker.Store, to int) {
+	tb.Helper()
+	if err := raise(tb.Context(), store, to); err != nil {
 		tb.Fatalf("raise the feature level: %v", err)
 	}
 }
 
-func raise(ctx context.Context, store broker.Store) error {
-	if err := broker.CreateStreams(ctx, store, level.Max); err != nil {
+func raise(ctx context.Context, store broker.Store, to int) error {
+	if err := broker.CreateStreams(ctx, store, to); err != nil {
 		return err
 	}
 	shell := commands.New(broker.NewLog(store), store.Subjects(), "op:00000000")
@@ -37,13 +43,13 @@ func raise(ctx context.Context, store broker.Store) error {
 		return err
 	}
 	if found {
-		_, err = shell.Upgrade(ctx, level.Max)
+		_, err = shell.Upgrade(ctx, to)
 		return err
 	}
 	packed, digest, err := company.Pack([]byte("company: {name: Acme}\nroles: []\n"), company.MaxDocument)
 	if err != nil {
 		return err
 	}
-	_, err = shell.Apply(ctx, events.CompanyApplied{Name: "Acme", Digest: digest, Document: packed, Level: level.Max})
+	_, err = shell.Apply(ctx, events.CompanyApplied{Name: "Acme", Digest: digest, Document: packed, Level: to})
 	return err
 }
