@@ -59,7 +59,7 @@ func startWith(tb testing.TB, at int, document string) rig {
 	f, log := seattest.New(tb, 15*time.Second), &seattest.Records{}
 	c, err := company.Parse("company.yaml", []byte(document))
 	if f.Seats("desk"); err == nil && at >= level.Two {
-		leveltest.Raise(tb, f.Conn)
+		leveltest.RaiseTo(tb, f.Conn, at)
 		err = f.Op.Require(tb.Context(), at, "the test")
 	}
 	if err != nil {

@@ -161,22 +161,28 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 	return err
 }
 
-// completeMail records the mail of j in the ledger, so that no resume overtakes the mail that waits for it. It leaves a turn that
-// is still joining to write its own completion. If the ledger fails or is slow, the resume goes on (K3). The effects stay owed.
+// completeMail records the mail of j in the ledger, so that no resume overtakes the mail that waits for it. Another turn that still
+// works on the job writes its own completion first. If the ledger fails, the resume goes on (K3), and the effects stay owed.
 func (a *attempt) completeMail(ctx context.Context, j job.Record) {
-	const patience, pause = 5 * time.Second, 10 * time.Millisecond
+	const (
+		patience = 15 * time.Second // outlasts an election, and a turn's tries at its completion
+		pause    = 10 * time.Millisecond
+	)
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	for _, e := range job.Owed(j) {
 		if e.Kind != job.Complete {
 			continue
 		}
-		for a.shared(j.Key) {
-			if !retry.Sleep(ctx, pause) {
-				return
-			}
+		for ctx.Err() == nil && a.shared(j.Key) {
+			retry.Sleep(ctx, pause)
 		}
-		if a.perform(ctx, j, e) != nil {
+		err := ctx.Err()
+		if err == nil {
+			err = a.perform(ctx, j, e)
+		}
+		if err != nil {
+			a.log(j).Warn("job_effect_delayed", "effect", e.Kind, "err", err)
 			return
 		}
 	}

@@ -35,6 +35,9 @@ func TestAJobResumesAlthoughTheLedgerRefusesItsAnswer(t *testing.T) {
 		conn.Faults.Refuse(events.StreamWork, conn.Subjects().Work("dev", "answer"), math.MaxInt, errors.New("no room"))
 		r.say("answer", "ada", "Monday")
 		r.wantResume(id, `"reply":"Monday"`)
+		if owed := job.Owed(r.job(id)); len(owed) != 1 || owed[0].Kind != job.Complete {
+			t.Errorf("the job owes %+v, want the answer's completion", owed)
+		}
 	})
 }
 
@@ -43,11 +46,12 @@ func TestAJobResumesAlthoughTheCompletionOfItsAnswerHangs(t *testing.T) {
 		id := r.suspend("q", callAsk)
 		r.delayCompletion("answer", time.Minute)
 		r.say("answer", "ada", "Monday")
-		r.Advance(6 * time.Second)
+		r.Advance(16 * time.Second)
 		if ran := r.ran(); len(ran) != 2 {
 			t.Errorf("the job is %s, and these have run: %q", r.job(id).State, ran)
 		}
-		r.Advance(time.Minute)
+		r.wantResume(id, `"reply":"Monday"`)
+		r.completion("answer")
 	})
 }
 
@@ -66,6 +70,11 @@ func TestAResumeLeavesTheCompletionOfAJoinerToItsTurn(t *testing.T) {
 		r.Advance(time.Second * 3 / 4)
 		if _, completed, _ := r.Op.Completed(t.Context(), "dev", "m2"); completed || len(r.ran()) != 2 {
 			t.Errorf("while m2 is still being completed, the ledger has it: %t; these have run: %q", completed, r.ran())
+		}
+		r.write("other")
+		r.Advance(time.Second / 20)
+		if ran := r.ran(); len(ran) != 3 || ran[2] != "other" {
+			t.Errorf("other mail waits with the resume; these have run: %q", ran)
 		}
 		r.wantResume(id, `"joined"`)
 	})
