@@ -165,7 +165,7 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 // works on the job writes its own completion first. If the ledger fails, the resume goes on (K3), and the effects stay owed.
 func (a *attempt) completeMail(ctx context.Context, j job.Record) {
 	const (
-		patience = 15 * time.Second // outlasts an election, and a turn's tries at its completion
+		patience = 15 * time.Second // longer than a turn tries its own completion; see turn.electionFor
 		pause    = 10 * time.Millisecond
 	)
 	ctx, cancel := context.WithTimeout(ctx, patience)
@@ -181,10 +181,13 @@ func (a *attempt) completeMail(ctx context.Context, j job.Record) {
 		if err == nil {
 			err = a.perform(ctx, j, e)
 		}
-		if err != nil {
-			a.log(j).Warn("job_effect_delayed", "effect", e.Kind, "err", err)
-			return
+		if err == nil {
+			continue
 		}
+		if !errors.Is(ctx.Err(), context.Canceled) && !errors.Is(err, turn.ErrFenced) {
+			a.log(j).Warn("job_effect_delayed", "effect", e.Kind, "err", err)
+		}
+		return
 	}
 }
 
