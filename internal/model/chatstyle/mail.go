@@ -67,8 +67,8 @@ func fileNames(files []events.Attachment) string {
 	return strings.Join(names, ", ")
 }
 
-// origin returns a heading with the source of a mail, and the data to show below it. It returns "" for a person's message. It goes by
-// what the node has set, and never by the data. Operators can choose ids, but their mail has an actor. The ids of send tokens
+// origin returns a heading with the source of a mail, and the data to show below it. It returns "" for a person's message. It trusts only
+// the fields that the node has set, never the data. Operators can choose ids, but their mail has an actor. The ids of send tokens
 // get a prefix.
 func origin(m mail, data json.RawMessage) (what string, content json.RawMessage) {
 	ofEstate := m.Actor == "" && m.Sender == "" && m.Type == events.TaskAssigned
