@@ -54,7 +54,11 @@ asks for them.
 Without --stream it follows FLEET, or the stream that has the events of --type.
 
 Text has the position, when the broker stored it, the type, what it is about, and
-what it says. -o jsonl has each event whole, as exports have it.`,
+what it says. -o jsonl has each event whole, as exports have it.
+
+A busy seat stores several charges as one charges-grouped. In text, and with --type
+usage-charged, each of them is printed as a usage-charged, all with the same position.
+With --type charges-grouped, the event stays whole.`,
 		Example: `  tenure event tail
   tenure event tail --after 0 --seat writer
   tenure event tail --type turn-completed
@@ -136,26 +140,61 @@ func (t *tail) choose() error {
 	return nil
 }
 
-// show prints an event, if it is one of those that are wanted.
-func (t *tail) show(m events.Message) error {
+// show prints what is wanted of a stored event. It writes once, so that --after with the last position printed misses nothing.
+func (t *tail) show(stored events.Message) error {
+	var lines []byte
+	for _, m := range t.ungroup(stored) {
+		lines = t.appendLine(lines, m)
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	w := t.out.w
+	if t.out.format == formatJSONL {
+		w = verbatim(w)
+	}
+	_, err := w.Write(lines)
+	return err
+}
+
+// ungroup returns grouped charges as the events that they stand for, so that a program that follows usage-charged gets every
+// charge. Any other message, and a group that is wanted whole or cannot be read, comes back as it is.
+func (t *tail) ungroup(m events.Message) []events.Message {
+	grouped, single := events.Name(events.ChargesGrouped{}), events.Name(events.UsageCharged{})
+	whole := slices.Contains(t.types, grouped) || len(t.types) == 0 && t.out.format == formatJSONL
+	var group struct{ Charges []json.RawMessage }
+	if whole || m.Header.Get(events.HeaderType) != grouped || json.Unmarshal(m.Data, &group) != nil || len(group.Charges) == 0 {
+		return []events.Message{m}
+	}
+	charges := make([]events.Message, len(group.Charges))
+	for i, data := range group.Charges {
+		charge := m
+		charge.Header, charge.Data = maps.Clone(m.Header), data
+		charge.Header.Set(events.HeaderType, single)
+		charge.Header.Set(events.HeaderID, fmt.Sprintf("%s.%d", m.Header.Get(events.HeaderID), i+1)) // readers drop repeated ids
+		charges[i] = charge
+	}
+	return charges
+}
+
+// appendLine appends the line of an event, if it is one of those that are wanted.
+func (t *tail) appendLine(lines []byte, m events.Message) []byte {
 	subject, seat := about(m.Subject)
 	kind := m.Header.Get(events.HeaderType)
 	if m.Foreign() {
 		kind = "(foreign)" // somebody else's message, which readers pass over
 	}
 	if len(t.types) > 0 && !slices.Contains(t.types, kind) || len(t.types) == 0 && !t.renewals && strings.HasSuffix(kind, "-renewed") {
-		return nil
+		return lines
 	}
 	if len(t.seats) > 0 && !slices.Contains(t.seats, seat) {
-		return nil
+		return lines
 	}
 	if t.out.format == formatJSONL {
-		_, err := verbatim(t.out.w).Write(append(audit.AppendMessage(nil, m), '\n'))
-		return err
+		return append(audit.AppendMessage(lines, m), '\n')
 	}
-	_, err := fmt.Fprintf(t.out.w, "%8d  %s  %-20s  %-18s  %s\n", m.Seq,
+	return fmt.Appendf(lines, "%8d  %s  %-20s  %-18s  %s\n", m.Seq,
 		m.At.UTC().Format("2006-01-02T15:04:05.000Z"), plain.Text(cmp.Or(kind, unknown)), plain.Text(subject), detail(m.Data))
-	return err
 }
 
 // about says what a subject is about, and the seat if it is about one.
