@@ -56,9 +56,10 @@ Without --stream it follows FLEET, or the stream that has the events of --type.
 Text has the position, when the broker stored it, the type, what it is about, and
 what it says. -o jsonl has each event whole, as exports have it.
 
-A busy seat stores several charges as one charges-grouped. In text, and with --type
-usage-charged, each of them is printed as a usage-charged, all with the same position.
-With --type charges-grouped, the event stays whole.`,
+Charges are the exception: a busy seat stores several as one charges-grouped. Text prints
+each as a usage-charged, and so does -o jsonl with --type usage-charged. They share the
+group's position, and their ids are its id plus .1, .2 and so on. To resume within a
+group, give --after the position before it. --type charges-grouped keeps a group whole.`,
 		Example: `  tenure event tail
   tenure event tail --after 0 --seat writer
   tenure event tail --type turn-completed
@@ -162,7 +163,7 @@ func (t *tail) show(stored events.Message) error {
 func (t *tail) ungroup(m events.Message) []events.Message {
 	grouped, single := events.Name(events.ChargesGrouped{}), events.Name(events.UsageCharged{})
 	whole := slices.Contains(t.types, grouped) || len(t.types) == 0 && t.out.format == formatJSONL
-	var group struct{ Charges []json.RawMessage }
+	var group struct{ Charges []json.RawMessage } // raw, to keep fields that this build does not know
 	if whole || m.Header.Get(events.HeaderType) != grouped || json.Unmarshal(m.Data, &group) != nil || len(group.Charges) == 0 {
 		return []events.Message{m}
 	}
@@ -171,7 +172,7 @@ func (t *tail) ungroup(m events.Message) []events.Message {
 		charge := m
 		charge.Header, charge.Data = maps.Clone(m.Header), data
 		charge.Header.Set(events.HeaderType, single)
-		charge.Header.Set(events.HeaderID, fmt.Sprintf("%s.%d", m.Header.Get(events.HeaderID), i+1)) // readers drop repeated ids
+		charge.Header.Set(events.HeaderID, fmt.Sprintf("%s.%d", m.Header.Get(events.HeaderID), i+1)) // CloudEvents readers may drop a repeated id
 		charges[i] = charge
 	}
 	return charges

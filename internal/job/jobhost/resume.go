@@ -165,7 +165,7 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 // works on the job writes its own completion first. If the ledger fails, the resume goes on (K3), and the effects stay owed.
 func (a *attempt) completeMail(ctx context.Context, j job.Record) {
 	const (
-		patience = 15 * time.Second // longer than turn.electionFor, for which a turn repeats its own completion
+		patience = 15 * time.Second // longer than turn.electionFor, the time during which a turn retries its own completion
 		pause    = 10 * time.Millisecond
 	)
 	ctx, cancel := context.WithTimeout(ctx, patience)
