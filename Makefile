@@ -365,6 +365,14 @@ endif
 generate-check: ## fail when the generated code is not what the schema gives
 	tools/unchanged '$(MAKE) --no-print-directory generate' graph
 
+# They import the product, so a new dependency of the product can break them. CI does not build them.
+SIDE_MODULES := bench/peers bench/temporal internal/model/modeltest/sdkcheck
+
+.PHONY: modules-check
+modules-check: ## fail when a module beside the product's lacks a dependency
+	@for module in $(SIDE_MODULES); do \
+		go -C $$module list -deps -test ./... >/dev/null || { echo "modules-check: run go mod tidy in $$module" >&2; exit 1; }; done
+
 # Committed, since go install has no Node.
 .PHONY: web
 web: web/ui/node_modules ## the console and the web chat, from web/ui into web/dist and internal/channel/webchat/dist (Debian: nodejs, npm)
@@ -402,7 +410,7 @@ fmt: ## gofmt every Go file
 .PHONY: ci
 ci: export CI_BEGAN := $(shell date +%s)
 ci: ## all that must pass before a change lands, in less than 70 minutes
-	@$(STAGE) build+lint $(CI_BUILD_LINT) $(MAKE) --no-print-directory build lint generate-check web-check web-lint
+	@$(STAGE) build+lint $(CI_BUILD_LINT) $(MAKE) --no-print-directory build lint generate-check modules-check web-check web-lint
 	@$(STAGE) test $(CI_TEST) $(MAKE) --no-print-directory test
 	@$(STAGE) race $(CI_RACE) $(MAKE) --no-print-directory -j1 test-race sim-race RACE_EXCEPT='$(CI_RACE_EXCEPT)'
 	@$(STAGE) sim $(CI_SIM) $(MAKE) --no-print-directory sim-budget
