@@ -78,6 +78,8 @@ type Role struct {
 	Network *events.NetworkSpec
 	// SeatTools are the built-in tools that the role has chosen; nil for all. See Company.Offers.
 	SeatTools []string
+	// Documents are the pages that its agent answers from: paths, and prefixes that end with a slash.
+	Documents []string
 	// Supervisor is the human role that decides approvals and answers sandboxes; "" for any operator.
 	Supervisor string
 	Approve    []string            // tools whose calls wait for approval; see NeedsApproval

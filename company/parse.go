@@ -70,6 +70,9 @@ func readCompany(root strictyaml.Place) Company {
 	c.Integrations = readIntegrations(fields, c.Roles)
 	retention, keepVersions := readRetention(fields)
 	c.retention, c.Estate = retention, readEstate(fields, keepVersions)
+	if n, ok := fields.Get("roles"); ok {
+		c.checkDocuments(n)
+	}
 	c.inheritTimezone()
 	if n, ok := fields.Get("callbacks"); ok {
 		c.Callbacks = readCallbacks(n)
@@ -161,6 +164,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 	{"servers", "a human calls no tools", "remove servers"},
 	{"tools", "a human calls no tools", "remove tools"},
 	{"seat_tools", "a human calls no tools", "remove seat_tools"},
+	{"documents", "only an agent answers from documents", "remove documents"},
 	{"rules", "a human calls no tools", "remove rules"},
 	{"bind", "a human calls no tools", "remove bind"},
 	{"issuers", "a human calls no tools", "remove issuers"},
@@ -179,7 +183,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
 	fields, ok := n.FieldsOr(roleFix, "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "network", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl",
-		"rules", "bind", "issuers", "approval_titles", "escalate_to", "escalate_within", "language", "texts",
+		"rules", "bind", "issuers", "approval_titles", "escalate_to", "escalate_within", "language", "texts", "documents",
 	)
 	if !ok {
 		return role
@@ -235,6 +239,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	refuseRenamedSecrets(fields, role.Secrets)
 	useNodeNames(&role)
 	role.readTools(fields, named.servers)
+	role.readDocuments(fields)
 	role.readRules(fields)
 	role.readBind(fields)
 	role.readApprovalTitles(fields)

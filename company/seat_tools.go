@@ -28,13 +28,15 @@ func (c Company) Offers(r Role, tool string) bool {
 		return r.EscalateTo != ""
 	case tool == "withdraw" && !r.chats():
 		return true
+	case r.Documents != nil && ofEstate(tool):
+		return r.offersBesideDocuments(tool)
 	case r.SeatTools != nil && !slices.Contains(r.SeatTools, tool):
 		return false
 	case r.SeatTools == nil && r.chats() && r.writesShared(tool) && (r.hearsPeople() || c.exposes(r)):
 		return false
 	case tool == "withdraw":
 		return c.mayHaveJobs(r)
-	case slices.Contains(estateReaders, tool) || slices.Contains(estateWriters, tool):
+	case ofEstate(tool):
 		return c.Estate != nil
 	}
 	return c.lacksFor(r, tool) == ""

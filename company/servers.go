@@ -9,9 +9,10 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/agent/rest"
 )
 
-// ToolServer is an MCP server, whose tools the agents of some seats can call.
+// ToolServer is an MCP server or a REST API, whose tools the agents of some seats can call.
 type ToolServer struct {
 	Name    string
 	Command []string          // of a program on the node; nil for a server at URL. It may have SeatDir
@@ -29,6 +30,8 @@ type ToolServer struct {
 	Tools        []string      // that the role has chosen, with * for any text; nil for all
 
 	PassRequester bool // each call tells the server who asked for the work
+
+	Operations []rest.Operation // of a REST API at URL, in the document's order; nil for an MCP server
 }
 
 // MaxCalls is how many calls of a turn are under way at once.
@@ -43,24 +46,31 @@ const SeatDir = "${seat:dir}"
 // maxServerName leaves room for a tool's name: models take 64 characters for both.
 const maxServerName = 24
 
+// ValidServer reports whether name can name a server.
+func ValidServer(name string) bool { return name != "" && validServer(name) }
+
+func validServer(name string) bool {
+	return len(name) <= maxServerName && slugOf(name) == name && !strings.Contains(name, "__")
+}
+
 func readServers(n strictyaml.Place) map[string]ToolServer {
 	names, places, ok := n.Entries(maxRoles)
 	if !ok {
 		return nil
 	}
-	all := make(map[string]ToolServer, len(names))
+	all, schemaRoom := make(map[string]ToolServer, len(names)), MaxDocument
 	for i, name := range names {
-		if len(name) > maxServerName || slugOf(name) != name || strings.Contains(name, "__") {
+		if !validServer(name) {
 			places[i].Refuse(strictyaml.Quote(name)+" cannot name a server: the names of its tools begin with it", fmt.Sprintf("write 1 to %d of a-z, 0-9, '_' and '-'", maxServerName))
 		}
-		all[name] = readServer(places[i], name)
+		all[name] = readServer(places[i], name, &schemaRoom)
 	}
 	return all
 }
 
-func readServer(n strictyaml.Place, name string) ToolServer {
+func readServer(n strictyaml.Place, name string, schemaRoom *int) ToolServer {
 	s := ToolServer{Name: name}
-	fields, ok := n.Fields("type", "command", "args", "env", "url", "headers", "oauth", "start_timeout", "timeout", "result", "calls", "effects", "reads", "pass_requester")
+	fields, ok := n.Fields("type", "command", "args", "env", "url", "headers", "oauth", "start_timeout", "timeout", "result", "calls", "effects", "reads", "pass_requester", "operations")
 	if !ok {
 		return s
 	}
@@ -105,6 +115,7 @@ func readServer(n strictyaml.Place, name string) ToolServer {
 		s.PassRequester, _ = pass.Bool()
 	}
 	readServerLimits(&s, fields)
+	s.readREST(fields, schemaRoom)
 	return s
 }
 

@@ -15,6 +15,10 @@ var (
 	memoryWriters = []string{"remember", "forget", "person", "skill"}
 )
 
+func ofEstate(tool string) bool {
+	return slices.Contains(estateReaders, tool) || slices.Contains(estateWriters, tool)
+}
+
 // writesShared reports whether a built-in tool can change what other seats, or other senders' turns, read. In a divided
 // memory no tool reaches a row outside the turn's scope: not even a skill that an operator taught to all.
 func (r *Role) writesShared(tool string) bool {

@@ -54,7 +54,7 @@ func warnOfApproval(n strictyaml.Place, entry string, role Role) {
 	case !role.mayHaveTool(entry):
 		n.Warn(strictyaml.Quote(entry)+problem, "write send, SERVER__TOOL or SERVER__* with one of the role's servers")
 	case role.LacksServerTool(entry):
-		n.Warn(strictyaml.Quote(entry)+problem, "add the tool to the role's tools, or remove it here")
+		n.Warn(strictyaml.Quote(entry)+problem, "correct the name, add the tool to the role's tools, or remove it here")
 	}
 }
 
@@ -68,6 +68,9 @@ func (s ToolServer) leavesOut(offered string) bool {
 	name, ours := strings.CutPrefix(offered, s.Name+"__")
 	if !ours || name == "" || strings.HasSuffix(name, "*") || hashed.MatchString(name) {
 		return false
+	}
+	if _, found := s.Operation(offered); len(s.Operations) > 0 && !found {
+		return true
 	}
 	renamed := slices.ContainsFunc(s.Tools, func(pattern string) bool { return !plainPattern.MatchString(pattern) })
 	return !renamed && !s.offers(name) && !slices.Contains(s.Tools, offered)

@@ -34,6 +34,9 @@ var (
 )
 
 func warnOfPlaceholders(n strictyaml.Place, text string) {
+	if strings.Contains(n.Path(), ".operations.") { // a schema's keys and texts are the API's
+		return
+	}
 	if strings.HasPrefix(text, "~/") && passedOn.MatchString(n.Path()) {
 		n.Warn("~ is not replaced, since no shell reads this", "write the full path")
 	}

@@ -46,7 +46,17 @@ type EstateRecord struct {
 	Size    int64      `json:"size,omitempty"`
 	SHA256  string     `json:"sha256,omitempty"`
 	Evicted bool       `json:"evicted,omitempty"` // of a node
+	// Origin is that of a page which a sync has made, from feature level 4. It stays when somebody edits the page.
+	Origin PageOrigin `json:"origin,omitzero"`
 	Kept
+}
+
+// PageOrigin says from which document a page comes.
+type PageOrigin struct {
+	To       string `json:"to"`       // the prefix of the sync
+	Document string `json:"document"` // its path within the folder
+	Digest   string `json:"digest"`   // of the text that the sync wrote
+	Stamp    string `json:"stamp"`    // by which the next sync knows that the document is unchanged
 }
 
 // TaskFields is the part of a record that only tasks have.

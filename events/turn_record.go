@@ -83,6 +83,7 @@ const (
 	StepStarted      StepKind = "started"      // Revision
 	StepMail         StepKind = "mail"         // Input: the event as agents read it
 	StepInstructions StepKind = "instructions" // Model, Text
+	StepDocuments    StepKind = "documents"    // Output: the passages that the turn opens with; or Error
 	StepResumed      StepKind = "resumed"      // From, Taken
 	StepAnswer       StepKind = "answer"       // one request to a model: Model, Usage, and Text and Calls, or Error
 	StepReview       StepKind = "review"       // the same, to the reviewer

@@ -141,6 +141,8 @@ func estateCosts(c *generated.ComplexityRoot) {
 	}
 	c.Mutation.ClaimTask = func(child int, _ string, _, _, _ *string) int { return child + costReply }
 	c.Mutation.WritePage = func(child int, _, _ string, _ *int, _ *string) int { return child + costReply }
+	c.Mutation.SyncPage = func(child int, _, _ string, _ *int, _, _, _ string, _ *string) int { return child + costReply }
+	c.Mutation.DeleteSyncedPage = func(int, string, int, *string) int { return costReply }
 	c.Mutation.DeleteRecord = func(int, string, string, *string, *bool, string) int { return costMail }
 	c.Mutation.EvictNode = func(int, string, *bool, string) int { return costMail }
 	c.Mutation.ReadmitNode = c.Mutation.EvictNode

@@ -50,6 +50,8 @@ models:
     model: github.com/seat-tenure/tenure/internal/estate/records.File
   Path:
     model: github.com/seat-tenure/tenure/internal/estate/records.Path
+  PageOrigin:
+    model: github.com/seat-tenure/tenure/events.PageOrigin
   SearchHit:
     model: github.com/seat-tenure/tenure/internal/estate/records.SearchHit
   SearchResult:

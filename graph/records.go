@@ -159,3 +159,23 @@ func (m mutationResolver) WritePage(ctx context.Context, path, text string, vers
 	res, err := m.askEstate(ctx, records.Request{Method: records.Put, Kind: events.EstatePage, ID: path, Text: (*records.LongText)(&text), Version: orZero(version)}, op)
 	return res.Page, err
 }
+
+// SyncPage writes a page that comes from a document.
+func (m mutationResolver) SyncPage(ctx context.Context, path, text string, version *int, to, document, stamp string, op *string) (*records.Page, error) {
+	res, err := m.askEstate(ctx, records.Request{
+		Method: records.Put, Kind: events.EstatePage, ID: path, Text: (*records.LongText)(&text), Version: orZero(version),
+		Synced: true, Origin: records.Origin{To: to, Document: document, Stamp: stamp},
+	}, op)
+	return res.Page, err
+}
+
+// DeleteSyncedPage deletes a page that SyncPage has written.
+func (m mutationResolver) DeleteSyncedPage(ctx context.Context, path string, version int, op *string) (*bool, error) {
+	_, err := m.askEstate(ctx, records.Request{
+		Method: records.Delete, Kind: events.EstatePage, ID: path, Version: version, Synced: true, Reason: "its document no longer has it",
+	}, op)
+	if err != nil {
+		return nil, err
+	}
+	return new(true), nil
+}

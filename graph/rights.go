@@ -55,7 +55,8 @@ var rootRules = map[string][]rule{
 		{ofSeat, 0, `runSchedule moveSeat releaseSeat fenceSeat pauseSeat resumeSeat stopConversation replayParked dropParked
 			dropWaiting forgetMemory pinSkill teachSkill restoreSkill takeConversation returnConversation`},
 		{ofCompany, 0, `drainNode cordonNode uncordonNode evictNode readmitNode removeLogServer upgradeFleet reanchor applyCompany
-			runIntegration retireMailbox draftSkill addTask updateTask claimTask writePage deleteRecord erase blockSender unblockSender`},
+			runIntegration retireMailbox draftSkill addTask updateTask claimTask writePage syncPage deleteSyncedPage
+			deleteRecord erase blockSender unblockSender`},
 	},
 }
 

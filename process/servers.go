@@ -59,7 +59,7 @@ func (a agents) servers(ctx context.Context, handle string) ([]servers.Spec, err
 		spec := servers.Spec{
 			Name: s.Name, Dir: place.Home.Work, Env: place.Home.Env, User: place.User, URL: s.URL, Here: s.Here, Reads: s.Reads,
 			Timeout: s.Timeout, Result: int(s.Result), Calls: s.CallsAtOnce(role), Limits: child.Limits(role.Limits), Confined: confined,
-			StartTimeout: s.StartTimeout, Tools: s.Tools, PassRequester: s.PassRequester,
+			StartTimeout: s.StartTimeout, Tools: s.Tools, PassRequester: s.PassRequester, Operations: s.Operations,
 		}
 		for _, arg := range s.Command {
 			spec.Command = append(spec.Command, at.Replace(arg))

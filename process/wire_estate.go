@@ -69,7 +69,7 @@ func (n *Node) wireEstate(posture *posture.Monitor, meter *meter.Meter, backups 
 	}
 	e := estate.New(deps)
 	return e, module{
-		worker: workerHooks{refresh: e.Refresh},
+		worker: workerHooks{refresh: e.Refresh, documents: e.Passages},
 		loops:  []task{e.Run},
 		tools:  e.Tools,
 		duties: []duty.Duty{

@@ -26,15 +26,16 @@ type workerHooks struct {
 	meter    *meter.Meter
 	sessions *keptSessions
 
-	tracing  *tracedTurns
-	channels *channel.Router
-	memory   *memory.Memories
-	jobs     *jobhost.Host
-	records  *turn.Records
-	files    turn.FileReader
-	refresh  turn.RefreshFunc
-	erasures turn.Erasures
-	blocked  func(ctx context.Context, sender string) (bool, error)
+	tracing   *tracedTurns
+	channels  *channel.Router
+	memory    *memory.Memories
+	jobs      *jobhost.Host
+	records   *turn.Records
+	files     turn.FileReader
+	refresh   turn.RefreshFunc
+	documents turn.DocumentsFunc
+	erasures  turn.Erasures
+	blocked   func(ctx context.Context, sender string) (bool, error)
 
 	requesters *turn.Requesters
 	// reflecting says who runs a seat's reflections. They get a worker of their own, see assembleSeats.
@@ -111,6 +112,9 @@ func (h workerHooks) addTo(w *turn.Worker) {
 	}
 	if h.refresh != nil {
 		w.Refresh = h.refresh
+	}
+	if h.documents != nil {
+		w.Documents = h.documents
 	}
 	if h.requesters != nil {
 		w.Requesters = *h.requesters

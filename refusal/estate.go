@@ -4,6 +4,7 @@ package refusal
 const (
 	UnknownRecord   Code = "UNKNOWN_RECORD"    // there is no such task, page or file
 	StaleVersion    Code = "STALE_VERSION"     // the record changed after it was read
+	ReadOnly        Code = "READ_ONLY"         // the path is among a role's documents, which no seat writes
 	TaskTaken       Code = "TASK_TAKEN"        // another seat owns the task
 	TaskBlocked     Code = "TASK_BLOCKED"      // a task that it needs is not closed
 	TaskClosed      Code = "TASK_CLOSED"       // the task is done or dropped

@@ -26,6 +26,10 @@ const (
 // fencedError has the reason why a turn's fence kept a call from being sent.
 type fencedError struct{ error }
 
+func (e fencedError) refusal(name string) error {
+	return fmt.Errorf("%w: %w", tool.Refuse(name, "it was not sent"), e.error)
+}
+
 // request has the server execute a request at most once. This is the only place that sends one again, and it does so
 // only after that very request was refused. The errors are a fencedError, and those of package mcpclient.
 func (s *server) request(ctx context.Context, method string, params map[string]any) (json.RawMessage, error) {
@@ -99,24 +103,36 @@ func (s *server) call(ctx context.Context, name string, args json.RawMessage, wh
 	return s.serve(ctx, name, func() (json.RawMessage, error) { return s.request(ctx, methodCall, params) })
 }
 
-// serve runs an agent's call in one of the server's slots, and turns its outcome into that of a tool.
-func (s *server) serve(ctx context.Context, name string, call func() (json.RawMessage, error)) (json.RawMessage, error) {
+// inSlot runs an agent's call in one of the server's slots.
+func (s *server) inSlot(ctx context.Context, name string, call func() (json.RawMessage, error)) (json.RawMessage, error) {
 	if s.slots != nil {
 		if !s.slots.take(ctx) {
 			return nil, tool.Refuse(name, "%w, while other calls of the server %s were under way", context.Cause(ctx), s.Name)
 		}
 		defer s.slots.free()
 	}
-	raw, err := call()
-	if err == nil {
+	return call()
+}
+
+// serve runs a request of MCP in a slot, and turns its outcome into that of a tool.
+func (s *server) serve(ctx context.Context, name string, call func() (json.RawMessage, error)) (json.RawMessage, error) {
+	return s.inSlot(ctx, name, func() (json.RawMessage, error) {
+		raw, err := call()
+		if err != nil {
+			return nil, s.failure(ctx, name, err)
+		}
 		return s.result(raw)
-	}
+	})
+}
+
+// failure returns the error of a tool whose request has failed.
+func (s *server) failure(ctx context.Context, name string, err error) error {
 	if fenced, ok := errors.AsType[fencedError](err); ok {
-		return nil, fmt.Errorf("%w: %w", tool.Refuse(name, "it was not sent"), fenced.error)
+		return fenced.refusal(name)
 	}
 	isRefused := errors.As(err, new(*mcpclient.RefusedError))
 	if !isRefused && errors.As(err, new(*mcpclient.RPCError)) {
-		return nil, s.hidden(err)
+		return s.hidden(err)
 	}
 	if ctx.Err() == nil && unreachable(err) && (isRefused || s.URL != "") { // a program is restarted by the next call
 		s.stale.Store(true)
@@ -124,7 +140,7 @@ func (s *server) serve(ctx context.Context, name string, call func() (json.RawMe
 	}
 	switch {
 	case isRefused:
-		return nil, tool.Refuse(name, "%w", s.hidden(err))
+		return tool.Refuse(name, "%w", s.hidden(err))
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
 	case errors.Is(err, mcpclient.ErrExited):
@@ -132,7 +148,7 @@ func (s *server) serve(ctx context.Context, name string, call func() (json.RawMe
 	default:
 		err = fmt.Errorf("the server %s may have done the call, and its answer did not arrive: %w", s.Name, s.hidden(err))
 	}
-	return nil, &tool.UnheardError{Err: err}
+	return &tool.UnheardError{Err: err}
 }
 
 // unreachable reports whether an error suggests that no request gets through, as opposed to this one alone.

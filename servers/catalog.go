@@ -45,6 +45,9 @@ type listedTool struct {
 // outdated reports whether the tools are to be listed again. A server at a URL announces changes on a stream that
 // would have to stay open for every seat, so it is asked before a turn instead. So is one without sessions.
 func (s *server) outdated(forTurn bool) bool {
+	if s.isREST() {
+		return false
+	}
 	tools := s.catalog.info.Capabilities.Tools
 	return s.stale.Load() || forTurn && (s.URL != "" || s.catalog.info.Sessionless()) && (tools != nil && tools.ListChanged || time.Since(s.catalog.at) > relistAfter)
 }
@@ -120,10 +123,14 @@ func (s *server) offer(listed []json.RawMessage, info mcpclient.Info) []tool.Too
 			tools, seen[names[i]] = append(tools, s.tool(t, described[i])), true
 		}
 	}
-	for _, pattern := range choice.unmatched() {
+	s.warnUnmatched(choice)
+	return tools
+}
+
+func (s *server) warnUnmatched(c choice) {
+	for _, pattern := range c.unmatched() {
 		s.log.Warn("server_tool_unknown", "tool", pattern, "do", "correct the role's tools: the server lists none of this name")
 	}
-	return tools
 }
 
 // describe decodes a listed tool without the secrets, which a server may quote anywhere, also in a schema's default.

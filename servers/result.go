@@ -23,6 +23,8 @@ type result struct {
 	Content    []json.RawMessage `json:"content"`
 	Structured *json.RawMessage  `json:"structuredContent,omitempty"`
 	IsError    bool              `json:"isError,omitempty"`
+
+	partial bool // its end was not read
 }
 
 type textContent struct {
@@ -44,6 +46,11 @@ func (s *server) result(raw json.RawMessage) (json.RawMessage, error) {
 	if r.Content == nil { // agents expect a list
 		r.Content = []json.RawMessage{}
 	}
+	return s.outcome(r)
+}
+
+// outcome returns a result as a tool does.
+func (s *server) outcome(r result) (json.RawMessage, error) {
 	value, err := r.bounded(cmp.Or(s.Result, maxResult), s.hide)
 	if err == nil && r.IsError {
 		return nil, &tool.ResultError{Text: s.brief(r.text(), "an error without a text"), Result: value}
@@ -57,12 +64,15 @@ func (r result) bounded(most int, hide child.Hide) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(whole) <= most {
+	if len(whole) <= most && !r.partial {
 		if clean := hide.Replace(string(whole)); len(clean) <= most {
 			return json.RawMessage(clean), nil
 		}
 	}
 	said := fmt.Sprintf("The result has %d bytes, which is too much. It begins with:\n", len(whole))
+	if r.partial {
+		said = "The result is too long. It begins with:\n"
+	}
 	text, _ := hide.Beginning(r.text(), most/2)
 	for room := most / 2; ; room /= 2 { // what is escaped takes more room
 		short := textResult(said + shorten.Bytes(text, room, ""))

@@ -48,9 +48,11 @@ func newServer(ctx context.Context, spec Spec, log *slog.Logger) *server {
 	}
 	s.endpoint = mcpclient.Endpoint{URL: spec.URL, Headers: spec.Headers}
 	if o := spec.OAuth; o != nil {
-		s.endpoint.Tokens = oauth.NewTokens(oauth.Client{
-			TokenURL: o.TokenURL, ID: o.ClientID, Secret: o.ClientSecret, Scopes: o.Scopes, Params: url.Values{"resource": {spec.URL}},
-		})
+		client := oauth.Client{TokenURL: o.TokenURL, ID: o.ClientID, Secret: o.ClientSecret, Scopes: o.Scopes}
+		if !spec.isREST() { // MCP demands it, and some other token endpoints refuse it
+			client.Params = url.Values{"resource": {spec.URL}}
+		}
+		s.endpoint.Tokens = oauth.NewTokens(client)
 		s.hide = append(s.hide, s.endpoint.Tokens.Redact)
 	}
 	s.life, s.kill = context.WithCancelCause(context.WithoutCancel(ctx))
@@ -76,6 +78,9 @@ func (s *server) withinStart(ctx context.Context) (context.Context, context.Canc
 
 // open connects for the first time and lists the tools.
 func (s *server) open(ctx context.Context) error {
+	if s.isREST() {
+		return s.offerOperations()
+	}
 	ctx, cancel := s.withinStart(ctx)
 	defer cancel()
 	if err := s.connect(ctx); err != nil {

@@ -1,5 +1,6 @@
 // Package servers gives seats the tools of MCP servers. A server is a program that runs on the node for as
-// long as the node holds the seat, or an HTTP server that the node talks to for the seat.
+// long as the node holds the seat, or an HTTP server that the node talks to for the seat. That can also
+// be a REST API.
 //
 //   - servers.go: the servers come up before all else that a seat has, and are gone before it moves.
 //   - warm.go: a handoff starts them before the seat arrives.
@@ -8,6 +9,7 @@
 //   - users.go: servers that were replaced stay for the turns that began with them.
 //   - catalog.go, names.go, resources.go: the tools that agents are offered.
 //   - call.go, result.go: a call, which is executed at most once, and its result.
+//   - rest.go: the tools and calls of a REST API.
 package servers
 
 import (
@@ -21,6 +23,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/agent/rest"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -60,6 +63,8 @@ type Spec struct {
 	OAuth        *ClientCredentials // nil: requests to URL carry no access token
 
 	PassRequester bool // each call has the requester of its turn in _meta
+
+	Operations []rest.Operation // if there are any, URL is that of a REST API
 }
 
 // ClientCredentials are the OAuth credentials with which a server's access tokens are obtained.

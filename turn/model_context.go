@@ -72,7 +72,7 @@ func editCalls(m *openai.ChatMessage, edit func(string) string) {
 
 func editMemory(m *openai.ChatMessage, edit func(string) string) {
 	t := turnIn(m)
-	for key, value := range map[string]json.RawMessage{`"memory":`: t.Memory, `"thread":`: t.Thread} {
+	for key, value := range map[string]json.RawMessage{`"memory":`: t.Memory, `"thread":`: t.Thread, `"documents":`: t.Documents} {
 		m.Content = strings.Replace(m.Content, key+string(value), key+editJSON(string(value), edit), 1)
 	}
 }
@@ -87,6 +87,7 @@ func editMail(m *openai.ChatMessage, edit func(string) string) {
 // turnTexts are the parts of a turn line that may be shortened.
 type turnTexts struct {
 	Memory, Thread json.RawMessage
+	Documents      json.RawMessage
 	Events         []TriggerEvent
 	Resume         struct{ Events, Results []TriggerEvent }
 }

@@ -136,13 +136,14 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 		Run     string `json:"run,omitempty"`
 		Trace   string `json:"traceparent,omitempty"`
 		Briefing
-		Events   []TriggerEvent  `json:"events"`
-		Thread   json.RawMessage `json:"thread,omitempty"`
-		Memory   json.RawMessage `json:"memory,omitempty"`
-		OpenJobs []OpenJob       `json:"open_jobs,omitempty"`
-		Before   []tool.Past     `json:"before,omitempty"`
-		Resume   *Resume         `json:"resume,omitempty"`
-	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, req.run, req.traceParent, req.Briefing, events, req.Thread, memory, req.OpenJobs, tool.Shown(req.Before), req.Resume})
+		Events    []TriggerEvent  `json:"events"`
+		Thread    json.RawMessage `json:"thread,omitempty"`
+		Memory    json.RawMessage `json:"memory,omitempty"`
+		Documents json.RawMessage `json:"documents,omitempty"`
+		OpenJobs  []OpenJob       `json:"open_jobs,omitempty"`
+		Before    []tool.Past     `json:"before,omitempty"`
+		Resume    *Resume         `json:"resume,omitempty"`
+	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, req.run, req.traceParent, req.Briefing, events, req.Thread, memory, req.Documents, req.OpenJobs, tool.Shown(req.Before), req.Resume})
 	if err != nil {
 		return nil, fmt.Errorf("the turn of seat %s cannot be written as JSON: %w", req.Seat, err)
 	}

@@ -78,6 +78,10 @@ type Request struct {
 	Resume  *Resume         // nil unless the turn continues one that asked or suspended
 	Thread  json.RawMessage // the chat thread that woke it; nil for none
 
+	// Documents lists the passages that match the mail. It is nil for a seat without documents, and JSON's null if they
+	// could not be searched.
+	Documents json.RawMessage
+
 	OpenJobs []OpenJob // of its conversation or schedule, oldest first
 	Briefing Briefing  // zero: the turn line says none of it
 

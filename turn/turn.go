@@ -189,6 +189,7 @@ func (w *Worker) prepareAndInvoke(ctx context.Context, a *attempt) (Reply, error
 		return Reply{}, err
 	}
 	expect(ctx, stepFor+longest(a.agent.Runner))
+	w.openDocuments(ctx, a.turn)
 	run := func(ctx context.Context) (Reply, error) { return w.invoke(ctx, a) }
 	for _, around := range slices.Backward(w.Around) {
 		next := run

@@ -93,6 +93,8 @@ type Worker struct {
 	Parked func(ctx context.Context, handle, key string) (p events.MailParked, ok bool, err error)
 	// Refresh, if not nil, is asked about inbox mail before each attempt.
 	Refresh RefreshFunc
+	// Documents, if not nil, chooses the passages that each attempt opens with.
+	Documents DocumentsFunc
 	// Takes says whether mail of a type runs a turn; nil: what the ledger records does.
 	Takes func(mailType string) bool
 	Log   *slog.Logger

@@ -13,10 +13,30 @@ estate: {} # shared tasks, pages and files
 
 servers:
   shop:
-    url: https://shop.example/mcp
+    url: https://shop.example/api
     headers: {Authorization: "Bearer ${secret:shop}"}
-    reads: [get_order]
     timeout: 20s # after a crash during a call, its conversation waits this long, or the fleet's lease TTL if that is longer
+    operations: # from: tenure company import-openapi openapi.yaml --server shop
+      get_order:
+        method: GET
+        path: /orders/{order}
+        description: Looks up an order.
+        args:
+          type: object
+          properties:
+            order: {type: string, description: The order's number.}
+            email: {type: string, description: The address that the customer has given.}
+          required: [order]
+      refund:
+        method: POST
+        path: /orders/{order}/refunds
+        description: Refunds an order, or a part of it.
+        args:
+          type: object
+          properties:
+            order: {type: string, description: The order's number.}
+            eur: {type: number, exclusiveMinimum: 0}
+          required: [eur, order]
 
 hooks:
   issues:
@@ -63,7 +83,8 @@ roles:
       password: support-mailbox
       allow: ["*"]
     slack: {token: support-bot, signing_secret: support-signing, allow: [C0SUPPORT]}
-    # Strangers talk to this model. It runs no program, and has only these tools.
+    documents: [help/] # from: tenure page sync help --to help/
+    # Strangers talk to this model. It runs no program, and has only these tools, and those that read its documents.
     seat_tools: [ask, remember, recall, withdraw]
     servers: [shop]
     tools: {shop: [get_order, refund]}

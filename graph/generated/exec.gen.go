@@ -748,6 +748,7 @@ type ComplexityRoot struct {
 		ClaimTask           func(childComplexity int, as string, id *string, label *string, op *string) int
 		CordonNode          func(childComplexity int, id string, dryRun *bool, reason string) int
 		DeleteRecord        func(childComplexity int, kind string, id string, op *string, dryRun *bool, reason string) int
+		DeleteSyncedPage    func(childComplexity int, path string, version int, op *string) int
 		DenyJob             func(childComplexity int, id string, reason *string, dryRun *bool) int
 		DraftSkill          func(childComplexity int, name string, like []string) int
 		DrainNode           func(childComplexity int, id string, deadline *time.Duration, dryRun *bool, reason string) int
@@ -775,6 +776,7 @@ type ComplexityRoot struct {
 		RunSchedule         func(childComplexity int, handle string, name string, id *string) int
 		SendMessage         func(childComplexity int, handle string, typeArg string, data model.JSON, id *string, conversation *string, sender *model.MessageSender, wait *time.Duration, replyTo *string) int
 		StopConversation    func(childComplexity int, handle string, conversation string, dryRun *bool, reason string) int
+		SyncPage            func(childComplexity int, path string, text string, version *int, to string, document string, stamp string, op *string) int
 		TakeConversation    func(childComplexity int, handle string, conversation string, forArg *string, dryRun *bool) int
 		TeachSkill          func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
 		UnblockSender       func(childComplexity int, id string) int
@@ -812,12 +814,13 @@ type ComplexityRoot struct {
 	}
 
 	Page struct {
-		At      func(childComplexity int) int
-		By      func(childComplexity int) int
-		Lag     func(childComplexity int) int
-		Path    func(childComplexity int) int
-		Text    func(childComplexity int) int
-		Version func(childComplexity int) int
+		At       func(childComplexity int) int
+		By       func(childComplexity int) int
+		Document func(childComplexity int) int
+		Lag      func(childComplexity int) int
+		Path     func(childComplexity int) int
+		Text     func(childComplexity int) int
+		Version  func(childComplexity int) int
 	}
 
 	PageInfo struct {
@@ -825,6 +828,13 @@ type ComplexityRoot struct {
 		HasNextPage     func(childComplexity int) int
 		HasPreviousPage func(childComplexity int) int
 		StartCursor     func(childComplexity int) int
+	}
+
+	PageOrigin struct {
+		Digest   func(childComplexity int) int
+		Document func(childComplexity int) int
+		Stamp    func(childComplexity int) int
+		To       func(childComplexity int) int
 	}
 
 	ParkedContent struct {
@@ -873,7 +883,9 @@ type ComplexityRoot struct {
 	}
 
 	Path struct {
+		Digest  func(childComplexity int) int
 		Kind    func(childComplexity int) int
+		Origin  func(childComplexity int) int
 		Path    func(childComplexity int) int
 		Version func(childComplexity int) int
 	}
@@ -1483,6 +1495,8 @@ type MutationResolver interface {
 	UpdateTask(ctx context.Context, id string, state *string, owner *string, priority *int, labels []string, title *string, text *string, note *string, version *int, op *string) (*records.Task, error)
 	ClaimTask(ctx context.Context, as string, id *string, label *string, op *string) (*records.Task, error)
 	WritePage(ctx context.Context, path string, text string, version *int, op *string) (*records.Page, error)
+	SyncPage(ctx context.Context, path string, text string, version *int, to string, document string, stamp string, op *string) (*records.Page, error)
+	DeleteSyncedPage(ctx context.Context, path string, version int, op *string) (*bool, error)
 	DeleteRecord(ctx context.Context, kind string, id string, op *string, dryRun *bool, reason string) (model.OperationResult, error)
 	EvictNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
 	ReadmitNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
@@ -4566,6 +4580,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.DeleteRecord(childComplexity, args["kind"].(string), args["id"].(string), args["op"].(*string), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.deleteSyncedPage":
+		if e.ComplexityRoot.Mutation.DeleteSyncedPage == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_deleteSyncedPage_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.DeleteSyncedPage(childComplexity, args["path"].(string), args["version"].(int), args["op"].(*string)), true
 	case "Mutation.denyJob":
 		if e.ComplexityRoot.Mutation.DenyJob == nil {
 			break
@@ -4863,6 +4888,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.StopConversation(childComplexity, args["handle"].(string), args["conversation"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.syncPage":
+		if e.ComplexityRoot.Mutation.SyncPage == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_syncPage_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.SyncPage(childComplexity, args["path"].(string), args["text"].(string), args["version"].(*int), args["to"].(string), args["document"].(string), args["stamp"].(string), args["op"].(*string)), true
 	case "Mutation.takeConversation":
 		if e.ComplexityRoot.Mutation.TakeConversation == nil {
 			break
@@ -5086,6 +5122,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Page.By(childComplexity), true
+	case "Page.document":
+		if e.ComplexityRoot.Page.Document == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Page.Document(childComplexity), true
 	case "Page.lag":
 		if e.ComplexityRoot.Page.Lag == nil {
 			break
@@ -5135,6 +5177,31 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.PageInfo.StartCursor(childComplexity), true
+
+	case "PageOrigin.digest":
+		if e.ComplexityRoot.PageOrigin.Digest == nil {
+			break
+		}
+
+		return e.ComplexityRoot.PageOrigin.Digest(childComplexity), true
+	case "PageOrigin.document":
+		if e.ComplexityRoot.PageOrigin.Document == nil {
+			break
+		}
+
+		return e.ComplexityRoot.PageOrigin.Document(childComplexity), true
+	case "PageOrigin.stamp":
+		if e.ComplexityRoot.PageOrigin.Stamp == nil {
+			break
+		}
+
+		return e.ComplexityRoot.PageOrigin.Stamp(childComplexity), true
+	case "PageOrigin.to":
+		if e.ComplexityRoot.PageOrigin.To == nil {
+			break
+		}
+
+		return e.ComplexityRoot.PageOrigin.To(childComplexity), true
 
 	case "ParkedContent.data":
 		if e.ComplexityRoot.ParkedContent.Data == nil {
@@ -5321,12 +5388,24 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.ParkedMailEdge.Node(childComplexity), true
 
+	case "Path.digest":
+		if e.ComplexityRoot.Path.Digest == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Path.Digest(childComplexity), true
 	case "Path.kind":
 		if e.ComplexityRoot.Path.Kind == nil {
 			break
 		}
 
 		return e.ComplexityRoot.Path.Kind(childComplexity), true
+	case "Path.origin":
+		if e.ComplexityRoot.Path.Origin == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Path.Origin(childComplexity), true
 	case "Path.path":
 		if e.ComplexityRoot.Path.Path == nil {
 			break
@@ -9131,6 +9210,32 @@ type Mutation {
     "Idempotency key: repeating the mutation with the same key changes nothing."
     op: String
   ): Page
+  "Creates or replaces a page for ` + "`" + `tenure page sync` + "`" + `, and records the document that it comes from. It needs feature level 4."
+  syncPage(
+    "Its path, such as help/returns.md."
+    path: String!
+    "At most 64 KiB."
+    text: String!
+    "The version that was read. Without it the page can only be created."
+    version: Int
+    "The prefix of the sync, such as help/."
+    to: String!
+    "The document's path within the folder."
+    document: String!
+    "At most 200 bytes, by which the next sync knows that the document is unchanged."
+    stamp: String!
+    "Idempotency key: repeating the mutation with the same key changes nothing."
+    op: String
+  ): Page
+  "Deletes a page that syncPage has written, and returns true."
+  deleteSyncedPage(
+    "Its path."
+    path: String!
+    "The version that was read. If there is a newer one, nothing is deleted."
+    version: Int!
+    "Idempotency key: repeating the mutation with the same key changes nothing."
+    op: String
+  ): Boolean
   "Deletes a record. The position of the result is in ESTATE."
   deleteRecord(
     "task, page or file."
@@ -10292,7 +10397,7 @@ type TurnStep {
   attempt: Int!
   "Its number within the attempt, from 1."
   number: Int!
-  "started, mail, instructions, resumed, answer, review, objection, correction, call, own_tool or ended. More may be added."
+  "started, mail, instructions, documents, resumed, answer, review, objection, correction, call, own_tool or ended. More may be added."
   kind: String!
   "When it began, by its node's clock."
   at: Time!
@@ -11513,6 +11618,20 @@ type Page {
   at: Time!
   "Of a single read: events that the answering copy lacks, if that is known."
   lag: Count
+  "The document from which a sync has made it, if one has."
+  document: String
+}
+
+"From which document a sync has made a page."
+type PageOrigin {
+  "The prefix of the sync."
+  to: String!
+  "The document's path within the folder."
+  document: String!
+  "The digest of the text that the sync wrote. If the page's differs, somebody has edited it since."
+  digest: String!
+  "What the sync noted of the document."
+  stamp: String!
 }
 
 "A shared file."
@@ -11541,6 +11660,10 @@ type Path {
   path: String!
   "Its newest version."
   version: Int!
+  "A digest of a page's text. Null for a file, or if the answering copy is of an earlier release."
+  digest: String
+  "Null unless a sync has made the page."
+  origin: PageOrigin
 }
 
 "A page of paths."
@@ -12998,6 +13121,8 @@ func (ec *executionContext) childFields_Page(ctx context.Context, field graphql.
 		return ec.fieldContext_Page_at(ctx, field)
 	case "lag":
 		return ec.fieldContext_Page_lag(ctx, field)
+	case "document":
+		return ec.fieldContext_Page_document(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Page", field.Name)
 }
@@ -13014,6 +13139,20 @@ func (ec *executionContext) childFields_PageInfo(ctx context.Context, field grap
 		return ec.fieldContext_PageInfo_endCursor(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type PageInfo", field.Name)
+}
+
+func (ec *executionContext) childFields_PageOrigin(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "to":
+		return ec.fieldContext_PageOrigin_to(ctx, field)
+	case "document":
+		return ec.fieldContext_PageOrigin_document(ctx, field)
+	case "digest":
+		return ec.fieldContext_PageOrigin_digest(ctx, field)
+	case "stamp":
+		return ec.fieldContext_PageOrigin_stamp(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type PageOrigin", field.Name)
 }
 
 func (ec *executionContext) childFields_ParkedContent(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -13114,6 +13253,10 @@ func (ec *executionContext) childFields_Path(ctx context.Context, field graphql.
 		return ec.fieldContext_Path_path(ctx, field)
 	case "version":
 		return ec.fieldContext_Path_version(ctx, field)
+	case "digest":
+		return ec.fieldContext_Path_digest(ctx, field)
+	case "origin":
+		return ec.fieldContext_Path_origin(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Path", field.Name)
 }
@@ -14558,6 +14701,36 @@ func (ec *executionContext) field_Mutation_deleteRecord_args(ctx context.Context
 	return args, nil
 }
 
+func (ec *executionContext) field_Mutation_deleteSyncedPage_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "path",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["path"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "version",
+		func(ctx context.Context, v any) (int, error) {
+			return ec.unmarshalNInt2int(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["version"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "op",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["op"] = arg2
+	return args, nil
+}
+
 func (ec *executionContext) field_Mutation_denyJob_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -15517,6 +15690,68 @@ func (ec *executionContext) field_Mutation_stopConversation_args(ctx context.Con
 		return nil, err
 	}
 	args["reason"] = arg3
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_syncPage_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "path",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["path"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "text",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["text"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "version",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["version"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "to",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["to"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "document",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["document"] = arg4
+	arg5, err := graphql.ProcessArgField(ctx, rawArgs, "stamp",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["stamp"] = arg5
+	arg6, err := graphql.ProcessArgField(ctx, rawArgs, "op",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["op"] = arg6
 	return args, nil
 }
 
@@ -30528,6 +30763,94 @@ func (ec *executionContext) fieldContext_Mutation_writePage(ctx context.Context,
 	return fc, nil
 }
 
+func (ec *executionContext) _Mutation_syncPage(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_syncPage(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().SyncPage(ctx, fc.Args["path"].(string), fc.Args["text"].(string), fc.Args["version"].(*int), fc.Args["to"].(string), fc.Args["document"].(string), fc.Args["stamp"].(string), fc.Args["op"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *records.Page) graphql.Marshaler {
+			return ec.marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐPage(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_syncPage(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Page(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_syncPage_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_deleteSyncedPage(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_deleteSyncedPage(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().DeleteSyncedPage(ctx, fc.Args["path"].(string), fc.Args["version"].(int), fc.Args["op"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *bool) graphql.Marshaler {
+			return ec.marshalOBoolean2ᚖbool(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_deleteSyncedPage(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type Boolean does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_deleteSyncedPage_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Mutation_deleteRecord(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -31373,6 +31696,29 @@ func (ec *executionContext) fieldContext_Page_lag(_ context.Context, field graph
 	return graphql.NewScalarFieldContext("Page", field, false, false, "Count")
 }
 
+func (ec *executionContext) _Page_document(ctx context.Context, field graphql.CollectedField, obj *records.Page) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Page_document(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Document, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Page_document(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Page", field, false, false, "String")
+}
+
 func (ec *executionContext) _PageInfo_hasNextPage(ctx context.Context, field graphql.CollectedField, obj *model.PageInfo) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -31463,6 +31809,98 @@ func (ec *executionContext) _PageInfo_endCursor(ctx context.Context, field graph
 }
 func (ec *executionContext) fieldContext_PageInfo_endCursor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("PageInfo", field, false, false, "String")
+}
+
+func (ec *executionContext) _PageOrigin_to(ctx context.Context, field graphql.CollectedField, obj *events.PageOrigin) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_PageOrigin_to(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.To, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_PageOrigin_to(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("PageOrigin", field, false, false, "String")
+}
+
+func (ec *executionContext) _PageOrigin_document(ctx context.Context, field graphql.CollectedField, obj *events.PageOrigin) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_PageOrigin_document(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Document, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_PageOrigin_document(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("PageOrigin", field, false, false, "String")
+}
+
+func (ec *executionContext) _PageOrigin_digest(ctx context.Context, field graphql.CollectedField, obj *events.PageOrigin) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_PageOrigin_digest(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Digest, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_PageOrigin_digest(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("PageOrigin", field, false, false, "String")
+}
+
+func (ec *executionContext) _PageOrigin_stamp(ctx context.Context, field graphql.CollectedField, obj *events.PageOrigin) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_PageOrigin_stamp(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Stamp, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_PageOrigin_stamp(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("PageOrigin", field, false, false, "String")
 }
 
 func (ec *executionContext) _ParkedContent_position(ctx context.Context, field graphql.CollectedField, obj *model.ParkedContent) (ret graphql.Marshaler) {
@@ -32276,6 +32714,61 @@ func (ec *executionContext) _Path_version(ctx context.Context, field graphql.Col
 }
 func (ec *executionContext) fieldContext_Path_version(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Path", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Path_digest(ctx context.Context, field graphql.CollectedField, obj *records.Path) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Path_digest(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Digest, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Path_digest(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Path", field, false, false, "String")
+}
+
+func (ec *executionContext) _Path_origin(ctx context.Context, field graphql.CollectedField, obj *records.Path) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Path_origin(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Origin, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *events.PageOrigin) graphql.Marshaler {
+			return ec.marshalOPageOrigin2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋeventsᚐPageOrigin(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Path_origin(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Path",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_PageOrigin(ctx, field)
+		},
+	}
+	return fc, nil
 }
 
 func (ec *executionContext) _PathConnection_edges(ctx context.Context, field graphql.CollectedField, obj *model.PathConnection) (ret graphql.Marshaler) {
@@ -48754,6 +49247,20 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "syncPage":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_syncPage(ctx, field)
+			})
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "deleteSyncedPage":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_deleteSyncedPage(ctx, field)
+			})
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		case "deleteRecord":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_deleteRecord(ctx, field)
@@ -49004,6 +49511,11 @@ func (ec *executionContext) _Page(ctx context.Context, sel ast.SelectionSet, obj
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "document":
+			out.Values[i] = ec._Page_document(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -49050,6 +49562,54 @@ func (ec *executionContext) _PageInfo(ctx context.Context, sel ast.SelectionSet,
 		case "endCursor":
 			out.Values[i] = ec._PageInfo_endCursor(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var pageOriginImplementors = []string{"PageOrigin"}
+
+func (ec *executionContext) _PageOrigin(ctx context.Context, sel ast.SelectionSet, obj *events.PageOrigin) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, pageOriginImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("PageOrigin")
+		case "to":
+			out.Values[i] = ec._PageOrigin_to(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "document":
+			out.Values[i] = ec._PageOrigin_document(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "digest":
+			out.Values[i] = ec._PageOrigin_digest(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "stamp":
+			out.Values[i] = ec._PageOrigin_stamp(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
 		default:
@@ -49383,6 +49943,16 @@ func (ec *executionContext) _Path(ctx context.Context, sel ast.SelectionSet, obj
 		case "version":
 			out.Values[i] = ec._Path_version(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "digest":
+			out.Values[i] = ec._Path_digest(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "origin":
+			out.Values[i] = ec._Path_origin(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:
@@ -56258,6 +56828,13 @@ func (ec *executionContext) marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenur
 		return graphql.Null
 	}
 	return ec._Page(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalOPageOrigin2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋeventsᚐPageOrigin(ctx context.Context, sel ast.SelectionSet, v *events.PageOrigin) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._PageOrigin(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalOParkedContent2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐParkedContent(ctx context.Context, sel ast.SelectionSet, v *model.ParkedContent) graphql.Marshaler {

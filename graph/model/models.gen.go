@@ -1676,7 +1676,7 @@ type TurnStep struct {
 	Attempt int `json:"attempt"`
 	// Its number within the attempt, from 1.
 	Number int `json:"number"`
-	// started, mail, instructions, resumed, answer, review, objection, correction, call, own_tool or ended. More may be added.
+	// started, mail, instructions, documents, resumed, answer, review, objection, correction, call, own_tool or ended. More may be added.
 	Kind string `json:"kind"`
 	// When it began, by its node's clock.
 	At time.Time `json:"at"`

@@ -25,7 +25,7 @@ what the seat's agent is. Each document that you apply becomes a revision in the
 which every node reads it.`,
 		Example: "  tenure company validate company.yaml\n  tenure company diff company.yaml\n  tenure company apply company.yaml --reason 'a second writer'",
 	}, c.companyValidateCommand(), c.companyDiffCommand(), c.companyApplyCommand(), c.companyShowCommand(), c.companyRevisionsCommand(),
-		companySchemaCommand())
+		companySchemaCommand(), c.companyImportCommand())
 }
 
 // readDocument reads a company file, or stdin for "-".

@@ -26,10 +26,12 @@ type pathKind struct {
 }
 
 func (c *cli) pageCommand() *cobra.Command {
-	return c.pathCommand(pathKind{
+	cmd := c.pathCommand(pathKind{
 		name: events.EstatePage, example: "docs/plan.md", limit: records.MaxText, put: c.putPage, get: c.getPage,
 		long: "A page is UTF-8 text of up to 64 KiB that agents and people share and search. Earlier\nversions stay for retention.versions.",
 	})
+	cmd.AddCommand(c.pageSyncCommand())
+	return cmd
 }
 
 func (c *cli) fileCommand() *cobra.Command {

@@ -3,6 +3,8 @@ package cli
 import (
 	"fmt"
 	"io"
+	"sync"
+	"time"
 
 	"github.com/seat-tenure/tenure/plain"
 )
@@ -47,4 +49,28 @@ func progress(stderr io.Writer, doing, first string) (report func(int64), done f
 	fmt.Fprintf(stderr, "%s: %s", doing, first)
 	return func(total int64) { fmt.Fprintf(stderr, "\r\x1b[K%s: %.1f MB", doing, float64(total)/1e6) },
 		func() { fmt.Fprintln(stderr) }
+}
+
+// countProgress shows how many of some things are done: on a terminal after each, and elsewhere every few seconds, so that
+// a quick command says nothing there. step may be called from several goroutines, and done ends the line.
+func countProgress(stderr io.Writer, doing string, total int) (step, done func()) {
+	const logEvery = 5 * time.Second
+	var mu sync.Mutex
+	count, shown, terminal := 0, time.Now(), plain.Terminal(stderr)
+	step = func() {
+		mu.Lock()
+		defer mu.Unlock()
+		count++
+		if terminal {
+			fmt.Fprintf(stderr, "\r\x1b[K%s: %d of %d", doing, count, total)
+		} else if time.Since(shown) >= logEvery {
+			fmt.Fprintf(stderr, "%s: %d of %d\n", doing, count, total)
+			shown = time.Now()
+		}
+	}
+	return step, func() {
+		if terminal {
+			fmt.Fprint(stderr, "\r\x1b[K")
+		}
+	}
 }

@@ -15,8 +15,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/modelcontextprotocol/go-sdk/mcp"
-
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
@@ -44,7 +42,7 @@ func newShopWorld(t *testing.T) *shopWorld {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("/slack/", &w.slack)
-	mux.Handle("/mcp", w.shop())
+	mux.Handle("/api/", w.shop())
 	mux.HandleFunc("/chat", w.model)
 	mux.HandleFunc("/git/gate/", func(http.ResponseWriter, *http.Request) { <-gate.Done() })
 	mux.HandleFunc("/git/", func(out http.ResponseWriter, r *http.Request) {
@@ -78,17 +76,15 @@ func (w *shopWorld) git(args ...string) string {
 }
 
 func (w *shopWorld) shop() http.Handler {
-	s := mcp.NewServer(&mcp.Implementation{Name: "shop", Version: "1"}, nil)
-	for _, name := range []string{"get_order", "refund"} {
-		mcp.AddTool(s, &mcp.Tool{Name: name}, func(_ context.Context, _ *mcp.CallToolRequest, args map[string]any) (*mcp.CallToolResult, any, error) {
-			if name == "refund" {
-				w.effects.Add(fmt.Sprint("refund ", args["order"]))
-				return nil, map[string]any{"refund": "made"}, nil
-			}
-			return nil, map[string]any{"order": args["order"], "eur": 90}, nil
-		})
-	}
-	return mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return s }, &mcp.StreamableHTTPOptions{Stateless: true})
+	api := http.NewServeMux()
+	api.HandleFunc("GET /api/orders/{order}", func(out http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(out, `{"order":%q,"eur":90}`, r.PathValue("order"))
+	})
+	api.HandleFunc("POST /api/orders/{order}/refunds", func(out http.ResponseWriter, r *http.Request) {
+		w.effects.Add("refund " + r.PathValue("order"))
+		fmt.Fprint(out, `{"refund":"made"}`)
+	})
+	return api
 }
 
 // callSlack calls the Web API as a customer.

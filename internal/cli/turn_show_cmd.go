@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"io"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -89,6 +91,9 @@ func (p *recordPage) attempt(r attemptRecord) {
 	fmt.Fprintf(p, "attempt %d on %s, epoch %s, began %s\n", a.Number, plain.Text(a.Node), cell(a.Epoch), wallTime(&a.Began))
 	for _, s := range r.Steps {
 		fmt.Fprintf(p, "%4d  %s\n", s.Number, strings.Join(headline(s), "  "))
+		if p.passages(s) {
+			continue
+		}
 		input, output := "arguments", "result"
 		if kind := events.StepKind(s.Kind); kind == events.StepMail || kind == events.StepEnded {
 			input, output = "mail", "reply"
@@ -105,6 +110,19 @@ func (p *recordPage) attempt(r attemptRecord) {
 	if a.Outcome == nil {
 		p.WriteString("      (no end is recorded: it still runs, or its node died)\n")
 	}
+}
+
+// passages writes those that a turn opened with, and reports whether the step has any.
+func (p *recordPage) passages(s *model.TurnStep) bool {
+	var all []records.Passage
+	if events.StepKind(s.Kind) != events.StepDocuments || json.Unmarshal(s.Output, &all) != nil {
+		return false
+	}
+	for _, passage := range all {
+		p.value("page", fmt.Sprintf("%s, version %d", passage.Path, passage.Version))
+		p.value("text", passage.Text)
+	}
+	return len(all) > 0
 }
 
 // value writes a value beside its name. Further lines keep the margin, so that none passes for a step.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/recall"
 )
 
 var (
@@ -19,3 +20,29 @@ func Floor(age, generation uint64, c records.CopyStatus) string {
 	t := lowest(append([]term{{name: heldByAge, position: age}}, copyTerms([]records.CopyStatus{c}, generation)...))
 	return fmt.Sprint(t.name, " ", t.position)
 }
+
+var (
+	PassageOf = passageOf
+	WordsOf   = wordsOf
+)
+
+// Index is a copy's search index.
+type Index struct{ searchIndex }
+
+func NewIndex() *Index {
+	x := &Index{}
+	x.reset()
+	return x
+}
+
+func (x *Index) Put(r records.Record) { x.put(r) }
+
+// Find returns the paths of the best records.
+func (x *Index) Find(query string, limit int) (paths []string) {
+	for _, hit := range x.words.search(query, recall.Vector{}, limit, func(records.Key) bool { return true }) {
+		paths = append(paths, keyOf(hit.ID).ID)
+	}
+	return paths
+}
+
+func (x *Index) Pieces() int { return x.words.pieces.Len() }

@@ -31,6 +31,9 @@ func (s *Service) Promote(ctx context.Context, memories Memories, held map[event
 	promoted := 0
 	for _, shared := range knowledge.SharedSkills(known) {
 		path := skillPath(shared.Name)
+		if s.Company().ReaderOf(path) != "" {
+			continue
+		}
 		_, err := s.Do(ctx, records.Request{Method: records.Get, Kind: events.EstatePage, ID: path})
 		if err == nil {
 			continue

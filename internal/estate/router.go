@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -31,6 +32,11 @@ const (
 func (s *Service) Do(ctx context.Context, q records.Request) (records.Result, error) {
 	if err := cmp.Or(s.requireOn(ctx), q.Validate()); err != nil {
 		return records.Result{}, err
+	}
+	if q.Synced {
+		if err := s.Shell.Require(ctx, level.Four, "tenure page sync"); err != nil {
+			return records.Result{}, err
+		}
 	}
 	if q.Method == records.Claim {
 		return s.claim(ctx, q)

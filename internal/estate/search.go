@@ -29,7 +29,7 @@ const (
 // searchIndex finds records by words and by meaning.
 type searchIndex struct {
 	mu        sync.Mutex
-	words     recall.Index
+	words     wordIndex
 	seed      maphash.Seed
 	documents map[records.Key]document
 	vectors   map[records.Key]vector
@@ -55,7 +55,7 @@ type vector struct {
 func (x *searchIndex) reset() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.words, x.seed, x.vectorsAt, x.pending = recall.Index{}, maphash.MakeSeed(), 0, 0
+	x.words, x.seed, x.vectorsAt, x.pending = wordIndex{}, maphash.MakeSeed(), 0, 0
 	x.documents, x.vectors = map[records.Key]document{}, map[records.Key]vector{}
 	x.deletions++
 }
@@ -81,6 +81,11 @@ func embeddedText(r records.Record) string {
 }
 
 var pathWords = strings.NewReplacer("/", " ", ".", " ", "_", " ", "-", " ")
+
+// namesOf returns the words of a record's path, and of the name of its document, which may have letters that no path has.
+func namesOf(r records.Record) string {
+	return r.ID + " " + pathWords.Replace(r.ID+" "+r.Origin.Document)
+}
 
 func digestOf(r records.Record) string {
 	if r.Kind == events.EstateFile {
@@ -113,7 +118,7 @@ func (x *searchIndex) put(r records.Record) {
 	}
 	text := content(r) + "\n" + strings.Join(r.Task.Labels, " ")
 	if k.Kind != events.EstateTask {
-		text += r.ID + " " + pathWords.Replace(r.ID)
+		text += namesOf(r)
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -121,7 +126,7 @@ func (x *searchIndex) put(r records.Record) {
 		x.pending--
 	}
 	if r.Deleted {
-		x.words.Remove(k.String())
+		x.words.remove(k)
 		delete(x.documents, k)
 		delete(x.vectors, k)
 		x.deletions++
@@ -130,7 +135,7 @@ func (x *searchIndex) put(r records.Record) {
 	d := document{sum: maphash.String(x.seed, text), digest: digestOf(r)}
 	if x.documents[k] != d {
 		x.documents[k] = d
-		x.words.Put(recall.Document{ID: k.String(), Text: text})
+		x.words.put(r, text)
 		x.attach(k)
 	}
 }
@@ -138,7 +143,7 @@ func (x *searchIndex) put(r records.Record) {
 // attach gives a document its vector, if that is of its current text. Either may arrive first.
 func (x *searchIndex) attach(k records.Key) {
 	if v, ok := x.vectors[k]; ok && v.digest == x.documents[k].digest {
-		x.words.PutVector(k.String(), v.Vector)
+		x.words.whole.PutVector(k.String(), v.Vector)
 	}
 }
 
@@ -195,7 +200,7 @@ func (r *replica) queryVector(ctx context.Context, q records.Request) recall.Vec
 			break
 		}
 	}
-	texts, retryAt := []string{q.Query}, x.retryAt
+	texts, retryAt := []string{shorten.Runes(q.Query, embeddedRunes, "")}, x.retryAt
 	if x.baseline == nil {
 		texts = append(texts, recall.Everyday...)
 	}
@@ -234,26 +239,36 @@ func (r *replica) fetchBaseline(ctx context.Context) {
 	}
 }
 
-func (r *replica) search(ctx context.Context, q records.Request) (records.Result, error) {
+func (r *replica) search(ctx context.Context, q records.Request) (res records.Result, err error) {
+	res.Hits = []records.SearchHit{}
+	res.Semantic, err = r.find(ctx, q, func(found records.Record, hit recall.Hit) {
+		res.Hits = append(res.Hits, records.SearchHit{Kind: found.Kind, ID: found.ID, Excerpt: excerpt(content(found), hit.Why), By: found.By})
+	})
+	return res, err
+}
+
+// find calls each with the records that match the request's query, the best first. It reports whether vectors took part.
+func (r *replica) find(ctx context.Context, q records.Request, each func(records.Record, recall.Hit)) (semantic bool, _ error) {
 	if !r.index.complete() {
-		return records.Result{}, refusal.New(codeRebuilding, "still indexing for search")
+		return false, refusal.New(codeRebuilding, "still indexing for search")
+	}
+	if strings.TrimSpace(q.Query) == "" {
+		return false, nil
 	}
 	meaning := r.queryVector(ctx, q)
 	r.index.mu.Lock()
-	hits := r.index.words.SearchWith(q.Query, meaning, q.PageSize(), func(id string) bool { return strings.HasPrefix(id, q.Kind) })
+	hits := r.index.words.search(q.Query, meaning, q.PageSize(), func(k records.Key) bool { return (q.Kind == "" || q.Kind == k.Kind) && q.Reaches(k) })
 	r.index.mu.Unlock()
-	res := records.Result{Hits: []records.SearchHit{}, Semantic: meaning.Values != nil}
 	for _, hit := range hits {
-		kind, id, _ := strings.Cut(hit.ID, " ")
-		w, err := r.stored(records.Key{Kind: kind, ID: id})
+		w, err := r.stored(keyOf(hit.ID))
 		if err != nil {
-			return res, err
+			return false, err
 		}
 		if records.Exists(w.Record) {
-			res.Hits = append(res.Hits, records.SearchHit{Kind: kind, ID: id, Excerpt: excerpt(content(w.Record), hit.Why), By: w.Record.By})
+			each(w.Record, hit)
 		}
 	}
-	return res, nil
+	return meaning.Values != nil, nil
 }
 
 // excerpt returns one line of text, around the first of the words that occurs in it.

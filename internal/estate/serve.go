@@ -134,6 +134,8 @@ func (r *replica) read(ctx context.Context, q records.Request) (res records.Resu
 		r.view(func() { res = r.catalog.ListPaths(q) })
 	case records.Search:
 		return r.search(ctx, q)
+	case records.Passages:
+		return r.passages(ctx, q)
 	case records.Candidates:
 		return r.candidates(ctx, q)
 	case records.Chores:

@@ -151,12 +151,32 @@ func requesting[A any](s *Service, method records.Method, request func(A) record
 		if method == records.Claim {
 			q.Owner = &c.Seat
 		}
+		if err := s.confine(c.Seat, &q); err != nil {
+			return nil, err
+		}
 		if err := s.extendChain(ctx, c, &q); err != nil {
 			return nil, err
 		}
 		res, err := s.Do(ctx, q)
 		return res.Document(method), err
 	}
+}
+
+// confine limits a seat's reads of pages and files to its documents, if it has any.
+func (s *Service) confine(handle string, q *records.Request) error {
+	byPath := q.Method == records.Get && q.Kind != events.EstateTask
+	if !byPath && q.Method != records.Search && q.Method != records.ListPaths {
+		return nil
+	}
+	role, known := s.Company().Role(handle)
+	q.Within = role.Documents
+	switch {
+	case !known: // it was removed during the turn, and may have had documents
+		return records.UnknownSeat(handle)
+	case byPath && !q.Reaches(q.Key()):
+		return records.OutsideDocuments(*q)
+	}
+	return nil
 }
 
 // extendChain treats an assignment as mail that the turn sends, so that the loop limit stops agents that keep assigning
@@ -202,7 +222,10 @@ func (s *Service) putFileTool(ctx context.Context, c tool.Call, a putFileArgs) (
 	return res.Document(records.Put), err
 }
 
-func (s *Service) getFileTool(ctx context.Context, _ tool.Call, a getFileArgs) (any, error) {
+func (s *Service) getFileTool(ctx context.Context, c tool.Call, a getFileArgs) (any, error) {
+	if err := s.confine(c.Seat, &records.Request{Method: records.Get, Kind: events.EstateFile, ID: a.Path}); err != nil {
+		return nil, err
+	}
 	var cached *download
 	if a.Offset > 0 {
 		cached = s.files.reading.Swap(nil)

@@ -94,6 +94,9 @@ func (r *replica) tryWrite(ctx context.Context, q records.Request, info broker.S
 		return res, errRebuilding // this copy is about to close
 	}
 	s := records.Situation{Now: time.Now().UTC(), Generation: a.Generation, Head: info.Last, History: int64(info.Bytes), MaxSize: settings.MaxSize}
+	if q.Method == records.Put {
+		s.Reader = r.Company().ReaderOf(q.ID)
+	}
 	r.view(func() { s.Totals = r.catalog.Totals })
 	needs := rec.Task.Needs
 	if !records.Exists(rec) {

@@ -258,19 +258,21 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 }
 
+func (l *listener) dial(context.Context, string, string) (net.Conn, error) {
+	here, there := net.Pipe()
+	select {
+	case l.calls <- there:
+		return here, nil
+	case <-l.life.Done():
+		return nil, net.ErrClosed
+	}
+}
+
 func (l *listener) request(line, body string, h http.Header) ([]byte, error) {
 	method, path, _ := strings.Cut(line, " ")
 	r, _ := http.NewRequest(method, "http://localhost"+path, strings.NewReader(body))
 	r.Header = h
-	transport := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
-		here, there := net.Pipe()
-		select {
-		case l.calls <- there:
-			return here, nil
-		case <-l.life.Done():
-			return nil, net.ErrClosed
-		}
-	}}
+	transport := &http.Transport{DialContext: l.dial}
 	defer transport.CloseIdleConnections()
 	response, err := transport.RoundTrip(r)
 	if err != nil {

@@ -2,7 +2,6 @@ package recorder_test
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -13,8 +12,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
@@ -65,8 +62,10 @@ func newOutside(t *testing.T) *outside {
 		}
 	}
 	network := http.DefaultTransport // which servers' tools are called through
-	http.DefaultTransport = inMemory{o.shop()}
-	t.Cleanup(func() { http.DefaultTransport = network })
+	port, shop := newListener(), &http.Server{Handler: o.shop()}
+	go shop.Serve(port)
+	http.DefaultTransport = &http.Transport{DialContext: port.dial, DisableKeepAlives: true}
+	t.Cleanup(func() { http.DefaultTransport = network; shop.Close() })
 	return o
 }
 
@@ -81,21 +80,19 @@ func (m inMemory) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// shop is the shop's MCP server. The refund of H-88 hangs.
+// shop is the shop's API. The refund of H-88 hangs.
 func (o *outside) shop() http.Handler {
-	s := mcp.NewServer(&mcp.Implementation{Name: "shop", Version: "1"}, nil)
-	for _, name := range []string{"get_order", "refund"} {
-		mcp.AddTool(s, &mcp.Tool{Name: name}, func(_ context.Context, _ *mcp.CallToolRequest, args map[string]any) (*mcp.CallToolResult, any, error) {
-			if name == "refund" && args["order"] == "H-88" {
-				<-o.recorded
-			}
-			if name == "refund" {
-				return nil, map[string]any{"order": args["order"], "refund": "made"}, nil
-			}
-			return nil, map[string]any{"order": args["order"], "eur": 90}, nil
-		})
-	}
-	return mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return s }, &mcp.StreamableHTTPOptions{Stateless: true, JSONResponse: true})
+	api := http.NewServeMux()
+	api.HandleFunc("GET /api/orders/{order}", func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `{"order":%q,"eur":90}`, r.PathValue("order"))
+	})
+	api.HandleFunc("POST /api/orders/{order}/refunds", func(w http.ResponseWriter, r *http.Request) {
+		if r.PathValue("order") == "H-88" {
+			<-o.recorded
+		}
+		fmt.Fprintf(w, `{"order":%q,"refund":"made"}`, r.PathValue("order"))
+	})
+	return api
 }
 
 // embedder gives each text a vector of its length.

@@ -46,7 +46,7 @@ func TestRecordTheShop(t *testing.T) {
 		defer close(f.recorded)
 		f.start(nodeIDs...)
 		f.apply("we open", intern, temp)
-		for _, act := range []func(){f.refundThroughAKill, f.serveCustomers, f.stepIn, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.blockSpammers, f.leaveTaken, f.leaveWorkOpen} {
+		for _, act := range []func(){f.syncHelp, f.refundThroughAKill, f.serveCustomers, f.stepIn, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.blockSpammers, f.leaveTaken, f.leaveWorkOpen} {
 			act()
 		}
 		asked := f.other(nil)
@@ -69,6 +69,7 @@ func (f *fleet) apply(reason string, roles ...string) {
 	}
 	doc, _ := json.Marshal(strings.NewReplacer(
 		"imaps://imap.shop.example", "imap://localhost", "smtps://smtp.shop.example", "smtp://localhost", // the stand-in has no public certificate
+		"https://shop.example/api", "http://shop.example/api",
 		"    confine: bwrap", "    # confine: bwrap", // no program runs
 		"    lease_ttl: 6s", "    # lease_ttl: 6s", // without support, the seats divide evenly, and no node has room for a move
 		"    approve: [shop__refund]\n", "    approve: [shop__refund]\n    rules: [{tool: shop__refund, total: {of: args.eur, month: 5000}, then: deny}]\n",
@@ -117,6 +118,11 @@ func (f *fleet) job(seat, words string, state events.JobState) (id string) {
 func (f *fleet) decide(as, verb, id, more string) {
 	f.t.Helper()
 	f.mutate(f.other(nil), as, fmt.Sprintf(`%sJob(id: %q, %s)`, verb, id, more))
+}
+
+// syncHelp gives support a document, as tenure page sync does.
+func (f *fleet) syncHelp() {
+	f.do(`syncPage(path: "help/returns.md", text: "A misprinted order is refunded.", to: "help/", document: "returns.md", stamp: "1")`)
 }
 
 // refundThroughAKill is the mail anna-1: its work asks a colleague, needs an approval, and loses its node.

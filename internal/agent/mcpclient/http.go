@@ -92,7 +92,7 @@ func (t *streamable) forgotten(ctx context.Context, status int) bool {
 func readJSON(id string, body io.Reader) (message, error) {
 	data, err := io.ReadAll(io.LimitReader(body, MaxMessage+1))
 	if err != nil {
-		return message{}, simplify(err)
+		return message{}, Simplify(err)
 	}
 	if len(data) > MaxMessage {
 		return message{}, errTooLong
@@ -139,15 +139,15 @@ func (t *streamable) post(ctx context.Context, m message) (*http.Response, error
 	}
 	err = t.statusError(response)
 	// A redirect such as 303 turns the request into a GET, whose status says nothing about the POST.
-	if status := response.StatusCode; refuses(status) && response.Request.Method == http.MethodPost {
+	if status := response.StatusCode; Refuses(status) && response.Request.Method == http.MethodPost {
 		err = &RefusedError{Err: err, Status: status, Retry: status == http.StatusUnauthorized && t.Tokens != nil}
 	}
 	return nil, err
 }
 
-// refuses reports whether a status says that the request was not executed. Proxies send 408, 424 and the unregistered
+// Refuses reports whether a status says that the request was not executed. Proxies send 408, 424 and the unregistered
 // codes above 451 also after they have forwarded one.
-func refuses(status int) bool {
+func Refuses(status int) bool {
 	return status >= http.StatusBadRequest && status <= http.StatusUnavailableForLegalReasons &&
 		status != http.StatusRequestTimeout && status != http.StatusFailedDependency
 }
@@ -191,7 +191,7 @@ func (t *streamable) do(ctx context.Context, method string, body []byte, header 
 		r.Header.Set(versionHeader, sessionlessVersion)
 	}
 	response, err := (&http.Client{Transport: t.Endpoint}).Do(r)
-	return response, simplify(err)
+	return response, Simplify(err)
 }
 
 func (t *streamable) close(ctx context.Context) {
@@ -208,8 +208,8 @@ func mediaType(response *http.Response) string {
 	return media
 }
 
-// simplify drops the URL from an error, and gives one name to the many ways in which a connection breaks.
-func simplify(err error) error {
+// Simplify drops the URL from an error, and gives one name to the many ways in which a connection breaks.
+func Simplify(err error) error {
 	if refused, ok := errors.AsType[*RefusedError](err); ok {
 		return refused
 	}

@@ -2,6 +2,7 @@ package companyschema
 
 import (
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/agent/rest"
 )
 
 func document() node {
@@ -72,7 +73,7 @@ func server() node {
 		"args":    oneOrMore(scalar).doc("More arguments for command, which may then be a string."),
 		"type":    anyCase([]string{"stdio", "http", "streamable-http"}, "(streamable)?[-_]*(stdio|http)").doc("The transport. It is inferred, and only checked."),
 		"env":     mapOf(scalar).doc("Adds to the program's environment. Values can have ${seat:dir} and ${secret:NAME}."),
-		"url":     text.doc("The address of a server that speaks streamable HTTP."),
+		"url":     text.doc("The address of a server that speaks streamable HTTP, or of a REST API."),
 		"headers": mapOf(scalar).doc("Headers of each request to url. Values can have ${secret:NAME}."),
 		"oauth": object(keys{
 			"token_url":     text.doc("The token endpoint of the authorization server."),
@@ -88,7 +89,21 @@ func server() node {
 		"reads":         oneOrMore(scalar).doc("Tools that change nothing, although the server does not declare it."),
 
 		"pass_requester": boolean.byDefault(false).doc("Each call tells the server who asked for the work, in _meta."),
+		"operations":     mapOf(operation()).doc("The operations of the REST API at url, by the names of their tools."),
 	}).exactlyOne("command", "url")
+}
+
+func operation() node {
+	return object(keys{
+		"method":       anyCase(rest.Methods).doc("The HTTP method. GET and HEAD only read."),
+		"path":         text.like("/orders/{id}").doc("What follows the server's url, with arguments in braces."),
+		"description":  text.doc("What the agent reads of the tool."),
+		"args":         typed("object", "null").doc("The JSON Schema of the arguments, without references."),
+		"in":           mapOf(oneOrMore(enum(rest.Places...))).doc("Where arguments go besides the path. By default the query for GET, HEAD and DELETE, and else the body."),
+		"style":        mapOf(enum(rest.Styles...)).doc("How an argument that is a list is spelled, or slashes for one in the path that may have them."),
+		"content_type": text.like(rest.JSON, rest.Form).doc("The type of the body: JSON or a form."),
+		"except_paths": oneOrMore(text.like("/orders/export")).doc("The paths of other operations of the API, which no argument may spell."),
+	}, "method", "path")
 }
 
 func hook() node {

@@ -48,6 +48,7 @@ func seatKeys() keys {
 		"schedules":   list(schedule()).doc("Schedules that send the seat mail."),
 		"servers":     oneOrMore(handle).doc("The names of the servers whose tools the agent can call."),
 		"tools":       mapOf(oneOrMore(scalar)).doc("For a server of the role, the tools that the agent is offered; * is any text."),
+		"documents":   oneOrMore(text.like("help/")).doc("The prefixes of the pages that the agent answers from. It reads no other pages, and no seat writes there."),
 		"seat_tools":  oneOrMore(enum(seatTools()...)).doc("The built-in tools that the agent is offered; by default all, and [] for none."),
 		"concurrency": integer(1, company.MaxConcurrency).byDefault(1).doc("How many turns the seat runs at once, each of another conversation."),
 		"lease_ttl":   duration.doc("How long the seat waits for a lost node: from 5s up to the fleet's lease TTL, which is the default."),

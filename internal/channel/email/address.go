@@ -8,6 +8,8 @@ import (
 	"unicode"
 
 	"github.com/emersion/go-message/textproto"
+
+	"github.com/seat-tenure/tenure/internal/support/charsets"
 )
 
 // maxAddresses is how many are read of To, of Cc, and of Reply-To.
@@ -27,7 +29,7 @@ func senderOf(fields textproto.Header, charset string) (address, name string) {
 	if len(values) != 1 {
 		return "", ""
 	}
-	address, name = parseSender(toUTF8([]byte(values[0]), ""))
+	address, name = parseSender(charsets.ToUTF8([]byte(values[0]), ""))
 	if again, labelled := parseSender(relabel(values[0], charset)); again == address { // the charset may change only the name
 		name = labelled
 	}
@@ -50,7 +52,7 @@ func parseSender(from string) (address, name string) {
 // some out.
 func addressesIn(fields textproto.Header, name string) (found []mail.Address, more bool) {
 	for _, value := range fields.Values(name) {
-		for _, a := range parseAddresses(toUTF8([]byte(value), "")) {
+		for _, a := range parseAddresses(charsets.ToUTF8([]byte(value), "")) {
 			address := usable(a.Address)
 			if address == "" || slices.ContainsFunc(found, func(b mail.Address) bool { return b.Address == address }) {
 				continue

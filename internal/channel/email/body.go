@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"iter"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/emersion/go-message/textproto"
+
+	"github.com/seat-tenure/tenure/internal/support/charsets"
 )
 
 // Limits of a message. One that is past them is refused. The messages that it forwards get only what it leaves of them.
@@ -130,8 +131,6 @@ func (w *walker) multipart(mediaType string, parts [][]byte, depth int) string {
 	return strings.Join(texts, "\n")
 }
 
-var metaCharset = regexp.MustCompile(`(?i)<meta[^>]+charset\s*=\s*["']?([\w-]+)`)
-
 func (w *walker) text(mediaType string, params parameters, data []byte) string {
 	if w.markup += len(data); w.markup > maxMarkup {
 		w.tooLarge = true
@@ -139,12 +138,12 @@ func (w *walker) text(mediaType string, params parameters, data []byte) string {
 	}
 	charset := withoutComments(params.text("charset"))
 	if mediaType == "text/html" {
-		if m := metaCharset.FindSubmatch(data[:min(len(data), 2048)]); charset == "" && m != nil {
-			charset = string(m[1])
+		if charset == "" {
+			charset = charsets.OfHTML(data)
 		}
-		return htmlToText(decodeText(data, charset))
+		return htmlToText(charsets.Decode(data, charset))
 	}
-	text := strings.ReplaceAll(decodeText(data, charset), "\r\n", "\n")
+	text := strings.ReplaceAll(charsets.Decode(data, charset), "\r\n", "\n")
 	if strings.EqualFold(params["format"], "flowed") {
 		return unflow(text, strings.EqualFold(params["delsp"], "yes"))
 	}

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/charsets"
 )
 
 // decodeTransfer undoes a Content-Transfer-Encoding, as far as that is possible.
@@ -92,5 +94,5 @@ func (p parameters) text(name string) string {
 	if data == "" {
 		data = p[name]
 	}
-	return decodeWords(decodeText([]byte(data), charset))
+	return decodeWords(charsets.Decode([]byte(data), charset))
 }

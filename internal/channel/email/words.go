@@ -9,12 +9,14 @@ import (
 	"unicode/utf8"
 
 	"github.com/emersion/go-message/textproto"
+
+	"github.com/seat-tenure/tenure/internal/support/charsets"
 )
 
 // words decodes the names in addresses for package mail. What it leaves encoded, decodeWords can read.
 var words = &mime.WordDecoder{CharsetReader: func(charset string, r io.Reader) (io.Reader, error) {
 	data, err := io.ReadAll(r)
-	return strings.NewReader(decodeText(data, charset)), err
+	return strings.NewReader(charsets.Decode(data, charset)), err
 }}
 
 var (
@@ -27,7 +29,7 @@ var (
 // decodeWords decodes the text of a field, with its encoded words (RFC 2047). Package mime leaves a word encoded if it
 // has any flaw, and garbles a character that is split between two words. Mail clients show both.
 func decodeWords(field string) string {
-	field = decodeText([]byte(field), "")
+	field = charsets.Decode([]byte(field), "")
 	var out strings.Builder
 	var pending []byte // of neighboring words in one charset
 	charset, end := "", 0
@@ -37,7 +39,7 @@ func decodeWords(field string) string {
 			between = ""
 		}
 		if between != "" || !strings.EqualFold(label, charset) {
-			out.WriteString(decodeText(pending, charset) + between)
+			out.WriteString(charsets.Decode(pending, charset) + between)
 			pending = nil
 		}
 		if strings.EqualFold(field[m[4]:m[5]], "b") {
@@ -47,7 +49,7 @@ func decodeWords(field string) string {
 		}
 		charset, end = label, m[1]
 	}
-	return out.String() + decodeText(pending, charset) + field[end:]
+	return out.String() + charsets.Decode(pending, charset) + field[end:]
 }
 
 var charsetParameter = regexp.MustCompile(`(?i)\bcharset\s*=\s*"?([\w-]+)`)
@@ -66,7 +68,7 @@ func relabel(field, charset string) string {
 	if utf8.ValidString(field) || strings.Contains(strings.ToLower(charset), "utf") {
 		return field
 	}
-	if text := decodeText([]byte(field), charset); !strings.Contains(text, "\ufffd") {
+	if text := charsets.Decode([]byte(field), charset); !strings.Contains(text, "\ufffd") {
 		return text
 	}
 	return field

@@ -21,6 +21,7 @@ type Entry struct {
 	Position uint64
 	textSize int64
 	traits   traits
+	digest   string // of a page's text
 }
 
 // traits is a Bloom filter of a task's state, owner and labels. It lets a scan skip most entries without reading
@@ -135,7 +136,10 @@ func LoadCatalog(load func(put func(r Record, position uint64))) *Catalog {
 
 // Put makes r the newest version of its record.
 func (c *Catalog) Put(r Record, position uint64) {
-	e := &Entry{r, position, textSize(r), traitsOf(r.Task.State, r.Task.Owner) | traitsOf(r.Task.Labels...)}
+	e := &Entry{r, position, textSize(r), traitsOf(r.Task.State, r.Task.Owner) | traitsOf(r.Task.Labels...), ""}
+	if r.Kind == events.EstatePage {
+		e.digest = events.Digest(r.Text)
+	}
 	e.Text, e.Task.Notes, e.Task.Baggage, e.Ops, e.Kept = "", nil, nil, nil, events.Kept{}
 	c.replace(c.entries[KeyOf(r)], e)
 	c.entries[KeyOf(r)] = e
@@ -249,15 +253,26 @@ func (c *Catalog) ListPaths(q Request) Result {
 		if !strings.HasPrefix(e.ID, q.Prefix) {
 			break
 		}
-		if q.Kind != "" && e.Kind != q.Kind {
+		if q.Kind != "" && e.Kind != q.Kind || !q.Reaches(KeyOf(e.Record)) {
 			continue
 		}
 		if !res.extend(e.Kind+":"+e.ID, q.PageSize()) {
 			break
 		}
-		res.Paths = append(res.Paths, &Path{e.Kind, e.ID, e.Version})
+		res.Paths = append(res.Paths, e.path())
 	}
 	return res
+}
+
+func (e *Entry) path() *Path {
+	p := &Path{Kind: e.Kind, Path: e.ID, Version: e.Version}
+	if e.Kind == events.EstatePage {
+		p.Digest = new(e.digest)
+	}
+	if e.Origin != (Origin{}) {
+		p.Origin = new(e.Origin)
+	}
+	return p
 }
 
 // extend adds the cursor of another item, or reports that the page is full.

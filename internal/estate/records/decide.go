@@ -51,6 +51,7 @@ type Situation struct {
 	Blocking   []string // needs of the task that are not closed
 	Missing    []string // needs of the task that do not exist
 	NoSuchSeat bool     // the company lacks the requested owner
+	Reader     string   // a role that has the path among its documents
 	Totals
 	History, MaxSize int64 // bytes of ESTATE, and the limit for it and the files
 }
@@ -108,12 +109,19 @@ func apply(r Record, q Request, s Situation) (Record, error) {
 		r.Task.State, r.Task.Owner, r.Task.ClaimOp, r.Task.Baggage = Doing, *q.Owner, q.Op, nil // a reminder starts a chain
 		return r, err
 	case Put:
+		if err := checkDocuments(q, s); err != nil {
+			return r, err
+		}
 		if Exists(r) && q.Version != r.Version {
 			return r, stale(r)
 		}
 		r.Deleted, r.Text, r.Object, r.Size, r.SHA256 = false, string(valueOr(q.Text, "")), q.Object, q.Size, q.SHA256
+		r.Origin = originAfter(r, q)
 		return r, nil
 	case Delete:
+		if err := checkRemoval(r, q); err != nil {
+			return r, err
+		}
 		return Record{Deleted: true, CreateOp: r.CreateOp}, nil
 	default:
 		return r, Invalid("method", "%q is not a write", q.Method)

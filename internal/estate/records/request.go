@@ -48,6 +48,7 @@ const (
 	ListTasks  Method = "list-tasks"
 	ListPaths  Method = "list-paths"
 	Search     Method = "search"
+	Passages   Method = "passages"   // the parts of pages that match a turn's mail
 	Candidates Method = "candidates" // the tasks that a claim without an id may take
 	Chores     Method = "chores"     // what maintenance has to do
 )
@@ -111,6 +112,12 @@ type Request struct {
 	Object string `json:"object,omitempty"`
 	Size   int64  `json:"size,omitempty"`
 	SHA256 string `json:"sha256,omitempty"`
+
+	// Synced marks the writes of a sync, whose pages have an Origin. Within limits a read to some prefixes, as
+	// Role.Documents does. They are used from feature level 4, at which every copy knows them.
+	Origin Origin   `json:"origin,omitzero"`
+	Synced bool     `json:"synced,omitempty"`
+	Within []string `json:"within,omitempty"`
 
 	Label  string `json:"label,omitempty"`
 	Ready  *bool  `json:"ready,omitempty"`
@@ -178,7 +185,7 @@ var (
 
 // Validate refuses a request that is wrong whatever the estate holds.
 func (q Request) Validate() error {
-	return cmp.Or(q.validateTarget(), q.validateTask(), q.validateQuery(), ValidateText("text", q.Text), ValidateText("note", q.Note))
+	return cmp.Or(q.validateTarget(), q.validateTask(), q.validateQuery(), q.validateOrigin(), ValidateText("text", q.Text), ValidateText("note", q.Note))
 }
 
 func (q Request) validateTarget() error {
@@ -284,6 +291,8 @@ func (q Request) validateQuery() error {
 		return Invalid("limit", "%d is not between 1 and %d", q.PageSize(), MaxLimit)
 	case q.Method == Search && (strings.TrimSpace(q.Query) == "" || len(q.Query) > maxQuery || !utf8.ValidString(q.Query)):
 		return Invalid("query", "must be 1 to %d bytes of UTF-8", maxQuery)
+	case len(q.Query) > MaxMailQuery:
+		return Invalid("query", "has %d bytes, and the limit is %d", len(q.Query), MaxMailQuery)
 	case len(q.Prefix) > maxPath || !pathChars.MatchString(q.Prefix):
 		return Invalid("prefix", "must be at most %d of A-Z, a-z, 0-9, '.', '_', '-' and '/'", maxPath)
 	case !ok:

@@ -19,6 +19,7 @@ type Result struct {
 	Next     *string     `json:"next,omitempty"`
 	Hits     []SearchHit `json:"hits,omitzero"`
 	Semantic bool        `json:"semantic,omitempty"`
+	Passages []Passage   `json:"passages,omitempty"`
 
 	Candidates [][]string  `json:"candidates,omitempty"` // the claimant's own tasks, then nobody's
 	Chores     []Request   `json:"chores,omitempty"`
@@ -57,6 +58,7 @@ type Page struct {
 	Path string `json:"path"`
 	Text string `json:"text"`
 	Stamp
+	Document *string `json:"document,omitempty"` // from which a sync has made it
 }
 
 // File describes a file.
@@ -72,6 +74,9 @@ type Path struct {
 	Kind    string `json:"kind"`
 	Path    string `json:"path"`
 	Version int    `json:"version"`
+
+	Digest *string `json:"digest,omitempty"` // of a page's text
+	Origin *Origin `json:"origin,omitempty"`
 }
 
 // SearchHit is a record that a search found.
@@ -117,7 +122,10 @@ func Show(r Record, unblocked bool) (res Result) {
 		res.Task, res.Assigned = summary(r, unblocked), r.Task.Assigned
 		res.Task.Text, res.Task.Notes = &r.Text, append([]events.TaskNote{}, r.Task.Notes...)
 	case r.Kind == events.EstatePage:
-		res.Page = &Page{r.ID, r.Text, stampOf(r)}
+		res.Page = &Page{Path: r.ID, Text: r.Text, Stamp: stampOf(r)}
+		if r.Origin.Document != "" {
+			res.Page.Document = &r.Origin.Document
+		}
 	case r.Kind == events.EstateFile:
 		res.File, res.Object = &File{r.ID, r.Size, r.SHA256, stampOf(r)}, r.Object
 	}
@@ -145,7 +153,11 @@ func (r Result) Document(m Method) map[string]any {
 	case m == ListTasks:
 		doc = map[string]any{"tasks": r.Tasks, "next": r.Next}
 	case m == ListPaths:
-		doc = map[string]any{"paths": r.Paths, "next": r.Next}
+		paths := make([]Path, len(r.Paths))
+		for i, p := range r.Paths { // the rest is for a sync, and would cost a model tokens
+			paths[i] = Path{Kind: p.Kind, Path: p.Path, Version: p.Version}
+		}
+		doc = map[string]any{"paths": paths, "next": r.Next}
 	case m == Search:
 		doc = map[string]any{"hits": r.Hits, "semantic": r.Semantic}
 	case r.Page != nil:

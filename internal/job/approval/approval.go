@@ -96,6 +96,10 @@ func ServerOf(c company.Company, j job.Record) string {
 			if o := s.OAuth; o != nil {
 				parts = append(parts, o.TokenURL, o.ClientID)
 			}
+			if len(s.Operations) > 0 {
+				o, _ := s.Operation(j.Tool)
+				parts = append(parts, o.Method, o.Path)
+			}
 			where, _ := json.Marshal(parts) // strings always encode
 			return events.Digest(string(where))
 		}

@@ -13,15 +13,16 @@ import (
 
 // line is a turn line, as docs/howto/exec-runner.md describes it. In a history it has only the mail and the time.
 type line struct {
-	Type     string
-	Attempt  int // 0 in a history
-	Now      time.Time
-	Readers  string
-	Events   []mail
-	Thread   json.RawMessage
-	Memory   json.RawMessage
-	OpenJobs []openJob `json:"open_jobs"`
-	Before   []pastCall
+	Type      string
+	Attempt   int // 0 in a history
+	Now       time.Time
+	Readers   string
+	Events    []mail
+	Thread    json.RawMessage
+	Memory    json.RawMessage
+	Documents json.RawMessage
+	OpenJobs  []openJob `json:"open_jobs"`
+	Before    []pastCall
 	// Resume is there only if the messages of the work so far are not.
 	Resume *struct {
 		State           json.RawMessage

@@ -73,7 +73,7 @@ type entry struct {
 	ids     []string // of its mail
 	opening []string // lines of context about the message as a whole
 	mail    []passage
-	known   []string // lines about memories, the thread and open jobs, which only the newest turn may show
+	known   []string // lines about memories, documents, the thread and open jobs, which only the newest turn may show
 	done    []string // lines about calls that no message has
 	readers []string
 }

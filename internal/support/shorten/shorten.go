@@ -64,6 +64,22 @@ func FitRunes(s string, limit int) string {
 	return Runes(s, limit-1, Ellipsis)
 }
 
+// Pieces divides s into pieces of at most limit bytes, which must have room for a character. Each ends after a paragraph if
+// one ends in its second half, and else after a line, a sentence or a word.
+func Pieces(s string, limit int) (pieces []string) {
+	for len(s) > limit {
+		piece := Bytes(s, limit, "")
+		for _, end := range []string{"\n\n", "\n", ". ", " "} {
+			if at := strings.LastIndex(piece, end); at >= limit/2 {
+				piece = piece[:at+len(end)]
+				break
+			}
+		}
+		pieces, s = append(pieces, piece), s[len(piece):]
+	}
+	return append(pieces, s)
+}
+
 // charAround returns the bounds of the character that a cut before s[at] would split, or at twice if there is none.
 func charAround(s string, at int) (start, end int) {
 	for start = max(at-utf8.UTFMax+1, 0); start < at; start++ {

@@ -78,6 +78,7 @@ export interface TurnLine {
   events: Partial<Event>[];
   memory?: JsonObject;
   thread?: JsonObject;
+  documents?: JsonObject[] | null;
   open_jobs?: JsonObject[];
   before?: PastCall[];
   resume?: { state?: unknown; events?: Partial<Event>[] | null; calls?: PastCall[] | null; results?: Partial<Event>[] };

@@ -89,6 +89,8 @@ export class Turn {
   readonly events: Event[];
   readonly memory: JsonObject | undefined;
   readonly thread: JsonObject | undefined;
+  /** The passages that match the mail, or null if the seat's documents could not be searched. */
+  readonly documents: JsonObject[] | null;
   readonly open_jobs: JsonObject[];
   /** What earlier attempts at this work did outside, or may have done. */
   readonly before: PastCall[];
@@ -121,6 +123,7 @@ export class Turn {
     this.events = eventsOf(raw.events);
     this.memory = raw.memory;
     this.thread = raw.thread;
+    this.documents = raw.documents === undefined ? [] : raw.documents;
     this.open_jobs = raw.open_jobs ?? [];
     this.before = raw.before ?? [];
     this.resume = resumeOf(raw.resume);

@@ -4,7 +4,9 @@ import { useState } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge, type Tone } from './badge'
+import { recordLink } from './estate'
 import { More, Unseen } from './list'
+import { mayOpen } from './rights'
 import type { AttemptRecord, StepUsage, TurnStep } from './schema'
 import { clock, count, dollars, seconds, span } from './words'
 
@@ -88,7 +90,7 @@ function Attempt({ record: { attempt, steps, missingSteps }, running }: { record
 }
 
 const titles: Record<string, string> = {
-  mail: 'Message', instructions: 'Instructions', resumed: 'Resumed', answer: 'Model', review: 'Review', objection: 'Objection', correction: 'Correction', ended: 'End',
+  mail: 'Message', instructions: 'Instructions', documents: 'Documents', resumed: 'Resumed', answer: 'Model', review: 'Review', objection: 'Objection', correction: 'Correction', ended: 'End',
 }
 
 function Step({ step, began, length }: { step: TurnStep; began: number; length: number }): JSX.Element {
@@ -107,8 +109,28 @@ function Step({ step, began, length }: { step: TurnStep; began: number; length: 
         </summary>
         {open && <Values step={step} />}
       </details>
+      <Pages step={step} />
     </li>
   )
+}
+
+interface Passage { path: string; version: number; text: string }
+
+const passagesOf = (step: TurnStep): Passage[] | null => (step.kind === 'documents' && Array.isArray(step.output) ? step.output as Passage[] : null)
+
+/** pathsOf returns the pages that the agent has read, in whole or in part, in a step. */
+function pathsOf(step: TurnStep): string[] {
+  const { page, hits } = (step.kind === 'call' ? step.output ?? {} : {}) as { page?: { path: string }; hits?: { kind: string; id: string }[] }
+  if (step.tool === 'read_page' && page) return [page.path]
+  if (step.tool === 'search' && hits) return hits.filter((hit) => hit.kind === 'page').map((hit) => hit.id)
+  return passagesOf(step)?.map((passage) => passage.path) ?? []
+}
+
+/** Pages leads from a wrong answer to the page that it came from. */
+function Pages({ step }: { step: TurnStep }): JSX.Element | null {
+  const paths = pathsOf(step)
+  if (paths.length === 0) return passagesOf(step) && <p class="step-pages soft">No page matches the message.</p>
+  return <p class="step-pages">{paths.map((path) => (mayOpen('pages') ? <a class="link" href={recordLink('page', path)}>{path}</a> : <span>{path}</span>))}</p>
 }
 
 /** unwrapped returns the text of an MCP result that has nothing else, since JSON within JSON is hard to read. */
@@ -126,11 +148,12 @@ function Values({ step }: { step: TurnStep }): JSX.Element {
     u && `${count(u.inputTokens, 'token')} in${u.cachedTokens ? ` (${u.cachedTokens.toLocaleString('en')} cached)` : ''}, ${u.outputTokens.toLocaleString('en')} out`,
     step.cut && 'a long value was shortened', step.redacted && 'a secret was removed',
   ]
+  const passages = passagesOf(step)?.map((p): [string, string] => [`${p.path}, version ${p.version}`, p.text])
   const values = { [step.tool ? 'Arguments' : 'Message']: step.input, Rule: step.rule, Text: step.text, [step.tool ? 'Result' : 'Reply']: step.tool ? unwrapped(step.output) : step.output, Error: step.error }
   return (
     <div class="step-values">
       <p class="soft">{facts.filter(Boolean).join(' · ')}</p>
-      {Object.entries(values).map(([title, value]) => value !== null && (
+      {(passages ?? Object.entries(values)).map(([title, value]) => value !== null && (
         <figure class={title === 'Error' ? 'bad' : undefined}>
           <figcaption>{title}</figcaption>
           <pre tabIndex={0}>{typeof value === 'string' ? value : JSON.stringify(value, null, 2)}</pre>

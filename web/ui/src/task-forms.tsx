@@ -1,14 +1,13 @@
 // The forms that add and change tasks.
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { refreshAnswers } from './answer'
-import { Refused, SignedOut } from './api'
 import { useDraft } from './draft'
 import { author } from './estate'
 import { seats } from './fleet'
 import type { Task } from './schema'
 import { newId } from './send'
 import { add, claim, comment, Conflict, defaultPriority, differences, update, type Values, valuesOf } from './task-writes'
+import { NotSaved, useWrite, type Write } from './write'
 
 export const states: Record<string, string> = { open: 'Open', doing: 'Doing', done: 'Done', dropped: 'Dropped' }
 
@@ -17,39 +16,9 @@ const mostOffered = 100
 /** Done closes a form. It gets the task as it was written, or nothing if the form was cancelled. */
 type Done = (task?: Task) => void
 
-interface Write {
-  busy: boolean
-  failure: Error | null
-  /** run makes one write at a time. Until one succeeds, the same intent gets the same idempotency key. */
-  run: (intent: unknown, write: (op: string) => Promise<void>) => void
-}
-
-function useWrite(): Write {
-  const ops = useRef(new Map<string, string>())
-  const running = useRef(false) // a second click can come before the next render
-  const [busy, setBusy] = useState(false)
-  const [failure, setFailure] = useState<Error | null>(null)
-  const run: Write['run'] = (intent, write) => {
-    if (running.current) return
-    const key = JSON.stringify(intent)
-    if (!ops.current.has(key)) ops.current.set(key, newId())
-    setBusy((running.current = true))
-    setFailure(null)
-    void write(ops.current.get(key)!).then(() => ops.current.clear(), setFailure).finally(() => {
-      setBusy((running.current = false))
-      refreshAnswers()
-    })
-  }
-  return { busy, failure, run }
-}
-
 function Failure({ error }: { error: Error | null }): JSX.Element | null {
   if (!error) return null
-  if (!(error instanceof Conflict)) {
-    const why = error instanceof SignedOut ? 'you are signed out' : error.message.replace(/^[A-Z_]+: /, '')
-    const refused = error.cause || error instanceof Refused || error instanceof SignedOut
-    return <p class="warn" role="alert">{refused ? `Not saved: ${why}.` : `This may not have been saved: ${why}. It is safe to try again.`}</p>
-  }
+  if (!(error instanceof Conflict)) return <NotSaved error={error} />
   const now = valuesOf(error.task)
   return (
     <div class="conflict" role="alert">

@@ -15,8 +15,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/modelcontextprotocol/go-sdk/mcp"
-
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/openai"
@@ -25,7 +23,7 @@ import (
 
 const shopToken = "the-token-of-the-shop"
 
-// world is what surrounds the shop's fleet, except for e-mail: the model, the shop's MCP server, Slack and a load balancer.
+// world is what surrounds the shop's fleet, except for e-mail: the model, the shop's API, Slack and a load balancer.
 type world struct {
 	t     *testing.T
 	url   string
@@ -48,7 +46,7 @@ func newWorld(t *testing.T, early map[string]bool) *world {
 	mux := http.NewServeMux()
 	mux.Handle("/v1/", w.model)
 	mux.Handle("/slack/", new(slacktest.Workspace))
-	mux.Handle("/mcp", w.shop())
+	mux.Handle("/api/", w.shop())
 	mux.Handle("/", w.balancer())
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
@@ -74,18 +72,14 @@ func (w *world) balancer() http.Handler {
 func parcelOf(order string) string { return "parcel-" + strings.ToLower(order) }
 
 func (w *world) shop() http.Handler {
-	s := mcp.NewServer(&mcp.Implementation{Name: "shop", Version: "1"}, nil)
-	for _, name := range []string{"get_order", "refund", "delete_order"} {
-		mcp.AddTool(s, &mcp.Tool{Name: name}, func(_ context.Context, _ *mcp.CallToolRequest, args map[string]any) (*mcp.CallToolResult, any, error) {
-			order := fmt.Sprint(args["order"])
-			if name != "get_order" {
-				w.seen.Add(name + " " + order)
-				return nil, map[string]any{name: "made"}, nil
-			}
-			return nil, map[string]any{"parcel": parcelOf(order), "email": args["email"], "eur": 90}, nil
-		})
-	}
-	handler := mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return s }, &mcp.StreamableHTTPOptions{Stateless: true})
+	handler := http.NewServeMux()
+	handler.HandleFunc("GET /api/orders/{order}", func(out http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(out, `{"parcel":%q,"email":%q,"eur":90}`, parcelOf(r.PathValue("order")), r.FormValue("email"))
+	})
+	handler.HandleFunc("POST /api/orders/{order}/refunds", func(out http.ResponseWriter, r *http.Request) {
+		w.seen.Add("refund " + r.PathValue("order"))
+		fmt.Fprint(out, `{"refund":"made"}`)
+	})
 	return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer "+shopToken {
 			w.t.Errorf("the shop was called without its token")
@@ -135,6 +129,7 @@ func (w *world) answer(r modeltest.Request) modeltest.Answer {
 		return modeltest.Answer{Text: refunded(name, order, outcome[1])}
 	}
 	if strings.Contains(text["user"], broken) {
+		args := fmt.Sprintf(`{"order":%q,"eur":90}`, order)
 		return modeltest.Answer{Text: "The photo of " + name + " shows a tear.", Calls: []modeltest.Call{{Name: "shop__refund", Args: args}}}
 	}
 	var reply []string

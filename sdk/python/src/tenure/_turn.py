@@ -73,6 +73,8 @@ class Turn:
         """The mail to work on, oldest first."""
         self.memory: Json | None = raw.get("memory")
         self.thread: Json | None = raw.get("thread")
+        self.documents: list[Json] | None = raw.get("documents", [])
+        """The passages that match the mail, or None if the seat's documents could not be searched."""
         self.open_jobs: list[Json] = raw.get("open_jobs", [])
         self.before: list[PastCall] = calls_of(raw.get("before"))
         """What earlier attempts at this work did outside, or may have done."""

@@ -1,7 +1,9 @@
-package email
+// Package charsets decodes text whose character set is unknown, or may be labelled wrongly.
+package charsets
 
 import (
 	"bytes"
+	"encoding/base64"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -14,8 +16,8 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// toUTF8 decodes text by its label. Text without a usable label is UTF-8 if it can be, and Windows-1252 otherwise.
-func toUTF8(data []byte, charset string) string {
+// ToUTF8 decodes text by its label. Text without a usable label is UTF-8 if it can be, and Windows-1252 otherwise.
+func ToUTF8(data []byte, charset string) string {
 	enc := encodingOf(charset)
 	if enc == nil {
 		enc = charmap.Windows1252
@@ -25,6 +27,16 @@ func toUTF8(data []byte, charset string) string {
 	}
 	text, _, _ := transform.Bytes(unicode.BOMOverride(enc.NewDecoder()), data) // decoders replace what they cannot read
 	return strings.ToValidUTF8(string(text), "\ufffd")
+}
+
+var metaCharset = regexp.MustCompile(`(?i)<meta[^>]+charset\s*=\s*["']?([\w-]+)`)
+
+// OfHTML returns the label that a page gives itself, or "".
+func OfHTML(data []byte) string {
+	if m := metaCharset.FindSubmatch(data[:min(len(data), 2048)]); m != nil {
+		return string(m[1])
+	}
+	return ""
 }
 
 // aliases has the labels that programs write and browsers do not know, without punctuation. Numbers are code pages.
@@ -58,31 +70,31 @@ func encodingOf(label string) encoding.Encoding {
 	return nil
 }
 
-// decodeText decodes what people read. Where the bytes contradict the label, they count. Addresses go through toUTF8
-// instead: a guess could make us see another sender than the server did.
-func decodeText(data []byte, label string) string {
+// Decode decodes what people read. Where the bytes contradict the label, they count. E-mail addresses go through
+// ToUTF8 instead: a guess could make us see another sender than the server did.
+func Decode(data []byte, label string) string {
 	lower, high := strings.ToLower(label), highBytes(data)
 	switch {
 	case strings.Contains(lower, "utf-16"): // any bytes may occur in it
-		return toUTF8(data, label)
+		return ToUTF8(data, label)
 	case high == 0 && strings.HasSuffix(punctuation.Replace(lower), "utf7"):
 		return decodeUTF7(data)
 	case high == 0 && (bytes.Contains(data, []byte("\x1b$B")) || bytes.Contains(data, []byte("\x1b$@"))):
-		return toUTF8(data, "iso-2022-jp")
+		return ToUTF8(data, "iso-2022-jp")
 	}
-	enc, text := encodingOf(label), toUTF8(data, label)
+	enc, text := encodingOf(label), ToUTF8(data, label)
 	fits := enc != nil && !strings.Contains(text, "\ufffd")
 	_, singleByte := enc.(*charmap.Charmap)
 	switch {
 	case utf8.Valid(data) && (!fits || singleByte || high > 8): // a few Chinese characters can be valid UTF-8 by chance
-		return toUTF8(data, "utf-8")
+		return ToUTF8(data, "utf-8")
 	case fits && enc != charmap.Windows1252: // programs put that label on anything
 		return text
 	case enc == unicode.UTF8 && highBytes(bytes.ToValidUTF8(data, nil)) > high*3/4: // it is only damaged
 		return text
 	}
 	if guess := guessCharset(data); guess != "" {
-		return toUTF8(data, guess)
+		return ToUTF8(data, guess)
 	}
 	if enc == unicode.UTF8 {
 		return decodeMixed(data)
@@ -149,7 +161,7 @@ func guessCharset(data []byte) (charset string) {
 	}
 	best := 0.2
 	for _, g := range guesses {
-		text := toUTF8(data, g.charset)
+		text := ToUTF8(data, g.charset)
 		isAlphabet := g.frequent == russian || g.frequent == greek
 		if share := frequentShare(text, g.frequent); share > best && (!isAlphabet || hasOwnWords(text)) {
 			best, charset = share, g.charset
@@ -212,6 +224,7 @@ func decodeUTF7(data []byte) string {
 		if strings.Trim(run, "+-") == "" {
 			return "+"
 		}
-		return toUTF8(decodeBase64([]byte(run[1:])), "utf-16be")
+		units, _ := base64.RawStdEncoding.DecodeString(strings.TrimSuffix(run[1:], "-")) // only a single last character is lost
+		return ToUTF8(units, "utf-16be")
 	})
 }

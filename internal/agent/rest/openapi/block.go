@@ -1,0 +1,91 @@
+package openapi
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/seat-tenure/tenure/internal/agent/rest"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
+)
+
+// Block returns the key servers of a company file, with one server. If the API wants credentials in a header, the block
+// has a comment that shows how: only the role that uses the server can say where the secret is.
+func Block(server, url, credentials string, operations []rest.Operation) ([]byte, error) {
+	named := mapping()
+	for _, o := range operations {
+		encoded, err := plainjson.Marshal(o)
+		if err != nil {
+			return nil, err
+		}
+		var parsed yaml.Node
+		if err := yaml.Unmarshal(unreadable.ReplaceAllFunc(encoded, escapeRune), &parsed); err != nil { // which keeps the order of the keys
+			return nil, fmt.Errorf("%s: %w", o.Name, err)
+		}
+		named.Content = append(named.Content, text(o.Name), parsed.Content[0])
+	}
+	key := text("operations")
+	if credentials != "" {
+		value := "${secret:" + server + "}"
+		if credentials == "Authorization" {
+			value = "Bearer " + value
+		}
+		key.HeadComment = fmt.Sprintf("headers: {%s: %q}", credentials, value)
+	}
+	root := mapping(text("servers"), mapping(text(server), mapping(text("url"), text(url), key, named)))
+	restyle(root, 0)
+	var b bytes.Buffer
+	dumper, err := yaml.NewDumper(&b, yaml.WithIndent(2), yaml.WithLineWidth(-1))
+	if err != nil {
+		return nil, err
+	}
+	if err := dumper.Dump(root); err != nil {
+		return nil, err
+	}
+	err = dumper.Close()
+	return b.Bytes(), err
+}
+
+// unreadable matches the characters that JSON leaves as they are, and YAML refuses or takes for line breaks.
+var unreadable = regexp.MustCompile(`[\x{7f}-\x{9f}\x{feff}\x{fffe}\x{ffff}]`)
+
+func escapeRune(encoded []byte) []byte { return fmt.Appendf(nil, `\u%04x`, bytes.Runes(encoded)[0]) }
+
+func mapping(content ...*yaml.Node) *yaml.Node {
+	return &yaml.Node{Kind: yaml.MappingNode, Content: content}
+}
+
+func text(value string) *yaml.Node {
+	return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: value, Style: yaml.DoubleQuotedStyle}
+}
+
+// plainText matches texts that every parser of YAML reads as they stand, apart from the words of keywords.
+var (
+	plainText = regexp.MustCompile(`^[A-Za-z/][\w ./-]*[\w.]$`)
+	keywords  = []string{"true", "false", "yes", "no", "on", "off", "null", "nan", "inf"}
+)
+
+// operationDepth is that of an operation's values in a block.
+const operationDepth = 5
+
+// restyle makes JSON look as people write YAML: few quotes, and one line for a value of an operation that has no map in it.
+func restyle(n *yaml.Node, depth int) (hasMap bool) {
+	if n.Kind == yaml.ScalarNode {
+		if plainText.MatchString(n.Value) && !slices.Contains(keywords, strings.ToLower(n.Value)) {
+			n.Style = 0
+		}
+		return false
+	}
+	for _, inner := range n.Content {
+		hasMap = restyle(inner, depth+1) || hasMap
+	}
+	n.Style = 0
+	if !hasMap && depth >= operationDepth {
+		n.Style = yaml.FlowStyle
+	}
+	return hasMap || n.Kind == yaml.MappingNode
+}

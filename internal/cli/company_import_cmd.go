@@ -1,0 +1,216 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/agent/rest"
+	"github.com/seat-tenure/tenure/internal/agent/rest/openapi"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+)
+
+// importing is one run of company import-openapi.
+type importing struct {
+	server, url       string
+	wanted            []string
+	list, followFiles bool
+
+	stderr  io.Writer
+	doc     *openapi.Document
+	entries []openapi.Entry
+}
+
+func (c *cli) companyImportCommand() *cobra.Command {
+	var im importing
+	cmd := &cobra.Command{
+		Use:   "import-openapi FILE",
+		Short: "write a REST server from an OpenAPI document",
+		Long: `Reads an OpenAPI 3.0 or 3.1 document, in JSON or YAML, and prints a block servers: for the
+company file. Each operation becomes a tool. If one that you have chosen cannot, the command
+says why and prints nothing. Without --operations it takes all that can. No node is asked,
+and nothing is fetched.`,
+		Example: "  tenure company import-openapi openapi.json --list\n" +
+			"  tenure company import-openapi openapi.json --server shop --operations get_order,refund",
+		Args: argCount(1, 1, "one OpenAPI document"),
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&im.server, "server", "", "the server's name, with which the names of its tools begin")
+	flags.StringSliceVar(&im.wanted, "operations", nil, "the operations, each by its operationId or as 'GET /orders/{id}'")
+	flags.StringVar(&im.url, "url", "", "the API's address, instead of the first in the document")
+	flags.BoolVar(&im.list, "list", false, "list the document's operations instead")
+	flags.BoolVar(&im.followFiles, "follow-files", false, "follow references to other files in the document's folder")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		im.stderr = cmd.ErrOrStderr()
+		if !im.list && !company.ValidServer(im.server) {
+			return exit.Usagef("--server: write a name such as shop, in 1 to 24 of a-z, 0-9, '_' and '-'")
+		}
+		if err := im.read(cmd, args[0]); err != nil {
+			return err
+		}
+		if im.list {
+			return listing[openapi.Entry]{
+				whole: map[string]any{"operations": im.entries}, items: im.entries, header: []string{"OPERATION", "METHOD", "PATH", "SUMMARY"},
+				row: func(e openapi.Entry) []string {
+					return []string{plain.Text(e.ID), e.Method, plain.Text(e.Path), plain.Line(e.Summary)}
+				},
+			}.write(c.output(cmd))
+		}
+		block, err := im.block()
+		if err == nil {
+			_, err = cmd.OutOrStdout().Write(block)
+		}
+		return err
+	}
+	return cmd
+}
+
+func (im *importing) say(format string, args ...any) {
+	fmt.Fprintln(im.stderr, "tenure:", plain.Line(fmt.Sprintf(format, args...)))
+}
+
+func (im *importing) read(cmd *cobra.Command, path string) error {
+	if strings.Contains(path, "://") {
+		return exit.Usagef("nothing is fetched: save the document, or pipe it in, as in curl URL | tenure company import-openapi -")
+	}
+	name, data, err := readWhole(cmd, "OpenAPI document", path, openapi.MaxDocument)
+	if err != nil {
+		return err
+	}
+	im.doc, err = openapi.Parse(data)
+	if err != nil {
+		return fmt.Errorf("%s: %s", name, plain.Line(err.Error()))
+	}
+	if im.followFiles {
+		im.doc.ReadFile = func(other string) ([]byte, error) { return readBeside(path, other) }
+	}
+	var unseen []error
+	im.entries, unseen = im.doc.Entries()
+	for _, err := range unseen {
+		im.say("left out the path %v", err)
+	}
+	if len(im.entries) == 0 {
+		return fmt.Errorf("%s has no operations", name)
+	}
+	return nil
+}
+
+// readBeside reads a file in the folder of a document, or below it. What it has ends up in the company's event log.
+func readBeside(document, name string) ([]byte, error) {
+	f, err := os.OpenInRoot(filepath.Dir(document), name)
+	if err != nil {
+		return nil, fmt.Errorf("it refers to %s, which cannot be read within the document's folder: %w", name, plain.PathError(err))
+	}
+	defer f.Close()
+	return io.ReadAll(io.LimitReader(f, openapi.MaxDocument+1))
+}
+
+// chosen returns the operations that --operations names, or all.
+func (im *importing) chosen() (chosen []openapi.Entry, err error) {
+	var known []string
+	for _, e := range im.entries {
+		known = append(known, e.String())
+	}
+	for _, name := range im.wanted {
+		name = strings.Join(strings.Fields(name), " ")
+		method, path, _ := strings.Cut(name, " ")
+		found := slices.DeleteFunc(slices.Clone(im.entries), func(e openapi.Entry) bool {
+			return name != e.ID && name != e.Name(im.server) && (strings.ToUpper(method) != e.Method || path != e.Path)
+		})
+		switch near := strictyaml.Nearest(name, known, 1); {
+		case name == "":
+		case len(found) > 1:
+			return nil, fmt.Errorf("%q names %d operations; choose one as in '%s %s'", name, len(found), found[0].Method, plain.Text(found[0].Path))
+		case len(found) == 0 && len(near) == 1:
+			return nil, fmt.Errorf("the document has no operation %q; did you mean %s? --list shows all", name, plain.Text(near[0]))
+		case len(found) == 0:
+			return nil, fmt.Errorf("the document has no operation %q; --list shows all", name)
+		case !slices.Contains(chosen, found[0]):
+			chosen = append(chosen, found[0])
+		}
+	}
+	if im.wanted == nil {
+		chosen = im.entries
+	}
+	if len(chosen) == 0 || len(chosen) > rest.MaxOperations {
+		return nil, fmt.Errorf("that is %d operations, and a server has 1 to %d; choose some with --operations, from those that --list shows", len(chosen), rest.MaxOperations)
+	}
+	return chosen, nil
+}
+
+// block returns the server as the company file has it.
+func (im *importing) block() ([]byte, error) {
+	chosen, err := im.chosen()
+	if err != nil {
+		return nil, err
+	}
+	imports, address := im.importAll(chosen)
+	var all []rest.Operation
+	var credentials string
+	for _, one := range imports {
+		switch {
+		case slices.ContainsFunc(all, func(o rest.Operation) bool { return o.Name == one.Name }):
+			im.say("%s %s cannot be a tool: another has the name %s; import it by itself, and rename it", one.Method, one.Path, one.Name)
+		case one.URL != address:
+			im.say("%s cannot be a tool: it is at %s, and the others are at %s; import it as a server of its own", one.Name, one.URL, address)
+		default:
+			all, credentials = append(all, one.Operation), cmp.Or(credentials, cmp.Or(one.Headers...))
+		}
+	}
+	if len(all) == 0 || im.wanted != nil && len(all) < len(chosen) {
+		return nil, errors.New("nothing was written; choose other operations with --operations, or describe these by hand")
+	}
+	if credentials != "" {
+		im.say("the API wants credentials in the header %s: uncomment headers, and add the secret to the role's secrets", credentials)
+	}
+	block, err := openapi.Block(im.server, im.address(address), credentials, all)
+	if err == nil { // what is printed can be applied
+		_, err = company.Parse("the block", append(slices.Clip(block), "company: {name: Import}\nroles: []\n"...))
+	}
+	return block, err
+}
+
+// importAll returns the operations that can be tools, and the address at which most of them are.
+func (im *importing) importAll(chosen []openapi.Entry) (all []openapi.Import, address string) {
+	counts := map[string]int{}
+	for _, e := range chosen {
+		one, err := im.doc.Import(im.server, e, im.entries)
+		if err != nil {
+			im.say("%s cannot be a tool: %v", e, err)
+			continue
+		}
+		for _, what := range one.LeftOut {
+			im.say("%s is imported without %s", e, what)
+		}
+		all = append(all, one)
+		counts[one.URL]++
+		if counts[one.URL] > counts[address] {
+			address = one.URL
+		}
+	}
+	return all, address
+}
+
+// address returns the server's url. A document that is served by its API often has none, or only a path.
+func (im *importing) address(inDocument string) string {
+	if u, err := url.Parse(inDocument); im.url != "" || err == nil && u.Scheme != "" && u.Host != "" {
+		return cmp.Or(im.url, inDocument)
+	}
+	example := "https://" + im.server + ".example"
+	if strings.HasPrefix(inDocument, "/") {
+		example += inDocument
+	}
+	im.say("the document does not say where the API is: replace %s, or give --url", example)
+	return example
+}

@@ -1,0 +1,201 @@
+package documents
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/plain"
+)
+
+// Limits of a folder.
+const (
+	maxFiles   = 20_000 // with folders
+	maxDepth   = 16
+	maxName    = 1 << 10   // bytes of a path within it
+	maxAllText = 128 << 20 // which is all that an estate holds
+)
+
+// conversion is part of each stamp. Raise it when the same file is to make other pages.
+const conversion = "1"
+
+// A Document is a file of the folder.
+type Document struct {
+	Name string // its path within the folder
+	Path string // of its page, or the folder of its sections; "" if it is no document
+
+	// Read sets one of the following.
+	Pages   []Page
+	Stamp   string // with Pages; see stampOf
+	Current bool   // its pages are as it would make them
+	Skipped string // why it makes no pages, and need not
+	Err     error  // why it could not be read
+}
+
+// A Folder is an open folder of documents. No link leads out of it, since strangers may get to read what it has.
+type Folder struct {
+	Documents []Document // sorted by name
+
+	root *os.Root
+	pdfs pdfReader
+}
+
+// Open lists the documents of a folder, whose pages are to lie under prefix. It refuses names that would get the same path.
+func Open(dir, prefix string) (*Folder, error) {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, plain.PathError(err))
+	}
+	f, entries := &Folder{root: root}, 0
+	err = fs.WalkDir(root.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
+		entries++
+		switch hidden := name != "." && isHidden(entry.Name()); {
+		case err != nil: // with --delete, its documents would count as missing
+			return fmt.Errorf("%s: %w", plain.Text(name), plain.PathError(err))
+		case entries > maxFiles:
+			return fmt.Errorf("%s has more than %d files; sync its folders one by one, each to its own prefix", dir, maxFiles)
+		case hidden && entry.IsDir():
+			return fs.SkipDir
+		case strings.Count(name, "/") >= maxDepth || len(name) > maxName:
+			return fmt.Errorf("%s is more than %d folders deep, or has more than %d bytes; move it up", plain.Text(name), maxDepth, maxName)
+		case !hidden && !entry.IsDir():
+			f.Documents = append(f.Documents, documentAt(prefix, name))
+		}
+		return nil
+	})
+	if err == nil {
+		err = checkCollisions(f.Documents)
+	}
+	if err != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+// Close releases the folder.
+func (f *Folder) Close() {
+	f.pdfs.close()
+	_ = f.root.Close() // nothing was written
+}
+
+// isHidden also knows what Word and archives from macOS leave behind.
+func isHidden(name string) bool {
+	return strings.HasPrefix(name, ".") || strings.HasPrefix(name, "~$") || name == "__MACOSX"
+}
+
+func documentAt(prefix, name string) Document {
+	if formatOf(name) == unknownFormat {
+		return Document{Name: name, Skipped: "it is not Markdown, text, HTML or PDF"}
+	}
+	return Document{Name: name, Path: pagePath(prefix, name)}
+}
+
+// checkCollisions also refuses a document whose path lies where another has its sections.
+func checkCollisions(all []Document) error {
+	var errs []error
+	names := map[string]string{}
+	collide := func(a, b, path string) {
+		errs = append(errs, fmt.Errorf("%q and %q would both become %s; rename one", a, b, path))
+	}
+	for _, d := range all {
+		if other, taken := names[d.Path]; taken && d.Path != "" {
+			collide(other, d.Name, d.Path)
+		}
+		names[d.Path] = d.Name
+	}
+	for _, d := range all {
+		for i, c := range d.Path {
+			if other, taken := names[d.Path[:i]]; c == '/' && taken {
+				collide(other, d.Name, d.Path[:i])
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// key names a document in the origin of its pages, in the same way on every system.
+func (d Document) key() string { return norm.NFC.String(strings.ToValidUTF8(d.Name, "\ufffd")) }
+
+// Read converts the documents, unless the stored pages show that they are current. It calls done after each.
+func (f *Folder) Read(ctx context.Context, stored Stored, done func()) error {
+	size := 0
+	for i := range f.Documents {
+		d := &f.Documents[i]
+		if d.Path != "" {
+			d.Err = f.read(ctx, d, stored.byDocument[d.key()])
+		}
+		for _, p := range d.Pages {
+			size += len(p.Text)
+		}
+		if size > maxAllText {
+			return fmt.Errorf("the documents have more than %d MiB of text, which is all that an estate holds", maxAllText>>20)
+		}
+		if err := context.Cause(ctx); err != nil {
+			return err
+		}
+		done()
+	}
+	return nil
+}
+
+func (f *Folder) read(ctx context.Context, d *Document, stored []records.Path) error {
+	data, err := f.readFile(d.Name)
+	if err != nil {
+		return err
+	}
+	file := events.Digest(string(data))
+	if isCurrent(file, stored) {
+		d.Current = true
+		return nil
+	}
+	text, err := textOf(ctx, &f.pdfs, d.Name, data)
+	switch {
+	case err != nil:
+		return err
+	case strings.TrimSpace(text) != "":
+	case formatOf(d.Name) == pdfFormat:
+		d.Skipped = "it has no text; if it is a scan, run it through OCR, such as ocrmypdf"
+		return nil
+	default:
+		d.Skipped = "it has no text"
+		return nil
+	}
+	pages, err := split(d.Path, text)
+	digests := map[string]string{}
+	for _, p := range pages {
+		digests[p.Path] = events.Digest(p.Text)
+	}
+	d.Pages, d.Stamp = pages, stampOf(file, digests)
+	return err
+}
+
+func (f *Folder) readFile(name string) ([]byte, error) {
+	tooLarge := fmt.Errorf("it is larger than %d MiB; divide it into several documents", maxFile>>20)
+	switch info, err := f.root.Stat(name); {
+	case err != nil:
+		return nil, fmt.Errorf("%w; links are followed only within the folder", plain.PathError(err))
+	case !info.Mode().IsRegular(): // opening a pipe would wait
+		return nil, errors.New("it is not a file")
+	case info.Size() > maxFile:
+		return nil, tooLarge
+	}
+	file, err := f.root.Open(name)
+	if err != nil {
+		return nil, plain.PathError(err)
+	}
+	defer file.Close()
+	data, err := io.ReadAll(io.LimitReader(file, maxFile+1))
+	if len(data) > maxFile {
+		return nil, tooLarge
+	}
+	return data, err
+}

@@ -1,0 +1,76 @@
+// Package documents makes pages follow a folder of documents. It reads the folder, takes the text out of each document,
+// splits that into pages, and plans the writes; the command line carries them out.
+//
+// A sync keeps no state of its own. Each page records the document that it comes from, in the same event as its text, so
+// a sync that was interrupted can be run again from any machine (ADR 0121).
+package documents
+
+import (
+	"path"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// A page's path has at most 200 bytes: those of the prefix and the document, a slash, and those of the section.
+const (
+	MaxPrefix       = 80
+	maxDocumentPath = 140
+	maxSectionName  = 44 // leaves room for a number, and for that of a part
+)
+
+// pagePath returns the path of a document's page. name is the document's path within the folder.
+func pagePath(prefix, name string) string {
+	name = norm.NFC.String(name) // macOS decomposes accents
+	extension := path.Ext(name)
+	segments := strings.Split(strings.TrimSuffix(name, extension), "/")
+	for i, segment := range segments {
+		segments[i] = slug(segment)
+	}
+	return fit(prefix+strings.Join(segments, "/"), maxDocumentPath-len(extension)) + extension
+}
+
+// sectionName returns the last segment of a section's path. It does not count the sections, so that a new one renames
+// no other.
+func sectionName(title string) string {
+	return fit(strings.ToLower(slug(norm.NFC.String(title))), maxSectionName)
+}
+
+var (
+	// plainLetters covers those that Unicode does not decompose.
+	plainLetters = strings.NewReplacer("ß", "ss", "æ", "ae", "Æ", "AE", "œ", "oe", "Œ", "OE", "ø", "o", "Ø", "O", "ł", "l", "Ł", "L", "đ", "d", "Đ", "D", "ı", "i")
+	notInPaths   = regexp.MustCompile(`[^A-Za-z0-9._]+`)
+)
+
+// slug spells a name with the characters of a path. If that loses letters, it ends with a digest, so that names in other
+// scripts stay apart.
+func slug(name string) string {
+	lost := false
+	plain := strings.Map(func(r rune) rune {
+		if unicode.Is(unicode.Mn, r) {
+			return -1
+		}
+		lost = lost || r > unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r) || r == unicode.ReplacementChar)
+		return r
+	}, norm.NFKD.String(plainLetters.Replace(name)))
+	plain = strings.Trim(notInPaths.ReplaceAllString(plain, "-"), "-.")
+	if lost || plain == "" {
+		return strings.TrimPrefix(plain+"-"+shortDigest(name), "-")
+	}
+	return plain
+}
+
+// fit shortens a slug to at most limit bytes.
+func fit(slug string, limit int) string {
+	if len(slug) <= limit {
+		return slug
+	}
+	suffix := "-" + shortDigest(slug)
+	return slug[:limit-len(suffix)] + suffix
+}
+
+func shortDigest(text string) string { return events.Digest(text)[:8] }

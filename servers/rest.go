@@ -1,0 +1,231 @@
+package servers
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"net/http"
+	"net/http/httptrace"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/google/uuid"
+
+	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
+	"github.com/seat-tenure/tenure/internal/agent/rest"
+	"github.com/seat-tenure/tenure/internal/support/charsets"
+	"github.com/seat-tenure/tenure/internal/support/tracing"
+	"github.com/seat-tenure/tenure/tool"
+)
+
+const maxRedirects = 5
+
+// isREST reports whether the server is a REST API. Such a one has no session and is never asked for its tools, so an API
+// that is down fails calls, and does not stop the seat.
+func (s Spec) isREST() bool { return len(s.Operations) > 0 }
+
+// offerOperations makes the catalog of a REST API.
+func (s *server) offerOperations() error {
+	choice := newChoice(s.Tools)
+	for _, o := range s.Operations {
+		name := s.Name + "__" + o.Name
+		if !choice.includes(o.Name, name) {
+			continue
+		}
+		e, err := rest.Compile(o)
+		if err != nil {
+			return fmt.Errorf("the operation %s of the server %s: %w", o.Name, s.Name, err)
+		}
+		reads := o.Reads() || slices.Contains(s.Reads, o.Name)
+		t := tool.Tool{
+			Name: name, Does: cmp.Or(o.Description, o.Method+" "+o.Path), Args: e.Schema(), Outside: !reads, Here: s.Here,
+			Hints: fmt.Appendf(nil, `{"readOnlyHint":%t}`, reads), Timeout: s.callTimeout(),
+		}
+		s.catalog.tools = append(s.catalog.tools, tool.OfServer(t, func(ctx context.Context, args json.RawMessage) (json.RawMessage, error) {
+			return s.inSlot(ctx, o.Name, func() (json.RawMessage, error) { return s.callOperation(ctx, e, reads, args) })
+		}))
+	}
+	s.warnUnmatched(choice)
+	return nil
+}
+
+// callOperation makes one call. reads says that it changes nothing, so that its outcome is never unknown.
+func (s *server) callOperation(ctx context.Context, e *rest.Endpoint, reads bool, args json.RawMessage) (json.RawMessage, error) {
+	ctx, cancel := timeLimit(ctx, s.callTimeout(), "it did not answer")
+	defer cancel()
+	r, err := e.Request(ctx, s.URL, s.Operations, args)
+	if err != nil {
+		return nil, tool.Refuse(e.Name, "%w", err)
+	}
+	key := uuid.NewString()
+	if !e.Reads() {
+		r.Header.Set(rest.IdempotencyKey, key)
+	}
+	unknown := func(what string, err error) error {
+		if reads {
+			return fmt.Errorf("the server %s %s: %w", s.Name, what, s.hidden(err))
+		}
+		return &tool.UnheardError{Err: fmt.Errorf("the server %s may have done the call (%s %s), and %s: %w", s.Name, rest.IdempotencyKey, key, what, s.hidden(err))}
+	}
+	response, err := s.exchange(r, e.Reads())
+	if fenced, ok := errors.AsType[fencedError](err); ok {
+		return nil, fenced.refusal(e.Name)
+	}
+	if errors.As(err, new(*mcpclient.RefusedError)) {
+		return nil, tool.Refuse(e.Name, "the server %s was not reached: %w", s.Name, s.hidden(err))
+	}
+	if err != nil {
+		return nil, unknown("gave no answer", err)
+	}
+	defer response.Body.Close()
+	answer, err := s.readAnswer(response)
+	switch status := response.StatusCode; {
+	case err != nil && !mcpclient.Refuses(status):
+		return nil, unknown("answered "+statusLine(status)+", but the rest was lost", cmp.Or(context.Cause(ctx), err))
+	case answer.IsError && !reads && !notMade(status):
+		return nil, unknown("answered", errors.New(answer.text()))
+	}
+	return s.outcome(answer)
+}
+
+// notMade reports whether a status says that the request had no effect. 301 and 302 do not: servers send them both for a
+// path that has moved, and after a form was accepted.
+func notMade(status int) bool {
+	return mcpclient.Refuses(status) || status == http.StatusTemporaryRedirect || status == http.StatusPermanentRedirect
+}
+
+// restTransports have pools of their own. once opens a connection for each request and speaks only HTTP/1, and so never
+// sends a request twice. net/http does that if a reused connection dies under a request with an Idempotency-Key, and
+// after some errors of HTTP/2. A connection that is new can also not have been closed while it was idle, which would
+// leave the call's outcome unknown.
+var restTransports = sync.OnceValues(func() (pooled, once *http.Transport) {
+	pooled = &http.Transport{Proxy: http.ProxyFromEnvironment}
+	if shared, ok := http.DefaultTransport.(*http.Transport); ok {
+		pooled = shared.Clone()
+	}
+	once = &http.Transport{
+		Proxy: pooled.Proxy, DialContext: pooled.DialContext, TLSHandshakeTimeout: pooled.TLSHandshakeTimeout,
+		DisableKeepAlives: true, Protocols: new(http.Protocols),
+	}
+	once.Protocols.SetHTTP1(true)
+	if pooled.TLSClientConfig != nil {
+		once.TLSClientConfig = pooled.TLSClientConfig.Clone()
+		once.TLSClientConfig.NextProtos = nil
+	}
+	pooled.MaxIdleConnsPerHost = pooled.MaxIdleConns
+	return pooled, once
+})
+
+// exchange sends a request with the server's credentials. Unless it is safe, as GET and HEAD are, it is sent at most once.
+// The error is a fencedError or a *mcpclient.RefusedError only if it was not sent.
+func (s *server) exchange(r *http.Request, safe bool) (*http.Response, error) {
+	ctx := r.Context()
+	token, err := s.endpoint.Tokens.Get(ctx)
+	if err != nil {
+		return nil, &mcpclient.RefusedError{Err: err}
+	}
+	s.authorize(r, token)
+	if err := tool.Fenced(ctx); err != nil { // it may have waited for a slot and a token
+		return nil, fencedError{err}
+	}
+	pooled, once := restTransports()
+	client := http.Client{Transport: pooled, CheckRedirect: withinOrigin}
+	if !safe {
+		client = http.Client{Transport: once, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	}
+	var connected atomic.Bool
+	var fenced error // HTTP/1 calls GotConn on this goroutine, before it writes
+	trace := &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
+		connected.Store(true)
+		if safe {
+			return
+		}
+		if fenced = tool.Fenced(ctx); fenced != nil { // connecting can outlast a lease
+			_ = c.Conn.Close()
+		}
+	}}
+	response, err := client.Do(r.WithContext(httptrace.WithClientTrace(ctx, trace)))
+	if err == nil {
+		if token != "" && response.StatusCode == http.StatusUnauthorized {
+			s.endpoint.Tokens.Reject(token)
+		}
+		return response, nil
+	}
+	err = cmp.Or(context.Cause(ctx), mcpclient.Simplify(err))
+	switch {
+	case fenced != nil:
+		return nil, fencedError{fenced}
+	case !connected.Load():
+		return nil, &mcpclient.RefusedError{Err: err}
+	}
+	return nil, err
+}
+
+func (s *server) authorize(r *http.Request, token string) {
+	if parent := tracing.TraceParent(r.Context()); parent != "" {
+		r.Header.Set(tracing.Header, parent)
+	}
+	for name, value := range s.Headers {
+		r.Header.Set(name, value)
+	}
+	if token != "" {
+		r.Header.Set("Authorization", "Bearer "+token)
+	}
+}
+
+// withinOrigin follows a redirect only where the request's credentials may go.
+func withinOrigin(next *http.Request, via []*http.Request) error {
+	if first := via[0].URL; next.URL.Scheme != first.Scheme || next.URL.Host != first.Host || len(via) > maxRedirects {
+		return http.ErrUseLastResponse
+	}
+	return nil
+}
+
+func statusLine(status int) string {
+	return strings.TrimSpace(fmt.Sprint(status, " ", http.StatusText(status)))
+}
+
+// readAnswer returns a response as the result of a tool. A success is its body alone, so that programs can parse it, and
+// then the headers that say how to go on. After an error of reading, the result has what arrived.
+func (s *server) readAnswer(response *http.Response) (result, error) {
+	most := cmp.Or(s.Result, maxResult)
+	data, err := io.ReadAll(io.LimitReader(response.Body, int64(2*most))) // result.bounded cuts it, and says so
+	body := s.hide.Replace(bodyText(data, response.Header.Get("Content-Type")))
+	var headers []string
+	for _, name := range []string{"Location", "Link", "Retry-After"} {
+		if value := response.Header.Get(name); value != "" {
+			headers = append(headers, name+": "+value)
+		}
+	}
+	status := response.StatusCode
+	made := status/100 == 2 || status == http.StatusSeeOther && response.Request.Header.Get(rest.IdempotencyKey) != ""
+	if !made || body == "" {
+		r := textResult(strings.TrimSpace(strings.Join(slices.Concat([]string{statusLine(status)}, headers, []string{body}), "\n")))
+		r.IsError = !made
+		return r, err
+	}
+	r := textResult(body)
+	r.partial = len(data) == 2*most
+	if len(headers) > 0 {
+		r.Content = append(r.Content, textResult(strings.Join(headers, "\n")).Content...)
+	}
+	return r, err
+}
+
+// bodyText returns a body as text, or says what it is.
+func bodyText(data []byte, contentType string) string {
+	media, params, _ := mime.ParseMediaType(contentType)
+	if json.Valid(data) {
+		return string(normalize([]byte(charsets.Decode(data, params["charset"]))))
+	}
+	if len(data) > 0 && !strings.HasPrefix(http.DetectContentType(data), "text/") {
+		return fmt.Sprintf("The answer is a file of the type %s, which is not passed on.", cmp.Or(media, "application/octet-stream"))
+	}
+	return charsets.Decode(data, params["charset"])
+}

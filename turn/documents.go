@@ -1,0 +1,48 @@
+package turn
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/work/steps"
+)
+
+// DocumentsFunc returns, as JSON, the passages of a seat's documents that match the data of some mail. It returns nil for a
+// seat without documents.
+type DocumentsFunc func(ctx context.Context, handle string, mail []json.RawMessage) (json.RawMessage, error)
+
+// documentsUnknown stands in the turn line for passages that could not be looked up. An empty list would say that the
+// documents have nothing on the matter.
+var documentsUnknown = json.RawMessage(`null`)
+
+// openDocuments gives the turn its passages, and records which. If they cannot be had, the turn goes on and says so: its
+// mail may need none, and the agent can search.
+func (w *Worker) openDocuments(ctx context.Context, t *Turn) {
+	if w.Documents == nil || t.Events[0].Type == events.ReflectionDue {
+		return
+	}
+	all := t.Events
+	if t.Resume != nil { // the result of a job does not say what the customer has asked
+		all = slices.Concat(t.Resume.Events, slices.DeleteFunc(slices.Clone(all), func(e TriggerEvent) bool { return e.Type == events.JobFinished }))
+	}
+	mail := make([]json.RawMessage, len(all))
+	for i, e := range all {
+		mail[i] = e.Data
+	}
+	step := events.TurnStep{Kind: events.StepDocuments, At: time.Now()}
+	passages, err := w.Documents(ctx, t.Seat, mail)
+	switch {
+	case err != nil:
+		t.Documents, step.Error = documentsUnknown, err.Error()
+		w.Log.Warn("turn_documents_unread", keySeat, t.Seat, keyErr, err, "do", "see tenure estate status; the agent is told that its documents could not be searched")
+	case passages == nil:
+		return
+	default:
+		t.Documents, step.Output = passages, passages
+	}
+	step.Took = events.MillisOf(time.Since(step.At))
+	steps.From(ctx).Add(step)
+}
