@@ -3,12 +3,14 @@ package company
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/agent/rest"
+	"github.com/seat-tenure/tenure/internal/support/expr"
 )
 
 const maxDescription = 4 << 10 // bytes, of an operation
@@ -33,7 +35,8 @@ func (s *ToolServer) readREST(fields strictyaml.Map, room *int) {
 	if s.Command != nil {
 		n.Refuse("are only for servers with a URL", "write the API's url, or remove operations")
 	}
-	if pass, _ := fields.Get("pass_requester"); s.PassRequester {
+	if s.PassRequester {
+		pass, _ := fields.Get("pass_requester")
 		pass.Refuse("is only for MCP servers", "fill an argument with the role's bind")
 	}
 	if s.sets(rest.InHeader, rest.IdempotencyKey) {
@@ -80,7 +83,8 @@ func (s *ToolServer) readOperation(n strictyaml.Place, name string, room *int) r
 	path, hasPath := fields.Require("path", "write path: and one such as /orders/{id}")
 	o.Method, o.Path = strings.ToUpper(text(method, hasMethod)), text(path, hasPath)
 	o.Description, o.ContentType = text(fields.Get("description")), text(fields.Get("content_type"))
-	if description, _ := fields.Get("description"); len(o.Description) > maxDescription {
+	if len(o.Description) > maxDescription {
+		description, _ := fields.Get("description")
 		description.Refuse(fmt.Sprintf("is %d bytes, and at most %d are allowed", len(o.Description), maxDescription), "shorten it")
 	}
 	if args, has := fields.Get("args"); has && !args.Empty() {
@@ -153,16 +157,14 @@ func (s *ToolServer) checkOperation(n strictyaml.Place, fields strictyaml.Map, o
 	}
 }
 
-// sets reports whether all requests to the server have that header, or that name in their query.
+// sets reports whether all requests to the server have that header, or that name in their query. Some frameworks ignore
+// the case of a name, and take '-' and '_' for the same.
 func (s *ToolServer) sets(place, name string) bool {
+	names := maps.Keys(s.Headers)
 	if place == rest.InQuery {
-		u, err := url.Parse(s.URL)
-		return err == nil && u.Query().Has(name)
+		_, query, _ := strings.Cut(s.URL, "?")
+		values, _ := url.ParseQuery(query) // it returns those that it could read
+		names = maps.Keys(values)
 	}
-	for header := range s.Headers {
-		if strings.EqualFold(header, name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(slices.Collect(names), func(fixed string) bool { return expr.Fold(fixed) == expr.Fold(name) })
 }

@@ -28,13 +28,14 @@ var (
 	// Arguments are left out, since they are often shell scripts.
 	expanded = regexp.MustCompile(`\.(env|headers)\.|\.(url|dir)$`)
 	// passedOn matches the paths of programs, their arguments and their environment.
-	passedOn = regexp.MustCompile(`\.(exec|command|args)\b|\.env\.`)
+	passedOn    = regexp.MustCompile(`\.(exec|command|args)\b|\.env\.`)
+	inOperation = regexp.MustCompile(`^servers\.[^.]+\.operations\b`)
 	// placeholder matches the ways of shells, Compose, editors and CI systems to name a variable.
 	placeholder = regexp.MustCompile(`\$?\{\{[^{}]*\}\}|\$\{[^}]*\}?|\$?\{?\bsecrets?:[\w.-]+\}|\$secrets?:[\w.-]+|\$\(\w+\)|\$[A-Z_][A-Z0-9_]+`)
 )
 
 func warnOfPlaceholders(n strictyaml.Place, text string) {
-	if strings.Contains(n.Path(), ".operations.") { // a schema's keys and texts are the API's
+	if inOperation.MatchString(n.Path()) { // a schema's keys and texts are the API's
 		return
 	}
 	if strings.HasPrefix(text, "~/") && passedOn.MatchString(n.Path()) {

@@ -46,7 +46,7 @@ type EstateRecord struct {
 	Size    int64      `json:"size,omitempty"`
 	SHA256  string     `json:"sha256,omitempty"`
 	Evicted bool       `json:"evicted,omitempty"` // of a node
-	// Origin is that of a page which a sync has made, from feature level 4. It stays when somebody edits the page.
+	// Origin is set if a sync has made the page, which needs feature level 4. It stays when somebody edits the page.
 	Origin PageOrigin `json:"origin,omitzero"`
 	Kept
 }

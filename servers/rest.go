@@ -10,10 +10,13 @@ import (
 	"mime"
 	"net/http"
 	"net/http/httptrace"
+	"net/url"
+	"path"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"unicode/utf8"
 
 	"github.com/google/uuid"
 
@@ -94,8 +97,8 @@ func (s *server) callOperation(ctx context.Context, e *rest.Endpoint, reads bool
 	return s.outcome(answer)
 }
 
-// notMade reports whether a status says that the request had no effect. 301 and 302 do not: servers send them both for a
-// path that has moved, and after a form was accepted.
+// notMade reports whether a status says that the request had no effect. 301 to 303 do not: servers send them after a form
+// was accepted, but also for a path that has moved, or to a page for signing in.
 func notMade(status int) bool {
 	return mcpclient.Refuses(status) || status == http.StatusTemporaryRedirect || status == http.StatusPermanentRedirect
 }
@@ -103,7 +106,7 @@ func notMade(status int) bool {
 // restTransports have pools of their own. once opens a connection for each request and speaks only HTTP/1, and so never
 // sends a request twice. net/http does that if a reused connection dies under a request with an Idempotency-Key, and
 // after some errors of HTTP/2. A connection that is new can also not have been closed while it was idle, which would
-// leave the call's outcome unknown.
+// leave the call's outcome unknown. The guard of package mcpclient would not do, since it needs a request with a body.
 var restTransports = sync.OnceValues(func() (pooled, once *http.Transport) {
 	pooled = &http.Transport{Proxy: http.ProxyFromEnvironment}
 	if shared, ok := http.DefaultTransport.(*http.Transport); ok {
@@ -123,19 +126,21 @@ var restTransports = sync.OnceValues(func() (pooled, once *http.Transport) {
 })
 
 // exchange sends a request with the server's credentials. Unless it is safe, as GET and HEAD are, it is sent at most once.
-// The error is a fencedError or a *mcpclient.RefusedError only if it was not sent.
+// The error is a fencedError or a *mcpclient.RefusedError only if it was not sent, which is certain while it has no connection.
 func (s *server) exchange(r *http.Request, safe bool) (*http.Response, error) {
 	ctx := r.Context()
-	token, err := s.endpoint.Tokens.Get(ctx)
+	if parent := tracing.TraceParent(ctx); parent != "" {
+		r.Header.Set(tracing.Header, parent)
+	}
+	token, err := s.endpoint.Authorize(r)
 	if err != nil {
 		return nil, &mcpclient.RefusedError{Err: err}
 	}
-	s.authorize(r, token)
 	if err := tool.Fenced(ctx); err != nil { // it may have waited for a slot and a token
 		return nil, fencedError{err}
 	}
 	pooled, once := restTransports()
-	client := http.Client{Transport: pooled, CheckRedirect: withinOrigin}
+	client := http.Client{Transport: pooled, CheckRedirect: s.withinAPI}
 	if !safe {
 		client = http.Client{Transport: once, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	}
@@ -167,21 +172,11 @@ func (s *server) exchange(r *http.Request, safe bool) (*http.Response, error) {
 	return nil, err
 }
 
-func (s *server) authorize(r *http.Request, token string) {
-	if parent := tracing.TraceParent(r.Context()); parent != "" {
-		r.Header.Set(tracing.Header, parent)
-	}
-	for name, value := range s.Headers {
-		r.Header.Set(name, value)
-	}
-	if token != "" {
-		r.Header.Set("Authorization", "Bearer "+token)
-	}
-}
-
-// withinOrigin follows a redirect only where the request's credentials may go.
-func withinOrigin(next *http.Request, via []*http.Request) error {
-	if first := via[0].URL; next.URL.Scheme != first.Scheme || next.URL.Host != first.Host || len(via) > maxRedirects {
+// withinAPI follows a redirect only to below the server's URL: the request's credentials go along.
+func (s *server) withinAPI(next *http.Request, via []*http.Request) error {
+	base, err := url.Parse(s.URL)
+	if err != nil || next.URL.Scheme != base.Scheme || next.URL.Host != base.Host || len(via) > maxRedirects ||
+		!strings.HasPrefix(path.Clean(next.URL.Path)+"/", strings.TrimRight(base.Path, "/")+"/") {
 		return http.ErrUseLastResponse
 	}
 	return nil
@@ -196,7 +191,8 @@ func statusLine(status int) string {
 func (s *server) readAnswer(response *http.Response) (result, error) {
 	most := cmp.Or(s.Result, maxResult)
 	data, err := io.ReadAll(io.LimitReader(response.Body, int64(2*most))) // result.bounded cuts it, and says so
-	body := s.hide.Replace(bodyText(data, response.Header.Get("Content-Type")))
+	body, isText := bodyText(data, response.Header.Get("Content-Type"))
+	body = s.hide.Replace(body)
 	var headers []string
 	for _, name := range []string{"Location", "Link", "Retry-After"} {
 		if value := response.Header.Get(name); value != "" {
@@ -204,14 +200,14 @@ func (s *server) readAnswer(response *http.Response) (result, error) {
 		}
 	}
 	status := response.StatusCode
-	made := status/100 == 2 || status == http.StatusSeeOther && response.Request.Header.Get(rest.IdempotencyKey) != ""
+	made := status/100 == 2
 	if !made || body == "" {
 		r := textResult(strings.TrimSpace(strings.Join(slices.Concat([]string{statusLine(status)}, headers, []string{body}), "\n")))
 		r.IsError = !made
 		return r, err
 	}
 	r := textResult(body)
-	r.partial = len(data) == 2*most
+	r.partial = isText && len(data) == 2*most
 	if len(headers) > 0 {
 		r.Content = append(r.Content, textResult(strings.Join(headers, "\n")).Content...)
 	}
@@ -219,13 +215,14 @@ func (s *server) readAnswer(response *http.Response) (result, error) {
 }
 
 // bodyText returns a body as text, or says what it is.
-func bodyText(data []byte, contentType string) string {
+func bodyText(data []byte, contentType string) (_ string, isText bool) {
 	media, params, _ := mime.ParseMediaType(contentType)
-	if json.Valid(data) {
-		return string(normalize([]byte(charsets.Decode(data, params["charset"]))))
+	declared := strings.HasPrefix(media, "text/") && utf8.Valid(data) // a text that begins with BMW looks like a bitmap
+	switch {
+	case json.Valid(data):
+		return string(normalize([]byte(charsets.Decode(data, params["charset"])))), true
+	case declared || strings.HasPrefix(http.DetectContentType(data), "text/"):
+		return charsets.Decode(data, params["charset"]), true
 	}
-	if len(data) > 0 && !strings.HasPrefix(http.DetectContentType(data), "text/") {
-		return fmt.Sprintf("The answer is a file of the type %s, which is not passed on.", cmp.Or(media, "application/octet-stream"))
-	}
-	return charsets.Decode(data, params["charset"])
+	return fmt.Sprintf("The answer is a file of the type %s, which is not passed on.", cmp.Or(media, "application/octet-stream")), false
 }

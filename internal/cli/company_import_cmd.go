@@ -157,7 +157,7 @@ func (im *importing) block() ([]byte, error) {
 	}
 	imports, address := im.importAll(chosen)
 	var all []rest.Operation
-	var credentials string
+	var credential openapi.Credential
 	for _, one := range imports {
 		switch {
 		case slices.ContainsFunc(all, func(o rest.Operation) bool { return o.Name == one.Name }):
@@ -165,16 +165,17 @@ func (im *importing) block() ([]byte, error) {
 		case one.URL != address:
 			im.say("%s cannot be a tool: it is at %s, and the others are at %s; import it as a server of its own", one.Name, one.URL, address)
 		default:
-			all, credentials = append(all, one.Operation), cmp.Or(credentials, cmp.Or(one.Headers...))
+			all = append(all, one.Operation)
+			credential = cmp.Or(credential, cmp.Or(one.Credentials...))
 		}
 	}
 	if len(all) == 0 || im.wanted != nil && len(all) < len(chosen) {
 		return nil, errors.New("nothing was written; choose other operations with --operations, or describe these by hand")
 	}
-	if credentials != "" {
-		im.say("the API wants credentials in the header %s: uncomment headers, and add the secret to the role's secrets", credentials)
+	if credential.Header != "" {
+		im.say("the API wants credentials in the header %s: uncomment headers, and add the secret to the role's secrets", credential.Header)
 	}
-	block, err := openapi.Block(im.server, im.address(address), credentials, all)
+	block, err := openapi.Block(im.server, im.address(address), credential, all)
 	if err == nil { // what is printed can be applied
 		_, err = company.Parse("the block", append(slices.Clip(block), "company: {name: Import}\nroles: []\n"...))
 	}
@@ -190,8 +191,8 @@ func (im *importing) importAll(chosen []openapi.Entry) (all []openapi.Import, ad
 			im.say("%s cannot be a tool: %v", e, err)
 			continue
 		}
-		for _, what := range one.LeftOut {
-			im.say("%s is imported without %s", e, what)
+		for _, note := range one.Notes {
+			im.say("%s %s", e, note)
 		}
 		all = append(all, one)
 		counts[one.URL]++
@@ -204,8 +205,11 @@ func (im *importing) importAll(chosen []openapi.Entry) (all []openapi.Import, ad
 
 // address returns the server's url. A document that is served by its API often has none, or only a path.
 func (im *importing) address(inDocument string) string {
-	if u, err := url.Parse(inDocument); im.url != "" || err == nil && u.Scheme != "" && u.Host != "" {
-		return cmp.Or(im.url, inDocument)
+	if im.url != "" {
+		return im.url
+	}
+	if u, err := url.Parse(inDocument); err == nil && u.Scheme != "" && u.Host != "" {
+		return inDocument
 	}
 	example := "https://" + im.server + ".example"
 	if strings.HasPrefix(inDocument, "/") {

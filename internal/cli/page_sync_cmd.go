@@ -81,7 +81,7 @@ It exits with 1 if a document cannot be read, after it has synced the others.`,
 
 func (s *syncing) run(cmd *cobra.Command, folder *documents.Folder) ([]documents.Change, error) {
 	ctx := cmd.Context()
-	stored, err := s.stored(ctx)
+	stored, err := s.stored(cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -95,6 +95,7 @@ func (s *syncing) run(cmd *cobra.Command, folder *documents.Folder) ([]documents
 	// Old sections go only when the new ones are there, so that no answer is ever missing.
 	err = s.carryOut(cmd, changes, "writing", documents.Created, documents.Updated)
 	if err == nil {
+		documents.HoldBack(changes)
 		err = s.carryOut(cmd, changes, "deleting", documents.Deleted)
 	}
 	if err != nil {
@@ -103,9 +104,11 @@ func (s *syncing) run(cmd *cobra.Command, folder *documents.Folder) ([]documents
 	return changes, nil
 }
 
-// stored lists the pages under the prefix. A list that may be out of date would make the sync skip a change.
-func (s *syncing) stored(ctx context.Context) (documents.Stored, error) {
+// stored lists the pages under the prefix. If the list is out of date, the sync may miss a change, but overwrites nothing:
+// each write names the version that it replaces.
+func (s *syncing) stored(cmd *cobra.Command) (documents.Stored, error) {
 	var pages []records.Path
+	warned := false
 	variables := map[string]any{"prefix": s.prefix, "first": records.MaxLimit}
 	for {
 		got, err := ask[struct {
@@ -113,14 +116,15 @@ func (s *syncing) stored(ctx context.Context) (documents.Stored, error) {
 				client.Page[records.Path]
 				Lag *int64
 			}
-		}](ctx, s.node, syncedPagesQuery, variables)
+		}](cmd.Context(), s.node, syncedPagesQuery, variables)
 		switch list := got.Paths; {
 		case err != nil:
 			return documents.Stored{}, err
-		case list.Lag == nil || *list.Lag > 0:
-			return documents.Stored{}, errors.New("no copy of the estate is known to be current, so nothing was synced; try again, or see tenure estate status")
 		case slices.ContainsFunc(list.Nodes(), func(p records.Path) bool { return p.Digest == nil }):
 			return documents.Stored{}, errors.New("a node of an earlier release has answered; upgrade all nodes, and run tenure fleet upgrade")
+		case !warned && (list.Lag == nil || *list.Lag > 0):
+			warn(cmd, "no copy of the estate is known to be current, so this sync may miss a change; run it again later")
+			warned = true
 		}
 		pages = append(pages, got.Paths.Nodes()...)
 		if !got.Paths.PageInfo.HasNextPage {
@@ -179,7 +183,8 @@ func (s *syncing) report(c *cli, cmd *cobra.Command, changes []documents.Change)
 	whole := map[string]any{"to": s.prefix, "dryRun": s.dryRun, "changes": shown}
 	var sums []string
 	for _, action := range documents.Actions {
-		whole[string(action)], sums = counts[action], append(sums, fmt.Sprint(counts[action], " ", action))
+		whole[string(action)] = counts[action]
+		sums = append(sums, fmt.Sprint(counts[action], " ", action))
 	}
 	l := listing[documents.Change]{whole: whole, items: shown, row: func(c documents.Change) []string {
 		return []string{string(c.Action), cmp.Or(c.Path, "-"), plain.Line(strings.TrimSuffix(c.Document+": "+c.Why, ": "))}

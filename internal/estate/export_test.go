@@ -21,10 +21,7 @@ func Floor(age, generation uint64, c records.CopyStatus) string {
 	return fmt.Sprint(t.name, " ", t.position)
 }
 
-var (
-	PassageOf = passageOf
-	WordsOf   = wordsOf
-)
+var PassageOf = passageOf
 
 // Index is a copy's search index.
 type Index struct{ searchIndex }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/recall"
 )
@@ -42,7 +43,7 @@ func (s *Service) Passages(ctx context.Context, handle string, mail []json.RawMe
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(append([]records.Passage{}, res.Passages...))
+	return plainjson.Marshal(append([]records.Passage{}, res.Passages...))
 }
 
 // wordsOf returns what a mail says. A message of a person has that in its subject and text; its other fields, such as the
@@ -97,7 +98,10 @@ func passageOf(text, query string) string {
 		i, _ := strconv.Atoi(hit.ID)
 		wanted = append(wanted, i)
 	}
-	best := append(wanted, 0)[0]
+	best := 0
+	if len(wanted) > 0 {
+		best = wanted[0]
+	}
 	for i := best; i < len(pieces); i++ {
 		wanted = append(wanted, i)
 	}

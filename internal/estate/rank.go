@@ -41,8 +41,13 @@ func keyOfPiece(id string) records.Key {
 	return keyOf(id)
 }
 
-// titleOf returns the headings that a page begins with, or else its first line.
+// titleOf returns the title in a page's front matter, or the headings that it begins with, or else its first line.
 func titleOf(text string) string {
+	title, size := records.FrontMatter(text)
+	if title != "" {
+		return shorten.Bytes(title, maxHeading, "")
+	}
+	text = text[size:]
 	var headings []string
 	for line := range strings.Lines(shorten.Bytes(strings.TrimSpace(text), pieceOfPage, "")) {
 		line = shorten.Bytes(strings.TrimSpace(line), maxHeading, "")
@@ -86,7 +91,8 @@ func (x *wordIndex) remove(k records.Key) {
 // search returns the best of the records that keep accepts. The others do not even count in its statistics.
 func (x *wordIndex) search(query string, meaning recall.Vector, limit int, keep func(records.Key) bool) []recall.Hit {
 	hits := x.whole.SearchWith(query, meaning, max(limit, candidates), func(id string) bool { return keep(keyOf(id)) })
-	if !slices.ContainsFunc(hits, func(h recall.Hit) bool { return keyOf(h.ID).Kind == events.EstatePage }) {
+	hasPages := slices.ContainsFunc(hits, func(h recall.Hit) bool { return keyOf(h.ID).Kind == events.EstatePage })
+	if !hasPages || len(meaning.Values) > 0 { // pieces have no vectors, so a page that only its meaning has found would lose
 		return hits[:min(len(hits), limit)]
 	}
 	pieces := x.pieces.Search(query, 10*len(hits), func(id string) bool { return keep(keyOfPiece(id)) })

@@ -29,26 +29,31 @@ var defaultTransport = sync.OnceValue(func() http.RoundTripper {
 
 // RoundTrip implements http.RoundTripper. Credentials do not follow a redirect to another host, or from https to http.
 func (e Endpoint) RoundTrip(r *http.Request) (*http.Response, error) {
-	ctx := r.Context()
-	r = r.Clone(ctx)
+	r = r.Clone(r.Context())
 	var token string
 	if at, err := url.Parse(e.URL); err == nil && r.URL.Host == at.Host && (r.URL.Scheme == at.Scheme || r.URL.Scheme == "https") {
-		for name, value := range e.Headers {
-			r.Header.Set(name, value)
-		}
-		if token, err = e.Tokens.Get(ctx); err != nil {
+		if token, err = e.Authorize(r); err != nil {
 			if r.Method == http.MethodPost { // a GET asks for the result of a request that was sent
 				err = &RefusedError{Err: err}
 			}
 			return nil, err
 		}
 	}
-	if token != "" {
-		r.Header.Set("Authorization", "Bearer "+token)
-	}
 	response, err := roundTripOnce(cmp.Or(e.Transport, defaultTransport()), r)
 	if err == nil && token != "" && response.StatusCode == http.StatusUnauthorized {
 		e.Tokens.Reject(token)
 	}
 	return response, err
+}
+
+// Authorize adds the endpoint's headers and access token to a request, and returns that token; "" without OAuth.
+func (e Endpoint) Authorize(r *http.Request) (token string, err error) {
+	for name, value := range e.Headers {
+		r.Header.Set(name, value)
+	}
+	token, err = e.Tokens.Get(r.Context())
+	if token != "" {
+		r.Header.Set("Authorization", "Bearer "+token)
+	}
+	return token, err
 }

@@ -84,6 +84,11 @@ func wrong(key, fix, format string, args ...any) error {
 // Reads reports whether the operation's method promises to change nothing.
 func (o Operation) Reads() bool { return o.Method == http.MethodGet || o.Method == http.MethodHead }
 
+// Answers reports whether a router may give the operation a request with that method.
+func (o Operation) Answers(method string) bool {
+	return o.Method == method || o.Method == http.MethodGet && method == http.MethodHead
+}
+
 // MaxName returns how long the name of a server's operation can be.
 func MaxName(server string) int { return maxToolName - len(server+"__") }
 

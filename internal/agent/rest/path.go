@@ -3,6 +3,7 @@ package rest
 import (
 	"fmt"
 	"net/url"
+	gopath "path"
 	"regexp"
 	"strings"
 	"unicode"
@@ -79,8 +80,10 @@ func (e *Endpoint) expand(args map[string]any, others []string) (string, error) 
 	if climbs(decoded) {
 		return "", fmt.Errorf("the arguments make the path %q, which has a . or .. in it", decoded)
 	}
+	deeper := len(segments(decoded)) > len(segments(e.Path)) // with the style slashes
+	bare := strings.TrimSuffix(decoded, gopath.Ext(decoded)) // Rails takes an extension for the format of the answer
 	for _, other := range others {
-		if Shadows(other, e.Path) && matches(other, decoded) {
+		if (deeper || Shadows(other, e.Path)) && (matches(other, decoded) || matches(other, bare)) {
 			return "", fmt.Errorf("the arguments make the path %q, which is another operation", decoded)
 		}
 	}

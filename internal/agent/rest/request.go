@@ -11,15 +11,17 @@ import (
 	"math/big"
 	"net/http"
 	"net/url"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
+	"github.com/seat-tenure/tenure/internal/support/expr"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
-// maxHead bounds a request's URL, and the value of a header. Servers refuse much less.
+// maxHead bounds a request's URL, and the value of a header. Most servers have a much lower limit.
 const maxHead = 64 << 10
 
 // Request returns the request that makes a call, without the server's own headers. base is the server's URL, and all are
@@ -50,8 +52,8 @@ func (e *Endpoint) Request(ctx context.Context, base string, all []Operation, ra
 			continue
 		}
 		value, err := joined(args[name], ",")
-		if err != nil || len(value) > maxHead || strings.ContainsFunc(value, unicode.IsControl) {
-			return nil, fmt.Errorf("%s must be one line of text, of at most %d bytes", name, maxHead)
+		if err != nil || len(value) > maxHead || strings.ContainsFunc(value, unicode.IsControl) || value != strings.TrimSpace(value) { // net/http would trim it after the rules have seen it
+			return nil, fmt.Errorf("%s must be one line of text without blanks around it, of at most %d bytes", name, maxHead)
 		}
 		r.Header.Set(name, value)
 	}
@@ -61,7 +63,7 @@ func (e *Endpoint) Request(ctx context.Context, base string, all []Operation, ra
 func (e *Endpoint) address(base string, all []Operation, args map[string]any) (string, error) {
 	others := slices.Clone(e.ExceptPaths)
 	for _, o := range all {
-		if o.Method == e.Method {
+		if o.Answers(e.Method) {
 			others = append(others, o.Path)
 		}
 	}
@@ -96,14 +98,28 @@ func (e *Endpoint) body(args map[string]any) ([]byte, error) {
 		form, err := e.form(e.placed[InBody], args)
 		return []byte(form), err
 	case len(whole) > 0:
-		if value, given := args[whole[0]]; given {
-			return plainjson.Marshal(value)
-		}
-		return nil, nil
+		return wholeBody(whole[0], args)
 	}
 	fields := maps.Clone(args)
 	maps.DeleteFunc(fields, func(name string, _ any) bool { return !slices.Contains(e.placed[InBody], name) })
 	return plainjson.Marshal(fields)
+}
+
+// wholeBody refuses a field that has the name of an argument and another value: rules and bindings know only the argument.
+func wholeBody(name string, args map[string]any) ([]byte, error) {
+	body, given := args[name]
+	if !given {
+		return nil, nil
+	}
+	fields, _ := body.(map[string]any)
+	for other, value := range args {
+		for field, inBody := range fields {
+			if other != name && expr.Fold(field) == expr.Fold(other) && !reflect.DeepEqual(value, inBody) {
+				return nil, fmt.Errorf("%s.%.80s must have the same value as the argument %s, or be left out", name, field, other)
+			}
+		}
+	}
+	return plainjson.Marshal(body)
 }
 
 var separators = map[string]string{Comma: ",", Space: " ", Pipe: "|"}

@@ -23,7 +23,7 @@ const (
 
 const maxProblems = 1 << 10 // bytes that are said about a schema, or about the arguments of a call
 
-// schema is that of an operation's arguments.
+// A schema describes an operation's arguments.
 type schema struct {
 	shown   map[string]any
 	names   []string // of its properties, sorted
@@ -113,7 +113,7 @@ func (s schema) read(raw json.RawMessage) (map[string]any, error) {
 func problems(err error) string {
 	lines := strings.Split(err.Error(), "\n")
 	if len(lines) > 1 {
-		lines = lines[1:]
+		lines = slices.DeleteFunc(lines[1:], func(line string) bool { return strings.HasSuffix(line, "'allOf' failed") }) // the next says why
 	}
 	for i, line := range lines {
 		lines[i] = strings.TrimPrefix(strings.TrimLeft(line, " -"), "at '': ")

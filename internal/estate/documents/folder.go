@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
@@ -32,11 +33,11 @@ type Document struct {
 	Name string // its path within the folder
 	Path string // of its page, or the folder of its sections; "" if it is no document
 
-	// Read sets one of the following.
+	// Read sets the following. Pages is nil unless it is known what the document should have.
 	Pages   []Page
 	Stamp   string // with Pages; see stampOf
 	Current bool   // its pages are as it would make them
-	Skipped string // why it makes no pages, and need not
+	Skipped string // why all or some of it makes no pages
 	Err     error  // why it could not be read
 }
 
@@ -57,7 +58,8 @@ func Open(dir, prefix string) (*Folder, error) {
 	f, entries := &Folder{root: root}, 0
 	err = fs.WalkDir(root.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
 		entries++
-		switch hidden := name != "." && isHidden(entry.Name()); {
+		hidden := name != "." && isHidden(path.Base(name))
+		switch {
 		case err != nil: // with --delete, its documents would count as missing
 			return fmt.Errorf("%s: %w", plain.Text(name), plain.PathError(err))
 		case entries > maxFiles:
@@ -103,8 +105,8 @@ func documentAt(prefix, name string) Document {
 func checkCollisions(all []Document) error {
 	var errs []error
 	names := map[string]string{}
-	collide := func(a, b, path string) {
-		errs = append(errs, fmt.Errorf("%q and %q would both become %s; rename one", a, b, path))
+	collide := func(a, b, page string) {
+		errs = append(errs, fmt.Errorf("%q and %q would both become %s; rename one", a, b, page))
 	}
 	for _, d := range all {
 		if other, taken := names[d.Path]; taken && d.Path != "" {
@@ -157,17 +159,19 @@ func (f *Folder) read(ctx context.Context, d *Document, stored []records.Path) e
 		d.Current = true
 		return nil
 	}
-	text, err := textOf(ctx, &f.pdfs, d.Name, data)
-	switch {
+	text, blank, err := textOf(ctx, &f.pdfs, d.Name, data)
+	const ocr = "; if it is a scan, run it through OCR, such as ocrmypdf"
+	switch empty := strings.TrimSpace(text) == ""; {
 	case err != nil:
 		return err
-	case strings.TrimSpace(text) != "":
-	case formatOf(d.Name) == pdfFormat:
-		d.Skipped = "it has no text; if it is a scan, run it through OCR, such as ocrmypdf"
+	case empty && formatOf(d.Name) == pdfFormat: // it says something, so its old pages are not obsolete
+		d.Skipped = "it has no text" + ocr
 		return nil
-	default:
-		d.Skipped = "it has no text"
+	case empty:
+		d.Skipped, d.Pages = "it has no text", []Page{}
 		return nil
+	case blank > 0:
+		d.Skipped = "there is no text on " + plain.Count(blank, "page") + " of it" + ocr
 	}
 	pages, err := split(d.Path, text)
 	digests := map[string]string{}

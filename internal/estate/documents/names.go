@@ -35,13 +35,14 @@ func pagePath(prefix, name string) string {
 }
 
 // sectionName returns the last segment of a section's path. It does not count the sections, so that a new one renames
-// no other.
+// none but those with the same heading.
 func sectionName(title string) string {
 	return fit(strings.ToLower(slug(norm.NFC.String(title))), maxSectionName)
 }
 
 var (
-	// plainLetters covers those that Unicode does not decompose.
+	// plainLetters covers those that Unicode does not decompose. Package recall has such a list too, which may grow;
+	// a change of this one would rename pages.
 	plainLetters = strings.NewReplacer("ß", "ss", "æ", "ae", "Æ", "AE", "œ", "oe", "Œ", "OE", "ø", "o", "Ø", "O", "ł", "l", "Ł", "L", "đ", "d", "Đ", "D", "ı", "i")
 	notInPaths   = regexp.MustCompile(`[^A-Za-z0-9._]+`)
 )

@@ -46,10 +46,15 @@ func (p *pdfReader) close() {
 	}
 }
 
-// text returns a PDF as Markdown.
-func (p *pdfReader) text(ctx context.Context, data []byte) (string, error) {
+// pdfText is what a PDF says.
+type pdfText struct {
+	lines []line
+	blank int // pages without text
+}
+
+func (p *pdfReader) text(ctx context.Context, data []byte) (pdfText, error) {
 	if !bytes.Contains(data[:min(len(data), 1024)], []byte("%PDF-")) {
-		return "", errors.New("it is not a PDF; give it the extension of its format")
+		return pdfText{}, errors.New("it is not a PDF; give it the extension of its format")
 	}
 	if p.spent < interpretFor {
 		text, err := p.read(ctx, wazero.NewRuntimeConfigInterpreter(), data, interpretFor-p.spent)
@@ -64,7 +69,7 @@ func (p *pdfReader) text(ctx context.Context, data []byte) (string, error) {
 }
 
 // read reads a PDF in an instance of its own. It starts the runtime unless one is there.
-func (p *pdfReader) read(ctx context.Context, runtime wazero.RuntimeConfig, data []byte, limit time.Duration) (_ string, err error) {
+func (p *pdfReader) read(ctx context.Context, runtime wazero.RuntimeConfig, data []byte, limit time.Duration) (_ pdfText, err error) {
 	if p.pool == nil {
 		const wasmPage = 64 << 10
 		runtime = runtime.WithCoreFeatures(api.CoreFeaturesV2 | experimental.CoreFeaturesExceptionHandling).
@@ -74,12 +79,12 @@ func (p *pdfReader) read(ctx context.Context, runtime wazero.RuntimeConfig, data
 			FSConfig: wazero.NewFSConfig(), // by default it would have the whole disk
 		})
 		if err != nil {
-			return "", err
+			return pdfText{}, err
 		}
 	}
 	instance, err := p.pool.GetInstanceWithContext(ctx)
 	if err != nil {
-		return "", err
+		return pdfText{}, err
 	}
 	began, killed := time.Now(), make(chan struct{})
 	defer func() { p.spent += time.Since(began) }()
@@ -87,47 +92,50 @@ func (p *pdfReader) read(ctx context.Context, runtime wazero.RuntimeConfig, data
 		defer close(killed)
 		_ = instance.Kill() // the call that is under way fails
 	})
-	lines, err := linesOf(instance, data)
+	text, err := linesOf(instance, data)
 	if !timer.Stop() {
 		<-killed
-		return "", errTooSlow
+		return pdfText{}, errTooSlow
 	}
 	_ = instance.Close() // it is not used again
 	switch {
 	case errors.Is(err, pdferrors.ErrPassword):
-		return "", errors.New("it needs a password; save a copy without one")
+		return pdfText{}, errors.New("it needs a password; save a copy without one")
 	case errors.Is(err, errTooMuchText), errors.Is(err, errTooManyPages):
-		return "", err
+		return pdfText{}, err
 	case err != nil:
-		return "", fmt.Errorf("it is damaged, or needs more than %d MiB of memory; export it again", maxPDFMemory>>20)
+		return pdfText{}, fmt.Errorf("it is damaged, or needs more than %d MiB of memory; export it again", maxPDFMemory>>20)
 	}
-	return markdownOf(lines), nil
+	return text, nil
 }
 
 var errTooManyPages = fmt.Errorf("it has more than %d pages; divide it into several documents", maxPDFPages)
 
-func linesOf(instance pdfium.Pdfium, data []byte) (lines []line, _ error) {
+func linesOf(instance pdfium.Pdfium, data []byte) (text pdfText, _ error) {
 	opened, err := instance.OpenDocument(&requests.OpenDocument{File: &data})
 	if err != nil {
-		return nil, err
+		return text, err
 	}
 	count, err := instance.FPDF_GetPageCount(&requests.FPDF_GetPageCount{Document: opened.Document})
 	if err != nil {
-		return nil, err
+		return text, err
 	}
 	if count.PageCount > maxPDFPages {
-		return nil, errTooManyPages
+		return text, errTooManyPages
 	}
 	room := maxText
 	for i := range count.PageCount {
 		page := requests.Page{ByIndex: &requests.PageByIndex{Document: opened.Document, Index: i}}
 		more, err := linesOfPage(instance, page, &room)
 		if err != nil {
-			return nil, err
+			return text, err
 		}
-		lines = append(lines, more...)
+		text.lines = append(text.lines, more...)
+		if len(more) == 0 {
+			text.blank++
+		}
 	}
-	return lines, nil
+	return text, nil
 }
 
 // linesOfPage subtracts the page's characters from room.

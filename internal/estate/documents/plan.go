@@ -88,7 +88,7 @@ type Options struct {
 }
 
 // Plan returns what makes the stored pages follow the documents. Deletions come last. A document that could not be read,
-// or that has no text, keeps its pages.
+// or is a scan, keeps its pages.
 func Plan(all []Document, stored Stored, o Options) []Change {
 	var changes, deletions []Change
 	wanted, present := map[string]bool{}, map[string]Document{}
@@ -104,8 +104,9 @@ func Plan(all []Document, stored Stored, o Options) []Change {
 				changes = append(changes, Change{Action: Unchanged, Path: p.Path, Document: d.key()})
 			}
 		}
+		changes = append(changes, planPages(d, stored, o)...)
 		for _, p := range d.Pages {
-			changes, wanted[p.Path] = append(changes, planPage(d, p, stored, o)), true
+			wanted[p.Path] = true
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(stored.byDocument)) {
@@ -119,7 +120,34 @@ func Plan(all []Document, stored Stored, o Options) []Change {
 			}
 		}
 	}
-	return append(changes, deletions...)
+	changes = append(changes, deletions...)
+	HoldBack(changes)
+	return changes
+}
+
+// HoldBack skips the deletions of each document of which a write is skipped: their text may have moved to that page.
+func HoldBack(changes []Change) {
+	incomplete := map[string]bool{}
+	for i, c := range changes {
+		if c.Action == Skipped && c.Text != "" {
+			incomplete[c.Document] = true
+		} else if c.Action == Deleted && incomplete[c.Document] {
+			changes[i].Action, changes[i].Why = Skipped, "the page is obsolete, but stays until the other pages of its document are current"
+		}
+	}
+}
+
+// planPages plans for the pages that a document makes. If a PDF has changed and its text has not, one page is written all
+// the same, for its stamp. Otherwise each later sync would have to read that PDF, which is slow.
+func planPages(d Document, stored Stored, o Options) (changes []Change) {
+	for _, p := range d.Pages {
+		changes = append(changes, planPage(d, p, stored, o))
+	}
+	if len(changes) > 0 && formatOf(d.Name) == pdfFormat && !slices.ContainsFunc(changes, func(c Change) bool { return c.Action != Unchanged }) &&
+		stored.made(stored.byPath[changes[0].Path]) {
+		changes[0].Action = Updated
+	}
+	return changes
 }
 
 func planPage(d Document, p Page, stored Stored, o Options) Change {
@@ -133,11 +161,13 @@ func planPage(d Document, p Page, stored Stored, o Options) Change {
 	switch {
 	case same && stored.made(old) && !edited(old) && old.Origin.Document == d.key():
 		c.Action = Unchanged
+	case same && old.Origin != nil && !stored.made(old): // the syncs of a folder and of its subfolder would take it from each other
+		c.Action = Unchanged
 	case same || o.Force: // with the same text, the write only says where the page comes from
 	case !stored.made(old):
 		c.Action, c.Why = Skipped, "the page does not come from this folder; --force replaces it"
 	case edited(old):
-		c.Action, c.Why = Skipped, "the page was edited since the last sync; copy the edit into the document, or replace it with --force"
+		c.Action, c.Why = Skipped, "the page was edited since the last sync; once the document has that edit, --force replaces all edited pages"
 	}
 	return c
 }

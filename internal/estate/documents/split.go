@@ -3,7 +3,6 @@ package documents
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/yuin/goldmark/text"
 	"github.com/yuin/goldmark/util"
 
+	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
@@ -41,11 +41,9 @@ var blocks = parser.NewParser(parser.WithBlockParsers(
 	util.Prioritized(parser.NewFencedCodeBlockParser(), 5), util.Prioritized(parser.NewParagraphParser(), 6),
 ))
 
-var frontMatter = regexp.MustCompile(`(?s)^---\n\w[\w-]*:.*?\n---\n`)
-
 // headingsOf returns those of a text in Markdown.
 func headingsOf(markdown string) (all []heading) {
-	skipped := len(frontMatter.FindString(markdown))
+	_, skipped := records.FrontMatter(markdown)
 	source := []byte(markdown[skipped:])
 	for node := blocks.Parse(text.NewReader(source)).FirstChild(); node != nil; node = node.NextSibling() {
 		h, ok := node.(*ast.Heading)

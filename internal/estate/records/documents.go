@@ -1,6 +1,7 @@
 package records
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -22,6 +23,20 @@ type Passage struct {
 	Version int    `json:"version"`
 	Text    string `json:"text"`
 	Partial bool   `json:"partial,omitempty"` // the page has more
+}
+
+var (
+	frontMatter = regexp.MustCompile(`(?s)^---\r?\n\w[\w-]*:.*?\n---\r?\n`)
+	titleKey    = regexp.MustCompile(`(?m)^title:(.*)`)
+)
+
+// FrontMatter returns the title in the block of YAML that site generators put before a page, and the size of that block.
+func FrontMatter(text string) (title string, size int) {
+	block := frontMatter.FindString(text)
+	if found := titleKey.FindStringSubmatch(block); found != nil {
+		title = strings.Trim(found[1], " \t\r\"'")
+	}
+	return title, len(block)
 }
 
 // ParsePrefix reads the name of a folder of pages, or of one page, as people write it: help/, /help or help/*.

@@ -80,3 +80,15 @@ func TestTimeTried(t *testing.T) {
 		t.Errorf("got %v of another text", got)
 	}
 }
+
+func TestServerChangedCoversAnOperationsMethodAndPath(t *testing.T) {
+	const api = `{company: {name: A}, roles: [{handle: a, runner: {exec: [a]}, servers: [s]}],
+servers: {s: {url: "http://s", operations: {pay: {method: POST, path: /pay, description: Pays.}, get: {method: GET, path: /get}}}}}`
+	j := job.Record{Handle: "a", Tool: "s__pay"}
+	j.Server = approval.ServerOf(parse(t, api), j)
+	for change, want := range map[[2]string]bool{{"POST", "PUT"}: true, {"/pay", "/give"}: true, {"pay:", "give:"}: true, {"Pays", "Gives"}: false, {"/get", "/find"}: false} {
+		if got := approval.ServerChanged(parse(t, strings.Replace(api, change[0], change[1], 1)), j); got != want {
+			t.Errorf("%s: got %t", change, got)
+		}
+	}
+}

@@ -74,3 +74,16 @@ func FuzzKeepsAllThatFits(f *testing.F) {
 		}
 	})
 }
+
+func TestPiecesEndWhereAReaderWould(t *testing.T) {
+	for text, want := range map[string]string{
+		"one two\n\nthree\nfour five": "one two\n\n|three\nfour five",
+		"a\n\none two. Three four":    "a\n\none two. |Three four",
+		"üüüüüüüüüü":                  "üüüüüüü|üüü",
+		"":                            "",
+	} {
+		if got := strings.Join(shorten.Pieces(text, 15), "|"); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}

@@ -33,7 +33,7 @@ export function PageEditor({ path, page, draft, keep }: Props): JSX.Element {
       {page.document && <p class="soft">This page comes from {page.document}. Correct that document too: after an edit here, a sync no longer updates the page.</p>}
       {newer && (
         <div class="conflict" role="alert">
-          <p class="warn">Not saved: {author(page.by)} has changed the page since you began. It now says:</p>
+          <p class="warn">{author(page.by)} has changed the page since you began, and your text is not saved. The page now says:</p>
           <p class="verbatim">{page.text}</p>
         </div>
       )}

@@ -51,9 +51,18 @@ function Library(): JSX.Element {
 }
 
 function Reader({ kind, path }: { kind: keyof typeof queries; path: string }): JSX.Element {
-  const { got, why } = useAnswer<{ record: Page | File | null }>(queries[kind], { path }, 5000)
+  const { got, why, refusal } = useAnswer<{ record: Page | File | null }>(queries[kind], { path }, 5000)
   const [draft, keep] = useDraft<PageDraft>(`page ${path}`)
   const record = got?.record
+  if (kind === 'page' && draft && refusal === 'UNKNOWN_RECORD') {
+    return (
+      <article class="card page-editor">
+        <p class="warn" role="alert">{path} was deleted, and your text is not saved. Copy what you need of it.</p>
+        <textarea aria-label="Your text" rows={18} readOnly value={draft.text} />
+        <footer><button onClick={() => keep(null)}>Discard</button></footer>
+      </article>
+    )
+  }
   if (!record) return why ? <Unseen why={why} /> : <p class="soft">{got ? `There is no such ${kind}.` : 'Loading'}</p>
   const page = 'text' in record && may('OPERATE') ? record : null
   return (

@@ -17,7 +17,7 @@ const company = {
     { handle: 'ada', title: 'Owner', kind: 'human' },
     // oxlint-disable-next-line unicorn/no-thenable -- then is a key of the company file
     { handle: 'support', title: 'Customer support', runner, servers: ['shop'], supervisor: 'ada', approve: ['shop__refund'], approval_titles: { shop__refund: 'Refund {eur} for order {order}' }, rules: [{ tool: 'shop__refund', when: 'args.eur > 1000', then: 'deny' }], memory: { scope: 'conversation' }, budget: { tokens: { day: 100_000 } } },
-    { handle: 'stock', title: 'Warehouse', runner },
+    { handle: 'stock', title: 'Warehouse', runner, documents: ['help/'] },
     { handle: 'books', title: 'Bookkeeper', runner },
     { handle: 'buyer', title: 'Purchasing', runner },
     { handle: 'dev', title: 'Developer', runner, sandbox: { command: ['sh', '-c', `exec tail --pid ${process.pid} -f ${dir}/log >&2`] } },
@@ -114,6 +114,35 @@ test('tasks are listed by state and owner, and pages are found and read', async 
   await page.keyboard.press('Enter')
   await region('Search results').getByRole('link').click()
   await page.getByRole('cell', { name: 'in full' }).waitFor()
+})
+
+test('a page is corrected from the step that used it, and no other edit is lost unseen', async () => {
+  fleet.tenure('page', 'sync', path('../../../examples/shop/help'), '--to', 'help/')
+  send('stock', { text: 'Do you take PayPal?' }, '--id', 'paypal', '--conversation', 'paypal', '--wait')
+  await go(page, 'seat?handle=stock')
+  await page.getByText(/^Steps/).first().click()
+  await page.getByRole('link', { name: 'help/payment.html' }).click()
+  await page.getByRole('button', { name: 'Edit' }).click()
+  await see('comes from payment.html')
+  const text = page.getByLabel('Text of the page')
+  await text.fill('# Payment\n\nOnly cash.')
+  await accessible(page, 'page editor')
+  await screenshot('page-editor')
+  writeFileSync(dir + '/page', 'Only cheques.')
+  fleet.tenure('page', 'put', 'help/payment.html', '--version', '1', '--file', dir + '/page')
+  await page.reload() // the draft stays, with the version that it began from
+  await reads(page.getByRole('alert'), 'Only cheques.')
+  await page.getByRole('button', { name: 'Replace it with mine' }).click()
+  await see('version 3')
+  await page.getByRole('button', { name: 'Edit' }).click()
+  await text.fill('Only gold.')
+  await page.getByRole('button', { name: 'Save' }).click()
+  await see('version 4')
+  assert.equal(fleet.tenure('page', 'get', 'help/payment.html').trim(), 'Only gold.')
+
+  await page.getByRole('button', { name: 'Edit' }).click()
+  fleet.tenure('page', 'rm', 'help/payment.html', '--reason', 'obsolete')
+  await page.getByRole('button', { name: 'Discard' }).click()
 })
 
 test('memory shows the scope of a row, and which hits are weak', async () => {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v4"
+	"golang.org/x/net/http/httpguts"
 
 	"github.com/seat-tenure/tenure/internal/agent/rest"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
@@ -15,7 +16,7 @@ import (
 
 // Block returns the key servers of a company file, with one server. If the API wants credentials in a header, the block
 // has a comment that shows how: only the role that uses the server can say where the secret is.
-func Block(server, url, credentials string, operations []rest.Operation) ([]byte, error) {
+func Block(server, url string, credential Credential, operations []rest.Operation) ([]byte, error) {
 	named := mapping()
 	for _, o := range operations {
 		encoded, err := plainjson.Marshal(o)
@@ -29,12 +30,8 @@ func Block(server, url, credentials string, operations []rest.Operation) ([]byte
 		named.Content = append(named.Content, text(o.Name), parsed.Content[0])
 	}
 	key := text("operations")
-	if credentials != "" {
-		value := "${secret:" + server + "}"
-		if credentials == "Authorization" {
-			value = "Bearer " + value
-		}
-		key.HeadComment = fmt.Sprintf("headers: {%s: %q}", credentials, value)
+	if httpguts.ValidHeaderFieldName(credential.Header) {
+		key.HeadComment = fmt.Sprintf("headers: {%s: %q}", credential.Header, credential.Scheme+"${secret:"+server+"}")
 	}
 	root := mapping(text("servers"), mapping(text(server), mapping(text("url"), text(url), key, named)))
 	restyle(root, 0)
@@ -69,7 +66,7 @@ var (
 	keywords  = []string{"true", "false", "yes", "no", "on", "off", "null", "nan", "inf"}
 )
 
-// operationDepth is that of an operation's values in a block.
+// operationDepth is how deep the values of an operation lie in a block.
 const operationDepth = 5
 
 // restyle makes JSON look as people write YAML: few quotes, and one line for a value of an operation that has no map in it.

@@ -163,6 +163,9 @@ func (d *Document) Entries() (all []Entry, unseen []error) {
 		item, _ := paths[path].(object)
 		if item["$ref"] != nil {
 			found, err := d.referredEntries(path)
+			if err == nil && len(found) == 0 {
+				err = errors.New("it refers to no operation")
+			}
 			if err != nil {
 				unseen = append(unseen, fmt.Errorf("%s: %w", path, err))
 			}

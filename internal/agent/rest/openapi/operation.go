@@ -22,9 +22,16 @@ import (
 // An Import is an operation that can be a tool.
 type Import struct {
 	rest.Operation
-	URL     string   // of its server, as the document has it; it may be relative, or ""
-	Headers []string // in which the API may want credentials
-	LeftOut []string // optional arguments that it lacks, each with the reason
+	URL   string   // of its server, as the document has it; it may be relative, or ""
+	Notes []string // what a person should know, each as the end of a sentence about the operation
+	// Credentials are the ways in which the API takes them.
+	Credentials []Credential
+}
+
+// A Credential is a header that says who calls.
+type Credential struct {
+	Header string
+	Scheme string // such as "Bearer "; "" for a bare key
 }
 
 var notInNames = regexp.MustCompile(`[^A-Za-z0-9_-]+`)
@@ -55,7 +62,8 @@ func (d *Document) Import(server string, e Entry, all []Entry) (Import, error) {
 	op := item.GetOperation(e.Method)
 	b := builder{properties: object{}, places: map[string][]string{}}
 	b.Operation = rest.Operation{Name: e.Name(server), Method: e.Method, Path: e.Path, Description: describe(op), Style: map[string]string{}}
-	b.URL, b.Headers = urlOf(loaded, item, op), d.credentials(*cmp.Or(op.Security, &loaded.Security))
+	b.URL = urlOf(loaded, item, op)
+	b.addCredentials(d.root, *cmp.Or(op.Security, &loaded.Security))
 	if err := b.addParameters(op.Parameters, item.Parameters); err != nil {
 		return Import{}, err
 	}
@@ -63,7 +71,7 @@ func (d *Document) Import(server string, e Entry, all []Entry) (Import, error) {
 		return Import{}, err
 	}
 	for _, other := range all {
-		if other.Method == e.Method && rest.Shadows(other.Path, e.Path) && rest.ValidPath(other.Path) {
+		if (rest.Operation{Method: other.Method}).Answers(e.Method) && rest.Shadows(other.Path, e.Path) && rest.ValidPath(other.Path) {
 			b.ExceptPaths = append(b.ExceptPaths, other.Path)
 		}
 	}
@@ -93,22 +101,31 @@ func urlOf(doc *openapi3.T, item *openapi3.PathItem, op *openapi3.Operation) str
 	return strings.TrimRight(address, "/")
 }
 
-// credentials returns the headers of the security schemes that an operation names.
-func (d *Document) credentials(wanted openapi3.SecurityRequirements) (headers []string) {
-	components, _ := d.root["components"].(object)
+// addCredentials notes the security schemes that the operation names. Their parameters are not offered to the agent.
+func (b *builder) addCredentials(root object, wanted openapi3.SecurityRequirements) {
+	components, _ := root["components"].(object)
 	schemes, _ := components["securitySchemes"].(object)
 	for _, requirement := range wanted {
-		for _, name := range slices.Sorted(maps.Keys(requirement)) {
-			scheme, _ := schemes[name].(object)
-			header, _ := scheme["name"].(string)
-			if scheme["type"] != "apiKey" {
-				headers = append(headers, "Authorization")
-			} else if scheme["in"] == "header" {
-				headers = append(headers, header)
+		for _, key := range slices.Sorted(maps.Keys(requirement)) {
+			scheme, _ := schemes[key].(object)
+			name, _ := scheme["name"].(string)
+			switch {
+			case strings.EqualFold(fmt.Sprint(scheme["scheme"]), "basic"):
+				b.Credentials = append(b.Credentials, Credential{"Authorization", "Basic "})
+			case scheme["type"] != "apiKey":
+				b.Credentials = append(b.Credentials, Credential{"Authorization", "Bearer "})
+			case scheme["in"] == rest.InHeader:
+				b.Credentials = append(b.Credentials, Credential{Header: name})
+			case scheme["in"] == openapi3.ParameterInCookie:
+				b.Credentials = append(b.Credentials, Credential{"Cookie", name + "="})
+			default:
+				b.queryKeys = append(b.queryKeys, name)
 			}
 		}
 	}
-	return headers
+	if len(b.queryKeys) > 0 && len(b.Credentials) == 0 {
+		b.Notes = append(b.Notes, "wants the key "+b.queryKeys[0]+" in its query, and secrets are sent only in headers")
+	}
 }
 
 const inPath = "path"
@@ -120,6 +137,7 @@ type builder struct {
 	properties object
 	required   []string
 	places     map[string][]string
+	queryKeys  []string // credentials in the query
 }
 
 // add adds a place for an argument. One name has one value in all its places, so that a rule or a binding that has seen
@@ -131,7 +149,10 @@ func (b *builder) add(name, place string, schema object, required bool) error {
 			return fmt.Errorf("%s has one type in the %s and another in the %s, and one name has one value", name, b.places[name][0], place)
 		}
 	}
-	b.properties[name], b.places[name] = schema, append(b.places[name], place)
+	b.properties[name] = schema
+	if !slices.Contains(b.places[name], place) {
+		b.places[name] = append(b.places[name], place)
+	}
 	if required {
 		b.required = append(b.required, name)
 	}
@@ -143,7 +164,7 @@ func (b *builder) leaveOut(name string, required bool, why error) error {
 	if required {
 		return fmt.Errorf("it needs %s, but %w", name, why)
 	}
-	b.LeftOut = append(b.LeftOut, fmt.Sprintf("%s, because %v", name, why))
+	b.Notes = append(b.Notes, fmt.Sprintf("is imported without %s, because %v", name, why))
 	return nil
 }
 
@@ -155,7 +176,7 @@ func (b *builder) addParameters(own, ofPath openapi3.Parameters) error {
 			return errors.New("one of its parameters is empty, or refers to itself")
 		}
 		p := ref.Value
-		if seen[p.In+" "+p.Name] || p.In == rest.InHeader && b.isSetByNode(p.Name) {
+		if seen[p.In+" "+p.Name] || p.In == rest.InHeader && b.isSetByNode(p.Name) || p.In == rest.InQuery && slices.Contains(b.queryKeys, p.Name) {
 			continue
 		}
 		seen[p.In+" "+p.Name] = true
@@ -177,9 +198,10 @@ func (b *builder) addParameters(own, ofPath openapi3.Parameters) error {
 func (b *builder) isSetByNode(header string) bool {
 	is := func(name string) bool { return strings.EqualFold(name, header) }
 	if is("Authorization") {
-		b.Headers = append(b.Headers, "Authorization")
+		b.Credentials = append(b.Credentials, Credential{"Authorization", "Bearer "})
 	}
-	return is("Accept") || is("Content-Type") || is(rest.IdempotencyKey) || slices.ContainsFunc(b.Headers, is)
+	return is("Accept") || is("Content-Type") || is(rest.IdempotencyKey) ||
+		slices.ContainsFunc(b.Credentials, func(c Credential) bool { return is(c.Header) })
 }
 
 func (b *builder) addParameter(p *openapi3.Parameter) error {
@@ -188,6 +210,9 @@ func (b *builder) addParameter(p *openapi3.Parameter) error {
 		return fmt.Errorf("%s: %w", p.Name, err)
 	}
 	required := p.Required || p.In == inPath
+	if fields, needed := fieldsOf(schema); len(fields) > 0 && isExploded(p) {
+		return b.addExploded(fields, needed, required)
+	}
 	style, err := styleOf(p, typesOf(schema))
 	if err != nil {
 		return b.leaveOut(p.Name, required, err)
@@ -198,10 +223,28 @@ func (b *builder) addParameter(p *openapi3.Parameter) error {
 	if style != "" {
 		b.Style[p.Name] = style
 	}
+	if p.In == rest.InHeader {
+		b.Notes = append(b.Notes, "lets the agent set the header "+p.Name+"; if that is a key or has a fixed value, move it to the server's headers")
+	}
 	if p.Description != "" {
 		schema["description"] = shorten.FitBytes(p.Description, maxDescription)
 	}
 	return b.add(p.Name, p.In, schema, required)
+}
+
+// isExploded reports whether the fields of an object would each be a name in the query, as those of Spring's Pageable are.
+func isExploded(p *openapi3.Parameter) bool {
+	how, err := p.SerializationMethod()
+	return err == nil && p.In == rest.InQuery && how.Style == openapi3.SerializationForm && how.Explode
+}
+
+func (b *builder) addExploded(fields object, needed []string, required bool) error {
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if err := b.add(name, rest.InQuery, fields[name].(object), required && slices.Contains(needed, name)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // styleOf returns how a parameter is spelled, or why it cannot be.

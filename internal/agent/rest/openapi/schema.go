@@ -17,37 +17,34 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
-const (
-	maxSchemas     = 10_000 // within one operation, once each reference is replaced
-	maxDescription = 1 << 10
-)
+const maxDescription = 1 << 10
 
 var (
 	errLoop     = errors.New("its schema refers to itself, and a tool's arguments must be written out")
-	errTooLarge = fmt.Errorf("its arguments have more than %d schemas, or are nested more than %d levels deep", maxSchemas, rest.MaxDepth)
+	errTooLarge = fmt.Errorf("its arguments have more than %d KiB once each reference is replaced, or are nested more than %d levels deep", rest.MaxSchema>>10, rest.MaxDepth)
 )
 
 // inliner writes OpenAPI's schemas as JSON Schemas without references. Where it drops a keyword, the result accepts more,
 // never less: the API has the last word.
 type inliner struct {
 	within []*openapi3.Schema
-	count  int
+	size   int // of the keywords so far, as JSON
 }
 
 func (in *inliner) inline(ref *openapi3.SchemaRef) (object, error) {
-	in.count++
 	switch {
 	case ref == nil:
 		return object{}, nil
 	case ref.Value == nil || slices.Contains(in.within, ref.Value):
 		return nil, errLoop
-	case in.count > maxSchemas || len(in.within) > rest.MaxDepth:
+	case in.size > rest.MaxSchema || len(in.within) > rest.MaxDepth:
 		return nil, errTooLarge
 	}
 	s := ref.Value
 	in.within = append(in.within, s)
 	defer func() { in.within = in.within[:len(in.within)-1] }()
-	out := keywordsOf(s)
+	out, size := keywordsOf(s)
+	in.size += size
 	if err := in.addProperties(out, s); err != nil {
 		return nil, err
 	}
@@ -96,6 +93,7 @@ func (in *inliner) addProperties(out object, s *openapi3.Schema) error {
 			return err
 		}
 		properties[name] = inlined
+		in.size += len(name)
 	}
 	if len(properties) > 0 {
 		out["properties"] = properties
@@ -115,8 +113,8 @@ func (in *inliner) addProperties(out object, s *openapi3.Schema) error {
 	return nil
 }
 
-// keywordsOf returns those that have no schemas in them.
-func keywordsOf(s *openapi3.Schema) object {
+// keywordsOf returns those that have no schemas in them, and their size as JSON.
+func keywordsOf(s *openapi3.Schema) (_ object, size int) {
 	plain := openapi3.Schema{
 		Type: s.Type, Format: s.Format, Description: shorten.FitBytes(s.Description, maxDescription), Enum: s.Enum, Const: s.Const, Default: s.Default,
 		Min: s.Min, Max: s.Max, ExclusiveMin: s.ExclusiveMin, ExclusiveMax: s.ExclusiveMax, MultipleOf: s.MultipleOf,
@@ -145,7 +143,7 @@ func keywordsOf(s *openapi3.Schema) object {
 			delete(out, bound)
 		}
 	}
-	return out
+	return out, len(encoded)
 }
 
 // inDecimal spells the numbers in a value without an exponent, as the company file needs them. It reports false if one is

@@ -1,0 +1,162 @@
+package documents_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+
+	"github.com/seat-tenure/tenure/internal/estate/documents"
+	"github.com/seat-tenure/tenure/internal/estate/records"
+)
+
+func TestNamesBecomePaths(t *testing.T) {
+	for name, want := range map[string]string{
+		"Rückgabe und Umtausch.md":       "help/Ruckgabe-und-Umtausch.md",
+		"Ru\u0308ckgabe und Umtausch.md": "help/Ruckgabe-und-Umtausch.md",
+		"Größen & Maße/FAQ (v1.2).PDF":   "help/Grossen-Masse/FAQ-v1.2.PDF",
+		"退货.md":                          "help/28ea9851.md",
+	} {
+		if got := documents.PagePath("help/", name); got != want {
+			t.Errorf("%s became %s, want %s", name, got, want)
+		}
+	}
+	for _, stem := range []string{"FAQ ", strings.Repeat("long/", 40)} {
+		if a := documents.PagePath("help/", stem+"я.md"); a == documents.PagePath("help/", stem+"ю.md") {
+			t.Errorf("two names became %s", a)
+		}
+	}
+}
+
+func TestTextAsEditorsSaveIt(t *testing.T) {
+	const text = "# Größe\n\nA3 kostet 12 €.\n"
+	utf16, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
+	d := newDesk(t, "bom.md", "\ufeff"+strings.ReplaceAll(text, "\n", "\r\n"), "utf16.TXT", utf16, "ansi.txt", "# Gr\xf6\xdfe\r\rA3 kostet 12 \x80.\r",
+		"latin.htm", "<meta charset=iso-8859-15><h1>Gr\xf6\xdfe</h1><p>A3 kostet 12 \xa4.")
+	d.sync(gently, "created ansi.txt, created bom.md, created latin.htm, created utf16.TXT")
+	for path, got := range d.texts() {
+		if got != text {
+			t.Errorf("%s has %q", path, got)
+		}
+	}
+}
+
+func TestHTML(t *testing.T) {
+	for page, want := range map[string]string{
+		`<title>Pay</title><style>p{}</style><nav>Home</nav><p>A &amp; B &lt; 5<script>x()</script><img src="data:,x">`: "# Pay\n\nA & B < 5\n",
+		`<title>Shop</title><header>Shop</header><main><h1>Pay</h1><p hidden>By <a href="/card">card</a></main>`:        "# Pay\n\nBy [card](/card)\n",
+		`<table><tr><td>Zone 1<td>5 EUR</table>`:                       "| Zone 1 | 5 EUR |",
+		`<table><tr><td>Zone 1<td>5 EUR<tr><td><ul><li>a</ul></table>`: "Zone 1 5 EUR",
+		strings.Repeat("<blockquote>", 20) + "a":                       "nested more than",
+		strings.Repeat("<div>", 1000):                                  "cannot be read as HTML",
+		strings.Repeat("<br>", 200_001):                                "more than 200000 tags",
+		`<table><tr><td colspan=99999 rowspan=99999>a</table>`:         "more than 200000 cells",
+	} {
+		got, err := documents.HTMLText([]byte(page))
+		if whole := strings.HasSuffix(want, "\n"); whole && got != want || !strings.Contains(fmt.Sprint(got, err), want) {
+			t.Errorf("%.80s: got %q and %v, want %q", page, got, err, want)
+		}
+	}
+}
+
+func TestLongDocumentsAreSplitAtTheirHeadings(t *testing.T) {
+	text := "---\ntitle: Terms\n---\nTerms\n=====\n\n## Returns\n\n```\n## no heading\n```\n\n" + strings.ReplaceAll(sections("When?", "When?"), "## ", "### ") +
+		"## Long\n\n" + strings.Repeat("A sentence. ", 1000)
+	pages, err := documents.Split("t.md", text)
+	var got []string
+	for _, p := range pages {
+		got = append(got, fmt.Sprintf("%s: %.36s", p.Path, strings.Join(strings.Fields(p.Text), " ")))
+	}
+	const want = "t.md: --- title: Terms ---\n" +
+		"t.md/returns: # Terms ## Returns ``` ## no heading\n" +
+		"t.md/when: # Terms ## Returns ### When? About W\n" +
+		"t.md/when-2: # Terms ## Returns ### When? About W\n" +
+		"t.md/long: # Terms ## Long A sentence. A senten\n" +
+		"t.md/long-part-2: # Terms ## Long A sentence. A senten"
+	if err != nil || strings.Join(got, "\n") != want {
+		t.Errorf("got %v and\n%s", err, strings.Join(got, "\n"))
+	}
+	if _, err := documents.Split("t.md", strings.Repeat("# a\nb\n", 3000)); err == nil {
+		t.Error("3,000 sections were taken")
+	}
+}
+
+// Every page can be stored, under a path of its own, and no word of the body is lost.
+func FuzzSplit(f *testing.F) {
+	f.Add("a b", "# A\n", "## B\n", "\n\n")
+	f.Add("退货/..", "A\n---\n", "#\n", "ü")
+	f.Fuzz(func(t *testing.T, name, first, second, filler string) {
+		filler = strings.Repeat(filler, documents.MaxPage/(len(filler)+1)+1)
+		text := first + "\n\nonce\n\n" + filler + second + "\n\ntwice\n\n" + filler + first
+		if !utf8.ValidString(text) || strings.Contains(name, "\x00") {
+			return
+		}
+		pages, err := documents.Split(documents.PagePath(strings.Repeat("p", documents.MaxPrefix-1)+"/", name+".markdown"), text)
+		if err != nil {
+			return
+		}
+		seen, all := map[string]bool{}, ""
+		for _, p := range pages {
+			if records.ValidatePath(p.Path) != nil || records.ValidateText("text", (*records.LongText)(&p.Text)) != nil || seen[p.Path] {
+				t.Errorf("the page %q has %d bytes", p.Path, len(p.Text))
+			}
+			seen[p.Path], all = true, all+p.Text
+		}
+		if !strings.Contains(all, "once") || !strings.Contains(all, "twice") {
+			t.Error("a word is lost")
+		}
+	})
+}
+
+func FuzzHTML(f *testing.F) {
+	f.Add([]byte("<table><tr><th colspan=2>a<tr><td><ul><li>b<td rowspan=2>c</table>"))
+	f.Fuzz(func(t *testing.T, page []byte) {
+		if text, _ := documents.HTMLText(page); !utf8.ValidString(text) {
+			t.Errorf("got %q", text)
+		}
+	})
+}
+
+// pdf returns a document with a page for each list of operators. Readers rebuild the table of offsets that it lacks.
+func pdf(pages ...string) string {
+	kids, objects := "", ""
+	for i, page := range pages {
+		kids += fmt.Sprint(3+2*i, " 0 R ")
+		objects += fmt.Sprintf("%d 0 obj <</Type/Page/Parent 2 0 R/MediaBox[0 0 595 842]/Contents %d 0 R"+
+			"/Resources<</Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica/Encoding/WinAnsiEncoding>>>>>>>> endobj\n"+
+			"%[2]d 0 obj <</Length %d>> stream\n%s\nendstream endobj\n", 3+2*i, 4+2*i, len(page), page)
+	}
+	return fmt.Sprintf("%%PDF-1.4\n1 0 obj <</Type/Catalog/Pages 2 0 R>> endobj\n2 0 obj <</Type/Pages/Kids[%s]/Count %d>> endobj\n%strailer <</Root 1 0 R>>\n", kids, len(pages), objects)
+}
+
+const (
+	pdfPage = "BT /F 20 Tf 72 760 Td (R\\374ckgabe) Tj /F 11 Tf 0 -30 Td (You can return a print) Tj 0 -13 Td (within 30 days.) Tj 0 -30 Td (It is free.) Tj ET"
+	pdfText = "# Rückgabe\n\nYou can return a print\nwithin 30 days.\n\nIt is free.\n"
+	pdfScan = "0 0 100 100 re f"
+)
+
+func TestPDFs(t *testing.T) {
+	documents.InterpretFor(t, time.Hour)
+	d := newDesk(t, "a.pdf", pdf(pdfPage), "b.pdf", pdf(pdfPage, pdfScan), "cut.pdf", pdf(pdfPage)[:40], "scan.pdf", pdf(pdfScan), "text.pdf", "words")
+	d.sync(gently, "created a.pdf, skipped b.pdf, created b.pdf, failed cut.pdf, skipped scan.pdf, failed text.pdf")
+	if got := d.texts()["help/a.pdf"]; got != pdfText || !strings.Contains(d.read[1].Skipped, "no text on 1 page") || !strings.Contains(d.read[3].Skipped, "OCR") {
+		t.Errorf("got %q, and %+v", got, d.read[1:])
+	}
+	d.write("a.pdf", pdf(pdfPage)+"% exported again", "b.pdf", pdf(pdfScan))
+	d.sync(pruning, "updated a.pdf, skipped b.pdf, failed cut.pdf, skipped scan.pdf, failed text.pdf")
+}
+
+func TestAPDFThatTakesTheInterpreterLongIsReadAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it compiles PDFium")
+	}
+	documents.InterpretFor(t, time.Nanosecond)
+	d := newDesk(t, "a.pdf", pdf(pdfPage))
+	d.sync(gently, "created a.pdf")
+	if got := d.texts()["help/a.pdf"]; got != pdfText {
+		t.Errorf("got %q", got)
+	}
+}

@@ -1,0 +1,56 @@
+package records_test
+
+import (
+	"testing"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+func TestWhoChangesDocuments(t *testing.T) {
+	own := records.Record{Kind: events.EstatePage, ID: "help/a", Version: 2}
+	synced := own
+	synced.Origin = records.Origin{To: "help/", Document: "a"}
+	put := records.Request{Method: records.Put, Text: new(records.LongText("text")), Version: 2}
+	for name, c := range map[string]struct {
+		r    records.Record
+		q    records.Request
+		by   string
+		want refusal.Code
+	}{
+		"a person edits":             {synced, put, "person:ada", ""},
+		"a seat edits":               {synced, put, "seat:other", refusal.ReadOnly},
+		"a seat adds":                {records.Record{}, records.Request{Method: records.Put}, "seat:other", refusal.ReadOnly},
+		"a sync deletes":             {synced, records.Request{Method: records.Delete, Synced: true, Version: 2}, "person:ada", ""},
+		"a sync deletes an edit":     {synced, records.Request{Method: records.Delete, Synced: true, Version: 1}, "person:ada", refusal.StaleVersion},
+		"a sync deletes an own page": {own, records.Request{Method: records.Delete, Synced: true, Version: 2}, "person:ada", refusal.BadArguments},
+	} {
+		c.q.Kind, c.q.ID, c.q.By, c.q.Op = events.EstatePage, "help/a", c.by, records.OpID(name)
+		next, _, err := records.Decide(c.r, c.q, records.Situation{Reader: "support", MaxSize: 1 << 20})
+		if c.want == "" && err != nil || c.want != "" && !refusal.Is(err, c.want) || !next.Deleted && next.Origin != c.r.Origin {
+			t.Errorf("%s: got %v and the origin %v, want %q", name, err, next.Origin, c.want)
+		}
+	}
+}
+
+func TestASyncWritesOnlyUnderItsPrefix(t *testing.T) {
+	for to, valid := range map[string]bool{"help/": true, "help": false, "other/": false, "": false} {
+		q := records.Request{
+			Method: records.Put, Kind: events.EstatePage, ID: "help/a", Text: new(records.LongText("")), Op: records.OpID(), Synced: true, Origin: records.Origin{To: to, Document: "a"},
+		}
+		if err := q.Validate(); (err == nil) != valid {
+			t.Errorf("%q: got %v", to, err)
+		}
+	}
+}
+
+func FuzzPrefix(f *testing.F) {
+	f.Add("./help/**")
+	f.Fuzz(func(t *testing.T, text string) {
+		prefix, err := records.ParsePrefix(text)
+		if err == nil && records.Under([]string{prefix}, "\x00/"+prefix) {
+			t.Errorf("%q covers what is not below it", text)
+		}
+	})
+}
