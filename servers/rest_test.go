@@ -29,7 +29,7 @@ const apiToken = "the token/ü"
 // api is a seat with a REST server, whose operations get, post, delete and find take what is to happen as an argument.
 type api struct {
 	*bench
-	*httptest.Server
+	shop   *httptest.Server
 	giveUp atomic.Pointer[context.CancelFunc] // ends a slow call
 
 	mu   sync.Mutex
@@ -39,10 +39,10 @@ type api struct {
 func newAPI(t *testing.T, change func(*api, *servers.Spec)) *api {
 	t.Helper()
 	a := &api{}
-	a.Server = httptest.NewServer(a)
-	t.Cleanup(a.Server.Close)
+	a.shop = httptest.NewServer(a)
+	t.Cleanup(a.shop.Close)
 	spec := servers.Spec{
-		Name: "shop", URL: a.URL + "/api", Headers: map[string]string{"X-Token": apiToken}, Hide: secret.Hide(apiToken), Reads: []string{"find"}, Result: 1000, Timeout: time.Minute,
+		Name: "shop", URL: a.shop.URL + "/api", Headers: map[string]string{"X-Token": apiToken}, Hide: secret.Hide(apiToken), Reads: []string{"find"}, Result: 1000, Timeout: time.Minute,
 	}
 	for name, method := range map[string]string{"get": "GET", "post": "POST", "delete": "DELETE", "find": "POST"} {
 		spec.Operations = append(spec.Operations, rest.Operation{Name: name, Method: method, Path: "/{do}", Args: []byte(`{"properties":{"do":{}}}`)})
@@ -91,7 +91,7 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/plain")
 		io.WriteString(w, "BMW 320d")
 	case "away":
-		http.Redirect(w, r, strings.Replace(a.URL, "127.0.0.1", "localhost", 1)+"/api/200", http.StatusFound)
+		http.Redirect(w, r, strings.Replace(a.shop.URL, "127.0.0.1", "localhost", 1)+"/api/200", http.StatusFound)
 	case "token":
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprintf(w, `{"access_token":"access-token-%d","expires_in":3600}`, tokens)
@@ -193,7 +193,7 @@ func TestAnAPIThatIsDownOrSlow(t *testing.T) {
 	if got := slow.do(ctx, "post", "slow"); !strings.HasPrefix(got, "unknown") {
 		t.Errorf("a call that was given up: %s", got)
 	}
-	down := newAPI(t, func(a *api, _ *servers.Spec) { a.Server.Close() })
+	down := newAPI(t, func(a *api, _ *servers.Spec) { a.shop.Close() })
 	if got := down.do(t.Context(), "post", "200"); !strings.HasPrefix(got, "refused") || !strings.Contains(got, "was not reached") {
 		t.Errorf("a call without a connection: %s", got)
 	}
@@ -233,7 +233,7 @@ func TestOnlyOperationsThatMayChangeSomethingAreOutside(t *testing.T) {
 func TestARejectedTokenIsRenewedForTheNextCall(t *testing.T) {
 	t.Parallel()
 	a := newAPI(t, func(a *api, s *servers.Spec) {
-		s.OAuth = &servers.ClientCredentials{TokenURL: a.URL + "/token", ClientID: "id", ClientSecret: "client-secret"}
+		s.OAuth = &servers.ClientCredentials{TokenURL: a.shop.URL + "/token", ClientID: "id", ClientSecret: "client-secret"}
 	})
 	rejected, next := a.do(t.Context(), "post", "401"), a.do(t.Context(), "get", "echo")
 	if seen := a.requests(); !strings.HasPrefix(rejected, "failed") || !strings.Contains(next, `"Bearer [secret]"`) || len(seen) != 4 || seen[2] != "POST token" {

@@ -16,6 +16,7 @@ servers:
     url: https://shop.example/api
     headers: {Authorization: "Bearer ${secret:shop}"}
     timeout: 20s # after a crash during a call, its conversation waits this long, or the fleet's lease TTL if that is longer
+    result: 20KB # what the model reads of an answer, at most
     operations: # from: tenure company import-openapi openapi.yaml --server shop
       get_order:
         method: GET

@@ -15,8 +15,8 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/agent/openapi"
 	"github.com/seat-tenure/tenure/internal/agent/rest"
-	"github.com/seat-tenure/tenure/internal/agent/rest/openapi"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -47,7 +47,7 @@ and nothing is fetched.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&im.server, "server", "", "the server's name, with which the names of its tools begin")
-	flags.StringSliceVar(&im.wanted, "operations", nil, "the operations, each by its operationId or as 'GET /orders/{id}'")
+	flags.StringSliceVar(&im.wanted, "operations", nil, "the operations, each by its operationId or as 'GET /orders/{id}'; add =NAME to name its tool")
 	flags.StringVar(&im.url, "url", "", "the API's address, instead of the first in the document")
 	flags.BoolVar(&im.list, "list", false, "list the document's operations instead")
 	flags.BoolVar(&im.followFiles, "follow-files", false, "follow references to other files in the document's folder")
@@ -123,6 +123,7 @@ func (im *importing) chosen() (chosen []openapi.Entry, err error) {
 		known = append(known, e.String())
 	}
 	for _, name := range im.wanted {
+		name, renamed, _ := strings.Cut(name, "=")
 		name = strings.Join(strings.Fields(name), " ")
 		method, path, _ := strings.Cut(name, " ")
 		found := slices.DeleteFunc(slices.Clone(im.entries), func(e openapi.Entry) bool {
@@ -137,6 +138,7 @@ func (im *importing) chosen() (chosen []openapi.Entry, err error) {
 		case len(found) == 0:
 			return nil, fmt.Errorf("the document has no operation %q; --list shows all", name)
 		case !slices.Contains(chosen, found[0]):
+			found[0].ID = cmp.Or(strings.TrimSpace(renamed), found[0].ID)
 			chosen = append(chosen, found[0])
 		}
 	}

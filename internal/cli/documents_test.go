@@ -100,6 +100,7 @@ paths:
 		{"", 2, "^$", "--server"},
 		{"--server s", 0, `url: "https://s.example/v1"\n +operations:\n +getA:\n +method: GET\n +path: /a\n$`, "upload cannot be a tool: its body is image/png(?s:.*)another has the name getA(?s:.*)give --url"},
 		{"--server s --operations getA", 1, "^$", "names 2 operations"},
+		{"--server s --operations elsewhere=far", 0, "\n +far:\n", "^$"},
 		{"--server s --operations uplod", 1, "^$", "did you mean upload"},
 		{"--server s --operations elsewhere,upload", 1, "^$", "upload cannot be a tool"},
 		{"--server s --operations elsewhere --url ftp://s", 1, "^$", "is not a server's address"},

@@ -32,7 +32,7 @@ var otherQueries = []string{
 	"memory draft k --like s", "memory forget s r --reason r", "memory ls", "memory pin s k --reason r", "memory restore s k --reason r",
 	"memory skills s", "memory teach s --skill k --like t --reason r",
 	"node cordon n --reason r", "node drain n --no-wait --reason r", "node drain n --dry-run", "node uncordon n --reason r",
-	"page put p", "page sync ../../examples/shop/help --to p --delete", "page rm p --reason r", "provider check nobody", "retention reanchor --from n --reason r", "retention reanchor --from-log --reason r",
+	"page put p", "page sync . --to p --delete", "page rm p --reason r", "provider check nobody", "retention reanchor --from n --reason r", "retention reanchor --from-log --reason r",
 	"saga ls --seat s", "schedule run s k", "seat fence s --reason r", "seat move s --to n --reason r", "seat pause s --reason r",
 	"seat release s --reason r", "seat resume s", "seat stop s --drop-mail", "seat stop s --conversation c", "seat who s --at 1",
 	"send s --id m --wait", "send s --from p --reply-to callback:c --wait --follow", "server ls", "server remove n --reason r",

@@ -21,7 +21,7 @@ var samples = []string{
 	`servers: {s: {url: "http://a", headers: {a: b}, oauth: {token_url: "http://a", client_id: a, client_secret: "${secret:a}", scopes: [a]}}}`,
 	`{callbacks: {c: {url: "http://a", secret: s}}, roles: [{handle: a, runner: {echo: {}}}],
 	  hooks: {h: {to: a, verify: github, secret: s, when: {event: [a]}, unless: {event: [b]}, conversation: c, post_to: "callback:c"}}}`,
-	`servers: {s: {url: "http://a", operations: {o: {method: POST, path: /a, description: d, args: {}, content_type: application/json, except_paths: [/b]}}}}`,
+	`servers: {s: {url: "http://a", operations: {o: {method: POST, path: /a, description: d, args: {properties: {a: {}}}, in: {a: [query]}, style: {a: comma}, content_type: application/json, except_paths: [/b]}}}}`,
 	`{estate: {}, roles: [{handle: a, runner: {exec: [a]}, documents: [help/]}]}`,
 	`integrations: {i: {exec: [a], every: 1m, secrets: {a: b}, env: {A: b}}}`,
 	`{estate: {max_size: 1GB}, retention: {versions: 1h, turns: 1h, turns_size: 1GB, files_size: 1GB}}`,
@@ -78,7 +78,9 @@ func (p place) below() (all []place) {
 			if child.schema == nil {
 				child.path, child.schema = p.path+".*", p.schema.AdditionalProperties
 			}
-			all = append(append(all, child), child.below()...)
+			if child.schema != nil { // else the value is free, as an operation's args is
+				all = append(append(all, child), child.below()...)
+			}
 		}
 	case []any:
 		list := p.schema

@@ -11,6 +11,7 @@ import (
 	"github.com/JohannesKaufmann/html-to-markdown/v2/converter"
 	"github.com/JohannesKaufmann/html-to-markdown/v2/plugin/base"
 	"github.com/JohannesKaufmann/html-to-markdown/v2/plugin/commonmark"
+	"github.com/JohannesKaufmann/html-to-markdown/v2/plugin/strikethrough"
 	"github.com/JohannesKaufmann/html-to-markdown/v2/plugin/table"
 	"golang.org/x/net/html"
 
@@ -53,11 +54,8 @@ func htmlText(data []byte) (string, error) {
 	if err := checkSize(page); err != nil {
 		return "", err
 	}
-	// The converter runs the cells of a table together if it cannot lay that out, as when a cell has a list.
-	for _, cell := range dom.FindAllNodes(page, named("td", "th")) {
-		cell.AppendChild(&html.Node{Type: html.TextNode, Data: " "})
-	}
-	markdown, err := converter.NewConverter(converter.WithPlugins(base.NewBasePlugin(), commonmark.NewCommonmarkPlugin(), table.NewTablePlugin(
+	separate(page)
+	markdown, err := converter.NewConverter(converter.WithPlugins(base.NewBasePlugin(), commonmark.NewCommonmarkPlugin(), strikethrough.NewStrikethroughPlugin(), table.NewTablePlugin(
 		table.WithHeaderPromotion(true), table.WithNewlineBehavior(table.NewlineBehaviorPreserve), table.WithCellPaddingBehavior(table.CellPaddingBehaviorMinimal),
 	))).ConvertNode(page)
 	text := entities.Replace(string(markdown))
@@ -75,6 +73,21 @@ var (
 	// entities undoes what the converter escapes for a browser. Models and the console read a page as it stands.
 	entities = strings.NewReplacer("&lt;", "<", "&gt;", ">")
 )
+
+// separate keeps apart what the converter would run together: a question and its answer, a number and its footnote, and the
+// cells of a table that it cannot lay out, as when a cell has a list.
+func separate(page *html.Node) {
+	for _, n := range dom.FindAllNodes(page, named("summary", "dt", "dd", "sup", "td", "th")) {
+		switch n.Data {
+		case "sup":
+			n.InsertBefore(&html.Node{Type: html.TextNode, Data: "^"}, n.FirstChild)
+		case "td", "th":
+			n.AppendChild(&html.Node{Type: html.TextNode, Data: " "})
+		default:
+			n.Data = "p"
+		}
+	}
+}
 
 // checkSize refuses a page that would take the converter long.
 func checkSize(page *html.Node) error {

@@ -34,8 +34,7 @@ func pagePath(prefix, name string) string {
 	return fit(prefix+strings.Join(segments, "/"), maxDocumentPath-len(extension)) + extension
 }
 
-// sectionName returns the last segment of a section's path. It does not count the sections, so that a new one renames
-// none but those with the same heading.
+// sectionName returns the last segment of a section's path. It has no number, which a new section would shift.
 func sectionName(title string) string {
 	return fit(strings.ToLower(slug(norm.NFC.String(title))), maxSectionName)
 }

@@ -101,6 +101,8 @@ func (p *pdfReader) read(ctx context.Context, runtime wazero.RuntimeConfig, data
 	switch {
 	case errors.Is(err, pdferrors.ErrPassword):
 		return pdfText{}, errors.New("it needs a password; save a copy without one")
+	case errors.Is(err, pdferrors.ErrFormat):
+		return pdfText{}, errors.New("it is damaged; export it again")
 	case errors.Is(err, errTooMuchText), errors.Is(err, errTooManyPages):
 		return pdfText{}, err
 	case err != nil:
@@ -145,7 +147,7 @@ func linesOfPage(instance pdfium.Pdfium, page requests.Page, room *int) (lines [
 		return nil, err
 	}
 	chars := loaded.TextPage
-	defer instance.FPDFText_ClosePage(&requests.FPDFText_ClosePage{TextPage: chars}) //nolint:errcheck // it only frees memory
+	defer instance.FPDFText_ClosePage(&requests.FPDFText_ClosePage{TextPage: chars})
 	count, err := instance.FPDFText_CountChars(&requests.FPDFText_CountChars{TextPage: chars})
 	if err != nil || count.Count <= 0 {
 		return nil, err

@@ -165,7 +165,7 @@ func planPage(d Document, p Page, stored Stored, o Options) Change {
 		c.Action = Unchanged
 	case same || o.Force: // with the same text, the write only says where the page comes from
 	case !stored.made(old):
-		c.Action, c.Why = Skipped, "the page does not come from this folder; --force replaces it"
+		c.Action, c.Why = Skipped, "the page was written by hand, or synced to another prefix; --force replaces it"
 	case edited(old):
 		c.Action, c.Why = Skipped, "the page was edited since the last sync; once the document has that edit, --force replaces all edited pages"
 	}

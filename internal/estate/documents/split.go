@@ -73,6 +73,7 @@ type splitter struct {
 	path, text string
 	pages      []Page
 	taken      map[string]bool
+	titles     map[string]int // how many headings have each
 }
 
 // split returns a short document as one page at path. A long one is split at its highest headings, and each section that
@@ -81,8 +82,12 @@ func split(path, markdown string) ([]Page, error) {
 	if len(markdown) <= maxPage {
 		return []Page{{path, markdown}}, nil
 	}
-	s := splitter{path: path, text: markdown, taken: map[string]bool{}}
-	s.section(nil, 0, len(markdown), headingsOf(markdown))
+	s := splitter{path: path, text: markdown, taken: map[string]bool{}, titles: map[string]int{}}
+	headings := headingsOf(markdown)
+	for _, h := range headings {
+		s.titles[h.title]++
+	}
+	s.section(nil, 0, len(markdown), headings)
 	if len(s.pages) > maxPages {
 		return nil, fmt.Errorf("it would make more than %d pages; divide it into several documents", maxPages)
 	}
@@ -121,13 +126,13 @@ func (s *splitter) add(trail []heading, from, to int) {
 	if len(s.pages) > maxPages {
 		return
 	}
-	name, above, own := "", "", ""
+	above, own := "", ""
 	for _, h := range trail {
-		name, above, own = h.title, above+own, h.String()
+		above, own = above+own, h.String()
 	}
 	path, partOf := s.path, s.path+"/"
 	if len(trail) > 0 {
-		path = s.free(s.path + "/" + sectionName(name))
+		path = s.free(s.path + "/" + s.nameOf(trail[len(trail)-1], to))
 		partOf = path + "-"
 	}
 	for i, part := range shorten.Pieces(s.text[from:to], maxPage) {
@@ -137,6 +142,16 @@ func (s *splitter) add(trail []heading, from, to int) {
 			s.pages = append(s.pages, Page{s.free(fmt.Sprint(partOf, "part-", i+1)), above + own + part + "\n"})
 		}
 	}
+}
+
+// nameOf names a section that ends at to. Sections with the same heading are told apart by their first line, since a number
+// would pass to another section when one is inserted.
+func (s *splitter) nameOf(h heading, to int) string {
+	if s.titles[h.title] == 1 {
+		return sectionName(h.title)
+	}
+	first, _, _ := strings.Cut(strings.TrimSpace(s.text[h.end:to]), "\n")
+	return sectionName(h.title + " " + shorten.Bytes(first, maxTitle, ""))
 }
 
 // free returns the path, or the path with a number if a page has it already.

@@ -48,12 +48,13 @@ func TestHTML(t *testing.T) {
 	for page, want := range map[string]string{
 		`<title>Pay</title><style>p{}</style><nav>Home</nav><p>A &amp; B &lt; 5<script>x()</script><img src="data:,x">`: "# Pay\n\nA & B < 5\n",
 		`<title>Shop</title><header>Shop</header><main><h1>Pay</h1><p hidden>By <a href="/card">card</a></main>`:        "# Pay\n\nBy [card](/card)\n",
-		`<table><tr><td>Zone 1<td>5 EUR</table>`:                       "| Zone 1 | 5 EUR |",
-		`<table><tr><td>Zone 1<td>5 EUR<tr><td><ul><li>a</ul></table>`: "Zone 1 5 EUR",
-		strings.Repeat("<blockquote>", 20) + "a":                       "nested more than",
-		strings.Repeat("<div>", 1000):                                  "cannot be read as HTML",
-		strings.Repeat("<br>", 200_001):                                "more than 200000 tags",
-		`<table><tr><td colspan=99999 rowspan=99999>a</table>`:         "more than 200000 cells",
+		`<table><tr><td>Zone 1<td>5 EUR</table>`:                                  "| Zone 1 | 5 EUR |",
+		`<table><tr><td>Zone 1<td>5 EUR<tr><td><ul><li>a</ul></table>`:            "Zone 1 5 EUR",
+		`<details><summary>Price?</summary><del>12</del> 9<sup>1</sup></details>`: "Price?\n\n~~12~~ 9^1\n",
+		strings.Repeat("<blockquote>", 20) + "a":                                  "nested more than",
+		strings.Repeat("<div>", 1000):                                             "cannot be read as HTML",
+		strings.Repeat("<br>", 200_001):                                           "more than 200000 tags",
+		`<table><tr><td colspan=99999 rowspan=99999>a</table>`:                    "more than 200000 cells",
 	} {
 		got, err := documents.HTMLText([]byte(page))
 		if whole := strings.HasSuffix(want, "\n"); whole && got != want || !strings.Contains(fmt.Sprint(got, err), want) {
@@ -63,7 +64,9 @@ func TestHTML(t *testing.T) {
 }
 
 func TestLongDocumentsAreSplitAtTheirHeadings(t *testing.T) {
-	text := "---\ntitle: Terms\n---\nTerms\n=====\n\n## Returns\n\n```\n## no heading\n```\n\n" + strings.ReplaceAll(sections("When?", "When?"), "## ", "### ") +
+	filler := strings.Repeat("Words. ", 700) + "\n\n"
+	text := "---\ntitle: Terms\n---\nTerms\n=====\n\n## Returns\n\n```\n## no heading\n```\n\n" +
+		"### Q\n\nWhen?\n" + filler + "### Q\n\nHow?\n" + filler + "### Q\n\nHow?\n\n" +
 		"## Long\n\n" + strings.Repeat("A sentence. ", 1000)
 	pages, err := documents.Split("t.md", text)
 	var got []string
@@ -72,8 +75,9 @@ func TestLongDocumentsAreSplitAtTheirHeadings(t *testing.T) {
 	}
 	const want = "t.md: --- title: Terms ---\n" +
 		"t.md/returns: # Terms ## Returns ``` ## no heading\n" +
-		"t.md/when: # Terms ## Returns ### When? About W\n" +
-		"t.md/when-2: # Terms ## Returns ### When? About W\n" +
+		"t.md/q-when: # Terms ## Returns ### Q When? Words\n" +
+		"t.md/q-how: # Terms ## Returns ### Q How? Words.\n" +
+		"t.md/q-how-2: # Terms ## Returns ### Q How?\n" +
 		"t.md/long: # Terms ## Long A sentence. A senten\n" +
 		"t.md/long-part-2: # Terms ## Long A sentence. A senten"
 	if err != nil || strings.Join(got, "\n") != want {

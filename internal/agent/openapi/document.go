@@ -73,7 +73,7 @@ func decode(data []byte) (object, error) {
 			return nil, fmt.Errorf("line %d is not JSON: %w", 1+bytes.Count(data[:syntax.Offset], []byte("\n")), err)
 		}
 		if yamlErr != nil {
-			return nil, fmt.Errorf("it is neither JSON nor YAML: %.300s", yamlErr)
+			return nil, fmt.Errorf("it is neither JSON nor YAML: %.300w", yamlErr)
 		}
 	}
 	root, ok := value.(object)

@@ -265,6 +265,8 @@ func styleOf(p *openapi3.Parameter, types []string) (string, error) {
 		return listStyle(how.Style, how.Explode, types), nil
 	case how.Style != openapi3.SerializationSimple:
 		return "", fmt.Errorf("its style is %.20s", how.Style)
+	case p.In == inPath && p.Extensions["x-multi-segment"] == true: // GitHub's mark
+		return rest.Slashes, nil
 	}
 	return "", nil
 }

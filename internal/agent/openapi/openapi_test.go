@@ -11,8 +11,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/agent/openapi"
 	"github.com/seat-tenure/tenure/internal/agent/rest"
-	"github.com/seat-tenure/tenure/internal/agent/rest/openapi"
 )
 
 const components = `components:
@@ -95,6 +95,7 @@ func TestOperationsAreImported(t *testing.T) {
 		{"/o", "get: {requestBody: {content: {application/x-www-form-urlencoded: {schema: {additionalProperties: false}}}}}", "{method:GET,path:/o}"},
 		{"/o", "get: {security: [{query: []}], parameters: [{name: key, in: query, required: true}]}", "{method:GET,path:/o} wants the key"},
 		{"/o", "get: {parameters: [{name: pageable, in: query, required: true, schema: {properties: {size: {}}}}]}", "args:{properties:{size:{}},type:object}"},
+		{"/p/{ref}", "get: {parameters: [{name: ref, in: path, x-multi-segment: true}]}", "style:{ref:slashes}"},
 		{"/o", `$ref: "#/paths/~1o~1export"`, "{method:GET,path:/o}"},
 	} {
 		if got := imported(t, document(c[0], c[1]), c[0], nil); strings.HasPrefix(got, "refused") || !strings.Contains(got, c[2]) {
