@@ -42,3 +42,5 @@ var (
 	Normalize    = normalize
 	OfferedNames = offeredNames
 )
+
+var NewRESTTransports = newRESTTransports

@@ -103,13 +103,16 @@ func notMade(status int) bool {
 	return mcpclient.Refuses(status) || status == http.StatusTemporaryRedirect || status == http.StatusPermanentRedirect
 }
 
-// restTransports have pools of their own. once opens a connection for each request and speaks only HTTP/1, and so never
+var restTransports = sync.OnceValues(func() (pooled, once *http.Transport) { return newRESTTransports(http.DefaultTransport) })
+
+// newRESTTransports returns transports like base, with pools of their own.
+// once opens a connection for each request and speaks only HTTP/1, and so never
 // sends a request twice. net/http does that if a reused connection dies under a request with an Idempotency-Key, and
 // after some errors of HTTP/2. A connection that is new can also not have been closed while it was idle, which would
 // leave the call's outcome unknown. The guard of package mcpclient would not do, since it needs a request with a body.
-var restTransports = sync.OnceValues(func() (pooled, once *http.Transport) {
+func newRESTTransports(base http.RoundTripper) (pooled, once *http.Transport) {
 	pooled = &http.Transport{Proxy: http.ProxyFromEnvironment}
-	if shared, ok := http.DefaultTransport.(*http.Transport); ok {
+	if shared, ok := base.(*http.Transport); ok {
 		pooled = shared.Clone()
 	}
 	once = &http.Transport{
@@ -123,7 +126,7 @@ var restTransports = sync.OnceValues(func() (pooled, once *http.Transport) {
 	}
 	pooled.MaxIdleConnsPerHost = pooled.MaxIdleConns
 	return pooled, once
-})
+}
 
 // exchange sends a request with the server's credentials. Unless it is safe, as GET and HEAD are, it is sent at most once.
 // The error is a fencedError or a *mcpclient.RefusedError only if it was not sent, which is certain while it has no connection.

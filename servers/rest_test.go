@@ -2,6 +2,7 @@ package servers_test
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -76,6 +77,8 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "echo":
 		w.Header().Set("Link", "</2>; rel=next")
 		fmt.Fprintf(w, `{"token":"%s","auth":%q}`, strings.NewReplacer("/", `\/`, "ü", `\u00fc`).Replace(r.Header.Get("X-Token")), r.Header.Get("Authorization"))
+	case "escaped":
+		io.WriteString(w, `"Gr\u00f6\u00dfe"`)
 	case "latin":
 		w.Header().Set("Content-Type", "text/plain; charset=iso-8859-1")
 		io.WriteString(w, "Gr\xf6\xdfe")
@@ -154,6 +157,7 @@ func TestRESTOutcomes(t *testing.T) {
 		{"get", "bmw", "made", "BMW 320d", 1},
 		{"get", "away", "failed", "302 Found", 1},
 		{"get", "echo", "made", `{{"token":"[secret]","auth":""}} {Link: </2>; rel=next}`, 1},
+		{"get", "escaped", "made", "Größe", 1},
 		{"get", "latin", "made", "Größe", 1},
 		{"get", "pdf", "made", "a file of the type application/pdf", 1},
 		{"get", "endless", "made", "too long. It begins with:\nwords words", 1},
@@ -186,8 +190,27 @@ func TestAWriteIsSentOnceToAServerThatHangsUp(t *testing.T) {
 	}
 }
 
-func TestAnAPIThatIsDownOrSlow(t *testing.T) {
+// Over HTTP/2, net/http repeats a request after some resets of its stream, even on a new connection.
+func TestAWriteDoesNotUseHTTP2(t *testing.T) {
 	t.Parallel()
+	server := httptest.NewUnstartedServer(http.NotFoundHandler())
+	server.EnableHTTP2 = true
+	server.TLS = &tls.Config{NextProtos: []string{"h2", "http/1.1"}}
+	server.StartTLS()
+	defer server.Close()
+	_, once := servers.NewRESTTransports(server.Client().Transport)
+	response, err := (&http.Client{Transport: once}).Post(server.URL, "", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if response.ProtoMajor != 1 {
+		t.Errorf("it went over %s", response.Proto)
+	}
+}
+
+// It is not parallel, since another test could get the port that it has closed.
+func TestAnAPIThatIsDownOrSlow(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	slow := newAPI(t, func(a *api, _ *servers.Spec) { a.giveUp.Store(&cancel) })
 	if got := slow.do(ctx, "post", "slow"); !strings.HasPrefix(got, "unknown") {

@@ -256,3 +256,5 @@ func Resumed(ctx context.Context, r Request, run string, reader steps.Reader, ra
 
 // RanBefore reports whether the cursor has an earlier attempt at the request's mail.
 func (r Request) RanBefore() bool { return r.ranBefore }
+
+var OpenDocuments = (*Worker).openDocuments

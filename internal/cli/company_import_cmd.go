@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -116,30 +117,52 @@ func readBeside(document, name string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, openapi.MaxDocument+1))
 }
 
-// chosen returns the operations that --operations names, or all.
-func (im *importing) chosen() (chosen []openapi.Entry, err error) {
+// namesTool matches an entry of --operations that names its tool. A path can have = too.
+var namesTool = regexp.MustCompile(`^(.*)=\s*([\w.-]+)\s*$`)
+
+// find returns the operation that an entry of --operations names.
+func (im *importing) find(wanted string) (openapi.Entry, error) {
+	renamed := ""
+	if parts := namesTool.FindStringSubmatch(wanted); parts != nil {
+		wanted, renamed = parts[1], parts[2]
+	}
+	name := strings.Join(strings.Fields(wanted), " ")
+	method, path, _ := strings.Cut(name, " ")
+	var found []openapi.Entry
 	var known []string
 	for _, e := range im.entries {
 		known = append(known, e.String())
+		if name == e.String() || name == e.Name(im.server) || strings.ToUpper(method) == e.Method && path == e.Path {
+			found = append(found, e)
+		}
 	}
-	for _, name := range im.wanted {
-		name, renamed, _ := strings.Cut(name, "=")
-		name = strings.Join(strings.Fields(name), " ")
-		method, path, _ := strings.Cut(name, " ")
-		found := slices.DeleteFunc(slices.Clone(im.entries), func(e openapi.Entry) bool {
-			return name != e.ID && name != e.Name(im.server) && (strings.ToUpper(method) != e.Method || path != e.Path)
-		})
-		switch near := strictyaml.Nearest(name, known, 1); {
-		case name == "":
-		case len(found) > 1:
-			return nil, fmt.Errorf("%q names %d operations; choose one as in '%s %s'", name, len(found), found[0].Method, plain.Text(found[0].Path))
-		case len(found) == 0 && len(near) == 1:
-			return nil, fmt.Errorf("the document has no operation %q; did you mean %s? --list shows all", name, plain.Text(near[0]))
-		case len(found) == 0:
-			return nil, fmt.Errorf("the document has no operation %q; --list shows all", name)
-		case !slices.Contains(chosen, found[0]):
-			found[0].ID = cmp.Or(strings.TrimSpace(renamed), found[0].ID)
-			chosen = append(chosen, found[0])
+	switch {
+	case renamed != "" && !rest.ValidName(im.server, renamed):
+		return openapi.Entry{}, fmt.Errorf("%q cannot name a tool; write 1 to %d letters, digits, '_' and '-'", renamed, rest.MaxName(im.server))
+	case len(found) > 1:
+		return openapi.Entry{}, fmt.Errorf("%q names %d operations; choose one as in '%s %s'", name, len(found), found[0].Method, plain.Text(found[0].Path))
+	case len(found) == 1:
+		found[0].ID = cmp.Or(renamed, found[0].ID)
+		return found[0], nil
+	}
+	if near := strictyaml.Nearest(name, known, 1); len(near) == 1 {
+		return openapi.Entry{}, fmt.Errorf("the document has no operation %q; did you mean %s? --list shows all", name, plain.Text(near[0]))
+	}
+	return openapi.Entry{}, fmt.Errorf("the document has no operation %q; --list shows all", name)
+}
+
+// chosen returns the operations that --operations names, or all.
+func (im *importing) chosen() (chosen []openapi.Entry, _ error) {
+	for _, wanted := range im.wanted {
+		if strings.TrimSpace(wanted) == "" { // after a last comma
+			continue
+		}
+		e, err := im.find(wanted)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(chosen, e) {
+			chosen = append(chosen, e)
 		}
 	}
 	if im.wanted == nil {
@@ -159,25 +182,27 @@ func (im *importing) block() ([]byte, error) {
 	}
 	imports, address := im.importAll(chosen)
 	var all []rest.Operation
-	var credential openapi.Credential
+	var credentials []openapi.Credential
 	for _, one := range imports {
 		switch {
 		case slices.ContainsFunc(all, func(o rest.Operation) bool { return o.Name == one.Name }):
-			im.say("%s %s cannot be a tool: another has the name %s; import it by itself, and rename it", one.Method, one.Path, one.Name)
+			im.say("%s %s cannot be a tool: another has the name %s; name it as in --operations '%[1]s %[2]s=NAME'", one.Method, one.Path, one.Name)
 		case one.URL != address:
 			im.say("%s cannot be a tool: it is at %s, and the others are at %s; import it as a server of its own", one.Name, one.URL, address)
 		default:
 			all = append(all, one.Operation)
-			credential = cmp.Or(credential, cmp.Or(one.Credentials...))
+			if credentials == nil {
+				credentials = one.Credentials
+			}
 		}
 	}
 	if len(all) == 0 || im.wanted != nil && len(all) < len(chosen) {
 		return nil, errors.New("nothing was written; choose other operations with --operations, or describe these by hand")
 	}
-	if credential.Header != "" {
+	for _, credential := range credentials {
 		im.say("the API wants credentials in the header %s: uncomment headers, and add the secret to the role's secrets", credential.Header)
 	}
-	block, err := openapi.Block(im.server, im.address(address), credential, all)
+	block, err := openapi.Block(im.server, im.address(address), credentials, all)
 	if err == nil { // what is printed can be applied
 		_, err = company.Parse("the block", append(slices.Clip(block), "company: {name: Import}\nroles: []\n"...))
 	}

@@ -87,7 +87,8 @@ servers: [{url: /v1}]
 paths:
   /a: {get: {operationId: getA}, put: {operationId: getA}, post: {operationId: upload, requestBody: {content: {image/png: {}}}}}
   /b: {get: {operationId: beside, parameters: [$ref: p.yaml]}, put: {operationId: above, parameters: [$ref: ../p.yaml]}}
-  /c: {get: {operationId: elsewhere, servers: [{url: "https://other.example"}]}}
+  /c: {get: {operationId: elsewhere, servers: [{url: "https://other.example"}], security: [{a: [], b: []}, {c: []}]}}
+components: {securitySchemes: {a: {type: http, scheme: basic}, b: {type: apiKey, in: header, name: B}, c: {type: apiKey, in: header, name: C}}}
 `)
 	writeFile(t, filepath.Join(filepath.Dir(file), "p.yaml"), "{name: p, in: query}")
 	writeFile(t, filepath.Join(filepath.Dir(file), "../p.yaml"), "{name: p, in: query}")
@@ -100,7 +101,8 @@ paths:
 		{"", 2, "^$", "--server"},
 		{"--server s", 0, `url: "https://s.example/v1"\n +operations:\n +getA:\n +method: GET\n +path: /a\n$`, "upload cannot be a tool: its body is image/png(?s:.*)another has the name getA(?s:.*)give --url"},
 		{"--server s --operations getA", 1, "^$", "names 2 operations"},
-		{"--server s --operations elsewhere=far", 0, "\n +far:\n", "^$"},
+		{"--server s --operations elsewhere=far", 0, `{Authorization: "Basic \${secret:s}", B: "\${secret:s-2}"}\n +operations:\n +far:\n`, "uncomment headers"},
+		{"--server s --operations elsewhere=a.b", 1, "^$", "cannot name a tool"},
 		{"--server s --operations uplod", 1, "^$", "did you mean upload"},
 		{"--server s --operations elsewhere,upload", 1, "^$", "upload cannot be a tool"},
 		{"--server s --operations elsewhere --url ftp://s", 1, "^$", "is not a server's address"},

@@ -117,7 +117,8 @@ func (s *syncing) stored(cmd *cobra.Command) (documents.Stored, error) {
 				Lag *int64
 			}
 		}](cmd.Context(), s.node, syncedPagesQuery, variables)
-		switch list := got.Paths; {
+		list := got.Paths
+		switch {
 		case err != nil:
 			return documents.Stored{}, err
 		case slices.ContainsFunc(list.Nodes(), func(p records.Path) bool { return p.Digest == nil }):
@@ -126,11 +127,11 @@ func (s *syncing) stored(cmd *cobra.Command) (documents.Stored, error) {
 			warn(cmd, "no copy of the estate is known to be current, so this sync may miss a change; run it again later")
 			warned = true
 		}
-		pages = append(pages, got.Paths.Nodes()...)
-		if !got.Paths.PageInfo.HasNextPage {
+		pages = append(pages, list.Nodes()...)
+		if !list.PageInfo.HasNextPage {
 			return documents.NewStored(s.prefix, pages), nil
 		}
-		variables["after"] = got.Paths.PageInfo.EndCursor
+		variables["after"] = list.PageInfo.EndCursor
 	}
 }
 

@@ -14,6 +14,9 @@ import (
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
+// fastAPIPython is read before TestMain clears the variables of the program.
+var fastAPIPython = os.Getenv("TENURE_FASTAPI")
+
 // caller makes the call in its mail, and replies with the result. After an approval it replies with its turn.
 const caller = `import json, sys
 turn = json.loads(input())
@@ -22,7 +25,7 @@ if "resume" not in turn:
     print(json.dumps({"type": "call", "id": "1", **data}), flush=True)
     result = json.loads(input())
     reply = result["value"]["content"][0]["text"] if result["ok"] else result["error"]
-print(json.dumps({"type": "done", "reply": reply}))
+print(json.dumps({"type": "done", "reply": reply}, ensure_ascii=False))
 `
 
 // restCaller is a node whose seat has the operations of an API in Python.
@@ -33,11 +36,10 @@ type restCaller struct {
 
 // servePython runs a program that prints its address first.
 func servePython(t *testing.T, args ...string) (url string) {
-	python := os.Getenv("TENURE_FASTAPI")
-	if python == "" {
+	if fastAPIPython == "" {
 		t.Skip("make interop ONLY=openapi runs it")
 	}
-	cmd := exec.CommandContext(t.Context(), python, args...)
+	cmd := exec.CommandContext(t.Context(), fastAPIPython, args...)
 	out, _ := cmd.StdoutPipe()
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -61,7 +63,7 @@ func shopToken(t *testing.T) (file string) {
 func startRESTCaller(t *testing.T, block, approve string) *restCaller {
 	document := fileOf(t, "company.yaml", strings.Replace(block, "# headers:", "headers:", 1)+fmt.Sprintf(`company: {name: Acme}
 roles: [{handle: clerk, servers: [shop], secrets: {shop: shop}, approve: [%s], runner: {exec: [%q, -c, %q]}}]
-`, approve, os.Getenv("TENURE_FASTAPI"), caller))
+`, approve, fastAPIPython, caller))
 	node := startFleetNode(t, "a", externalBroker(t), document, "--secrets-dir", filepath.Dir(shopToken(t)))
 	holderOf(t, map[string]*running{"a": node})
 	return &restCaller{running: node}
@@ -82,7 +84,7 @@ func (c *restCaller) call(tool, args, want string) {
 	}
 	var got string
 	fleettest.Eventually(c.t, fleetLimit, "the call has its result", func() bool {
-		got = strings.ReplaceAll(c.must(nil, append(send, "--follow")...), `\`, "")
+		got = strings.NewReplacer(`\u0026`, "&", `\`, "").Replace(c.must(nil, append(send, "--follow")...))
 		return !strings.Contains(got, "approval required")
 	})
 	if !strings.Contains(got, want) {
@@ -104,7 +106,7 @@ func TestInteropFastAPI(t *testing.T) {
 	}
 	const get, refund = "get_order_orders__order__get", "refund_orders__order__refunds_post"
 	c := startRESTCaller(t, block, "shop__"+refund)
-	c.call(get, `{"order":"Ü 1?#%2F","tag":["a&b","c"],"since":null}`, `{"order":"Ü 1?#%2F","tag":["a`)
+	c.call(get, `{"order":"Ü 1?#%2F","tag":["a&b","c"],"since":null}`, `{"order":"Ü 1?#%2F","tag":["a&b","c"]`)
 	c.call(get, `{"order":"none"}`, `404 Not Foundn{"detail":"no such order"}`)
 	c.call(get, `{"order":"export"}`, "another operation")
 	c.call(get, `{"order":1}`, "want string")

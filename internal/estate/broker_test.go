@@ -56,7 +56,7 @@ func start(tb testing.TB, store broker.Store, id, dir string, log *slog.Logger) 
 	check(tb, broker.CreateStreams(tb.Context(), store, level.Two))
 	shell := commands.New(broker.NewLog(store), store.Subjects(), events.Incarnation(id+":00000001"))
 	shell.Observe(events.CompanyApplied{Level: level.Two})
-	document := "company: {name: Acme}\nestate: {}\nroles:\n  - {handle: dev, runner: {echo: {}}}\n  - {handle: support, runner: {exec: [a]}, documents: [help/]}\n"
+	document := "company: {name: Acme}\nestate: {}\nroles:\n  - {handle: dev, runner: {echo: {}}}\n  - {handle: support, runner: {exec: [a]}, documents: [help/, skills/taken.md]}\n"
 	for i := range seats {
 		document += fmt.Sprintf("  - {handle: s%d, kind: human}\n", i)
 	}

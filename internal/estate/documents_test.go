@@ -1,6 +1,7 @@
 package estate_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -109,5 +111,27 @@ func TestPagesAreRankedByTitlesAndByWordsThatStandTogether(t *testing.T) {
 	x.Put(records.Record{Kind: events.EstatePage, ID: "b", Deleted: true})
 	if got := x.Pieces(); got != 3 {
 		t.Errorf("%d pieces are left of three short pages", got)
+	}
+}
+
+// sharedSkills are the memories of seats that all have the skills taken and vacant.
+type sharedSkills struct{}
+
+func (sharedSkills) Summaries(context.Context, map[events.Incarnation][]string, bool) (map[string]knowledge.Summary, map[events.Incarnation]error) {
+	all := knowledge.Summary{Skills: []string{"taken", "vacant"}}
+	return map[string]knowledge.Summary{"dev": all, "support": all, "s0": all}, nil
+}
+
+func (sharedSkills) Ask(context.Context, string, knowledge.Inquiry) (knowledge.Answer, error) {
+	return knowledge.Answer{Rows: []knowledge.Found{{Row: knowledge.Row{Event: events.SkillLearned{Name: "skill"}}}}}, nil
+}
+
+func TestASkillAmongTheDocumentsKeepsNoOtherFromBeingPromoted(t *testing.T) {
+	t.Parallel()
+	s := startWithDocuments(t)
+	check(t, s.Promote(t.Context(), sharedSkills{}, nil))
+	res, err := s.Do(t.Context(), records.Request{Method: records.ListPaths, Prefix: "skills/"})
+	if err != nil || len(res.Paths) != 1 || res.Paths[0].Path != "skills/vacant.md" {
+		t.Errorf("got %v and %v", res.Paths, err)
 	}
 }

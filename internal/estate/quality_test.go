@@ -23,7 +23,7 @@ type question struct {
 }
 
 // BenchmarkQuality reports how often a page of the right document is among the first three, beside SQLite's FTS5.
-// TENURE_DOCUMENT_SETS lists folders, each with a folder docs and a file questions.jsonl.
+// TENURE_DOCUMENT_SETS lists folders, each with a folder docs of Markdown files and a file questions.jsonl.
 func BenchmarkQuality(b *testing.B) {
 	sets := filepath.SplitList(os.Getenv("TENURE_DOCUMENT_SETS"))
 	if len(sets) == 0 {
@@ -35,7 +35,10 @@ func BenchmarkQuality(b *testing.B) {
 			var whole, pages [][2]string // a document's name, and a text
 			documentOf := map[string]string{}
 			for _, d := range documentsIn(b, dir) {
-				text, _ := os.ReadFile(filepath.Join(dir, "docs", d.Name))
+				text, err := os.ReadFile(filepath.Join(dir, "docs", d.Name))
+				if err != nil || d.Err != nil {
+					b.Fatal(d.Name, err, d.Err)
+				}
 				whole = append(whole, [2]string{d.Name, string(text)})
 				for _, p := range d.Pages {
 					index.Put(records.Record{Kind: events.EstatePage, ID: p.Path, Text: p.Text, Origin: records.Origin{Document: d.Name}})

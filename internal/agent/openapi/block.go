@@ -14,9 +14,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
-// Block returns the key servers of a company file, with one server. If the API wants credentials in a header, the block
+// Block returns the key servers of a company file, with one server. If the API wants credentials in headers, the block
 // has a comment that shows how: only the role that uses the server can say where the secret is.
-func Block(server, url string, credential Credential, operations []rest.Operation) ([]byte, error) {
+func Block(server, url string, credentials []Credential, operations []rest.Operation) ([]byte, error) {
 	named := mapping()
 	for _, o := range operations {
 		encoded, err := plainjson.Marshal(o)
@@ -30,8 +30,18 @@ func Block(server, url string, credential Credential, operations []rest.Operatio
 		named.Content = append(named.Content, text(o.Name), parsed.Content[0])
 	}
 	key := text("operations")
-	if httpguts.ValidHeaderFieldName(credential.Header) {
-		key.HeadComment = fmt.Sprintf("headers: {%s: %q}", credential.Header, credential.Scheme+"${secret:"+server+"}")
+	var headers []string
+	for _, c := range credentials {
+		secret := server
+		if len(headers) > 0 {
+			secret += fmt.Sprint("-", len(headers)+1)
+		}
+		if httpguts.ValidHeaderFieldName(c.Header) {
+			headers = append(headers, fmt.Sprintf("%s: %q", c.Header, c.Scheme+"${secret:"+secret+"}"))
+		}
+	}
+	if headers != nil {
+		key.HeadComment = "headers: {" + strings.Join(headers, ", ") + "}"
 	}
 	root := mapping(text("servers"), mapping(text(server), mapping(text("url"), text(url), key, named)))
 	restyle(root, 0)

@@ -27,7 +27,7 @@ const components = `components:
 `
 
 func document(path, operation string) string {
-	return fmt.Sprintf("openapi: 3.0\npaths:\n  %q: {%s}\n  /o/export: {get: {}}\n%s", path, operation, components)
+	return fmt.Sprintf("openapi: 3.0\npaths:\n  %q: {%s}\n  /o/export: {get: {}}\n  /p/{ref}/log: {get: {}}\n%s", path, operation, components)
 }
 
 func body(schema string) string {
@@ -62,7 +62,7 @@ func imported(t *testing.T, text, path string, files fstest.MapFS) string {
 
 func applied(t *testing.T, o rest.Operation) string {
 	t.Helper()
-	block, err := openapi.Block("s", "https://s.example", openapi.Credential{Header: "X-Key"}, []rest.Operation{o})
+	block, err := openapi.Block("s", "https://s.example", []openapi.Credential{{Header: "X-Key"}}, []rest.Operation{o})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,15 +87,15 @@ func TestOperationsAreImported(t *testing.T) {
 			"{properties:{a:{anyOf:[{type:string},{type:integer}]},b:{}},required:[a],"},
 		{"/o/{eur}", "parameters: [{name: eur, in: path, schema: {type: integer}}], " + body(ref("Base")), "in:{eur:[body]},args:{properties:{eur:{allOf:[{type:[number,null]}],exclusiveMinimum:0,type:integer}}"},
 		{"/o", body("{type: array}"), "in:{body:[whole_body]},args:{properties:{body:{type:array}}"},
-		{"/o", body(`{properties: {a: {pattern: "^(?!x)", maximum: 9223372036854775807, minimum: 0.0000001, enum: [2024-01-01, "no", "1e3", "\x85"]}}}`), "a:{enum:[2024-01-01,no,1e3,\u0085],minimum:0.0000001}"},
+		{"/o", body(`{properties: {a: {pattern: "^(?!x)", maximum: 9223372036854775807, minimum: 0.0000001, enum: [2024-01-01, "no", "1e3", "\x85✅👍"]}}}`), "a:{enum:[2024-01-01,no,1e3,\u0085✅👍],minimum:0.0000001}"},
 		{"/o", "get: {parameters: [{name: a, in: query, explode: false, schema: {type: array}}, {name: b, in: query, style: deepObject, schema: {type: array}}]}", "style:{a:comma,b:brackets}"},
 		{"/o", "post: {parameters: [{name: a, in: query}, {name: b, in: header}, {name: Idempotency-Key, in: header, required: true}]}", "in:{a:[query],b:[header]},args:{properties:{a:{},b:{}},"},
 		{"/o", "get: {security: [{key: []}], parameters: [{name: x-key, in: header}, {name: s, in: cookie}]}", "{method:GET,path:/o} is imported without s, because it is in a cookie"},
 		{"/o", "post: {requestBody: {content: {text/xml: {}, application/x-www-form-urlencoded: {schema: {properties: {a: {}}}}}}}", "content_type:application/x-www-form-urlencoded,args:{properties:{a:{}}"},
 		{"/o", "get: {requestBody: {content: {application/x-www-form-urlencoded: {schema: {additionalProperties: false}}}}}", "{method:GET,path:/o}"},
-		{"/o", "get: {security: [{query: []}], parameters: [{name: key, in: query, required: true}]}", "{method:GET,path:/o} wants the key"},
+		{"/o", "get: {security: [{query: []}], parameters: [{name: key, in: query, required: true}]}", "{method:GET,path:/o} takes the key"},
 		{"/o", "get: {parameters: [{name: pageable, in: query, required: true, schema: {properties: {size: {}}}}]}", "args:{properties:{size:{}},type:object}"},
-		{"/p/{ref}", "get: {parameters: [{name: ref, in: path, x-multi-segment: true}]}", "style:{ref:slashes}"},
+		{"/p/{ref}", "get: {parameters: [{name: ref, in: path, x-multi-segment: true}]}", "style:{ref:slashes},except_paths:[/p/{ref}/log],"},
 		{"/o", `$ref: "#/paths/~1o~1export"`, "{method:GET,path:/o}"},
 	} {
 		if got := imported(t, document(c[0], c[1]), c[0], nil); strings.HasPrefix(got, "refused") || !strings.Contains(got, c[2]) {

@@ -24,7 +24,7 @@ type Import struct {
 	rest.Operation
 	URL   string   // of its server, as the document has it; it may be relative, or ""
 	Notes []string // what a person should know, each as the end of a sentence about the operation
-	// Credentials are the ways in which the API takes them.
+	// Credentials are the headers that a call needs, by the first of the API's ways to sign in.
 	Credentials []Credential
 }
 
@@ -71,7 +71,7 @@ func (d *Document) Import(server string, e Entry, all []Entry) (Import, error) {
 		return Import{}, err
 	}
 	for _, other := range all {
-		if (rest.Operation{Method: other.Method}).Answers(e.Method) && rest.Shadows(other.Path, e.Path) && rest.ValidPath(other.Path) {
+		if (rest.Operation{Method: other.Method}).Answers(e.Method) && b.CanSpell(other.Path) && rest.ValidPath(other.Path) {
 			b.ExceptPaths = append(b.ExceptPaths, other.Path)
 		}
 	}
@@ -105,26 +105,27 @@ func urlOf(doc *openapi3.T, item *openapi3.PathItem, op *openapi3.Operation) str
 func (b *builder) addCredentials(root object, wanted openapi3.SecurityRequirements) {
 	components, _ := root["components"].(object)
 	schemes, _ := components["securitySchemes"].(object)
-	for _, requirement := range wanted {
+	for _, requirement := range wanted { // any one will do, with all of its schemes
 		for _, key := range slices.Sorted(maps.Keys(requirement)) {
 			scheme, _ := schemes[key].(object)
 			name, _ := scheme["name"].(string)
 			switch {
 			case strings.EqualFold(fmt.Sprint(scheme["scheme"]), "basic"):
-				b.Credentials = append(b.Credentials, Credential{"Authorization", "Basic "})
+				b.keys = append(b.keys, Credential{"Authorization", "Basic "})
 			case scheme["type"] != "apiKey":
-				b.Credentials = append(b.Credentials, Credential{"Authorization", "Bearer "})
+				b.keys = append(b.keys, Credential{"Authorization", "Bearer "})
 			case scheme["in"] == rest.InHeader:
-				b.Credentials = append(b.Credentials, Credential{Header: name})
+				b.keys = append(b.keys, Credential{Header: name})
 			case scheme["in"] == openapi3.ParameterInCookie:
-				b.Credentials = append(b.Credentials, Credential{"Cookie", name + "="})
+				b.keys = append(b.keys, Credential{"Cookie", name + "="})
 			default:
 				b.queryKeys = append(b.queryKeys, name)
+				b.Notes = append(b.Notes, "takes the key "+name+" in its query, but secrets are sent only in headers")
 			}
 		}
-	}
-	if len(b.queryKeys) > 0 && len(b.Credentials) == 0 {
-		b.Notes = append(b.Notes, "wants the key "+b.queryKeys[0]+" in its query, and secrets are sent only in headers")
+		if len(b.Credentials) == 0 {
+			b.Credentials = slices.Clone(b.keys)
+		}
 	}
 }
 
@@ -137,7 +138,8 @@ type builder struct {
 	properties object
 	required   []string
 	places     map[string][]string
-	queryKeys  []string // credentials in the query
+	keys       []Credential // of all security schemes that the operation names
+	queryKeys  []string     // credentials in the query
 }
 
 // add adds a place for an argument. One name has one value in all its places, so that a rule or a binding that has seen
@@ -197,11 +199,11 @@ func (b *builder) addParameters(own, ofPath openapi3.Parameters) error {
 // isSetByNode reports whether a header is none of the agent's business. It notes one that has credentials.
 func (b *builder) isSetByNode(header string) bool {
 	is := func(name string) bool { return strings.EqualFold(name, header) }
-	if is("Authorization") {
+	if is("Authorization") && !slices.ContainsFunc(b.keys, func(c Credential) bool { return is(c.Header) }) {
 		b.Credentials = append(b.Credentials, Credential{"Authorization", "Bearer "})
 	}
-	return is("Accept") || is("Content-Type") || is(rest.IdempotencyKey) ||
-		slices.ContainsFunc(b.Credentials, func(c Credential) bool { return is(c.Header) })
+	return is("Authorization") || is("Accept") || is("Content-Type") || is(rest.IdempotencyKey) ||
+		slices.ContainsFunc(b.keys, func(c Credential) bool { return is(c.Header) })
 }
 
 func (b *builder) addParameter(p *openapi3.Parameter) error {
@@ -251,8 +253,10 @@ func (b *builder) addExploded(fields object, needed []string, required bool) err
 func styleOf(p *openapi3.Parameter, types []string) (string, error) {
 	how, err := p.SerializationMethod()
 	switch {
-	case err != nil || p.In == openapi3.ParameterInCookie:
-		return "", fmt.Errorf("it is in a %.20s", p.In)
+	case err != nil:
+		return "", fmt.Errorf("it has in: %.20q, which is not path, query or header", p.In)
+	case p.In == openapi3.ParameterInCookie:
+		return "", errors.New("it is in a cookie")
 	case rest.Reserved(p.In, p.Name):
 		return "", fmt.Errorf("an agent may not set that in the %s", p.In)
 	case p.Content != nil:

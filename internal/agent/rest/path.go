@@ -5,6 +5,7 @@ import (
 	"net/url"
 	gopath "path"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -83,7 +84,7 @@ func (e *Endpoint) expand(args map[string]any, others []string) (string, error) 
 	deeper := len(segments(decoded)) > len(segments(e.Path)) // with the style slashes
 	bare := strings.TrimSuffix(decoded, gopath.Ext(decoded)) // Rails takes an extension for the format of the answer
 	for _, other := range others {
-		if (deeper || Shadows(other, e.Path)) && (matches(other, decoded) || matches(other, bare)) {
+		if (deeper || shadows(other, e.Path)) && (matches(other, decoded) || matches(other, bare)) {
 			return "", fmt.Errorf("the arguments make the path %q, which is another operation", decoded)
 		}
 	}
@@ -108,9 +109,24 @@ var notInPaths = regexp.MustCompile(`[^\w.~!$&'()*+,;=:@%/-]`)
 // escape leaves only letters, digits and -._~ as they are. url.PathEscape would leave the colon of /jobs/7:cancel.
 func escape(value string) string { return strings.ReplaceAll(url.QueryEscape(value), "+", "%20") }
 
-// Shadows reports whether the path other could take some requests for path, but not all. So /users/logout shadows
+// CanSpell reports whether the operation's arguments might make a path that a router takes for another.
+func (o Operation) CanSpell(other string) bool {
+	ours, theirs := segments(o.Path), segments(other)
+	for i, our := range ours {
+		hasSlashes := slices.ContainsFunc(PathArguments(our), func(name string) bool { return o.Style[name] == Slashes })
+		if hasSlashes && len(theirs) > len(ours) {
+			return true
+		}
+		if i == len(theirs) || !placeholder.MatchString(our+theirs[i]) && !strings.EqualFold(our, theirs[i]) {
+			return false
+		}
+	}
+	return shadows(other, o.Path)
+}
+
+// shadows reports whether the path other could take some requests for path, but not all. So /users/logout shadows
 // /users/{name}, and not the other way round: routers prefer the more exact one.
-func Shadows(other, path string) bool {
+func shadows(other, path string) bool {
 	theirs, ours := segments(other), segments(path)
 	if len(theirs) != len(ours) {
 		return false

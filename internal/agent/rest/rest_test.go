@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -125,7 +127,6 @@ func TestOperationsAreRefused(t *testing.T) {
 		`GET /o "args":{"properties":{"a":{"type":"text"}}}`:                                  "args",
 		`GET /o "args":{"type":"object","required":["a"]}`:                                    "args",
 		`GET /o "args":{"type":"object","allOf":[{"$ref":"#"}]}`:                              "args",
-		`GET /o "args":{"type":"object","$schema":"file:///schema.json"}`:                     "args",
 		`POST /o "args":{"properties":{"_method":{}}}`:                                        "args",
 		`GET /o "args":{"properties":{"Host":{}}},"in":{"Host":["header"]}`:                   "args",
 		`GET /o "args":{"properties":{"X_HTTP_Method":{}}},"in":{"X_HTTP_Method":["header"]}`: "args",
@@ -170,4 +171,14 @@ func FuzzCompile(f *testing.F) {
 			t.Errorf("%s went to %s", path, r.URL)
 		}
 	})
+}
+
+func TestASchemaReadsNoFile(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "meta.json")
+	if err := os.WriteFile(file, []byte(`{}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := rest.Compile(operation(t, `GET /o "args":{"type":"object","$schema":"file://`+file+`"}`)); err == nil {
+		t.Error("the file was read")
+	}
 }

@@ -320,7 +320,7 @@ var thirdParty = []thirdPartyRule{
 	{"golang.org/x/net/html", []string{"internal/channel/email", "internal/estate/documents"}, nil, "only e-mail and documents come as HTML"},
 	{"golang.org/x/text", []string{"internal/support/charsets", "internal/estate/documents", "internal/work/conversation", "internal/support/visible", "internal/channel/email", "internal/work/attach", "recall"}, []string{"internal/agent/openapi"}, "a search treats equivalent Unicode spellings as equal"},
 	{"github.com/blevesearch/", []string{"recall"}, nil, "word breaking and stems are for searching texts, and nothing else reads them"},
-	{"github.com/modelcontextprotocol/", []string{"internal/api/mcpapi", "gateway", "servers", "cmd", "internal/cli"}, []string{"turn", "sim", "internal/channel/email", "internal/model/realmodel"}, "gateway/ speaks MCP with agents, and servers/ with servers; the demo company in cmd/ has one"},
+	{"github.com/modelcontextprotocol/", []string{"internal/api/mcpapi", "gateway", "servers", "cmd", "internal/cli"}, []string{"turn", "internal/model/realmodel"}, "gateway/ speaks MCP with agents, and servers/ with servers; the demo company in cmd/ has one"},
 	{"golang.org/x/oauth2", []string{"internal/support/oauth", "internal/api/signin"}, nil, "a node's own tokens are cached and masked in one place; the sign-in takes those of people"},
 	{"github.com/yuin/goldmark", []string{"internal/channel/email", "internal/estate/documents"}, nil, "e-mail is sent as HTML, and documents are split at their headings"},
 	{"go.opentelemetry.io/", []string{"internal/support/tracing"}, []string{"turn", "process", "internal/cli"}, "what a span records is decided in one place"},

@@ -161,7 +161,8 @@ func (f *Folder) read(ctx context.Context, d *Document, stored []records.Path) e
 	}
 	text, blank, err := textOf(ctx, &f.pdfs, d.Name, data)
 	const ocr = "; if it is a scan, run it through OCR, such as ocrmypdf"
-	switch empty := strings.TrimSpace(text) == ""; {
+	empty := strings.TrimSpace(text) == ""
+	switch {
 	case err != nil:
 		return err
 	case empty && formatOf(d.Name) == pdfFormat: // it says something, so its old pages are not obsolete

@@ -116,7 +116,7 @@ func Plan(all []Document, stored Stored, o Options) []Change {
 		}
 		for _, p := range stored.byDocument[name] {
 			if !wanted[p.Path] {
-				deletions = append(deletions, planObsolete(p, there, o))
+				deletions = append(deletions, planObsolete(p, d, there, o))
 			}
 		}
 	}
@@ -143,8 +143,9 @@ func planPages(d Document, stored Stored, o Options) (changes []Change) {
 	for _, p := range d.Pages {
 		changes = append(changes, planPage(d, p, stored, o))
 	}
-	if len(changes) > 0 && formatOf(d.Name) == pdfFormat && !slices.ContainsFunc(changes, func(c Change) bool { return c.Action != Unchanged }) &&
-		stored.made(stored.byPath[changes[0].Path]) {
+	stamped := slices.ContainsFunc(stored.byDocument[d.key()], func(p records.Path) bool { return p.Origin.Stamp == d.Stamp })
+	unchanged := len(changes) > 0 && !slices.ContainsFunc(changes, func(c Change) bool { return c.Action != Unchanged })
+	if formatOf(d.Name) == pdfFormat && unchanged && !stamped && stored.made(stored.byPath[changes[0].Path]) {
 		changes[0].Action = Updated
 	}
 	return changes
@@ -161,7 +162,7 @@ func planPage(d Document, p Page, stored Stored, o Options) Change {
 	switch {
 	case same && stored.made(old) && !edited(old) && old.Origin.Document == d.key():
 		c.Action = Unchanged
-	case same && old.Origin != nil && !stored.made(old): // the syncs of a folder and of its subfolder would take it from each other
+	case same && old.Origin != nil && !stored.made(old) && !o.Force: // the syncs of a folder and of its subfolder would take it from each other
 		c.Action = Unchanged
 	case same || o.Force: // with the same text, the write only says where the page comes from
 	case !stored.made(old):
@@ -172,13 +173,14 @@ func planPage(d Document, p Page, stored Stored, o Options) Change {
 	return c
 }
 
-// planObsolete plans for a page that no document makes any more.
-func planObsolete(p records.Path, hasDocument bool, o Options) Change {
+// planObsolete plans for a page that no document makes any more. d is the document that made it, if that is there.
+func planObsolete(p records.Path, d Document, hasDocument bool, o Options) Change {
+	hasEdit := func(wanted Page) bool { return events.Digest(wanted.Text) == *p.Digest } // the edit has renamed the section
 	c := Change{Action: Skipped, Path: p.Path, Document: p.Origin.Document, Version: p.Version}
 	switch {
 	case !hasDocument && !o.Delete:
 		c.Why = "its document is missing; --delete deletes the page"
-	case edited(p) && !o.Force:
+	case edited(p) && !o.Force && !slices.ContainsFunc(d.Pages, hasEdit):
 		c.Why = "the page is obsolete, but was edited since the last sync; --force deletes it"
 	default:
 		c.Action = Deleted

@@ -184,12 +184,22 @@ func TestSectionsStayWhileTheirReplacementIsSkipped(t *testing.T) {
 	d.sync(forced, "updated a.md, deleted a.md/a, deleted a.md/b")
 }
 
+func TestAnEditThatRenamesASectionIsNotKeptTwice(t *testing.T) {
+	d := newDesk(t, "a.md", sections("A", "B"))
+	d.sync(gently, "created a.md/a, created a.md/b")
+	d.edit("help/a.md/b", strings.Replace(d.texts()["help/a.md/b"], "## B", "## C", 1))
+	d.write("a.md", strings.Replace(sections("A", "B"), "## B", "## C", 1))
+	d.sync(gently, "created a.md/c, deleted a.md/b")
+}
+
 func TestSyncsToNestedPrefixesLeaveEachOtherAlone(t *testing.T) {
 	d := newDesk(t, "de/a.md", "A")
 	d.carryOut("help/de/", d.plan("de", "help/de/", gently))
 	d.sync(gently, "")
 	d.must(os.Remove(filepath.Join(d.dir, "de/a.md")))
 	d.sync(pruning, "")
+	d.write("de/a.md", "A")
+	d.sync(forced, "updated de/a.md")
 }
 
 // However often syncs were cut short, one whole sync leaves what a first one would have, and the next does nothing.

@@ -151,6 +151,12 @@ func TestPDFs(t *testing.T) {
 	}
 	d.write("a.pdf", pdf(pdfPage)+"% exported again", "b.pdf", pdf(pdfScan))
 	d.sync(pruning, "updated a.pdf, skipped b.pdf, failed cut.pdf, skipped scan.pdf, failed text.pdf")
+
+	// An edited section that the document has lost keeps it from ever being current.
+	obsolete := records.Origin{To: "help/", Document: "a.pdf"}
+	d.do(records.Request{Method: records.Put, ID: "help/a.pdf/old", Text: new(records.LongText("old")), Synced: true, Origin: obsolete})
+	d.edit("help/a.pdf/old", "edited")
+	d.sync(gently, "skipped b.pdf, failed cut.pdf, skipped scan.pdf, failed text.pdf, skipped a.pdf/old")
 }
 
 func TestAPDFThatTakesTheInterpreterLongIsReadAgain(t *testing.T) {

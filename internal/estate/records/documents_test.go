@@ -1,6 +1,8 @@
 package records_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
@@ -49,8 +51,22 @@ func FuzzPrefix(f *testing.F) {
 	f.Add("./help/**")
 	f.Fuzz(func(t *testing.T, text string) {
 		prefix, err := records.ParsePrefix(text)
-		if err == nil && records.Under([]string{prefix}, "\x00/"+prefix) {
+		if err == nil && records.Under([]string{prefix}, strings.TrimSuffix(prefix, "/")+"x/a") {
 			t.Errorf("%q covers what is not below it", text)
 		}
 	})
+}
+
+func TestAListStaysWithinItsPrefixes(t *testing.T) {
+	c := records.NewCatalog()
+	for i, path := range []string{"faq", "faq/a", "help", "help/a", "helpdesk/a"} {
+		c.Put(records.Record{Kind: events.EstatePage, ID: path, Version: 1}, uint64(i))
+	}
+	var got []string
+	for _, p := range c.ListPaths(records.Request{Method: records.ListPaths, Within: []string{"faq/", "help"}}).Paths {
+		got = append(got, p.Path)
+	}
+	if !slices.Equal(got, []string{"faq/a", "help", "help/a"}) {
+		t.Errorf("got %q", got)
+	}
 }

@@ -119,7 +119,7 @@ test('tasks are listed by state and owner, and pages are found and read', async 
 test('a page is corrected from the step that used it, and no other edit is lost unseen', async () => {
   fleet.tenure('page', 'sync', path('../../../examples/shop/help'), '--to', 'help/')
   send('stock', { text: 'Do you take PayPal?' }, '--id', 'paypal', '--conversation', 'paypal', '--wait')
-  await go(page, 'seat?handle=stock')
+  await go(page, 'conversations?handle=stock&conversation=paypal')
   await page.getByText(/^Steps/).first().click()
   await page.getByRole('link', { name: 'help/payment.html' }).click()
   await page.getByRole('button', { name: 'Edit' }).click()
@@ -142,6 +142,7 @@ test('a page is corrected from the step that used it, and no other edit is lost 
 
   await page.getByRole('button', { name: 'Edit' }).click()
   fleet.tenure('page', 'rm', 'help/payment.html', '--reason', 'obsolete')
+  assert.equal(await page.getByLabel('Your text').inputValue(), 'Only gold.')
   await page.getByRole('button', { name: 'Discard' }).click()
 })
 
