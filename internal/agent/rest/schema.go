@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -131,14 +130,18 @@ func decodeObject(raw []byte) (map[string]any, error) {
 	return object, checkSize(object, 1)
 }
 
-// ordinaryNumber matches those that are cheap to compute with exactly.
-var ordinaryNumber = regexp.MustCompile(`^[-\d.]{1,400}([eE][-+]?\d{1,3})?$`)
+// isOrdinary reports whether a number is cheap to compute with exactly.
+func isOrdinary(n json.Number) bool {
+	const maxDigits, maxExponent = 400, 3
+	digits, exponent, _ := strings.Cut(strings.ToLower(n.String()), "e")
+	return len(digits) <= maxDigits && len(strings.TrimLeft(exponent, "+-")) <= maxExponent
+}
 
 func checkSize(value any, depth int) error {
 	var inner []any
 	switch v := value.(type) {
 	case json.Number:
-		if !ordinaryNumber.MatchString(v.String()) {
+		if !isOrdinary(v) {
 			return fmt.Errorf("the number %.40s is out of range", v)
 		}
 		return nil
