@@ -121,8 +121,9 @@ test-race sim-race interop-race: export GORACE := atexit_sleep_ms=50
 test-race sim-race interop-race: export GOGC := 200
 
 # What `make ci` leaves out of test-race, to stay within its time on a slow machine. The simulator's tests need ten minutes
-# with the detector: CI runs sim-race instead, and `make interop` all of them. The other packages start no goroutine.
-CI_RACE_EXCEPT := sim|archtest|aggregates|audit|company|knowledge|learning|placement|projections|recall|sagas
+# with the detector: CI runs sim-race instead, and `make interop` all of them. Compiling PDFium, in documents, needs a minute.
+# The other packages start no goroutine.
+CI_RACE_EXCEPT := sim|documents|archtest|aggregates|audit|company|knowledge|learning|placement|projections|recall|sagas
 
 .PHONY: test-race
 test-race: ## every package at its default depth, with the race detector (gcc); NO_CONFINE as for test

@@ -26,7 +26,10 @@ const (
 	MaxDocument = 32 << 20 // bytes
 	maxNesting  = 128      // levels of lists and objects
 	maxReferred = 2000     // components that one operation refers to
+	maxYAMLKeys = 20_000   // of one map, and fewer if several are large
 )
+
+var errManyKeys = fmt.Errorf("it has a map of over %d keys, or several large ones, which is too slow to read as YAML; convert it to JSON", maxYAMLKeys)
 
 type object = map[string]any
 
@@ -71,6 +74,9 @@ func decode(data []byte) (object, error) {
 		value, yamlErr = decodeYAML(data)
 		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok && yamlErr != nil && bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")) {
 			return nil, fmt.Errorf("line %d is not JSON: %w", 1+bytes.Count(data[:syntax.Offset], []byte("\n")), err)
+		}
+		if errors.Is(yamlErr, errManyKeys) {
+			return nil, yamlErr
 		}
 		if yamlErr != nil {
 			return nil, fmt.Errorf("it is neither JSON nor YAML: %.300w", yamlErr)
@@ -117,16 +123,23 @@ func decodeYAML(data []byte) (value any, _ error) {
 	if err := yaml.Unmarshal(data, &root); err != nil {
 		return nil, err
 	}
+	pairs := 0 // of keys, which the decoder compares to find one that is there twice
 	var retag func(n *yaml.Node, isKey bool)
 	retag = func(n *yaml.Node, isKey bool) {
 		if n.Kind == yaml.ScalarNode && (isKey && n.Value != "<<" || n.ShortTag() == "!!timestamp") {
 			n.Tag = "!!str"
+		}
+		if keys := len(n.Content) / 2; n.Kind == yaml.MappingNode {
+			pairs += keys * keys
 		}
 		for i, inner := range n.Content {
 			retag(inner, n.Kind == yaml.MappingNode && i%2 == 0)
 		}
 	}
 	retag(&root, false)
+	if pairs > maxYAMLKeys*maxYAMLKeys {
+		return nil, errManyKeys
+	}
 	err := root.Decode(&value)
 	return value, err
 }

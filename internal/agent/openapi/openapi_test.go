@@ -166,7 +166,12 @@ func TestDocumentsAreRefused(t *testing.T) {
 	for i := range 30 {
 		aliases += fmt.Sprintf("a%d: &a%[1]d [*a%d, *a%[2]d]\n", i+1, i)
 	}
+	var wide strings.Builder
+	for i := range 21_000 {
+		fmt.Fprintf(&wide, "k%d: 1\n", i)
+	}
 	for text, want := range map[string]string{
+		wide.String():        "convert it to JSON",
 		"":                   "no OpenAPI document",
 		"<html></html>":      "no OpenAPI document",
 		"swagger: '2.0'":     "convert it",

@@ -55,9 +55,11 @@ func htmlText(data []byte) (string, error) {
 		return "", err
 	}
 	separate(page)
-	markdown, err := converter.NewConverter(converter.WithPlugins(base.NewBasePlugin(), commonmark.NewCommonmarkPlugin(), strikethrough.NewStrikethroughPlugin(), table.NewTablePlugin(
-		table.WithHeaderPromotion(true), table.WithNewlineBehavior(table.NewlineBehaviorPreserve), table.WithCellPaddingBehavior(table.CellPaddingBehaviorMinimal),
-	))).ConvertNode(page)
+	// Escapes would put backslashes into what a model reads, and finding them takes quadratic time.
+	markdown, err := converter.NewConverter(converter.WithEscapeMode(converter.EscapeModeDisabled), converter.WithPlugins(
+		base.NewBasePlugin(), commonmark.NewCommonmarkPlugin(), strikethrough.NewStrikethroughPlugin(), table.NewTablePlugin(
+			table.WithHeaderPromotion(true), table.WithNewlineBehavior(table.NewlineBehaviorPreserve), table.WithCellPaddingBehavior(table.CellPaddingBehaviorMinimal),
+		))).ConvertNode(page)
 	text := entities.Replace(string(markdown))
 	if err != nil || strings.TrimSpace(text) == "" {
 		return "", err
