@@ -215,7 +215,7 @@ interop-web: web-test
 
 .PHONY: interop-race
 interop-race:
-	@CGO_ENABLED=1 tools/race '-toolexec=nice -race $(RACE)' ./sim
+	@CGO_ENABLED=1 tools/race '-toolexec=nice -race $(RACE)' ./sim ./internal/estate/documents
 
 # It compiles every dependency again, in a module cache of its own.
 .PHONY: interop-install

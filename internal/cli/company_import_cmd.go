@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -117,38 +116,43 @@ func readBeside(document, name string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, openapi.MaxDocument+1))
 }
 
-// namesTool matches an entry of --operations that names its tool. A path can have = too.
-var namesTool = regexp.MustCompile(`^(.*)=\s*([\w.-]+)\s*$`)
+// named returns the operations that go by a name.
+func (im *importing) named(name string) []openapi.Entry {
+	name = strings.Join(strings.Fields(name), " ")
+	method, path, _ := strings.Cut(name, " ")
+	return slices.DeleteFunc(slices.Clone(im.entries), func(e openapi.Entry) bool {
+		return name != e.ID && name != e.Name(im.server) && (strings.ToUpper(method) != e.Method || path != e.Path)
+	})
+}
 
 // find returns the operation that an entry of --operations names.
-func (im *importing) find(wanted string) (openapi.Entry, error) {
-	renamed := ""
-	if parts := namesTool.FindStringSubmatch(wanted); parts != nil {
-		wanted, renamed = parts[1], parts[2]
+func (im *importing) find(name string) (openapi.Entry, error) {
+	found, renamed := im.named(name), ""
+	if at := strings.LastIndex(name, "="); len(found) == 0 && at >= 0 { // a path can have = too
+		name, renamed = name[:at], strings.TrimSpace(name[at+1:])
+		found = im.named(name)
 	}
-	name := strings.Join(strings.Fields(wanted), " ")
-	method, path, _ := strings.Cut(name, " ")
-	var found []openapi.Entry
+	switch {
+	case len(found) == 0:
+		return openapi.Entry{}, im.unknown(name)
+	case len(found) > 1:
+		return openapi.Entry{}, fmt.Errorf("%q names %d operations; choose one as in '%s %s'", name, len(found), found[0].Method, plain.Text(found[0].Path))
+	case renamed != "" && !rest.ValidName(im.server, renamed):
+		return openapi.Entry{}, fmt.Errorf("%q cannot name a tool; write 1 to %d letters, digits, '_' and '-'", renamed, rest.MaxName(im.server))
+	}
+	found[0].ID = cmp.Or(renamed, found[0].ID)
+	return found[0], nil
+}
+
+func (im *importing) unknown(name string) error {
 	var known []string
 	for _, e := range im.entries {
 		known = append(known, e.String())
-		if name == e.String() || name == e.Name(im.server) || strings.ToUpper(method) == e.Method && path == e.Path {
-			found = append(found, e)
-		}
-	}
-	switch {
-	case renamed != "" && !rest.ValidName(im.server, renamed):
-		return openapi.Entry{}, fmt.Errorf("%q cannot name a tool; write 1 to %d letters, digits, '_' and '-'", renamed, rest.MaxName(im.server))
-	case len(found) > 1:
-		return openapi.Entry{}, fmt.Errorf("%q names %d operations; choose one as in '%s %s'", name, len(found), found[0].Method, plain.Text(found[0].Path))
-	case len(found) == 1:
-		found[0].ID = cmp.Or(renamed, found[0].ID)
-		return found[0], nil
 	}
 	if near := strictyaml.Nearest(name, known, 1); len(near) == 1 {
-		return openapi.Entry{}, fmt.Errorf("the document has no operation %q; did you mean %s? --list shows all", name, plain.Text(near[0]))
+		return fmt.Errorf("the document has no operation %q; did you mean %s? --list shows all", name, plain.Text(near[0]))
 	}
-	return openapi.Entry{}, fmt.Errorf("the document has no operation %q; --list shows all", name)
+	return fmt.Errorf("the document has no operation %q; --list shows all", name)
 }
 
 // chosen returns the operations that --operations names, or all.

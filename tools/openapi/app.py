@@ -1,4 +1,4 @@
-"""A shop in FastAPI, whose generated document TestInteropFastAPI imports. It prints its address, and echoes what it has read."""
+"""A shop in FastAPI, for TestInteropFastAPI. It prints its address, and echoes what it has read."""
 
 import socket
 from datetime import date
@@ -42,14 +42,18 @@ def export() -> str:
 
 
 @app.get("/orders/{order}")
-def get_order(order: str, tag: Annotated[list[str] | None, Query()] = None, since: date | None = None) -> dict[str, object]:
+def get_order(
+    order: str, tag: Annotated[list[str] | None, Query()] = None, since: date | None = None
+) -> dict[str, object]:
     if order == "none":
         raise HTTPException(404, "no such order")
     return {"order": order, "tag": tag, "since": since, "refunds": len(refunds)}
 
 
 @app.post("/orders/{order}/refunds", status_code=201)
-def refund(order: str, body: Refund, idempotency_key: Annotated[str, Header()], notify: bool = False) -> dict[str, object]:
+def refund(
+    order: str, body: Refund, idempotency_key: Annotated[str, Header()], notify: bool = False
+) -> dict[str, object]:
     refunds.append(idempotency_key)
     return {"order": order, "notify": notify, **body.model_dump()}
 

@@ -3,6 +3,8 @@ package openapi
 import (
 	"bytes"
 	"fmt"
+	"maps"
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -30,19 +32,7 @@ func Block(server, url string, credentials []Credential, operations []rest.Opera
 		named.Content = append(named.Content, text(o.Name), parsed.Content[0])
 	}
 	key := text("operations")
-	var headers []string
-	for _, c := range credentials {
-		secret := server
-		if len(headers) > 0 {
-			secret += fmt.Sprint("-", len(headers)+1)
-		}
-		if httpguts.ValidHeaderFieldName(c.Header) {
-			headers = append(headers, fmt.Sprintf("%s: %q", c.Header, c.Scheme+"${secret:"+secret+"}"))
-		}
-	}
-	if headers != nil {
-		key.HeadComment = "headers: {" + strings.Join(headers, ", ") + "}"
-	}
+	key.HeadComment = headersFor(server, credentials)
 	root := mapping(text("servers"), mapping(text(server), mapping(text("url"), text(url), key, named)))
 	restyle(root, 0)
 	var b bytes.Buffer
@@ -55,6 +45,31 @@ func Block(server, url string, credentials []Credential, operations []rest.Opera
 	}
 	err = dumper.Close()
 	return b.Bytes(), err
+}
+
+// headersFor returns the key headers for some credentials, each with a secret of its own; "" for none.
+func headersFor(server string, credentials []Credential) string {
+	values := map[string]string{}
+	for i, c := range credentials {
+		name, secret := http.CanonicalHeaderKey(c.Header), server
+		if i > 0 {
+			secret += fmt.Sprint("-", i+1)
+		}
+		value := c.Scheme + "${secret:" + secret + "}"
+		if values[name] == "" && httpguts.ValidHeaderFieldName(name) {
+			values[name] = value
+		} else if name == "Cookie" {
+			values[name] += "; " + value
+		}
+	}
+	var headers []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		headers = append(headers, fmt.Sprintf("%s: %q", name, values[name]))
+	}
+	if headers == nil {
+		return ""
+	}
+	return "headers: {" + strings.Join(headers, ", ") + "}"
 }
 
 // unreadable matches the characters that JSON leaves as they are, and YAML refuses or takes for line breaks.

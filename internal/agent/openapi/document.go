@@ -26,10 +26,7 @@ const (
 	MaxDocument = 32 << 20 // bytes
 	maxNesting  = 128      // levels of lists and objects
 	maxReferred = 2000     // components that one operation refers to
-	maxYAMLKeys = 20_000   // of one map, and fewer if several are large
 )
-
-var errManyKeys = fmt.Errorf("it has a map of over %d keys, or several large ones, which is too slow to read as YAML; convert it to JSON", maxYAMLKeys)
 
 type object = map[string]any
 
@@ -47,7 +44,8 @@ func Parse(data []byte) (*Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch version := fmt.Sprint(root["openapi"]); {
+	version := fmt.Sprint(root["openapi"])
+	switch {
 	case root["swagger"] != nil:
 		return nil, errors.New("it is a document of Swagger 2.0; convert it to OpenAPI 3, for example with swagger2openapi")
 	case root["openapi"] == nil:
@@ -74,9 +72,6 @@ func decode(data []byte) (object, error) {
 		value, yamlErr = decodeYAML(data)
 		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok && yamlErr != nil && bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")) {
 			return nil, fmt.Errorf("line %d is not JSON: %w", 1+bytes.Count(data[:syntax.Offset], []byte("\n")), err)
-		}
-		if errors.Is(yamlErr, errManyKeys) {
-			return nil, yamlErr
 		}
 		if yamlErr != nil {
 			return nil, fmt.Errorf("it is neither JSON nor YAML: %.300w", yamlErr)
@@ -123,24 +118,18 @@ func decodeYAML(data []byte) (value any, _ error) {
 	if err := yaml.Unmarshal(data, &root); err != nil {
 		return nil, err
 	}
-	pairs := 0 // of keys, which the decoder compares to find one that is there twice
 	var retag func(n *yaml.Node, isKey bool)
 	retag = func(n *yaml.Node, isKey bool) {
 		if n.Kind == yaml.ScalarNode && (isKey && n.Value != "<<" || n.ShortTag() == "!!timestamp") {
 			n.Tag = "!!str"
-		}
-		if keys := len(n.Content) / 2; n.Kind == yaml.MappingNode {
-			pairs += keys * keys
 		}
 		for i, inner := range n.Content {
 			retag(inner, n.Kind == yaml.MappingNode && i%2 == 0)
 		}
 	}
 	retag(&root, false)
-	if pairs > maxYAMLKeys*maxYAMLKeys {
-		return nil, errManyKeys
-	}
-	err := root.Decode(&value)
+	// As in JSON, the last of two equal keys counts. The decoder would compare all pairs to find them.
+	err := root.Load(&value, yaml.WithUniqueKeys(false))
 	return value, err
 }
 

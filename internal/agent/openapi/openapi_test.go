@@ -96,6 +96,7 @@ func TestOperationsAreImported(t *testing.T) {
 		{"/o", "get: {security: [{query: []}], parameters: [{name: key, in: query, required: true}]}", "{method:GET,path:/o} takes the key"},
 		{"/o", "get: {parameters: [{name: pageable, in: query, required: true, schema: {properties: {size: {}}}}]}", "args:{properties:{size:{}},type:object}"},
 		{"/p/{ref}", "get: {parameters: [{name: ref, in: path, x-multi-segment: true}]}", "style:{ref:slashes},except_paths:[/p/{ref}/log],"},
+		{"/o", "get: {security: [{query: []}, {key: []}], parameters: [{name: a, in: cookie}]}", "path:/o} is imported without a"},
 		{"/o", `$ref: "#/paths/~1o~1export"`, "{method:GET,path:/o}"},
 	} {
 		if got := imported(t, document(c[0], c[1]), c[0], nil); strings.HasPrefix(got, "refused") || !strings.Contains(got, c[2]) {
@@ -152,7 +153,8 @@ func TestDocumentsAsEditorsSaveThem(t *testing.T) {
 	text := document("/o", "get: {summary: Größe}")
 	utf16, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
 	for _, saved := range []string{
-		"\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), utf16, strings.NewReplacer("ö", "\xf6", "ß", "\xdf").Replace(text),
+		"\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), utf16, text + strings.Repeat("a: 1\n", 50_000),
+		"x: &x {summary: Größe}\n" + document("/o", "get: {<<: *x}"), strings.NewReplacer("ö", "\xf6", "ß", "\xdf").Replace(text),
 		"\ufeff{\n\t\"openapi\": \"3.1.1\", \"paths\": {\"\\/o\": {\"get\": {\"summary\": \"Größe\"}}}}",
 	} {
 		if got := imported(t, saved, "/o", nil); !strings.Contains(got, "description:Größe") {
@@ -166,12 +168,7 @@ func TestDocumentsAreRefused(t *testing.T) {
 	for i := range 30 {
 		aliases += fmt.Sprintf("a%d: &a%[1]d [*a%d, *a%[2]d]\n", i+1, i)
 	}
-	var wide strings.Builder
-	for i := range 21_000 {
-		fmt.Fprintf(&wide, "k%d: 1\n", i)
-	}
 	for text, want := range map[string]string{
-		wide.String():        "convert it to JSON",
 		"":                   "no OpenAPI document",
 		"<html></html>":      "no OpenAPI document",
 		"swagger: '2.0'":     "convert it",

@@ -106,26 +106,33 @@ func (b *builder) addCredentials(root object, wanted openapi3.SecurityRequiremen
 	components, _ := root["components"].(object)
 	schemes, _ := components["securitySchemes"].(object)
 	for _, requirement := range wanted { // any one will do, with all of its schemes
+		keys, queryKeys := len(b.keys), len(b.queryKeys)
 		for _, key := range slices.Sorted(maps.Keys(requirement)) {
 			scheme, _ := schemes[key].(object)
-			name, _ := scheme["name"].(string)
-			switch {
-			case strings.EqualFold(fmt.Sprint(scheme["scheme"]), "basic"):
-				b.keys = append(b.keys, Credential{"Authorization", "Basic "})
-			case scheme["type"] != "apiKey":
-				b.keys = append(b.keys, Credential{"Authorization", "Bearer "})
-			case scheme["in"] == rest.InHeader:
-				b.keys = append(b.keys, Credential{Header: name})
-			case scheme["in"] == openapi3.ParameterInCookie:
-				b.keys = append(b.keys, Credential{"Cookie", name + "="})
-			default:
-				b.queryKeys = append(b.queryKeys, name)
-				b.Notes = append(b.Notes, "takes the key "+name+" in its query, but secrets are sent only in headers")
-			}
+			b.addScheme(scheme)
 		}
-		if len(b.Credentials) == 0 {
-			b.Credentials = slices.Clone(b.keys)
+		if b.Credentials == nil && len(b.queryKeys) == queryKeys {
+			b.Credentials = append(b.Credentials, b.keys[keys:]...)
 		}
+	}
+	if b.Credentials == nil && b.queryKeys != nil {
+		b.Notes = append(b.Notes, "takes the key "+b.queryKeys[0]+" in its query, but secrets are sent only in headers")
+	}
+}
+
+func (b *builder) addScheme(scheme object) {
+	name, _ := scheme["name"].(string)
+	switch {
+	case strings.EqualFold(fmt.Sprint(scheme["scheme"]), "basic"):
+		b.keys = append(b.keys, Credential{"Authorization", "Basic "})
+	case scheme["type"] != "apiKey":
+		b.keys = append(b.keys, Credential{"Authorization", "Bearer "})
+	case scheme["in"] == rest.InHeader:
+		b.keys = append(b.keys, Credential{Header: name})
+	case scheme["in"] == openapi3.ParameterInCookie:
+		b.keys = append(b.keys, Credential{"Cookie", name + "="})
+	default:
+		b.queryKeys = append(b.queryKeys, name)
 	}
 }
 

@@ -55,7 +55,9 @@ func htmlText(data []byte) (string, error) {
 		return "", err
 	}
 	separate(page)
-	// Escapes would put backslashes into what a model reads, and finding them takes quadratic time.
+	escape(page, false)
+	hasTitle := dom.ContainsNode(page, named("h1"))
+	// The converter's own escapes would put many backslashes into what a model reads, and take quadratic time.
 	markdown, err := converter.NewConverter(converter.WithEscapeMode(converter.EscapeModeDisabled), converter.WithPlugins(
 		base.NewBasePlugin(), commonmark.NewCommonmarkPlugin(), strikethrough.NewStrikethroughPlugin(), table.NewTablePlugin(
 			table.WithHeaderPromotion(true), table.WithNewlineBehavior(table.NewlineBehaviorPreserve), table.WithCellPaddingBehavior(table.CellPaddingBehaviorMinimal),
@@ -64,14 +66,15 @@ func htmlText(data []byte) (string, error) {
 	if err != nil || strings.TrimSpace(text) == "" {
 		return "", err
 	}
-	if title != "" && !topHeading.MatchString(text) {
+	if title != "" && !hasTitle {
 		text = "# " + title + "\n\n" + text
 	}
 	return text + "\n", nil
 }
 
 var (
-	topHeading = regexp.MustCompile(`(?m)^# `)
+	// blockMark matches what begins a heading or a block of code in Markdown.
+	blockMark = regexp.MustCompile("^(\\s*)(#+\\s|~~~|```)")
 	// entities undoes what the converter escapes for a browser. Models and the console read a page as it stands.
 	entities = strings.NewReplacer("&lt;", "<", "&gt;", ">")
 )
@@ -88,6 +91,22 @@ func separate(page *html.Node) {
 		default:
 			n.Data = "p"
 		}
+	}
+}
+
+// escape escapes the text that would otherwise divide a cell, or change where the page is split.
+func escape(n *html.Node, inCell bool) {
+	if n.Type == html.TextNode {
+		n.Data = blockMark.ReplaceAllString(n.Data, `$1\$2`)
+		if inCell {
+			n.Data = strings.ReplaceAll(n.Data, "|", `\|`)
+		}
+	}
+	if named("pre", "code")(n) {
+		return
+	}
+	for child := range n.ChildNodes() {
+		escape(child, inCell || named("td", "th")(n))
 	}
 }
 

@@ -27,7 +27,7 @@ type Passage struct {
 
 var (
 	frontMatter = regexp.MustCompile(`(?s)^---\r?\n\w[\w-]*:.*?\n---\r?\n`)
-	titleKey    = regexp.MustCompile(`(?m)^title: *([^>| ].*)`)
+	titleKey    = regexp.MustCompile(`(?m)^title:[ \t]*([^>|\s].*)`)
 )
 
 // FrontMatter returns the title in the block of YAML that site generators put before a page, and the size of that block.

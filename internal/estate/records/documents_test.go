@@ -70,3 +70,12 @@ func TestAListStaysWithinItsPrefixes(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestFrontMatter(t *testing.T) {
+	for lines, want := range map[string]string{"title: 'Returns'\r": "Returns", "title:\nlayout: page": "", "title: >-\n  Returns": ""} {
+		block := "---\n" + lines + "\n---\n"
+		if title, size := records.FrontMatter(block + "# Heading"); title != want || size != len(block) {
+			t.Errorf("%q: got %q and %d bytes", lines, title, size)
+		}
+	}
+}
