@@ -121,7 +121,7 @@ func (im *importing) named(name string) []openapi.Entry {
 	name = strings.Join(strings.Fields(name), " ")
 	method, path, _ := strings.Cut(name, " ")
 	return slices.DeleteFunc(slices.Clone(im.entries), func(e openapi.Entry) bool {
-		return name != e.ID && name != e.Name(im.server) && (strings.ToUpper(method) != e.Method || path != e.Path)
+		return name != e.String() && name != e.Name(im.server) && (strings.ToUpper(method) != e.Method || path != e.Path)
 	})
 }
 
@@ -203,8 +203,8 @@ func (im *importing) block() ([]byte, error) {
 	if len(all) == 0 || im.wanted != nil && len(all) < len(chosen) {
 		return nil, errors.New("nothing was written; choose other operations with --operations, or describe these by hand")
 	}
-	for _, credential := range credentials {
-		im.say("the API wants credentials in the header %s: uncomment headers, and add the secret to the role's secrets", credential.Header)
+	if len(credentials) > 0 {
+		im.say("the API wants credentials: uncomment headers, and add each secret to the role's secrets")
 	}
 	block, err := openapi.Block(im.server, im.address(address), credentials, all)
 	if err == nil { // what is printed can be applied

@@ -88,7 +88,9 @@ paths:
   /a: {get: {operationId: getA}, put: {operationId: getA}, post: {operationId: upload, requestBody: {content: {image/png: {}}}}}
   /b: {get: {operationId: beside, parameters: [$ref: p.yaml]}, put: {operationId: above, parameters: [$ref: ../p.yaml]}}
   /c: {get: {operationId: elsewhere, servers: [{url: "https://other.example"}], security: [{a: [], b: []}, {c: []}]}}
-components: {securitySchemes: {a: {type: http, scheme: basic}, b: {type: apiKey, in: header, name: B}, c: {type: apiKey, in: header, name: C}}}
+  /d: {get: {operationId: twice, security: [{q: []}, {a: [], a2: [], k: [], l: []}]}}
+components: {securitySchemes: {q: {type: apiKey, in: query, name: q}, a2: {type: oauth2}, k: {type: apiKey, in: cookie, name: k}, l: {type: apiKey, in: cookie, name: l},
+  a: {type: http, scheme: basic}, b: {type: apiKey, in: header, name: B}, c: {type: apiKey, in: header, name: C}}}
 `)
 	writeFile(t, filepath.Join(filepath.Dir(file), "p.yaml"), "{name: p, in: query}")
 	writeFile(t, filepath.Join(filepath.Dir(file), "../p.yaml"), "{name: p, in: query}")
@@ -99,10 +101,11 @@ components: {securitySchemes: {a: {type: http, scheme: basic}, b: {type: apiKey,
 	}{
 		{"--list", 0, "upload +POST +/a", "^$"},
 		{"", 2, "^$", "--server"},
-		{"--server s", 0, `url: "https://s.example/v1"\n +operations:\n +getA:\n +method: GET\n +path: /a\n$`, "upload cannot be a tool: its body is image/png(?s:.*)another has the name getA(?s:.*)give --url"},
+		{"--server s", 0, `url: "https://s.example/v1"\n.*\n +operations:\n +getA:\n +method: GET\n +path: /a\n +twice:`, "upload cannot be a tool: its body is image/png(?s:.*)another has the name getA(?s:.*)give --url"},
 		{"--server s --operations getA", 1, "^$", "names 2 operations"},
 		{"--server s --operations elsewhere=far", 0, `{Authorization: "Basic \${secret:s}", B: "\${secret:s-2}"}\n +operations:\n +far:\n`, "uncomment headers"},
 		{"--server s --operations elsewhere=zurück", 1, "^$", "cannot name a tool"},
+		{"--server s --operations twice", 0, `{Authorization: "Basic [^"]*", Cookie: "k=[^"]*; l=[^"]*"}`, "uncomment headers"},
 		{"--server s --operations uplod", 1, "^$", "did you mean upload"},
 		{"--server s --operations elsewhere,upload", 1, "^$", "upload cannot be a tool"},
 		{"--server s --operations elsewhere --url ftp://s", 1, "^$", "is not a server's address"},

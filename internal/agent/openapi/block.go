@@ -47,7 +47,7 @@ func Block(server, url string, credentials []Credential, operations []rest.Opera
 	return b.Bytes(), err
 }
 
-// headersFor returns the key headers for some credentials, each with a secret of its own; "" for none.
+// headersFor returns the line "headers: {…}" for some credentials, each with a secret of its own; "" for none.
 func headersFor(server string, credentials []Credential) string {
 	values := map[string]string{}
 	for i, c := range credentials {

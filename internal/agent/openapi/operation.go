@@ -24,7 +24,7 @@ type Import struct {
 	rest.Operation
 	URL   string   // of its server, as the document has it; it may be relative, or ""
 	Notes []string // what a person should know, each as the end of a sentence about the operation
-	// Credentials are the headers that a call needs, by the first of the API's ways to sign in.
+	// Credentials are the headers that a call needs, by the first way to sign in that needs no key in the query.
 	Credentials []Credential
 }
 

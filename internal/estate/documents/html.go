@@ -56,7 +56,7 @@ func htmlText(data []byte) (string, error) {
 	}
 	separate(page)
 	escape(page, false)
-	hasTitle := dom.ContainsNode(page, named("h1"))
+	hasTitle := dom.ContainsNode(page, func(n *html.Node) bool { return named("h1")(n) && strings.TrimSpace(dom.CollectText(n)) != "" })
 	// The converter's own escapes would put many backslashes into what a model reads, and take quadratic time.
 	markdown, err := converter.NewConverter(converter.WithEscapeMode(converter.EscapeModeDisabled), converter.WithPlugins(
 		base.NewBasePlugin(), commonmark.NewCommonmarkPlugin(), strikethrough.NewStrikethroughPlugin(), table.NewTablePlugin(
@@ -96,14 +96,12 @@ func separate(page *html.Node) {
 
 // escape escapes the text that would otherwise divide a cell, or change where the page is split.
 func escape(n *html.Node, inCell bool) {
-	if n.Type == html.TextNode {
+	switch {
+	case n.Type != html.TextNode:
+	case inCell:
+		n.Data = strings.ReplaceAll(n.Data, "|", `\|`)
+	case named("p", "div", "body", "main", "section", "article")(n.Parent) && (n.PrevSibling == nil || named("br")(n.PrevSibling)):
 		n.Data = blockMark.ReplaceAllString(n.Data, `$1\$2`)
-		if inCell {
-			n.Data = strings.ReplaceAll(n.Data, "|", `\|`)
-		}
-	}
-	if named("pre", "code")(n) {
-		return
 	}
 	for child := range n.ChildNodes() {
 		escape(child, inCell || named("td", "th")(n))
