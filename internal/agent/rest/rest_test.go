@@ -182,3 +182,15 @@ func TestASchemaReadsNoFile(t *testing.T) {
 		t.Error("the file was read")
 	}
 }
+
+func TestWhichPathsAnOperationCanSpell(t *testing.T) {
+	const plain, slashes = "GET /b/{id}", `GET /b/{id} "style":{"id":"slashes"}`
+	for c, want := range map[[2]string]bool{
+		{plain, "/b/all"}: true, {plain, "/b/{name}"}: false, {plain, "/b/{id}/log"}: false, {plain, "/b"}: false,
+		{slashes, "/b/{id}/log"}: true, {slashes, "/c/{id}/log"}: false,
+	} {
+		if got := operation(t, c[0]).CanSpell(c[1]); got != want {
+			t.Errorf("%s: got %t", c, got)
+		}
+	}
+}

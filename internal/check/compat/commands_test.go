@@ -299,13 +299,17 @@ func (n *node) compare(release build, calls []string) {
 }
 
 // offline are the commands that ask no node, and that some release lacks.
-var offline = []string{"company schema", "provider check", "schedule next", "slack manifest", "backup verify", "backup restore"}
+var offline = []string{"company import-openapi", "company schema", "provider check", "schedule next", "slack manifest", "backup verify", "backup restore"}
 
 // Each command that is newer than the node works, or says that the node is too old. It is called as in its
 // first plain example.
 func TestNewCommandsAgainstAnOlderNode(t *testing.T) {
 	eachRelease(t, func(t *testing.T, release build) {
-		n, released := newSite(t, "roles: [{handle: writer, runner: $note}]").node("n").start(release).ready(), helps(t, release)
+		company := "roles: [{handle: writer, runner: $note}]"
+		if release != second {
+			company += "\nestate: {}"
+		}
+		n, released := newSite(t, company).node("n").start(release).ready(), helps(t, release)
 		if release == second {
 			n.refuses("fleet upgrade", "too old")
 		}

@@ -94,13 +94,15 @@ func separate(page *html.Node) {
 	}
 }
 
-// escape escapes the text that would otherwise divide a cell, or change where the page is split.
+// escape escapes the bars in a cell, and the marks with which a paragraph would become a heading or a block of code.
 func escape(n *html.Node, inCell bool) {
 	switch {
+	case named("pre")(n) || named("code")(n) && !inCell:
+		return
 	case n.Type != html.TextNode:
 	case inCell:
 		n.Data = strings.ReplaceAll(n.Data, "|", `\|`)
-	case named("p", "div", "body", "main", "section", "article")(n.Parent) && (n.PrevSibling == nil || named("br")(n.PrevSibling)):
+	case named("p", "span", "div", "body", "main", "section", "article")(n.Parent) && (n.PrevSibling == nil || named("br")(n.PrevSibling)):
 		n.Data = blockMark.ReplaceAllString(n.Data, `$1\$2`)
 	}
 	for child := range n.ChildNodes() {

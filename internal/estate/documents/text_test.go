@@ -52,7 +52,7 @@ func TestHTML(t *testing.T) {
 		`<table><tr><td>Zone 1<td>5 EUR<tr><td><ul><li>a</ul></table>`:            "Zone 1 5 EUR",
 		`<details><summary>Price?</summary><del>12</del> 9<sup>1</sup></details>`: "Price?\n\n~~12~~ 9^1\n",
 		`<p>2 * 3 [a_b]`: "2 * 3 [a_b]\n",
-		`<title>Returns</title><p># of days<p>~~~<pre># code</pre>`:         "# Returns\n\n\\# of days\n\n\\~~~\n\n```\n# code\n```\n",
+		`<title>Returns</title><p># of days<p><span>~~~</span><pre><span># code</span></pre>`:         "# Returns\n\n\\# of days\n\n\\~~~\n\n```\n# code\n```\n",
 		`<table><tr><td>S | M<td>5 EUR</table>`:                             `| S \| M | 5 EUR |`,
 		`<title>Returns</title><h1></h1><p><b>Order</b> # 1 <kbd># a</kbd>`: "# Returns\n\n**Order** # 1 `# a`\n",
 		`<table><tr><td><code>S|M</code><td>5 EUR</table>`:                  "| `S\\|M` | 5 EUR |",
