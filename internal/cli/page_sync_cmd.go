@@ -47,7 +47,7 @@ func (c *cli) pageSyncCommand() *cobra.Command {
 at their headings. Run it again after a change: it writes only what differs. It skips and
 reports a page that somebody has edited since, and leaves alone the pages that it did not make.
 It exits with 1 if a document cannot be read, after it has synced the others.`,
-		Example: "  tenure page sync . --to help/ --dry-run\n  tenure page sync ./help --to help/ --delete",
+		Example: "  tenure page sync . --to help/ --dry-run\n  tenure page sync . --to help/ --delete",
 		Args:    argCount(1, 1, "one folder"),
 	}
 	flags := cmd.Flags()
@@ -122,7 +122,7 @@ func (s *syncing) stored(cmd *cobra.Command) (documents.Stored, error) {
 		case err != nil:
 			return documents.Stored{}, err
 		case slices.ContainsFunc(list.Nodes(), func(p records.Path) bool { return p.Digest == nil }):
-			return documents.Stored{}, errors.New("the node that has answered is too old for a sync; upgrade all nodes, and run tenure fleet upgrade")
+			return documents.Stored{}, errors.New("the node that answered is too old to sync pages; upgrade all nodes, and run tenure fleet upgrade")
 		case !warned && (list.Lag == nil || *list.Lag > 0):
 			warn(cmd, "no copy of the estate is known to be current, so this sync may miss a change; run it again later")
 			warned = true

@@ -306,7 +306,7 @@ var offline = []string{"company import-openapi", "company schema", "provider che
 func TestNewCommandsAgainstAnOlderNode(t *testing.T) {
 	eachRelease(t, func(t *testing.T, release build) {
 		company := "roles: [{handle: writer, runner: $note}]"
-		if release != second {
+		if release != second { // which has no estate
 			company += "\nestate: {}"
 		}
 		n, released := newSite(t, company).node("n").start(release).ready(), helps(t, release)

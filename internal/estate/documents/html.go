@@ -97,17 +97,25 @@ func separate(page *html.Node) {
 // escape escapes the bars in a cell, and the marks with which a paragraph would become a heading or a block of code.
 func escape(n *html.Node, inCell bool) {
 	switch {
-	case named("pre")(n) || named("code")(n) && !inCell:
+	case named("pre", "code")(n) && !inCell:
 		return
 	case n.Type != html.TextNode:
 	case inCell:
 		n.Data = strings.ReplaceAll(n.Data, "|", `\|`)
-	case named("p", "span", "div", "body", "main", "section", "article")(n.Parent) && (n.PrevSibling == nil || named("br")(n.PrevSibling)):
+	case beginsLine(n):
 		n.Data = blockMark.ReplaceAllString(n.Data, `$1\$2`)
 	}
 	for child := range n.ChildNodes() {
 		escape(child, inCell || named("td", "th")(n))
 	}
+}
+
+// beginsLine reports whether a text is the first of a line in a paragraph. A span or a font leaves no mark before it.
+func beginsLine(n *html.Node) bool {
+	for n.PrevSibling == nil && named("span", "font")(n.Parent) {
+		n = n.Parent
+	}
+	return named("p", "div", "body", "main", "section", "article")(n.Parent) && (n.PrevSibling == nil || named("br")(n.PrevSibling))
 }
 
 // checkSize refuses a page that would take the converter long.
