@@ -97,12 +97,12 @@ func separate(page *html.Node) {
 // escape escapes the bars in a cell, and the marks with which a paragraph would become a heading or a block of code.
 func escape(n *html.Node, inCell bool) {
 	switch {
-	case named("pre", "code")(n) && !inCell:
+	case named("pre")(n), named("code")(n) && !inCell: // in a block of code, a backslash would be part of the code
 		return
 	case n.Type != html.TextNode:
 	case inCell:
 		n.Data = strings.ReplaceAll(n.Data, "|", `\|`)
-	case beginsLine(n):
+	case blockMark.MatchString(n.Data) && beginsLine(n):
 		n.Data = blockMark.ReplaceAllString(n.Data, `$1\$2`)
 	}
 	for child := range n.ChildNodes() {
@@ -110,13 +110,23 @@ func escape(n *html.Node, inCell bool) {
 	}
 }
 
-// beginsLine reports whether a text is the first of a line in a paragraph. A span or a font leaves no mark before it.
+// beginsLine reports whether a node is the first that the converter writes on a line.
 func beginsLine(n *html.Node) bool {
-	for n.PrevSibling == nil && named("span", "font")(n.Parent) {
-		n = n.Parent
+	for prev := n.PrevSibling; prev != nil; prev = prev.PrevSibling {
+		blank := prev.Type == html.TextNode && strings.TrimSpace(prev.Data) == ""
+		if !blank && prev.Type != html.CommentNode && (!unmarked(prev) || prev.FirstChild != nil) {
+			return named("br")(prev) || dom.NameIsBlockNode(dom.NodeName(prev))
+		}
 	}
-	return named("p", "div", "body", "main", "section", "article")(n.Parent) && (n.PrevSibling == nil || named("br")(n.PrevSibling))
+	if unmarked(n.Parent) {
+		return beginsLine(n.Parent)
+	}
+	parent := dom.NodeName(n.Parent)
+	return parent == "body" || dom.NameIsBlockNode(parent) && !dom.NameIsHeading(parent)
 }
+
+// unmarked reports whether an element leaves no mark of its own in Markdown.
+func unmarked(n *html.Node) bool { return named("span", "font", "u", "small", "center")(n) }
 
 // checkSize refuses a page that would take the converter long.
 func checkSize(page *html.Node) error {

@@ -56,7 +56,7 @@ func TestHTML(t *testing.T) {
 		`<table><tr><td>S | M<td>5 EUR</table>`:                                               `| S \| M | 5 EUR |`,
 		`<title>Returns</title><h1></h1><p><b>Order</b> # 1 <kbd># a</kbd>`:                   "# Returns\n\n**Order** # 1 `# a`\n",
 		`<table><tr><td><code>S|M</code><td>5 EUR</table>`:                                    "| `S\\|M` | 5 EUR |",
-		`<table><tr><td><pre>S | M</pre><td>5 EUR</table>`:                                    `S \| M`,
+		`<table role=presentation><tr><td><pre>ls | wc</pre></table>`:                         "```\nls | wc\n```",
 		`<h1><span># a</span></h1><p>b <span># 1</span> <kbd><span># c</span></kbd>`:          "# # a\n\nb # 1 `# c`\n",
 		`<h1>a</h1><p><font># b</font><br><span># c</span>`:                                   "# a\n\n\\# b  \n\\# c\n",
 		strings.Repeat("<blockquote>", 20) + "a":                                              "nested more than",
@@ -67,6 +67,24 @@ func TestHTML(t *testing.T) {
 		got, err := documents.HTMLText([]byte(page))
 		if whole := strings.HasSuffix(want, "\n"); whole && got != want || !strings.Contains(fmt.Sprint(got, err), want) {
 			t.Errorf("%.80s: got %q and %v, want %q", page, got, err, want)
+		}
+	}
+}
+
+func TestTextThatBeginsALineInHTMLBecomesNoHeading(t *testing.T) {
+	for _, page := range []string{
+		"# b",
+		"<p>\n  <span># b</span>\n</p>",
+		"<p><span>a<br># b</span>",
+		"<p>a<br>\n<span># b</span>",
+		"<div><p>a</p><span># b</span></div>",
+		"<p><!-- a --><span></span><u><span># b</span></u>",
+		"<center><span># b</span></center>",
+		"<ul><li># b</ul>",
+		"<blockquote><span># b</span></blockquote>",
+	} {
+		if got, err := documents.HTMLText([]byte("<h1>Title</h1>" + page)); !strings.HasSuffix(got, `\# b`+"\n") {
+			t.Errorf("%q: got %q and %v, want the mark escaped", page, got, err)
 		}
 	}
 }
