@@ -47,7 +47,7 @@ func (c *cli) pageSyncCommand() *cobra.Command {
 at their headings. Run it again after a change: it writes only what differs. It skips and
 reports a page that somebody has edited since, and leaves alone the pages that it did not make.
 It exits with 1 if a document cannot be read, after it has synced the others.`,
-		Example: "  tenure page sync . --to help/ --dry-run\n  tenure page sync ./help --to help/ --delete",
+		Example: "  tenure page sync . --to help/ --dry-run\n  tenure page sync . --to help/",
 		Args:    argCount(1, 1, "one folder"),
 	}
 	flags := cmd.Flags()
