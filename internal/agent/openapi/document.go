@@ -51,7 +51,7 @@ func Parse(data []byte) (*Document, error) {
 	case root["openapi"] == nil:
 		return nil, errors.New("it is no OpenAPI document, which has a key such as openapi: 3.1.0")
 	case version != "3" && !strings.HasPrefix(version, "3.0") && !strings.HasPrefix(version, "3.1"):
-		return nil, fmt.Errorf("it is of OpenAPI %.20s, and only 3.0 and 3.1 are read", version)
+		return nil, fmt.Errorf("it uses OpenAPI %.20s, and only 3.0 and 3.1 are read", version)
 	case strings.HasPrefix(version, "3.1"): // without quotes, YAML makes a number of 3.0
 		root["openapi"] = "3.1.0"
 	default:

@@ -172,7 +172,7 @@ func (f *Folder) read(ctx context.Context, d *Document, stored []records.Path) e
 		d.Skipped, d.Pages = "it has no text", []Page{}
 		return nil
 	case blank > 0:
-		d.Skipped = "there is no text on " + plain.Count(blank, "page") + " of it" + ocr
+		d.Skipped = "it has " + plain.Count(blank, "page") + " without text" + ocr
 	}
 	pages, err := split(d.Path, text)
 	digests := map[string]string{}

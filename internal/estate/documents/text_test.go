@@ -172,7 +172,7 @@ func TestPDFs(t *testing.T) {
 	documents.InterpretFor(t, time.Hour)
 	d := newDesk(t, "a.pdf", pdf(pdfPage), "b.pdf", pdf(pdfPage, pdfScan), "cut.pdf", pdf(pdfPage)[:40], "scan.pdf", pdf(pdfScan), "text.pdf", "words")
 	d.sync(gently, "created a.pdf, skipped b.pdf, created b.pdf, failed cut.pdf, skipped scan.pdf, failed text.pdf")
-	if got := d.texts()["help/a.pdf"]; got != pdfText || !strings.Contains(d.read[1].Skipped, "no text on 1 page") || !strings.Contains(d.read[3].Skipped, "OCR") {
+	if got := d.texts()["help/a.pdf"]; got != pdfText || !strings.Contains(d.read[1].Skipped, "1 page without text") || !strings.Contains(d.read[3].Skipped, "OCR") {
 		t.Errorf("got %q, and %+v", got, d.read[1:])
 	}
 	d.write("a.pdf", pdf(pdfPage)+"% exported again", "b.pdf", pdf(pdfScan))
