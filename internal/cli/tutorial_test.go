@@ -49,6 +49,10 @@ func TestTutorial(t *testing.T) {
 		if len(blocks) == 0 || blocks[0].line != i+1 {
 			continue
 		}
+		if strings.Contains(blocks[0].output, "LAPSED") {
+			// If the killed server fed node-1's view, that stays behind until heartbeats are missed (ADR 0109).
+			r.bash(i+1, "until tenure seat show support | grep 'node-3:.* LAPSED'; do sleep 0.2; done")
+		}
 		if r.follow(blocks[0]); strings.Contains(blocks[0].text, "job approve") {
 			chat.await()
 		}
