@@ -83,6 +83,7 @@ models:
     fields:
       turns: {resolver: true}
       messages: {resolver: true}
+      flags: {resolver: true}
   Fleet:
     fields:
       nodes: {resolver: true}

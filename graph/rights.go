@@ -34,9 +34,10 @@ var rootRules = map[string][]rule{
 	"Query": {
 		{ofNobody, 0, "asOf caller __schema __type"},
 		{filtered, RoleSend, "completion lastCompletion"},
-		{filtered, RoleDecide, "jobs jobsForPeople job jobLog findConversations"},
-		{ofSeat, RoleDecide, "conversation"}, // its resolver shows her only those that are with her
-		{filtered, 0, "seats usage"},
+		{filtered, RoleDecide, "jobs jobsForPeople job jobLog findConversations editablePrompts"},
+		{ofSeat, RoleDecide, "rehearsalPlan"}, // its resolver refuses her unless she may edit the seat's prompt
+		{ofSeat, RoleDecide, "conversation"},  // its resolver shows her only those that are with her
+		{filtered, 0, "seats usage flaggedConversations"},
 		{ofSeat, 0, `seat holderAt tenures events turns attempts turnRecord mailbox sagas waitingMail parkedMail parkedContent
 			pausedTurn memory memoryRow recall conversations recurringWork usageByDay calls`},
 		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers companyRevisions
@@ -50,10 +51,11 @@ var rootRules = map[string][]rule{
 	"Mutation": {
 		{filtered, RoleSend, "sendMessage"},
 		{filtered, RoleDecide, "answerJob approveJob approveChangedJob denyJob"},
-		{ofSeat, RoleDecide, "replyToConversation"}, // the holder refuses those that are not with her
+		{ofSeat, RoleDecide, "replyToConversation"},                      // the holder refuses those that are not with her
+		{ofSeat, RoleDecide, "applyPrompt rehearseTurn rehearseMessage"}, // as for rehearsalPlan
 		{filtered, 0, "cancelJob retryJob"},
 		{ofSeat, 0, `runSchedule moveSeat releaseSeat fenceSeat pauseSeat resumeSeat stopConversation replayParked dropParked
-			dropWaiting forgetMemory pinSkill teachSkill restoreSkill takeConversation returnConversation`},
+			dropWaiting forgetMemory pinSkill teachSkill restoreSkill takeConversation returnConversation flagReply unflagReply`},
 		{ofCompany, 0, `drainNode cordonNode uncordonNode evictNode readmitNode removeLogServer upgradeFleet reanchor applyCompany
 			runIntegration retireMailbox draftSkill addTask updateTask claimTask writePage syncPage deleteSyncedPage
 			deleteRecord erase blockSender unblockSender`},

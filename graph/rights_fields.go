@@ -25,7 +25,7 @@ var openFields = map[string]string{
 	"ConversationEdge":       "cursor node",
 
 	"ConversationStatus": `handle conversation eventId customer customerName channel state at summary lastTurn job
-		unanswered openKnown turns question taking messages mayReply delivery`,
+		unanswered openKnown turns question taking messages mayReply delivery flags`,
 	"ConversationMessage":          "id author from fromName at text attachments delivery why waitsForPerson eventId",
 	"Taking":                       "job person by escalated reason since waitingSince returnsAt",
 	"UnderWay":                     "kind id text",
@@ -33,6 +33,16 @@ var openFields = map[string]string{
 	"ConversationStatusEdge":       "cursor node",
 	"Attachment":                   "name type bytes leftOut path",
 	"Message":                      "id type from fromName at data attachments state why parked",
+
+	"ApplyResult":    "revision unchanged before added removed moved changed renamed problems warnings", // from applyPrompt
+	"Problem":        "path line column message fix",
+	"EditablePrompt": "handle title prompt",
+	"Flag":           "eventId kind note by at",
+	"RehearsalPlan":  "problems turns estimate parallel",
+	"PlannedTurn":    "eventId conversation at skipped",
+	"Rehearsal":      "state why message before after sameCalls approximate",
+	"RehearsedRun":   "reply calls usage",
+	"RehearsedCall":  "tool argumentsText fate rule",
 
 	"DryRun": "would asOf",
 	"Episode": `asked answered account people tools skills outcome why conversation began ended eventIds shown knew

@@ -91,6 +91,14 @@ var needs = map[string]TokenRole{
 
 	"blockSender":   RoleOperate,
 	"unblockSender": RoleOperate,
+
+	"flagReply":   RoleOperate,
+	"unflagReply": RoleOperate,
+
+	// Their resolvers ask for more, since a role may name anybody as an editor of its prompt.
+	"applyPrompt":     RoleRead,
+	"rehearseTurn":    RoleRead,
+	"rehearseMessage": RoleRead,
 }
 
 // Needs returns the role that a mutation asks for. decided is false for a mutation that

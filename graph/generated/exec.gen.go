@@ -259,6 +259,7 @@ type ComplexityRoot struct {
 		CustomerName func(childComplexity int) int
 		Delivery     func(childComplexity int) int
 		EventID      func(childComplexity int) int
+		Flags        func(childComplexity int) int
 		Handle       func(childComplexity int) int
 		Job          func(childComplexity int) int
 		LastTurn     func(childComplexity int) int
@@ -299,6 +300,12 @@ type ComplexityRoot struct {
 		Name     func(childComplexity int) int
 		Result   func(childComplexity int) int
 		Why      func(childComplexity int) int
+	}
+
+	EditablePrompt struct {
+		Handle func(childComplexity int) int
+		Prompt func(childComplexity int) int
+		Title  func(childComplexity int) int
 	}
 
 	Episode struct {
@@ -474,6 +481,14 @@ type ComplexityRoot struct {
 		SHA256  func(childComplexity int) int
 		Size    func(childComplexity int) int
 		Version func(childComplexity int) int
+	}
+
+	Flag struct {
+		At      func(childComplexity int) int
+		By      func(childComplexity int) int
+		EventID func(childComplexity int) int
+		Kind    func(childComplexity int) int
+		Note    func(childComplexity int) int
 	}
 
 	Fleet struct {
@@ -741,6 +756,7 @@ type ComplexityRoot struct {
 		AddTask             func(childComplexity int, title string, text *string, owner *string, priority *int, labels []string, needs []string, op *string) int
 		AnswerJob           func(childComplexity int, id string, text string, launch *int, reason *string, dryRun *bool) int
 		ApplyCompany        func(childComplexity int, document string, expectedRevision *int, dryRun *bool, reason string) int
+		ApplyPrompt         func(childComplexity int, handle string, prompt string, expectedPrompt *string, dryRun *bool, reason string) int
 		ApproveChangedJob   func(childComplexity int, id string, changes string, reason *string, dryRun *bool) int
 		ApproveJob          func(childComplexity int, id string, reason *string, dryRun *bool) int
 		BlockSender         func(childComplexity int, id string) int
@@ -757,12 +773,15 @@ type ComplexityRoot struct {
 		Erase               func(childComplexity int, sender *string, conversation *string, dryRun *bool, reason string) int
 		EvictNode           func(childComplexity int, id string, dryRun *bool, reason string) int
 		FenceSeat           func(childComplexity int, handle string, dryRun *bool, reason string) int
+		FlagReply           func(childComplexity int, handle string, eventID string, note string) int
 		ForgetMemory        func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
 		MoveSeat            func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
 		PauseSeat           func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
 		PinSkill            func(childComplexity int, handle string, name string, pinned *bool, dryRun *bool, reason string) int
 		ReadmitNode         func(childComplexity int, id string, dryRun *bool, reason string) int
 		Reanchor            func(childComplexity int, from *string, fromLog *bool, dryRun *bool, reason string) int
+		RehearseMessage     func(childComplexity int, handle string, text string, earlier []*model.RehearsedExchange, draft *model.Draft, liveReads *bool, id string) int
+		RehearseTurn        func(childComplexity int, handle string, eventID string, draft *model.Draft, liveReads *bool, id string) int
 		ReleaseSeat         func(childComplexity int, handle string, dryRun *bool, reason string) int
 		RemoveLogServer     func(childComplexity int, id string, dryRun *bool, reason string) int
 		ReplayParked        func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
@@ -781,6 +800,7 @@ type ComplexityRoot struct {
 		TeachSkill          func(childComplexity int, handle string, name string, summary *string, body string, dryRun *bool, reason string) int
 		UnblockSender       func(childComplexity int, id string) int
 		UncordonNode        func(childComplexity int, id string, dryRun *bool, reason string) int
+		UnflagReply         func(childComplexity int, handle string, eventID string) int
 		UpdateTask          func(childComplexity int, id string, state *string, owner *string, priority *int, labels []string, title *string, text *string, note *string, version *int, op *string) int
 		UpgradeFleet        func(childComplexity int, dryRun *bool, reason *string) int
 		WritePage           func(childComplexity int, path string, text string, version *int, op *string) int
@@ -929,6 +949,13 @@ type ComplexityRoot struct {
 		Why      func(childComplexity int) int
 	}
 
+	PlannedTurn struct {
+		At           func(childComplexity int) int
+		Conversation func(childComplexity int) int
+		EventID      func(childComplexity int) int
+		Skipped      func(childComplexity int) int
+	}
+
 	Preview struct {
 		Completion func(childComplexity int) int
 		Kind       func(childComplexity int) int
@@ -946,66 +973,69 @@ type ComplexityRoot struct {
 	}
 
 	Query struct {
-		AsOf              func(childComplexity int) int
-		Attempts          func(childComplexity int, handle *string, conversation *string, failed *bool, first *int, after *string) int
-		Caller            func(childComplexity int) int
-		Calls             func(childComplexity int, handle string, outcomes []model.CallOutcome, first *int, after *string) int
-		CheckCall         func(childComplexity int, handle string, tool string, arguments string, requester *model.RequesterInput) int
-		Company           func(childComplexity int, revision *int) int
-		CompanyRevisions  func(childComplexity int, first *int, after *string) int
-		Completion        func(childComplexity int, handle string, eventID string) int
-		Conversation      func(childComplexity int, handle string, conversation *string, eventID *string) int
-		Conversations     func(childComplexity int, handle string, first *int, after *string) int
-		Duties            func(childComplexity int) int
-		Erasure           func(childComplexity int, id string) int
-		Erasures          func(childComplexity int, first *int, after *string) int
-		Estate            func(childComplexity int) int
-		Events            func(childComplexity int, filter *model.EventFilter, first *int, after *string, last *int, before *string) int
-		ExplainPlacement  func(childComplexity int, handle string, without []string) int
-		ExplainTurn       func(childComplexity int, handle string, eventID string) int
-		File              func(childComplexity int, path string) int
-		FindConversations func(childComplexity int, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
-		Fleet             func(childComplexity int, at *model.PointInTime) int
-		HolderAt          func(childComplexity int, handle string, at model.PointInTime) int
-		Integrations      func(childComplexity int) int
-		Job               func(childComplexity int, id string) int
-		JobLog            func(childComplexity int, id string) int
-		Jobs              func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
-		JobsForPeople     func(childComplexity int, handle *string, first *int, after *string) int
-		LastCompletion    func(childComplexity int, handle string, eventID string) int
-		LogServers        func(childComplexity int) int
-		Mailbox           func(childComplexity int, handle string) int
-		Mailboxes         func(childComplexity int, filter *model.MailboxFilter, first *int, after *string) int
-		Memory            func(childComplexity int, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) int
-		MemoryOverview    func(childComplexity int, first *int, after *string) int
-		MemoryRow         func(childComplexity int, handle string, id string, at *model.PointInTime) int
-		NextSchedules     func(childComplexity int, first *int) int
-		Node              func(childComplexity int, id string) int
-		Page              func(childComplexity int, path string, version *int) int
-		ParkedContent     func(childComplexity int, handle string, position model.Position) int
-		ParkedMail        func(childComplexity int, handle string, decided *bool, first *int, after *string) int
-		Paths             func(childComplexity int, prefix *string, kind *string, first *int, after *string) int
-		PausedTurn        func(childComplexity int, handle string, position model.Position) int
-		Recall            func(childComplexity int, handle string, query string, kinds []model.MemoryKind, since *time.Time, outcome *string, first *int) int
-		RecurringWork     func(childComplexity int, handle string) int
-		Retention         func(childComplexity int) int
-		Sagas             func(childComplexity int, kind *model.SagaKind, open *bool, handle *string, first *int, after *string) int
-		Schedules         func(childComplexity int, first *int, after *string) int
-		Search            func(childComplexity int, query string, kind *string, limit *int) int
-		Seat              func(childComplexity int, handle string) int
-		Seats             func(childComplexity int, filter *model.SeatFilter, first *int, after *string) int
-		SenderBlock       func(childComplexity int, id string) int
-		SenderBlocks      func(childComplexity int) int
-		SharedSkills      func(childComplexity int, first *int) int
-		Task              func(childComplexity int, id string) int
-		Tasks             func(childComplexity int, state *string, owner *string, label *string, ready *bool, first *int, after *string) int
-		Tenures           func(childComplexity int, handle *string, node *string, first *int, after *string) int
-		TopUsage          func(childComplexity int, window *model.UsageWindow, at *time.Time, first *int) int
-		TurnRecord        func(childComplexity int, handle string, eventID string) int
-		Turns             func(childComplexity int, handle *string, conversation *string, chain *string, first *int, after *string) int
-		Usage             func(childComplexity int, handle *string, window *model.UsageWindow, at *time.Time) int
-		UsageByDay        func(childComplexity int, handle *string, days *int) int
-		WaitingMail       func(childComplexity int, handle string, first *int, after *string) int
+		AsOf                 func(childComplexity int) int
+		Attempts             func(childComplexity int, handle *string, conversation *string, failed *bool, first *int, after *string) int
+		Caller               func(childComplexity int) int
+		Calls                func(childComplexity int, handle string, outcomes []model.CallOutcome, first *int, after *string) int
+		CheckCall            func(childComplexity int, handle string, tool string, arguments string, requester *model.RequesterInput) int
+		Company              func(childComplexity int, revision *int) int
+		CompanyRevisions     func(childComplexity int, first *int, after *string) int
+		Completion           func(childComplexity int, handle string, eventID string) int
+		Conversation         func(childComplexity int, handle string, conversation *string, eventID *string) int
+		Conversations        func(childComplexity int, handle string, first *int, after *string) int
+		Duties               func(childComplexity int) int
+		EditablePrompts      func(childComplexity int) int
+		Erasure              func(childComplexity int, id string) int
+		Erasures             func(childComplexity int, first *int, after *string) int
+		Estate               func(childComplexity int) int
+		Events               func(childComplexity int, filter *model.EventFilter, first *int, after *string, last *int, before *string) int
+		ExplainPlacement     func(childComplexity int, handle string, without []string) int
+		ExplainTurn          func(childComplexity int, handle string, eventID string) int
+		File                 func(childComplexity int, path string) int
+		FindConversations    func(childComplexity int, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
+		FlaggedConversations func(childComplexity int, kinds []model.FlagKind, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
+		Fleet                func(childComplexity int, at *model.PointInTime) int
+		HolderAt             func(childComplexity int, handle string, at model.PointInTime) int
+		Integrations         func(childComplexity int) int
+		Job                  func(childComplexity int, id string) int
+		JobLog               func(childComplexity int, id string) int
+		Jobs                 func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
+		JobsForPeople        func(childComplexity int, handle *string, first *int, after *string) int
+		LastCompletion       func(childComplexity int, handle string, eventID string) int
+		LogServers           func(childComplexity int) int
+		Mailbox              func(childComplexity int, handle string) int
+		Mailboxes            func(childComplexity int, filter *model.MailboxFilter, first *int, after *string) int
+		Memory               func(childComplexity int, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) int
+		MemoryOverview       func(childComplexity int, first *int, after *string) int
+		MemoryRow            func(childComplexity int, handle string, id string, at *model.PointInTime) int
+		NextSchedules        func(childComplexity int, first *int) int
+		Node                 func(childComplexity int, id string) int
+		Page                 func(childComplexity int, path string, version *int) int
+		ParkedContent        func(childComplexity int, handle string, position model.Position) int
+		ParkedMail           func(childComplexity int, handle string, decided *bool, first *int, after *string) int
+		Paths                func(childComplexity int, prefix *string, kind *string, first *int, after *string) int
+		PausedTurn           func(childComplexity int, handle string, position model.Position) int
+		Recall               func(childComplexity int, handle string, query string, kinds []model.MemoryKind, since *time.Time, outcome *string, first *int) int
+		RecurringWork        func(childComplexity int, handle string) int
+		RehearsalPlan        func(childComplexity int, handle string, draft *model.Draft, last *int, conversation *string, flagged *bool) int
+		Retention            func(childComplexity int) int
+		Sagas                func(childComplexity int, kind *model.SagaKind, open *bool, handle *string, first *int, after *string) int
+		Schedules            func(childComplexity int, first *int, after *string) int
+		Search               func(childComplexity int, query string, kind *string, limit *int) int
+		Seat                 func(childComplexity int, handle string) int
+		Seats                func(childComplexity int, filter *model.SeatFilter, first *int, after *string) int
+		SenderBlock          func(childComplexity int, id string) int
+		SenderBlocks         func(childComplexity int) int
+		SharedSkills         func(childComplexity int, first *int) int
+		Task                 func(childComplexity int, id string) int
+		Tasks                func(childComplexity int, state *string, owner *string, label *string, ready *bool, first *int, after *string) int
+		Tenures              func(childComplexity int, handle *string, node *string, first *int, after *string) int
+		TopUsage             func(childComplexity int, window *model.UsageWindow, at *time.Time, first *int) int
+		TurnRecord           func(childComplexity int, handle string, eventID string) int
+		Turns                func(childComplexity int, handle *string, conversation *string, chain *string, first *int, after *string) int
+		Usage                func(childComplexity int, handle *string, window *model.UsageWindow, at *time.Time) int
+		UsageByDay           func(childComplexity int, handle *string, days *int) int
+		WaitingMail          func(childComplexity int, handle string, first *int, after *string) int
 	}
 
 	Recalled struct {
@@ -1029,6 +1059,36 @@ type ComplexityRoot struct {
 	Refused struct {
 		Code    func(childComplexity int) int
 		Message func(childComplexity int) int
+	}
+
+	Rehearsal struct {
+		After       func(childComplexity int) int
+		Approximate func(childComplexity int) int
+		Before      func(childComplexity int) int
+		Message     func(childComplexity int) int
+		SameCalls   func(childComplexity int) int
+		State       func(childComplexity int) int
+		Why         func(childComplexity int) int
+	}
+
+	RehearsalPlan struct {
+		Estimate func(childComplexity int) int
+		Parallel func(childComplexity int) int
+		Problems func(childComplexity int) int
+		Turns    func(childComplexity int) int
+	}
+
+	RehearsedCall struct {
+		ArgumentsText func(childComplexity int) int
+		Fate          func(childComplexity int) int
+		Rule          func(childComplexity int) int
+		Tool          func(childComplexity int) int
+	}
+
+	RehearsedRun struct {
+		Calls func(childComplexity int) int
+		Reply func(childComplexity int) int
+		Usage func(childComplexity int) int
 	}
 
 	Remnant struct {
@@ -1443,6 +1503,8 @@ type CompanyRevisionResolver interface {
 	Document(ctx context.Context, obj *model.CompanyRevision) (string, error)
 }
 type ConversationStatusResolver interface {
+	Flags(ctx context.Context, obj *model.ConversationStatus) ([]*model.Flag, error)
+
 	Messages(ctx context.Context, obj *model.ConversationStatus, last *int) ([]*model.ConversationMessage, error)
 	Turns(ctx context.Context, obj *model.ConversationStatus, first *int, after *string) (*model.TurnConnection, error)
 }
@@ -1472,6 +1534,11 @@ type MutationResolver interface {
 	RemoveLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
 	UpgradeFleet(ctx context.Context, dryRun *bool, reason *string) (model.OperationResult, error)
 	ApplyCompany(ctx context.Context, document string, expectedRevision *int, dryRun *bool, reason string) (*model.ApplyResult, error)
+	ApplyPrompt(ctx context.Context, handle string, prompt string, expectedPrompt *string, dryRun *bool, reason string) (*model.ApplyResult, error)
+	RehearseTurn(ctx context.Context, handle string, eventID string, draft *model.Draft, liveReads *bool, id string) (*model.Rehearsal, error)
+	RehearseMessage(ctx context.Context, handle string, text string, earlier []*model.RehearsedExchange, draft *model.Draft, liveReads *bool, id string) (*model.Rehearsal, error)
+	FlagReply(ctx context.Context, handle string, eventID string, note string) (*model.Flag, error)
+	UnflagReply(ctx context.Context, handle string, eventID string) (bool, error)
 	RetireMailbox(ctx context.Context, handle string, now *bool, dryRun *bool, reason string) (model.OperationResult, error)
 	ResumeSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error)
 	ReplayParked(ctx context.Context, handle string, positions []model.Position, dryRun *bool, reason string) (model.OperationResult, error)
@@ -1523,6 +1590,9 @@ type QueryResolver interface {
 	LastCompletion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
 	Turns(ctx context.Context, handle *string, conversation *string, chain *string, first *int, after *string) (*model.TurnConnection, error)
 	FindConversations(ctx context.Context, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) (*model.ConversationStatusConnection, error)
+	FlaggedConversations(ctx context.Context, kinds []model.FlagKind, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) (*model.ConversationStatusConnection, error)
+	EditablePrompts(ctx context.Context) ([]*model.EditablePrompt, error)
+	RehearsalPlan(ctx context.Context, handle string, draft *model.Draft, last *int, conversation *string, flagged *bool) (*model.RehearsalPlan, error)
 	Conversation(ctx context.Context, handle string, conversation *string, eventID *string) (*model.ConversationStatus, error)
 	Attempts(ctx context.Context, handle *string, conversation *string, failed *bool, first *int, after *string) (*model.AttemptConnection, error)
 	TurnRecord(ctx context.Context, handle string, eventID string) ([]*model.AttemptRecord, error)
@@ -2487,6 +2557,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatus.EventID(childComplexity), true
+	case "ConversationStatus.flags":
+		if e.ComplexityRoot.ConversationStatus.Flags == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Flags(childComplexity), true
 	case "ConversationStatus.handle":
 		if e.ComplexityRoot.ConversationStatus.Handle == nil {
 			break
@@ -2669,6 +2745,25 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Duty.Why(childComplexity), true
+
+	case "EditablePrompt.handle":
+		if e.ComplexityRoot.EditablePrompt.Handle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.EditablePrompt.Handle(childComplexity), true
+	case "EditablePrompt.prompt":
+		if e.ComplexityRoot.EditablePrompt.Prompt == nil {
+			break
+		}
+
+		return e.ComplexityRoot.EditablePrompt.Prompt(childComplexity), true
+	case "EditablePrompt.title":
+		if e.ComplexityRoot.EditablePrompt.Title == nil {
+			break
+		}
+
+		return e.ComplexityRoot.EditablePrompt.Title(childComplexity), true
 
 	case "Episode.account":
 		if e.ComplexityRoot.Episode.Account == nil {
@@ -3413,6 +3508,37 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.File.Version(childComplexity), true
+
+	case "Flag.at":
+		if e.ComplexityRoot.Flag.At == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Flag.At(childComplexity), true
+	case "Flag.by":
+		if e.ComplexityRoot.Flag.By == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Flag.By(childComplexity), true
+	case "Flag.eventId":
+		if e.ComplexityRoot.Flag.EventID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Flag.EventID(childComplexity), true
+	case "Flag.kind":
+		if e.ComplexityRoot.Flag.Kind == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Flag.Kind(childComplexity), true
+	case "Flag.note":
+		if e.ComplexityRoot.Flag.Note == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Flag.Note(childComplexity), true
 
 	case "Fleet.asOf":
 		if e.ComplexityRoot.Fleet.AsOf == nil {
@@ -4503,6 +4629,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.ApplyCompany(childComplexity, args["document"].(string), args["expectedRevision"].(*int), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.applyPrompt":
+		if e.ComplexityRoot.Mutation.ApplyPrompt == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_applyPrompt_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.ApplyPrompt(childComplexity, args["handle"].(string), args["prompt"].(string), args["expectedPrompt"].(*string), args["dryRun"].(*bool), args["reason"].(string)), true
 	case "Mutation.approveChangedJob":
 		if e.ComplexityRoot.Mutation.ApproveChangedJob == nil {
 			break
@@ -4679,6 +4816,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.FenceSeat(childComplexity, args["handle"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.flagReply":
+		if e.ComplexityRoot.Mutation.FlagReply == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_flagReply_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.FlagReply(childComplexity, args["handle"].(string), args["eventId"].(string), args["note"].(string)), true
 	case "Mutation.forgetMemory":
 		if e.ComplexityRoot.Mutation.ForgetMemory == nil {
 			break
@@ -4745,6 +4893,28 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.Reanchor(childComplexity, args["from"].(*string), args["fromLog"].(*bool), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.rehearseMessage":
+		if e.ComplexityRoot.Mutation.RehearseMessage == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_rehearseMessage_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.RehearseMessage(childComplexity, args["handle"].(string), args["text"].(string), args["earlier"].([]*model.RehearsedExchange), args["draft"].(*model.Draft), args["liveReads"].(*bool), args["id"].(string)), true
+	case "Mutation.rehearseTurn":
+		if e.ComplexityRoot.Mutation.RehearseTurn == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_rehearseTurn_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.RehearseTurn(childComplexity, args["handle"].(string), args["eventId"].(string), args["draft"].(*model.Draft), args["liveReads"].(*bool), args["id"].(string)), true
 	case "Mutation.releaseSeat":
 		if e.ComplexityRoot.Mutation.ReleaseSeat == nil {
 			break
@@ -4943,6 +5113,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.UncordonNode(childComplexity, args["id"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.unflagReply":
+		if e.ComplexityRoot.Mutation.UnflagReply == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_unflagReply_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.UnflagReply(childComplexity, args["handle"].(string), args["eventId"].(string)), true
 	case "Mutation.updateTask":
 		if e.ComplexityRoot.Mutation.UpdateTask == nil {
 			break
@@ -5568,6 +5749,31 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.PlacementExplanation.Why(childComplexity), true
 
+	case "PlannedTurn.at":
+		if e.ComplexityRoot.PlannedTurn.At == nil {
+			break
+		}
+
+		return e.ComplexityRoot.PlannedTurn.At(childComplexity), true
+	case "PlannedTurn.conversation":
+		if e.ComplexityRoot.PlannedTurn.Conversation == nil {
+			break
+		}
+
+		return e.ComplexityRoot.PlannedTurn.Conversation(childComplexity), true
+	case "PlannedTurn.eventId":
+		if e.ComplexityRoot.PlannedTurn.EventID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.PlannedTurn.EventID(childComplexity), true
+	case "PlannedTurn.skipped":
+		if e.ComplexityRoot.PlannedTurn.Skipped == nil {
+			break
+		}
+
+		return e.ComplexityRoot.PlannedTurn.Skipped(childComplexity), true
+
 	case "Preview.completion":
 		if e.ComplexityRoot.Preview.Completion == nil {
 			break
@@ -5736,6 +5942,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Duties(childComplexity), true
+	case "Query.editablePrompts":
+		if e.ComplexityRoot.Query.EditablePrompts == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Query.EditablePrompts(childComplexity), true
 	case "Query.erasure":
 		if e.ComplexityRoot.Query.Erasure == nil {
 			break
@@ -5819,6 +6031,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.FindConversations(childComplexity, args["handle"].(*string), args["state"].(*model.ConversationState), args["channel"].(*string), args["search"].(*string), args["first"].(*int), args["after"].(*string)), true
+	case "Query.flaggedConversations":
+		if e.ComplexityRoot.Query.FlaggedConversations == nil {
+			break
+		}
+
+		args, err := ec.field_Query_flaggedConversations_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.FlaggedConversations(childComplexity, args["kinds"].([]model.FlagKind), args["handle"].(*string), args["state"].(*model.ConversationState), args["channel"].(*string), args["search"].(*string), args["first"].(*int), args["after"].(*string)), true
 	case "Query.fleet":
 		if e.ComplexityRoot.Query.Fleet == nil {
 			break
@@ -6063,6 +6286,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.RecurringWork(childComplexity, args["handle"].(string)), true
+	case "Query.rehearsalPlan":
+		if e.ComplexityRoot.Query.RehearsalPlan == nil {
+			break
+		}
+
+		args, err := ec.field_Query_rehearsalPlan_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.RehearsalPlan(childComplexity, args["handle"].(string), args["draft"].(*model.Draft), args["last"].(*int), args["conversation"].(*string), args["flagged"].(*bool)), true
 	case "Query.retention":
 		if e.ComplexityRoot.Query.Retention == nil {
 			break
@@ -6321,6 +6555,118 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Refused.Message(childComplexity), true
+
+	case "Rehearsal.after":
+		if e.ComplexityRoot.Rehearsal.After == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Rehearsal.After(childComplexity), true
+	case "Rehearsal.approximate":
+		if e.ComplexityRoot.Rehearsal.Approximate == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Rehearsal.Approximate(childComplexity), true
+	case "Rehearsal.before":
+		if e.ComplexityRoot.Rehearsal.Before == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Rehearsal.Before(childComplexity), true
+	case "Rehearsal.message":
+		if e.ComplexityRoot.Rehearsal.Message == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Rehearsal.Message(childComplexity), true
+	case "Rehearsal.sameCalls":
+		if e.ComplexityRoot.Rehearsal.SameCalls == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Rehearsal.SameCalls(childComplexity), true
+	case "Rehearsal.state":
+		if e.ComplexityRoot.Rehearsal.State == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Rehearsal.State(childComplexity), true
+	case "Rehearsal.why":
+		if e.ComplexityRoot.Rehearsal.Why == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Rehearsal.Why(childComplexity), true
+
+	case "RehearsalPlan.estimate":
+		if e.ComplexityRoot.RehearsalPlan.Estimate == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RehearsalPlan.Estimate(childComplexity), true
+	case "RehearsalPlan.parallel":
+		if e.ComplexityRoot.RehearsalPlan.Parallel == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RehearsalPlan.Parallel(childComplexity), true
+	case "RehearsalPlan.problems":
+		if e.ComplexityRoot.RehearsalPlan.Problems == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RehearsalPlan.Problems(childComplexity), true
+	case "RehearsalPlan.turns":
+		if e.ComplexityRoot.RehearsalPlan.Turns == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RehearsalPlan.Turns(childComplexity), true
+
+	case "RehearsedCall.argumentsText":
+		if e.ComplexityRoot.RehearsedCall.ArgumentsText == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RehearsedCall.ArgumentsText(childComplexity), true
+	case "RehearsedCall.fate":
+		if e.ComplexityRoot.RehearsedCall.Fate == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RehearsedCall.Fate(childComplexity), true
+	case "RehearsedCall.rule":
+		if e.ComplexityRoot.RehearsedCall.Rule == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RehearsedCall.Rule(childComplexity), true
+	case "RehearsedCall.tool":
+		if e.ComplexityRoot.RehearsedCall.Tool == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RehearsedCall.Tool(childComplexity), true
+
+	case "RehearsedRun.calls":
+		if e.ComplexityRoot.RehearsedRun.Calls == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RehearsedRun.Calls(childComplexity), true
+	case "RehearsedRun.reply":
+		if e.ComplexityRoot.RehearsedRun.Reply == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RehearsedRun.Reply(childComplexity), true
+	case "RehearsedRun.usage":
+		if e.ComplexityRoot.RehearsedRun.Usage == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RehearsedRun.Usage(childComplexity), true
 
 	case "Remnant.place":
 		if e.ComplexityRoot.Remnant.Place == nil {
@@ -7947,10 +8293,12 @@ func (e *executableSchema) Exec(ctx context.Context) graphql.ResponseHandler {
 	ec := newExecutionContext(opCtx, e, make(chan graphql.DeferredResult))
 	inputUnmarshalers := func() *graphql.InputUnmarshalerIndex {
 		return graphql.NewInputUnmarshalerIndex(
+			graphql.NewInputUnmarshaler("Draft", ec.unmarshalInputDraft),
 			graphql.NewInputUnmarshaler("EventFilter", ec.unmarshalInputEventFilter),
 			graphql.NewInputUnmarshaler("MailboxFilter", ec.unmarshalInputMailboxFilter),
 			graphql.NewInputUnmarshaler("MessageSender", ec.unmarshalInputMessageSender),
 			graphql.NewInputUnmarshaler("PointInTime", ec.unmarshalInputPointInTime),
+			graphql.NewInputUnmarshaler("RehearsedExchange", ec.unmarshalInputRehearsedExchange),
 			graphql.NewInputUnmarshaler("RequesterInput", ec.unmarshalInputRequesterInput),
 			graphql.NewInputUnmarshaler("SeatFilter", ec.unmarshalInputSeatFilter),
 		)
@@ -8175,6 +8523,38 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): ConversationStatusConnection!
+  "As findConversations, for those that have a flagged reply. A page may be short or empty although the list goes on."
+  flaggedConversations(
+    "Only those with a flag of one of these kinds."
+    kinds: [FlagKind!]! = [BAD, NOTED]
+    "Only those of this seat."
+    handle: ID
+    "Only those in this state."
+    state: ConversationState
+    "Only those of this channel; see ConversationStatus."
+    channel: String
+    "Words that must all occur in the conversation, as for findConversations."
+    search: String
+    "How many at most, 1 to 100."
+    first: Int = 30
+    "A cursor: the list goes on after it."
+    after: String
+  ): ConversationStatusConnection!
+  "The prompts that the caller may change with applyPrompt: those of all model seats for an admin, and otherwise those whose prompt_editors name the caller."
+  editablePrompts: [EditablePrompt!]!
+  "Chooses past turns of a model seat for rehearseTurn, and estimates their cost. It needs the rights that rehearseTurn needs for this draft."
+  rehearsalPlan(
+    "Handle of the seat."
+    handle: ID!
+    "What to try; the company in force if it is left out."
+    draft: Draft
+    "How many of the newest turns, 1 to 1000."
+    last: Int = 20
+    "Only turns of this conversation."
+    conversation: String
+    "Only turns whose reply has a flag of the kind BAD or NOTED."
+    flagged: Boolean = false
+  ): RehearsalPlan!
   "One conversation; null when nothing is kept of it."
   conversation(
     "Handle of the seat."
@@ -8957,6 +9337,63 @@ type Mutation {
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
   ): ApplyResult!
+  "Replaces the prompt of a model seat in the company's document, and applies the result as applyCompany does. It is for admins, and for the people in the role's prompt_editors. It is refused unless the parsed company differs in that prompt alone, and with extensions.refusal stale_revision if the prompt in force is not the expected one."
+  applyPrompt(
+    "Handle of the seat."
+    handle: ID!
+    "The new prompt."
+    prompt: String!
+    "The prompt that was edited, as editablePrompts gave it."
+    expectedPrompt: String
+    "Check it and say what it would change, and change nothing."
+    dryRun: Boolean = false
+    "The reason, which the log keeps: 1 to 500 bytes without line breaks."
+    reason: String!
+  ): ApplyResult!
+  "Runs a past turn of a model seat again under a draft. It changes nothing but the seat's usage. While the answer is RUNNING, repeat the mutation with the same arguments; a rehearsal that nobody asks about for 30 seconds is ended. A draft of the company needs the role admin, and one of the prompt the rights of applyPrompt."
+  rehearseTurn(
+    "Handle of the seat."
+    handle: ID!
+    "The turn, as rehearsalPlan names it."
+    eventId: ID!
+    "What to try; the company in force if it is left out."
+    draft: Draft
+    "Call tools that only read, if the turn has no recorded result for them."
+    liveReads: Boolean = false
+    "Any name for this rehearsal, of 1 to 256 bytes. Use a new one to run the turn again."
+    id: ID!
+  ): Rehearsal!
+  "As rehearseTurn, for a message that was never sent. The seat answers as it would answer a new visitor of its web chat."
+  rehearseMessage(
+    "Handle of the seat."
+    handle: ID!
+    "The message: at most 64 KiB."
+    text: String!
+    "What was said before it, oldest first: at most 50 exchanges."
+    earlier: [RehearsedExchange!] = []
+    "What to try; the company in force if it is left out."
+    draft: Draft
+    "Call tools that only read."
+    liveReads: Boolean = false
+    "Any name for this rehearsal, of 1 to 256 bytes."
+    id: ID!
+  ): Rehearsal!
+  "Flags an agent's reply with a note, or replaces the note that it has. It needs feature level 4."
+  flagReply(
+    "Handle of the seat."
+    handle: ID!
+    "The mail that the reply answers, as ConversationMessage.eventId names it."
+    eventId: ID!
+    "What is wrong with the reply: 1 to 2,000 bytes."
+    note: String!
+  ): Flag!
+  "Takes a reply's note away, and returns whether it had one. A visitor's mark stays."
+  unflagReply(
+    "Handle of the seat."
+    handle: ID!
+    "The mail that the reply answers."
+    eventId: ID!
+  ): Boolean!
   "Retires the mailbox of a seat that the company has removed: its mail is deleted. Refused while a node holds the seat or is at an older lease protocol."
   retireMailbox(
     "Handle of the seat."
@@ -10057,6 +10494,8 @@ type ConversationStatus {
   delivery: Delivery
   "Null unless a person has it. Then its state is WAITING."
   taking: Taking
+  "The flags on its replies, oldest first; null if they are not known."
+  flags: [Flag!]
   "Whether the caller may use replyToConversation here."
   mayReply: Boolean!
   "What was said in it, oldest first: mail, the agent's and people's replies, and the fixed notices that the customer got."
@@ -11757,6 +12196,158 @@ type RetainedLog {
   "Since when that term has been the lowest."
   since: Time
 }
+
+"What somebody thinks of an agent's reply. A reply has at most one mark of its visitor, and one note."
+type Flag {
+  "The mail that the reply answers, as ConversationMessage.eventId names it."
+  eventId: ID!
+  "What it says of the reply."
+  kind: FlagKind!
+  "The operator's note; null for a visitor's mark."
+  note: String
+  "The operator; null for a visitor's mark."
+  by: String
+  "When it was set."
+  at: Time!
+}
+
+"What a flag says. More may be added."
+enum FlagKind {
+  "The visitor marked the reply as good."
+  GOOD
+  "The visitor marked the reply as bad."
+  BAD
+  "An operator flagged the reply with a note."
+  NOTED
+}
+
+"A model seat's prompt, which the caller may change."
+type EditablePrompt {
+  "The seat."
+  handle: ID!
+  "Its title in the company."
+  title: String
+  "The prompt in force."
+  prompt: String!
+}
+
+"A change that is tried and not applied."
+input Draft @oneOf {
+  "A whole company document, YAML or JSON, of at most 512 KiB."
+  company: String
+  "Another prompt for the seat; all else is as in force."
+  prompt: String
+}
+
+"A message and its reply, earlier in a rehearsed conversation."
+input RehearsedExchange {
+  "The message."
+  text: String!
+  "The reply; empty if there was none."
+  reply: String!
+}
+
+"The turns that a rehearsal would run."
+type RehearsalPlan {
+  "Everything that is wrong with the draft. No turns are listed unless this is empty."
+  problems: [Problem!]!
+  "The turns, newest first."
+  turns: [PlannedTurn!]!
+  "What the turns that are not skipped used when they ran, at the draft's price."
+  estimate: StepUsage!
+  "How many turns to rehearse at once."
+  parallel: Int!
+}
+
+"A past turn that was chosen for a rehearsal."
+type PlannedTurn {
+  "The id of its mail; of the first, if it had several."
+  eventId: ID!
+  "Its conversation."
+  conversation: String
+  "When it ran."
+  at: Time!
+  "Why it cannot be rehearsed, such as an erased record; null if it can."
+  skipped: String
+}
+
+"A turn that was run under a draft."
+type Rehearsal {
+  "How far it is."
+  state: RehearsalState!
+  "Why it was skipped, stopped or left unfinished, or why it failed."
+  why: String
+  "What the turn's mail says."
+  message: String
+  "What the turn did when it ran; null for rehearseMessage, and while the state is RUNNING or SKIPPED."
+  before: RehearsedRun
+  "What it did under the draft; null while the state is RUNNING or SKIPPED."
+  after: RehearsedRun
+  "Whether both runs made the same calls with the same arguments, and the rules treated them alike; null if they cannot be compared."
+  sameCalls: Boolean
+  "What could not be rebuilt as it was when the turn ran; empty if all could."
+  approximate: [String!]!
+}
+
+"How far a rehearsal is. More may be added."
+enum RehearsalState {
+  "Ask again."
+  RUNNING
+  "The turn ended as a live one would: with a reply, in silence, or waiting for a person or a job."
+  DONE
+  "The model called a tool for which there is no result."
+  UNFINISHED
+  "The turn's record was cut or erased, so it was not run."
+  SKIPPED
+  "The seat has used 80 % of a cap. Rehearse no more turns."
+  STOPPED
+  "The model could not be asked, or gave no usable answer."
+  FAILED
+}
+
+"What a turn did."
+type RehearsedRun {
+  "Its reply; null if it gave none."
+  reply: String
+  "Its calls, in order."
+  calls: [RehearsedCall!]!
+  "What it used; null if that is not known."
+  usage: StepUsage
+}
+
+"A call of a tool in a rehearsed turn, or in the turn as it ran."
+type RehearsedCall {
+  "The tool."
+  tool: String!
+  "Its arguments, as the text of a JSON object."
+  argumentsText: String!
+  "What became of it."
+  fate: CallFate!
+  "The rule that denied it, or made it wait for approval."
+  rule: String
+}
+
+"What became of a call. More may be added."
+enum CallFate {
+  "It was made, in the turn as it ran."
+  MADE
+  "It got the result that the turn's record has for the same arguments."
+  RECORDED
+  "It got the result that the turn's record has for other arguments."
+  OTHER_ARGUMENTS
+  "A built-in tool pretended to do it."
+  SIMULATED
+  "It only reads, and was made because of liveReads."
+  LIVE
+  "A rule denied it."
+  DENIED
+  "It would wait for a person's approval."
+  NEEDS_APPROVAL
+  "It was refused or failed before it was made, as with wrong arguments."
+  REFUSED
+  "The record has no result of this tool, so the rehearsal ended here."
+  NO_RESULT
+}
 `, BuiltIn: false},
 }
 var parsedSchema = gqlparser.MustLoadSchema(sources...)
@@ -12189,6 +12780,8 @@ func (ec *executionContext) childFields_ConversationStatus(ctx context.Context, 
 		return ec.fieldContext_ConversationStatus_delivery(ctx, field)
 	case "taking":
 		return ec.fieldContext_ConversationStatus_taking(ctx, field)
+	case "flags":
+		return ec.fieldContext_ConversationStatus_flags(ctx, field)
 	case "mayReply":
 		return ec.fieldContext_ConversationStatus_mayReply(ctx, field)
 	case "messages":
@@ -12253,6 +12846,18 @@ func (ec *executionContext) childFields_Duty(ctx context.Context, field graphql.
 		return ec.fieldContext_Duty_why(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Duty", field.Name)
+}
+
+func (ec *executionContext) childFields_EditablePrompt(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "handle":
+		return ec.fieldContext_EditablePrompt_handle(ctx, field)
+	case "title":
+		return ec.fieldContext_EditablePrompt_title(ctx, field)
+	case "prompt":
+		return ec.fieldContext_EditablePrompt_prompt(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type EditablePrompt", field.Name)
 }
 
 func (ec *executionContext) childFields_ErasedCount(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -12567,6 +13172,22 @@ func (ec *executionContext) childFields_File(ctx context.Context, field graphql.
 		return ec.fieldContext_File_lag(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type File", field.Name)
+}
+
+func (ec *executionContext) childFields_Flag(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "eventId":
+		return ec.fieldContext_Flag_eventId(ctx, field)
+	case "kind":
+		return ec.fieldContext_Flag_kind(ctx, field)
+	case "note":
+		return ec.fieldContext_Flag_note(ctx, field)
+	case "by":
+		return ec.fieldContext_Flag_by(ctx, field)
+	case "at":
+		return ec.fieldContext_Flag_at(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Flag", field.Name)
 }
 
 func (ec *executionContext) childFields_Fleet(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -13339,6 +13960,20 @@ func (ec *executionContext) childFields_PlacementExplanation(ctx context.Context
 	return nil, fmt.Errorf("no field named %q was found under type PlacementExplanation", field.Name)
 }
 
+func (ec *executionContext) childFields_PlannedTurn(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "eventId":
+		return ec.fieldContext_PlannedTurn_eventId(ctx, field)
+	case "conversation":
+		return ec.fieldContext_PlannedTurn_conversation(ctx, field)
+	case "at":
+		return ec.fieldContext_PlannedTurn_at(ctx, field)
+	case "skipped":
+		return ec.fieldContext_PlannedTurn_skipped(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type PlannedTurn", field.Name)
+}
+
 func (ec *executionContext) childFields_Preview(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "kind":
@@ -13405,6 +14040,66 @@ func (ec *executionContext) childFields_RecurringWork(ctx context.Context, field
 		return ec.fieldContext_RecurringWork_works(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type RecurringWork", field.Name)
+}
+
+func (ec *executionContext) childFields_Rehearsal(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "state":
+		return ec.fieldContext_Rehearsal_state(ctx, field)
+	case "why":
+		return ec.fieldContext_Rehearsal_why(ctx, field)
+	case "message":
+		return ec.fieldContext_Rehearsal_message(ctx, field)
+	case "before":
+		return ec.fieldContext_Rehearsal_before(ctx, field)
+	case "after":
+		return ec.fieldContext_Rehearsal_after(ctx, field)
+	case "sameCalls":
+		return ec.fieldContext_Rehearsal_sameCalls(ctx, field)
+	case "approximate":
+		return ec.fieldContext_Rehearsal_approximate(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Rehearsal", field.Name)
+}
+
+func (ec *executionContext) childFields_RehearsalPlan(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "problems":
+		return ec.fieldContext_RehearsalPlan_problems(ctx, field)
+	case "turns":
+		return ec.fieldContext_RehearsalPlan_turns(ctx, field)
+	case "estimate":
+		return ec.fieldContext_RehearsalPlan_estimate(ctx, field)
+	case "parallel":
+		return ec.fieldContext_RehearsalPlan_parallel(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type RehearsalPlan", field.Name)
+}
+
+func (ec *executionContext) childFields_RehearsedCall(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "tool":
+		return ec.fieldContext_RehearsedCall_tool(ctx, field)
+	case "argumentsText":
+		return ec.fieldContext_RehearsedCall_argumentsText(ctx, field)
+	case "fate":
+		return ec.fieldContext_RehearsedCall_fate(ctx, field)
+	case "rule":
+		return ec.fieldContext_RehearsedCall_rule(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type RehearsedCall", field.Name)
+}
+
+func (ec *executionContext) childFields_RehearsedRun(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "reply":
+		return ec.fieldContext_RehearsedRun_reply(ctx, field)
+	case "calls":
+		return ec.fieldContext_RehearsedRun_calls(ctx, field)
+	case "usage":
+		return ec.fieldContext_RehearsedRun_usage(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type RehearsedRun", field.Name)
 }
 
 func (ec *executionContext) childFields_Remnant(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -14475,6 +15170,52 @@ func (ec *executionContext) field_Mutation_applyCompany_args(ctx context.Context
 	return args, nil
 }
 
+func (ec *executionContext) field_Mutation_applyPrompt_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "prompt",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["prompt"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "expectedPrompt",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["expectedPrompt"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["dryRun"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "reason",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["reason"] = arg4
+	return args, nil
+}
+
 func (ec *executionContext) field_Mutation_approveChangedJob_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -14995,6 +15736,36 @@ func (ec *executionContext) field_Mutation_fenceSeat_args(ctx context.Context, r
 	return args, nil
 }
 
+func (ec *executionContext) field_Mutation_flagReply_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "eventId",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["eventId"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "note",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["note"] = arg2
+	return args, nil
+}
+
 func (ec *executionContext) field_Mutation_forgetMemory_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -15220,6 +15991,106 @@ func (ec *executionContext) field_Mutation_reanchor_args(ctx context.Context, ra
 		return nil, err
 	}
 	args["reason"] = arg3
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_rehearseMessage_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "text",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["text"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "earlier",
+		func(ctx context.Context, v any) ([]*model.RehearsedExchange, error) {
+			return ec.unmarshalORehearsedExchange2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedExchangeᚄ(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["earlier"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "draft",
+		func(ctx context.Context, v any) (*model.Draft, error) {
+			return ec.unmarshalODraft2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDraft(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["draft"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "liveReads",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["liveReads"] = arg4
+	arg5, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg5
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_rehearseTurn_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "eventId",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["eventId"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "draft",
+		func(ctx context.Context, v any) (*model.Draft, error) {
+			return ec.unmarshalODraft2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDraft(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["draft"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "liveReads",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["liveReads"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg4
 	return args, nil
 }
 
@@ -15891,6 +16762,28 @@ func (ec *executionContext) field_Mutation_uncordonNode_args(ctx context.Context
 	return args, nil
 }
 
+func (ec *executionContext) field_Mutation_unflagReply_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "eventId",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["eventId"] = arg1
+	return args, nil
+}
+
 func (ec *executionContext) field_Mutation_updateTask_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -16507,6 +17400,68 @@ func (ec *executionContext) field_Query_findConversations_args(ctx context.Conte
 	return args, nil
 }
 
+func (ec *executionContext) field_Query_flaggedConversations_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "kinds",
+		func(ctx context.Context, v any) ([]model.FlagKind, error) {
+			return ec.unmarshalNFlagKind2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlagKindᚄ(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["kinds"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "state",
+		func(ctx context.Context, v any) (*model.ConversationState, error) {
+			return ec.unmarshalOConversationState2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationState(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["state"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "channel",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["channel"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "search",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["search"] = arg4
+	arg5, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg5
+	arg6, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg6
+	return args, nil
+}
+
 func (ec *executionContext) field_Query_fleet_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -17062,6 +18017,52 @@ func (ec *executionContext) field_Query_recurringWork_args(ctx context.Context, 
 		return nil, err
 	}
 	args["handle"] = arg0
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_rehearsalPlan_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "draft",
+		func(ctx context.Context, v any) (*model.Draft, error) {
+			return ec.unmarshalODraft2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDraft(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["draft"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "last",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["last"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "conversation",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["conversation"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "flagged",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["flagged"] = arg4
 	return args, nil
 }
 
@@ -21385,6 +22386,38 @@ func (ec *executionContext) fieldContext_ConversationStatus_taking(_ context.Con
 	return fc, nil
 }
 
+func (ec *executionContext) _ConversationStatus_flags(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_flags(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.ConversationStatus().Flags(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Flag) graphql.Marshaler {
+			return ec.marshalOFlag2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlagᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_flags(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ConversationStatus",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Flag(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _ConversationStatus_mayReply(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -21898,6 +22931,75 @@ func (ec *executionContext) _Duty_why(ctx context.Context, field graphql.Collect
 }
 func (ec *executionContext) fieldContext_Duty_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Duty", field, false, false, "String")
+}
+
+func (ec *executionContext) _EditablePrompt_handle(ctx context.Context, field graphql.CollectedField, obj *model.EditablePrompt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_EditablePrompt_handle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Handle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_EditablePrompt_handle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("EditablePrompt", field, false, false, "ID")
+}
+
+func (ec *executionContext) _EditablePrompt_title(ctx context.Context, field graphql.CollectedField, obj *model.EditablePrompt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_EditablePrompt_title(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Title, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_EditablePrompt_title(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("EditablePrompt", field, false, false, "String")
+}
+
+func (ec *executionContext) _EditablePrompt_prompt(ctx context.Context, field graphql.CollectedField, obj *model.EditablePrompt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_EditablePrompt_prompt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Prompt, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_EditablePrompt_prompt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("EditablePrompt", field, false, false, "String")
 }
 
 func (ec *executionContext) _Episode_asked(ctx context.Context, field graphql.CollectedField, obj *model.Episode) (ret graphql.Marshaler) {
@@ -24816,6 +25918,121 @@ func (ec *executionContext) _File_lag(ctx context.Context, field graphql.Collect
 }
 func (ec *executionContext) fieldContext_File_lag(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("File", field, false, false, "Count")
+}
+
+func (ec *executionContext) _Flag_eventId(ctx context.Context, field graphql.CollectedField, obj *model.Flag) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Flag_eventId(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.EventID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Flag_eventId(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Flag", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Flag_kind(ctx context.Context, field graphql.CollectedField, obj *model.Flag) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Flag_kind(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Kind, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.FlagKind) graphql.Marshaler {
+			return ec.marshalNFlagKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlagKind(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Flag_kind(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Flag", field, false, false, "FlagKind")
+}
+
+func (ec *executionContext) _Flag_note(ctx context.Context, field graphql.CollectedField, obj *model.Flag) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Flag_note(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Note, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Flag_note(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Flag", field, false, false, "String")
+}
+
+func (ec *executionContext) _Flag_by(ctx context.Context, field graphql.CollectedField, obj *model.Flag) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Flag_by(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.By, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Flag_by(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Flag", field, false, false, "String")
+}
+
+func (ec *executionContext) _Flag_at(ctx context.Context, field graphql.CollectedField, obj *model.Flag) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Flag_at(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.At, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Flag_at(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Flag", field, false, false, "Time")
 }
 
 func (ec *executionContext) _Fleet_asOf(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
@@ -29751,6 +30968,226 @@ func (ec *executionContext) fieldContext_Mutation_applyCompany(ctx context.Conte
 	return fc, nil
 }
 
+func (ec *executionContext) _Mutation_applyPrompt(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_applyPrompt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().ApplyPrompt(ctx, fc.Args["handle"].(string), fc.Args["prompt"].(string), fc.Args["expectedPrompt"].(*string), fc.Args["dryRun"].(*bool), fc.Args["reason"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.ApplyResult) graphql.Marshaler {
+			return ec.marshalNApplyResult2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐApplyResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_applyPrompt(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ApplyResult(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_applyPrompt_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_rehearseTurn(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_rehearseTurn(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().RehearseTurn(ctx, fc.Args["handle"].(string), fc.Args["eventId"].(string), fc.Args["draft"].(*model.Draft), fc.Args["liveReads"].(*bool), fc.Args["id"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Rehearsal) graphql.Marshaler {
+			return ec.marshalNRehearsal2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsal(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_rehearseTurn(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Rehearsal(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_rehearseTurn_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_rehearseMessage(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_rehearseMessage(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().RehearseMessage(ctx, fc.Args["handle"].(string), fc.Args["text"].(string), fc.Args["earlier"].([]*model.RehearsedExchange), fc.Args["draft"].(*model.Draft), fc.Args["liveReads"].(*bool), fc.Args["id"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Rehearsal) graphql.Marshaler {
+			return ec.marshalNRehearsal2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsal(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_rehearseMessage(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Rehearsal(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_rehearseMessage_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_flagReply(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_flagReply(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().FlagReply(ctx, fc.Args["handle"].(string), fc.Args["eventId"].(string), fc.Args["note"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Flag) graphql.Marshaler {
+			return ec.marshalNFlag2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlag(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_flagReply(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Flag(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_flagReply_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_unflagReply(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_unflagReply(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().UnflagReply(ctx, fc.Args["handle"].(string), fc.Args["eventId"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_unflagReply(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type Boolean does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_unflagReply_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Mutation_retireMailbox(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -33350,6 +34787,98 @@ func (ec *executionContext) fieldContext_PlacementExplanation_why(_ context.Cont
 	return graphql.NewScalarFieldContext("PlacementExplanation", field, false, false, "String")
 }
 
+func (ec *executionContext) _PlannedTurn_eventId(ctx context.Context, field graphql.CollectedField, obj *model.PlannedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_PlannedTurn_eventId(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.EventID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_PlannedTurn_eventId(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("PlannedTurn", field, false, false, "ID")
+}
+
+func (ec *executionContext) _PlannedTurn_conversation(ctx context.Context, field graphql.CollectedField, obj *model.PlannedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_PlannedTurn_conversation(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Conversation, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_PlannedTurn_conversation(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("PlannedTurn", field, false, false, "String")
+}
+
+func (ec *executionContext) _PlannedTurn_at(ctx context.Context, field graphql.CollectedField, obj *model.PlannedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_PlannedTurn_at(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.At, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_PlannedTurn_at(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("PlannedTurn", field, false, false, "Time")
+}
+
+func (ec *executionContext) _PlannedTurn_skipped(ctx context.Context, field graphql.CollectedField, obj *model.PlannedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_PlannedTurn_skipped(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Skipped, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_PlannedTurn_skipped(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("PlannedTurn", field, false, false, "String")
+}
+
 func (ec *executionContext) _Preview_kind(ctx context.Context, field graphql.CollectedField, obj *model.Preview) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -34131,6 +35660,126 @@ func (ec *executionContext) fieldContext_Query_findConversations(ctx context.Con
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Query_findConversations_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_flaggedConversations(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_flaggedConversations(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().FlaggedConversations(ctx, fc.Args["kinds"].([]model.FlagKind), fc.Args["handle"].(*string), fc.Args["state"].(*model.ConversationState), fc.Args["channel"].(*string), fc.Args["search"].(*string), fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.ConversationStatusConnection) graphql.Marshaler {
+			return ec.marshalNConversationStatusConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationStatusConnection(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_flaggedConversations(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ConversationStatusConnection(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_flaggedConversations_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_editablePrompts(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_editablePrompts(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Query().EditablePrompts(ctx)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.EditablePrompt) graphql.Marshaler {
+			return ec.marshalNEditablePrompt2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐEditablePromptᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_editablePrompts(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_EditablePrompt(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_rehearsalPlan(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_rehearsalPlan(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().RehearsalPlan(ctx, fc.Args["handle"].(string), fc.Args["draft"].(*model.Draft), fc.Args["last"].(*int), fc.Args["conversation"].(*string), fc.Args["flagged"].(*bool))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.RehearsalPlan) graphql.Marshaler {
+			return ec.marshalNRehearsalPlan2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsalPlan(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_rehearsalPlan(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_RehearsalPlan(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_rehearsalPlan_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -36505,6 +38154,483 @@ func (ec *executionContext) _Refused_message(ctx context.Context, field graphql.
 }
 func (ec *executionContext) fieldContext_Refused_message(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Refused", field, false, false, "String")
+}
+
+func (ec *executionContext) _Rehearsal_state(ctx context.Context, field graphql.CollectedField, obj *model.Rehearsal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Rehearsal_state(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.State, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.RehearsalState) graphql.Marshaler {
+			return ec.marshalNRehearsalState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsalState(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Rehearsal_state(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Rehearsal", field, false, false, "RehearsalState")
+}
+
+func (ec *executionContext) _Rehearsal_why(ctx context.Context, field graphql.CollectedField, obj *model.Rehearsal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Rehearsal_why(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Why, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Rehearsal_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Rehearsal", field, false, false, "String")
+}
+
+func (ec *executionContext) _Rehearsal_message(ctx context.Context, field graphql.CollectedField, obj *model.Rehearsal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Rehearsal_message(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Message, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Rehearsal_message(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Rehearsal", field, false, false, "String")
+}
+
+func (ec *executionContext) _Rehearsal_before(ctx context.Context, field graphql.CollectedField, obj *model.Rehearsal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Rehearsal_before(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Before, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.RehearsedRun) graphql.Marshaler {
+			return ec.marshalORehearsedRun2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedRun(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Rehearsal_before(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Rehearsal",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_RehearsedRun(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Rehearsal_after(ctx context.Context, field graphql.CollectedField, obj *model.Rehearsal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Rehearsal_after(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.After, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.RehearsedRun) graphql.Marshaler {
+			return ec.marshalORehearsedRun2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedRun(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Rehearsal_after(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Rehearsal",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_RehearsedRun(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Rehearsal_sameCalls(ctx context.Context, field graphql.CollectedField, obj *model.Rehearsal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Rehearsal_sameCalls(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.SameCalls, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *bool) graphql.Marshaler {
+			return ec.marshalOBoolean2ᚖbool(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Rehearsal_sameCalls(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Rehearsal", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Rehearsal_approximate(ctx context.Context, field graphql.CollectedField, obj *model.Rehearsal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Rehearsal_approximate(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Approximate, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNString2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Rehearsal_approximate(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Rehearsal", field, false, false, "String")
+}
+
+func (ec *executionContext) _RehearsalPlan_problems(ctx context.Context, field graphql.CollectedField, obj *model.RehearsalPlan) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RehearsalPlan_problems(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Problems, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Problem) graphql.Marshaler {
+			return ec.marshalNProblem2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐProblemᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RehearsalPlan_problems(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "RehearsalPlan",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Problem(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _RehearsalPlan_turns(ctx context.Context, field graphql.CollectedField, obj *model.RehearsalPlan) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RehearsalPlan_turns(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Turns, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.PlannedTurn) graphql.Marshaler {
+			return ec.marshalNPlannedTurn2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPlannedTurnᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RehearsalPlan_turns(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "RehearsalPlan",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_PlannedTurn(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _RehearsalPlan_estimate(ctx context.Context, field graphql.CollectedField, obj *model.RehearsalPlan) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RehearsalPlan_estimate(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Estimate, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.StepUsage) graphql.Marshaler {
+			return ec.marshalNStepUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐStepUsage(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RehearsalPlan_estimate(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "RehearsalPlan",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_StepUsage(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _RehearsalPlan_parallel(ctx context.Context, field graphql.CollectedField, obj *model.RehearsalPlan) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RehearsalPlan_parallel(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Parallel, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RehearsalPlan_parallel(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RehearsalPlan", field, false, false, "Int")
+}
+
+func (ec *executionContext) _RehearsedCall_tool(ctx context.Context, field graphql.CollectedField, obj *model.RehearsedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RehearsedCall_tool(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tool, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RehearsedCall_tool(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RehearsedCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _RehearsedCall_argumentsText(ctx context.Context, field graphql.CollectedField, obj *model.RehearsedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RehearsedCall_argumentsText(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ArgumentsText, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RehearsedCall_argumentsText(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RehearsedCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _RehearsedCall_fate(ctx context.Context, field graphql.CollectedField, obj *model.RehearsedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RehearsedCall_fate(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Fate, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.CallFate) graphql.Marshaler {
+			return ec.marshalNCallFate2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallFate(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RehearsedCall_fate(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RehearsedCall", field, false, false, "CallFate")
+}
+
+func (ec *executionContext) _RehearsedCall_rule(ctx context.Context, field graphql.CollectedField, obj *model.RehearsedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RehearsedCall_rule(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Rule, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_RehearsedCall_rule(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RehearsedCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _RehearsedRun_reply(ctx context.Context, field graphql.CollectedField, obj *model.RehearsedRun) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RehearsedRun_reply(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Reply, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_RehearsedRun_reply(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RehearsedRun", field, false, false, "String")
+}
+
+func (ec *executionContext) _RehearsedRun_calls(ctx context.Context, field graphql.CollectedField, obj *model.RehearsedRun) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RehearsedRun_calls(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Calls, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.RehearsedCall) graphql.Marshaler {
+			return ec.marshalNRehearsedCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedCallᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RehearsedRun_calls(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "RehearsedRun",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_RehearsedCall(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _RehearsedRun_usage(ctx context.Context, field graphql.CollectedField, obj *model.RehearsedRun) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RehearsedRun_usage(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Usage, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.StepUsage) graphql.Marshaler {
+			return ec.marshalOStepUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐStepUsage(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_RehearsedRun_usage(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "RehearsedRun",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_StepUsage(ctx, field)
+		},
+	}
+	return fc, nil
 }
 
 func (ec *executionContext) _Remnant_place(ctx context.Context, field graphql.CollectedField, obj *model.Remnant) (ret graphql.Marshaler) {
@@ -44068,6 +46194,55 @@ func (ec *executionContext) fieldContext___Type_isOneOf(_ context.Context, field
 
 // region    **************************** input.gotpl *****************************
 
+func (ec *executionContext) unmarshalInputDraft(ctx context.Context, obj any) (model.Draft, error) {
+	var it model.Draft
+	if obj == nil {
+		return it, nil
+	}
+
+	asMap := map[string]any{}
+	for k, v := range obj.(map[string]any) {
+		asMap[k] = v
+	}
+
+	fieldsInOrder := [...]string{"company", "prompt"}
+	for _, k := range fieldsInOrder {
+		v, ok := asMap[k]
+		if !ok {
+			continue
+		}
+		switch k {
+		case "company":
+			ctx := graphql.WithPathContext(ctx, graphql.NewPathWithField("company"))
+			data, err := ec.unmarshalOString2ᚖstring(ctx, v)
+			if err != nil {
+				return it, err
+			}
+			it.Company = data
+		case "prompt":
+			ctx := graphql.WithPathContext(ctx, graphql.NewPathWithField("prompt"))
+			data, err := ec.unmarshalOString2ᚖstring(ctx, v)
+			if err != nil {
+				return it, err
+			}
+			it.Prompt = data
+		}
+	}
+	return it, nil
+}
+
+// UnmarshalDraft unmarshals raw into the Draft input type, using the
+// unmarshaler bound to ctx's request. Call it from a resolver to decode an input
+// object that was not passed as a field argument.
+//
+// ctx must come from a gqlgen request; outside one there is no unmarshaler to use
+// and the returned error says so.
+func UnmarshalDraft(ctx context.Context, raw any) (model.Draft, error) {
+	var out model.Draft
+	err := graphql.UnmarshalNamedInputFromContext(ctx, "Draft", raw, &out)
+	return out, err
+}
+
 func (ec *executionContext) unmarshalInputEventFilter(ctx context.Context, obj any) (model.EventFilter, error) {
 	var it model.EventFilter
 	if obj == nil {
@@ -44289,6 +46464,55 @@ func (ec *executionContext) unmarshalInputPointInTime(ctx context.Context, obj a
 func UnmarshalPointInTime(ctx context.Context, raw any) (model.PointInTime, error) {
 	var out model.PointInTime
 	err := graphql.UnmarshalNamedInputFromContext(ctx, "PointInTime", raw, &out)
+	return out, err
+}
+
+func (ec *executionContext) unmarshalInputRehearsedExchange(ctx context.Context, obj any) (model.RehearsedExchange, error) {
+	var it model.RehearsedExchange
+	if obj == nil {
+		return it, nil
+	}
+
+	asMap := map[string]any{}
+	for k, v := range obj.(map[string]any) {
+		asMap[k] = v
+	}
+
+	fieldsInOrder := [...]string{"text", "reply"}
+	for _, k := range fieldsInOrder {
+		v, ok := asMap[k]
+		if !ok {
+			continue
+		}
+		switch k {
+		case "text":
+			ctx := graphql.WithPathContext(ctx, graphql.NewPathWithField("text"))
+			data, err := ec.unmarshalNString2string(ctx, v)
+			if err != nil {
+				return it, err
+			}
+			it.Text = data
+		case "reply":
+			ctx := graphql.WithPathContext(ctx, graphql.NewPathWithField("reply"))
+			data, err := ec.unmarshalNString2string(ctx, v)
+			if err != nil {
+				return it, err
+			}
+			it.Reply = data
+		}
+	}
+	return it, nil
+}
+
+// UnmarshalRehearsedExchange unmarshals raw into the RehearsedExchange input type, using the
+// unmarshaler bound to ctx's request. Call it from a resolver to decode an input
+// object that was not passed as a field argument.
+//
+// ctx must come from a gqlgen request; outside one there is no unmarshaler to use
+// and the returned error says so.
+func UnmarshalRehearsedExchange(ctx context.Context, raw any) (model.RehearsedExchange, error) {
+	var out model.RehearsedExchange
+	err := graphql.UnmarshalNamedInputFromContext(ctx, "RehearsedExchange", raw, &out)
 	return out, err
 }
 
@@ -45913,6 +48137,12 @@ func (ec *executionContext) _ConversationStatus(ctx context.Context, sel ast.Sel
 			if out.Values[i] == graphql.RequiredNull {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
+		case "flags":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._ConversationStatus_flags(ctx, field, obj)
+				})
 		case "mayReply":
 			out.Values[i] = ec._ConversationStatus_mayReply(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
@@ -46120,6 +48350,49 @@ func (ec *executionContext) _Duty(ctx context.Context, sel ast.SelectionSet, obj
 		case "why":
 			out.Values[i] = ec._Duty_why(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var editablePromptImplementors = []string{"EditablePrompt"}
+
+func (ec *executionContext) _EditablePrompt(ctx context.Context, sel ast.SelectionSet, obj *model.EditablePrompt) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, editablePromptImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("EditablePrompt")
+		case "handle":
+			out.Values[i] = ec._EditablePrompt_handle(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "title":
+			out.Values[i] = ec._EditablePrompt_title(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "prompt":
+			out.Values[i] = ec._EditablePrompt_prompt(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
 		default:
@@ -47229,6 +49502,59 @@ func (ec *executionContext) _File(ctx context.Context, sel ast.SelectionSet, obj
 		case "lag":
 			out.Values[i] = ec._File_lag(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var flagImplementors = []string{"Flag"}
+
+func (ec *executionContext) _Flag(ctx context.Context, sel ast.SelectionSet, obj *model.Flag) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, flagImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Flag")
+		case "eventId":
+			out.Values[i] = ec._Flag_eventId(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "kind":
+			out.Values[i] = ec._Flag_kind(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "note":
+			out.Values[i] = ec._Flag_note(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "by":
+			out.Values[i] = ec._Flag_by(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "at":
+			out.Values[i] = ec._Flag_at(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
 		default:
@@ -49086,6 +51412,41 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "applyPrompt":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_applyPrompt(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "rehearseTurn":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_rehearseTurn(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "rehearseMessage":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_rehearseMessage(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "flagReply":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_flagReply(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "unflagReply":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_unflagReply(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		case "retireMailbox":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_retireMailbox(ctx, field)
@@ -50232,6 +52593,54 @@ func (ec *executionContext) _PlacementExplanation(ctx context.Context, sel ast.S
 	return out
 }
 
+var plannedTurnImplementors = []string{"PlannedTurn"}
+
+func (ec *executionContext) _PlannedTurn(ctx context.Context, sel ast.SelectionSet, obj *model.PlannedTurn) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, plannedTurnImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("PlannedTurn")
+		case "eventId":
+			out.Values[i] = ec._PlannedTurn_eventId(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "conversation":
+			out.Values[i] = ec._PlannedTurn_conversation(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "at":
+			out.Values[i] = ec._PlannedTurn_at(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "skipped":
+			out.Values[i] = ec._PlannedTurn_skipped(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var previewImplementors = []string{"Preview"}
 
 func (ec *executionContext) _Preview(ctx context.Context, sel ast.SelectionSet, obj *model.Preview) graphql.Marshaler {
@@ -50434,6 +52843,24 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, true,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_findConversations(ctx, field)
+				})
+		case "flaggedConversations":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_flaggedConversations(ctx, field)
+				})
+		case "editablePrompts":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_editablePrompts(ctx, field)
+				})
+		case "rehearsalPlan":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_rehearsalPlan(ctx, field)
 				})
 		case "conversation":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
@@ -50896,6 +53323,208 @@ func (ec *executionContext) _Refused(ctx context.Context, sel ast.SelectionSet, 
 		case "message":
 			out.Values[i] = ec._Refused_message(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var rehearsalImplementors = []string{"Rehearsal"}
+
+func (ec *executionContext) _Rehearsal(ctx context.Context, sel ast.SelectionSet, obj *model.Rehearsal) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, rehearsalImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Rehearsal")
+		case "state":
+			out.Values[i] = ec._Rehearsal_state(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "why":
+			out.Values[i] = ec._Rehearsal_why(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "message":
+			out.Values[i] = ec._Rehearsal_message(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "before":
+			out.Values[i] = ec._Rehearsal_before(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "after":
+			out.Values[i] = ec._Rehearsal_after(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "sameCalls":
+			out.Values[i] = ec._Rehearsal_sameCalls(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "approximate":
+			out.Values[i] = ec._Rehearsal_approximate(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var rehearsalPlanImplementors = []string{"RehearsalPlan"}
+
+func (ec *executionContext) _RehearsalPlan(ctx context.Context, sel ast.SelectionSet, obj *model.RehearsalPlan) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, rehearsalPlanImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("RehearsalPlan")
+		case "problems":
+			out.Values[i] = ec._RehearsalPlan_problems(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "turns":
+			out.Values[i] = ec._RehearsalPlan_turns(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "estimate":
+			out.Values[i] = ec._RehearsalPlan_estimate(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "parallel":
+			out.Values[i] = ec._RehearsalPlan_parallel(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var rehearsedCallImplementors = []string{"RehearsedCall"}
+
+func (ec *executionContext) _RehearsedCall(ctx context.Context, sel ast.SelectionSet, obj *model.RehearsedCall) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, rehearsedCallImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("RehearsedCall")
+		case "tool":
+			out.Values[i] = ec._RehearsedCall_tool(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "argumentsText":
+			out.Values[i] = ec._RehearsedCall_argumentsText(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "fate":
+			out.Values[i] = ec._RehearsedCall_fate(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "rule":
+			out.Values[i] = ec._RehearsedCall_rule(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var rehearsedRunImplementors = []string{"RehearsedRun"}
+
+func (ec *executionContext) _RehearsedRun(ctx context.Context, sel ast.SelectionSet, obj *model.RehearsedRun) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, rehearsedRunImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("RehearsedRun")
+		case "reply":
+			out.Values[i] = ec._RehearsedRun_reply(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "calls":
+			out.Values[i] = ec._RehearsedRun_calls(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "usage":
+			out.Values[i] = ec._RehearsedRun_usage(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:
@@ -54089,6 +56718,16 @@ func (ec *executionContext) marshalNCallEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 	return ec._CallEdge(ctx, sel, v)
 }
 
+func (ec *executionContext) unmarshalNCallFate2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallFate(ctx context.Context, v any) (model.CallFate, error) {
+	var res model.CallFate
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNCallFate2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallFate(ctx context.Context, sel ast.SelectionSet, v model.CallFate) graphql.Marshaler {
+	return v
+}
+
 func (ec *executionContext) unmarshalNCallOutcome2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallOutcome(ctx context.Context, v any) (model.CallOutcome, error) {
 	var res model.CallOutcome
 	err := res.UnmarshalGQL(v)
@@ -54349,6 +56988,30 @@ func (ec *executionContext) marshalNDuty2ᚖgithubᚗcomᚋseatᚑtenureᚋtenur
 	return ec._Duty(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNEditablePrompt2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐEditablePromptᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.EditablePrompt) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNEditablePrompt2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐEditablePrompt(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNEditablePrompt2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐEditablePrompt(ctx context.Context, sel ast.SelectionSet, v *model.EditablePrompt) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "EditablePrompt!")
+		return graphql.Null
+	}
+	return ec._EditablePrompt(ctx, sel, v)
+}
+
 func (ec *executionContext) unmarshalNEpoch2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐEpoch(ctx context.Context, v any) (model.Epoch, error) {
 	var res model.Epoch
 	err := res.UnmarshalGQL(v)
@@ -54562,6 +57225,54 @@ func (ec *executionContext) marshalNExplainedTurn2ᚕgithubᚗcomᚋseatᚑtenur
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
 		return ec.marshalNExplainedTurn2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedTurn(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNFlag2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlag(ctx context.Context, sel ast.SelectionSet, v *model.Flag) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Flag!")
+		return graphql.Null
+	}
+	return ec._Flag(ctx, sel, v)
+}
+
+func (ec *executionContext) unmarshalNFlagKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlagKind(ctx context.Context, v any) (model.FlagKind, error) {
+	var res model.FlagKind
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNFlagKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlagKind(ctx context.Context, sel ast.SelectionSet, v model.FlagKind) graphql.Marshaler {
+	return v
+}
+
+func (ec *executionContext) unmarshalNFlagKind2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlagKindᚄ(ctx context.Context, v any) ([]model.FlagKind, error) {
+	vSlice := graphql.CoerceList(v)
+	var err error
+	res := make([]model.FlagKind, len(vSlice))
+	for i := range vSlice {
+		ctx := graphql.WithPathContext(ctx, graphql.NewPathWithIndex(i))
+		res[i], err = ec.unmarshalNFlagKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlagKind(ctx, vSlice[i])
+		if err != nil {
+			return nil, err
+		}
+	}
+	return res, nil
+}
+
+func (ec *executionContext) marshalNFlagKind2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlagKindᚄ(ctx context.Context, sel ast.SelectionSet, v []model.FlagKind) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNFlagKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlagKind(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {
@@ -55200,6 +57911,30 @@ func (ec *executionContext) marshalNPausedTurnState2githubᚗcomᚋseatᚑtenure
 	return v
 }
 
+func (ec *executionContext) marshalNPlannedTurn2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPlannedTurnᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.PlannedTurn) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNPlannedTurn2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPlannedTurn(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNPlannedTurn2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPlannedTurn(ctx context.Context, sel ast.SelectionSet, v *model.PlannedTurn) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "PlannedTurn!")
+		return graphql.Null
+	}
+	return ec._PlannedTurn(ctx, sel, v)
+}
+
 func (ec *executionContext) unmarshalNPointInTime2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPointInTime(ctx context.Context, v any) (model.PointInTime, error) {
 	res, err := ec.unmarshalInputPointInTime(ctx, v)
 	return res, graphql.ErrorOnPath(ctx, err)
@@ -55324,6 +58059,61 @@ func (ec *executionContext) marshalNRecurringWork2ᚖgithubᚗcomᚋseatᚑtenur
 		return graphql.Null
 	}
 	return ec._RecurringWork(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNRehearsal2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsal(ctx context.Context, sel ast.SelectionSet, v *model.Rehearsal) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Rehearsal!")
+		return graphql.Null
+	}
+	return ec._Rehearsal(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNRehearsalPlan2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsalPlan(ctx context.Context, sel ast.SelectionSet, v *model.RehearsalPlan) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "RehearsalPlan!")
+		return graphql.Null
+	}
+	return ec._RehearsalPlan(ctx, sel, v)
+}
+
+func (ec *executionContext) unmarshalNRehearsalState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsalState(ctx context.Context, v any) (model.RehearsalState, error) {
+	var res model.RehearsalState
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNRehearsalState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsalState(ctx context.Context, sel ast.SelectionSet, v model.RehearsalState) graphql.Marshaler {
+	return v
+}
+
+func (ec *executionContext) marshalNRehearsedCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedCallᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.RehearsedCall) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNRehearsedCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedCall(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNRehearsedCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedCall(ctx context.Context, sel ast.SelectionSet, v *model.RehearsedCall) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "RehearsedCall!")
+		return graphql.Null
+	}
+	return ec._RehearsedCall(ctx, sel, v)
+}
+
+func (ec *executionContext) unmarshalNRehearsedExchange2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedExchange(ctx context.Context, v any) (*model.RehearsedExchange, error) {
+	res, err := ec.unmarshalInputRehearsedExchange(ctx, v)
+	return &res, graphql.ErrorOnPath(ctx, err)
 }
 
 func (ec *executionContext) marshalNRemnant2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRemnantᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Remnant) graphql.Marshaler {
@@ -55680,6 +58470,14 @@ func (ec *executionContext) unmarshalNSkillState2githubᚗcomᚋseatᚑtenureᚋ
 
 func (ec *executionContext) marshalNSkillState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSkillState(ctx context.Context, sel ast.SelectionSet, v model.SkillState) graphql.Marshaler {
 	return v
+}
+
+func (ec *executionContext) marshalNStepUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐStepUsage(ctx context.Context, sel ast.SelectionSet, v *model.StepUsage) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "StepUsage!")
+		return graphql.Null
+	}
+	return ec._StepUsage(ctx, sel, v)
 }
 
 func (ec *executionContext) unmarshalNString2string(ctx context.Context, v any) (string, error) {
@@ -56282,6 +59080,14 @@ func (ec *executionContext) marshalODelivery2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 	return v
 }
 
+func (ec *executionContext) unmarshalODraft2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDraft(ctx context.Context, v any) (*model.Draft, error) {
+	if v == nil {
+		return nil, nil
+	}
+	res, err := ec.unmarshalInputDraft(ctx, v)
+	return &res, graphql.ErrorOnPath(ctx, err)
+}
+
 func (ec *executionContext) marshalODryRun2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDryRun(ctx context.Context, sel ast.SelectionSet, v *model.DryRun) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
@@ -56376,6 +59182,25 @@ func (ec *executionContext) marshalOFile2ᚖgithubᚗcomᚋseatᚑtenureᚋtenur
 		return graphql.Null
 	}
 	return ec._File(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalOFlag2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlagᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Flag) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNFlag2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFlag(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
 }
 
 func (ec *executionContext) unmarshalOFloat2ᚖfloat64(ctx context.Context, v any) (*float64, error) {
@@ -56936,6 +59761,30 @@ func (ec *executionContext) marshalOPosition2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 		return graphql.Null
 	}
 	return v
+}
+
+func (ec *executionContext) unmarshalORehearsedExchange2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedExchangeᚄ(ctx context.Context, v any) ([]*model.RehearsedExchange, error) {
+	if v == nil {
+		return nil, nil
+	}
+	vSlice := graphql.CoerceList(v)
+	var err error
+	res := make([]*model.RehearsedExchange, len(vSlice))
+	for i := range vSlice {
+		ctx := graphql.WithPathContext(ctx, graphql.NewPathWithIndex(i))
+		res[i], err = ec.unmarshalNRehearsedExchange2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedExchange(ctx, vSlice[i])
+		if err != nil {
+			return nil, err
+		}
+	}
+	return res, nil
+}
+
+func (ec *executionContext) marshalORehearsedRun2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedRun(ctx context.Context, sel ast.SelectionSet, v *model.RehearsedRun) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._RehearsedRun(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalORequester2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRequester(ctx context.Context, sel ast.SelectionSet, v *model.Requester) graphql.Marshaler {

@@ -410,6 +410,8 @@ type ConversationStatus struct {
 	Delivery *Delivery `json:"delivery,omitempty"`
 	// Null unless a person has it. Then its state is WAITING.
 	Taking *Taking `json:"taking,omitempty"`
+	// The flags on its replies, oldest first; null if they are not known.
+	Flags []*Flag `json:"flags,omitempty"`
 	// Whether the caller may use replyToConversation here.
 	MayReply bool `json:"mayReply"`
 	// What was said in it, oldest first: mail, the agent's and people's replies, and the fixed notices that the customer got.
@@ -442,12 +444,30 @@ type ConversationStatusEdge struct {
 	Node *ConversationStatus `json:"node"`
 }
 
+// A change that is tried and not applied.
+type Draft struct {
+	// A whole company document, YAML or JSON, of at most 512 KiB.
+	Company *string `json:"company,omitempty"`
+	// Another prompt for the seat; all else is as in force.
+	Prompt *string `json:"prompt,omitempty"`
+}
+
 // What an act would do that would not be refused.
 type DryRun struct {
 	// What it would do, in a sentence without its end.
 	Would string `json:"would"`
 	// Up to where the answering node has read the log.
 	AsOf *AsOf `json:"asOf"`
+}
+
+// A model seat's prompt, which the caller may change.
+type EditablePrompt struct {
+	// The seat.
+	Handle string `json:"handle"`
+	// Its title in the company.
+	Title *string `json:"title,omitempty"`
+	// The prompt in force.
+	Prompt string `json:"prompt"`
 }
 
 // One turn, or a summary of several.
@@ -636,6 +656,20 @@ type EventFilter struct {
 	From *PointInTime `json:"from,omitempty"`
 	// Only events up to that moment. Not for subscriptions.
 	To *PointInTime `json:"to,omitempty"`
+}
+
+// What somebody thinks of an agent's reply. A reply has at most one mark of its visitor, and one note.
+type Flag struct {
+	// The mail that the reply answers, as ConversationMessage.eventId names it.
+	EventID string `json:"eventId"`
+	// What it says of the reply.
+	Kind FlagKind `json:"kind"`
+	// The operator's note; null for a visitor's mark.
+	Note *string `json:"note,omitempty"`
+	// The operator; null for a visitor's mark.
+	By *string `json:"by,omitempty"`
+	// When it was set.
+	At time.Time `json:"at"`
 }
 
 // What is left of a row that was forgotten.
@@ -1180,6 +1214,18 @@ type PlacementExplanation struct {
 	Why string `json:"why"`
 }
 
+// A past turn that was chosen for a rehearsal.
+type PlannedTurn struct {
+	// The id of its mail; of the first, if it had several.
+	EventID string `json:"eventId"`
+	// Its conversation.
+	Conversation *string `json:"conversation,omitempty"`
+	// When it ran.
+	At time.Time `json:"at"`
+	// Why it cannot be rehearsed, such as an erased record; null if it can.
+	Skipped *string `json:"skipped,omitempty"`
+}
+
 // Exactly one of the two.
 type PointInTime struct {
 	// Right after the last event stamped at or before it, by the store's clock.
@@ -1244,6 +1290,66 @@ type RecurringWork struct {
 	AsOf *MemoryAsOf `json:"asOf"`
 	// The kinds of work.
 	Works []*Work `json:"works"`
+}
+
+// A turn that was run under a draft.
+type Rehearsal struct {
+	// How far it is.
+	State RehearsalState `json:"state"`
+	// Why it was skipped, stopped or left unfinished, or why it failed.
+	Why *string `json:"why,omitempty"`
+	// What the turn's mail says.
+	Message *string `json:"message,omitempty"`
+	// What the turn did when it ran; null for rehearseMessage, and while the state is RUNNING or SKIPPED.
+	Before *RehearsedRun `json:"before,omitempty"`
+	// What it did under the draft; null while the state is RUNNING or SKIPPED.
+	After *RehearsedRun `json:"after,omitempty"`
+	// Whether both runs made the same calls with the same arguments, and the rules treated them alike; null if they cannot be compared.
+	SameCalls *bool `json:"sameCalls,omitempty"`
+	// What could not be rebuilt as it was when the turn ran; empty if all could.
+	Approximate []string `json:"approximate"`
+}
+
+// The turns that a rehearsal would run.
+type RehearsalPlan struct {
+	// Everything that is wrong with the draft. No turns are listed unless this is empty.
+	Problems []*Problem `json:"problems"`
+	// The turns, newest first.
+	Turns []*PlannedTurn `json:"turns"`
+	// What the turns that are not skipped used when they ran, at the draft's price.
+	Estimate *StepUsage `json:"estimate"`
+	// How many turns to rehearse at once.
+	Parallel int `json:"parallel"`
+}
+
+// A call of a tool in a rehearsed turn, or in the turn as it ran.
+type RehearsedCall struct {
+	// The tool.
+	Tool string `json:"tool"`
+	// Its arguments, as the text of a JSON object.
+	ArgumentsText string `json:"argumentsText"`
+	// What became of it.
+	Fate CallFate `json:"fate"`
+	// The rule that denied it, or made it wait for approval.
+	Rule *string `json:"rule,omitempty"`
+}
+
+// A message and its reply, earlier in a rehearsed conversation.
+type RehearsedExchange struct {
+	// The message.
+	Text string `json:"text"`
+	// The reply; empty if there was none.
+	Reply string `json:"reply"`
+}
+
+// What a turn did.
+type RehearsedRun struct {
+	// Its reply; null if it gave none.
+	Reply *string `json:"reply,omitempty"`
+	// Its calls, in order.
+	Calls []*RehearsedCall `json:"calls"`
+	// What it used; null if that is not known.
+	Usage *StepUsage `json:"usage,omitempty"`
 }
 
 // Customers' data that outlasts an erasure.
@@ -1836,6 +1942,85 @@ type Work struct {
 	Asked string `json:"asked"`
 }
 
+// What became of a call. More may be added.
+type CallFate string
+
+const (
+	// It was made, in the turn as it ran.
+	CallFateMade CallFate = "MADE"
+	// It got the result that the turn's record has for the same arguments.
+	CallFateRecorded CallFate = "RECORDED"
+	// It got the result that the turn's record has for other arguments.
+	CallFateOtherArguments CallFate = "OTHER_ARGUMENTS"
+	// A built-in tool pretended to do it.
+	CallFateSimulated CallFate = "SIMULATED"
+	// It only reads, and was made because of liveReads.
+	CallFateLive CallFate = "LIVE"
+	// A rule denied it.
+	CallFateDenied CallFate = "DENIED"
+	// It would wait for a person's approval.
+	CallFateNeedsApproval CallFate = "NEEDS_APPROVAL"
+	// It was refused or failed before it was made, as with wrong arguments.
+	CallFateRefused CallFate = "REFUSED"
+	// The record has no result of this tool, so the rehearsal ended here.
+	CallFateNoResult CallFate = "NO_RESULT"
+)
+
+var AllCallFate = []CallFate{
+	CallFateMade,
+	CallFateRecorded,
+	CallFateOtherArguments,
+	CallFateSimulated,
+	CallFateLive,
+	CallFateDenied,
+	CallFateNeedsApproval,
+	CallFateRefused,
+	CallFateNoResult,
+}
+
+func (e CallFate) IsValid() bool {
+	switch e {
+	case CallFateMade, CallFateRecorded, CallFateOtherArguments, CallFateSimulated, CallFateLive, CallFateDenied, CallFateNeedsApproval, CallFateRefused, CallFateNoResult:
+		return true
+	}
+	return false
+}
+
+func (e CallFate) String() string {
+	return string(e)
+}
+
+func (e *CallFate) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = CallFate(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid CallFate", str)
+	}
+	return nil
+}
+
+func (e CallFate) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *CallFate) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e CallFate) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
 // What became of a call.
 type CallOutcome string
 
@@ -2169,6 +2354,67 @@ func (e *Delivery) UnmarshalJSON(b []byte) error {
 }
 
 func (e Delivery) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// What a flag says. More may be added.
+type FlagKind string
+
+const (
+	// The visitor marked the reply as good.
+	FlagKindGood FlagKind = "GOOD"
+	// The visitor marked the reply as bad.
+	FlagKindBad FlagKind = "BAD"
+	// An operator flagged the reply with a note.
+	FlagKindNoted FlagKind = "NOTED"
+)
+
+var AllFlagKind = []FlagKind{
+	FlagKindGood,
+	FlagKindBad,
+	FlagKindNoted,
+}
+
+func (e FlagKind) IsValid() bool {
+	switch e {
+	case FlagKindGood, FlagKindBad, FlagKindNoted:
+		return true
+	}
+	return false
+}
+
+func (e FlagKind) String() string {
+	return string(e)
+}
+
+func (e *FlagKind) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = FlagKind(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid FlagKind", str)
+	}
+	return nil
+}
+
+func (e FlagKind) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *FlagKind) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e FlagKind) MarshalJSON() ([]byte, error) {
 	var buf bytes.Buffer
 	e.MarshalGQL(&buf)
 	return buf.Bytes(), nil
@@ -3113,6 +3359,76 @@ func (e *PreviewKind) UnmarshalJSON(b []byte) error {
 }
 
 func (e PreviewKind) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// How far a rehearsal is. More may be added.
+type RehearsalState string
+
+const (
+	// Ask again.
+	RehearsalStateRunning RehearsalState = "RUNNING"
+	// The turn ended as a live one would: with a reply, in silence, or waiting for a person or a job.
+	RehearsalStateDone RehearsalState = "DONE"
+	// The model called a tool for which there is no result.
+	RehearsalStateUnfinished RehearsalState = "UNFINISHED"
+	// The turn's record was cut or erased, so it was not run.
+	RehearsalStateSkipped RehearsalState = "SKIPPED"
+	// The seat has used 80 % of a cap. Rehearse no more turns.
+	RehearsalStateStopped RehearsalState = "STOPPED"
+	// The model could not be asked, or gave no usable answer.
+	RehearsalStateFailed RehearsalState = "FAILED"
+)
+
+var AllRehearsalState = []RehearsalState{
+	RehearsalStateRunning,
+	RehearsalStateDone,
+	RehearsalStateUnfinished,
+	RehearsalStateSkipped,
+	RehearsalStateStopped,
+	RehearsalStateFailed,
+}
+
+func (e RehearsalState) IsValid() bool {
+	switch e {
+	case RehearsalStateRunning, RehearsalStateDone, RehearsalStateUnfinished, RehearsalStateSkipped, RehearsalStateStopped, RehearsalStateFailed:
+		return true
+	}
+	return false
+}
+
+func (e RehearsalState) String() string {
+	return string(e)
+}
+
+func (e *RehearsalState) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = RehearsalState(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid RehearsalState", str)
+	}
+	return nil
+}
+
+func (e RehearsalState) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *RehearsalState) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e RehearsalState) MarshalJSON() ([]byte, error) {
 	var buf bytes.Buffer
 	e.MarshalGQL(&buf)
 	return buf.Bytes(), nil
