@@ -62,6 +62,8 @@ type Deps struct {
 	Ping func(ctx context.Context, node string) error
 	// Rules asks a seat's holder about its rules. It is nil if no node runs.
 	Rules func(context.Context, jobrules.Question) (jobrules.Answer, error)
+	// Rehearsals returns what asks the present holder of a seat about its rehearsals. It is nil if no node runs.
+	Rehearsals func(ctx context.Context, handle string) (askHolder, error)
 	// Tokens returns the tokens that are valid now. Every path but /health and /ready asks for
 	// one.
 	Tokens func() *Tokens

@@ -1,22 +1,209 @@
 package graph
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
+	"strings"
+	"time"
 
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/rehearsal"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/support/timing"
+	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/projections"
 )
 
-func rehearsalCosts(*generated.ComplexityRoot) {}
+const (
+	maxRehearsedText = 64 << 10
+	maxEarlier       = 50
+	maxRehearsalID   = 256
+	// maxWork bounds a draft and its messages, as JSON, so that they fit a request to the seat's holder.
+	maxWork = 240 << 10
 
-func (q queryResolver) RehearsalPlan(ctx context.Context, handle string, draft *model.Draft, last *int, conversation *string, flagged *bool) (*model.RehearsalPlan, error) {
-	return nil, model.Unavailablef("not built yet")
+	// rehearsalWait is how long one request waits for a rehearsal. A browser takes turns among many with a few connections.
+	rehearsalWait = 2 * time.Second
+	// The holder is asked again and again, since a question that waited there would keep others off the bus.
+	pollSoon, pollLate = 10 * time.Millisecond, 100 * time.Millisecond
+)
+
+// askHolder asks the node that holds a seat about a rehearsal.
+type askHolder = func(context.Context, rehearsal.Request) (rehearsal.Report, error)
+
+// rehearsalCosts keeps a rehearsal below costly: it waits for a model, and the holder limits how many run.
+func rehearsalCosts(c *generated.ComplexityRoot) {
+	c.Query.RehearsalPlan = func(child int, _ string, _ *model.Draft, _ *int, _ *string, _ *bool) int { return child + costDocument }
+	c.Mutation.RehearseTurn = func(child int, _, _ string, _ *model.Draft, _ *bool, _ string) int { return child + 4*costReply }
+	c.Mutation.RehearseMessage = func(child int, _, _ string, _ []*model.RehearsedExchange, _ *model.Draft, _ *bool, _ string) int {
+		return child + 4*costReply
+	}
 }
 
+// draftFor returns the draft, if the caller may try it on that seat. A whole company can name providers and secrets.
+func (r *resolver) draftFor(ctx context.Context, action, handle string, draft *model.Draft) (d rehearsal.Draft, _ error) {
+	who := callerOf(ctx)
+	switch {
+	case draft != nil && draft.Company != nil:
+		if refusal := who.lacks(action+" with a draft of the company", RoleAdmin); refusal != nil {
+			return d, refusal
+		}
+		if who.seats.Limited() {
+			return d, who.tooNarrow(action + " with a draft of the company")
+		}
+		d.Company = *draft.Company
+	case draft != nil || who.role < RoleOperate:
+		if err := r.mayEditPrompt(ctx, action, handle); err != nil {
+			return d, err
+		}
+		if draft != nil {
+			d.Prompt = *draft.Prompt
+		}
+	}
+	switch {
+	case draft != nil && strings.TrimSpace(d.Company+d.Prompt) == "":
+		return d, model.Badf("draft", "it is empty; leave it out to rehearse the company in force")
+	case r.deps.Rehearsals == nil:
+		return d, model.Unavailablef("only running nodes can rehearse")
+	}
+	_, err := encodeWork(rehearsal.Work{Draft: d})
+	return d, cmp.Or(err, r.addressed(ctx, handle))
+}
+
+func encodeWork(w rehearsal.Work) ([]byte, error) {
+	encoded, err := json.Marshal(w)
+	if len(encoded) > maxWork {
+		return nil, model.Badf("draft", "with the messages it has %d bytes as JSON, and the limit is %d; leave out comments, other seats or earlier messages", len(encoded), maxWork)
+	}
+	return encoded, err
+}
+
+// RehearsalPlan chooses the turns of a rehearsal.
+func (q queryResolver) RehearsalPlan(ctx context.Context, handle string, draft *model.Draft, last *int, key *string, flagged *bool) (*model.RehearsalPlan, error) {
+	d, err := q.draftFor(ctx, "rehearsalPlan", handle, draft)
+	if err != nil {
+		return nil, err
+	}
+	n := *cmp.Or(last, new(20))
+	if n < 1 || n > rehearsal.MaxTurns {
+		return nil, model.Badf("last", "write a number from 1 to %d", rehearsal.MaxTurns)
+	}
+	filter, err := turnFilter(&handle, key, nil)
+	if err = cmp.Or(err, q.deps.recorded(ctx)); err != nil {
+		return nil, err
+	}
+	inForce, _ := q.deps.Company.Company()
+	live, err := rehearsal.ModelRole(inForce, handle)
+	if err != nil {
+		return nil, model.Badf("handle", "%v", err)
+	}
+	plan := &model.RehearsalPlan{Problems: []*model.Problem{}, Turns: []*model.PlannedTurn{}, Estimate: &model.StepUsage{}, Parallel: 1}
+	_, role, err := d.Apply(inForce, handle)
+	if err != nil {
+		problems := company.Problems{{Message: err.Error()}}
+		errors.As(err, &problems)
+		plan.Problems = shownProblems(problems)
+		return plan, nil
+	}
+	turns, err := q.chooseTurns(ctx, filter, n, is(flagged))
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range turns {
+		plan.Turns = append(plan.Turns, &model.PlannedTurn{EventID: t.EventID, Conversation: text(t.Conversation), At: t.At, Skipped: text(t.Skipped)})
+	}
+	plan.Estimate, plan.Parallel = cmp.Or(stepUsageOf(rehearsal.Estimate(turns, role, live)), plan.Estimate), rehearsal.Parallel(role)
+	return plan, nil
+}
+
+func (q queryResolver) chooseTurns(ctx context.Context, f projections.TurnFilter, last int, flagged bool) ([]rehearsal.Chosen, error) {
+	if flagged {
+		mail, err := q.flaggedMail(ctx, f.Handle)
+		if err != nil {
+			return nil, err
+		}
+		return rehearsal.OnMail(ctx, q.deps.Records, f.Handle, f.Conversation, last, mail)
+	}
+	// The completions come first: a model's record is stored before its completion, so none seems to lack one by mistake.
+	var completed projections.Page[projections.Completion]
+	if err := q.deps.viewTurns(ctx, func(v conversation.View) (err error) {
+		completed, err = v.Turns(f, 0, last)
+		return err
+	}); err != nil {
+		return nil, err
+	}
+	return rehearsal.Newest(ctx, q.deps.Records, f.Handle, f.Conversation, last, completed.Items)
+}
+
+// RehearseTurn runs a past turn under a draft.
 func (m mutationResolver) RehearseTurn(ctx context.Context, handle, eventID string, draft *model.Draft, liveReads *bool, id string) (*model.Rehearsal, error) {
-	return nil, model.Unavailablef("not built yet")
+	d, err := m.draftFor(ctx, "rehearseTurn", handle, draft)
+	if err = cmp.Or(err, line("eventId", eventID, events.MaxMailText)); err != nil {
+		return nil, err
+	}
+	return m.rehearse(ctx, handle, id, rehearsal.Work{Draft: d, LiveReads: is(liveReads), EventID: eventID})
 }
 
-func (m mutationResolver) RehearseMessage(ctx context.Context, handle, text string, earlier []*model.RehearsedExchange, draft *model.Draft, liveReads *bool, id string) (*model.Rehearsal, error) {
-	return nil, model.Unavailablef("not built yet")
+// RehearseMessage has a seat answer a message under a draft.
+func (m mutationResolver) RehearseMessage(ctx context.Context, handle, message string, earlier []*model.RehearsedExchange, draft *model.Draft, liveReads *bool, id string) (*model.Rehearsal, error) {
+	d, err := m.draftFor(ctx, "rehearseMessage", handle, draft)
+	switch {
+	case err != nil:
+		return nil, err
+	case strings.TrimSpace(message) == "" || len(message) > maxRehearsedText:
+		return nil, model.Badf("text", "write a message of 1 to %d bytes", maxRehearsedText)
+	case len(earlier) > maxEarlier:
+		return nil, model.Badf("earlier", "at most %d exchanges are taken; leave out the oldest", maxEarlier)
+	}
+	w := rehearsal.Work{Draft: d, LiveReads: is(liveReads), Text: message}
+	for _, x := range earlier {
+		w.Earlier = append(w.Earlier, rehearsal.Exchange{Text: x.Text, Reply: x.Reply})
+	}
+	return m.rehearse(ctx, handle, id, w)
+}
+
+// rehearse begins the work on the seat's holder, unless it has begun, and waits a little for it.
+func (r *resolver) rehearse(ctx context.Context, handle, id string, w rehearsal.Work) (*model.Rehearsal, error) {
+	encoded, err := encodeWork(w)
+	if err = cmp.Or(err, line("id", id, maxRehearsalID)); err != nil {
+		return nil, err
+	}
+	ask, err := r.deps.Rehearsals(ctx, handle)
+	if err != nil {
+		return nil, err
+	}
+	q := rehearsal.Request{Key: events.DigestAll(principalOf(ctx).ID, id, handle, string(encoded)), Handle: handle, Work: &w}
+	report := rehearsal.Report{State: rehearsal.Running}
+	for pause, began := pollSoon, time.Now(); report.State == rehearsal.Running && time.Since(began) < rehearsalWait; {
+		if q.Work == nil && !retry.Sleep(ctx, pause) {
+			return nil, context.Cause(ctx)
+		}
+		if report, err = ask(ctx, q); err != nil {
+			return nil, err
+		}
+		q.Work, pause = nil, timing.Double(pause, pollSoon, pollLate)
+	}
+	if report.State == rehearsal.NotBegun { // the holder has no room yet; the pause keeps the caller from spinning
+		retry.Sleep(ctx, 5*pollLate)
+		report.State = rehearsal.Running
+	}
+	return &model.Rehearsal{
+		State: model.RehearsalState(report.State), Why: text(report.Why), Message: text(report.Message),
+		Before: rehearsedRun(report.Before), After: rehearsedRun(report.After), SameCalls: report.SameCalls, Approximate: orEmpty(report.Approximate),
+	}, nil
+}
+
+func rehearsedRun(r *rehearsal.Run) *model.RehearsedRun {
+	if r == nil {
+		return nil
+	}
+	out := &model.RehearsedRun{Reply: text(r.Reply), Calls: []*model.RehearsedCall{}, Usage: stepUsageOf(r.Usage)}
+	for _, c := range r.Calls {
+		out.Calls = append(out.Calls, &model.RehearsedCall{Tool: c.Tool, ArgumentsText: c.Args, Fate: model.CallFate(c.Fate), Rule: text(c.Rule)})
+	}
+	return out
 }

@@ -140,13 +140,18 @@ func (s *seat) inquire(ctx context.Context, q knowledge.Inquiry) (answer knowled
 	if q.Want == knowledge.WantRecurring {
 		return knowledge.Answer{UpTo: now.UpTo(), Works: learning.RecurringWorks(now, time.Now(), q.Limit)}, nil
 	}
-	return now.Answer(q, time.Now(), func(seq uint64) (events.Recorded, error) {
+	return now.Answer(q, time.Now(), s.earlier(ctx))
+}
+
+// earlier returns what reads an older version of a row from the log.
+func (s *seat) earlier(ctx context.Context) func(seq uint64) (events.Recorded, error) {
+	return func(seq uint64) (events.Recorded, error) {
 		msg, err := s.Rows.At(ctx, seq)
 		if err != nil {
 			return events.Recorded{}, err
 		}
 		return events.Decode(s.Subjects, msg)
-	})
+	}
 }
 
 // Seats that one question is about, so that the answer stays below broker.MaxReply. A seat has 50

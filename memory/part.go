@@ -10,6 +10,7 @@
 //   - tools.go: what agents can ask.
 //   - calls.go and late_calls.go: calls that reach outside are on record before they are made.
 //   - ask.go, ask_wire.go and acts.go: what people can ask and change, on any node.
+//   - scratch.go: a copy for rehearsals, which writes nothing.
 //   - erase.go: the memory follows the erasure of a customer.
 //   - reflect.go: a seat looks back at its turns.
 //   - think.go: what a language model does for memories.
@@ -96,6 +97,15 @@ type Memories struct {
 	due       chan struct{} // see Learn
 	overgrown chan struct{} // see grew
 	began     moment
+	at        time.Time // the time of a Scratch; zero for the wall clock
+}
+
+// present returns the time at which tools work.
+func (m *Memories) present() time.Time {
+	if m.at.IsZero() {
+		return time.Now()
+	}
+	return m.at
 }
 
 // New returns the memories of a node that holds no seat yet.

@@ -20,6 +20,7 @@ var errDown = errors.New("this node no longer holds the seat")
 type seat struct {
 	Deps
 	handle  string
+	scratch *Scratch              // nil unless changes stay in RAM
 	fence   *commands.MemoryFence // the writer's alone
 	settled uint64                // the writer's alone: the position of fence up to which the rows are read
 	life    context.Context

@@ -113,7 +113,7 @@ func (m *Memories) remember(ctx context.Context, c tool.Call, args rememberArgs)
 	if err := short("about", strings.Join(args.About, " ")); err != nil {
 		return nil, tool.Refuse(nameRemember, "%w", err)
 	}
-	note, now := events.NoteKept{Text: args.Text, About: args.About}, time.Now()
+	note, now := events.NoteKept{Text: args.Text, About: args.About}, m.present()
 	_, note.Origin = m.caller(c.Run)
 	if args.Days > 0 {
 		note.Until = now.AddDate(0, 0, args.Days)
@@ -139,7 +139,7 @@ func (m *Memories) recall(ctx context.Context, c tool.Call, args recallArgs) (an
 	if args.Limit == 0 {
 		args.Limit = usualHits
 	}
-	q := knowledge.Question{Text: args.Query, Kinds: args.Kinds, Since: args.Since, Outcome: args.Outcome, Limit: args.Limit, Now: time.Now()}
+	q := knowledge.Question{Text: args.Query, Kinds: args.Kinds, Since: args.Since, Outcome: args.Outcome, Limit: args.Limit, Now: m.present()}
 	if err := q.Check(); err != nil {
 		return nil, tool.Refuse(nameRecall, "%w", err)
 	}
@@ -220,7 +220,7 @@ func (m *Memories) person(ctx context.Context, c tool.Call, args personArgs) (an
 	}
 	var state Stored
 	if args.Learned != "" {
-		now := time.Now()
+		now := m.present()
 		_, from := m.caller(c.Run)
 		state, err = m.change(ctx, namePerson, c, func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 			return k.LearnPerson(c.Seat, who, c.Names[who], args.Learned, now, from)
@@ -275,7 +275,7 @@ func (m *Memories) skill(ctx context.Context, c tool.Call, args skillArgs) (any,
 		if row, found = k.Skill(args.Name); found {
 			e := row.Event.(events.SkillLearned)
 			answer.Name, answer.Body, answer.Is = e.Name, e.Body, e.State
-			s.use(time.Now(), row.ID)
+			s.use(m.present(), row.ID)
 			if r := s.runs.of(c.ID); r != nil {
 				r.skills = both(r.skills, []string{e.Name})
 			}

@@ -47,6 +47,9 @@ var errPending = errors.New("the change waits for the broker")
 // change writes what decide returns, after the changes before it. The error is errPending if that takes
 // longer than patience.
 func (s *seat) change(ctx context.Context, decide decision) (known bool, err error) {
+	if s.scratch != nil {
+		return s.scratch.change(decide)
+	}
 	s.mu.Lock()
 	_, known, err = decide(&s.knows) // an agent hears at once what cannot be
 	if len(s.waiting) > 0 {          // a change before this one may make a difference

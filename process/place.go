@@ -8,8 +8,8 @@ import (
 
 // whereItWorks ends the instructions of every model and agent, since these remember nothing of an earlier turn's place.
 // It changes only with the company, so endpoints can cache it.
-func (n *Node) whereItWorks(role company.Role) string {
-	place, known := placeIn(n.company(), role.Handle)
+func whereItWorks(c company.Company, role company.Role) string {
+	place, known := placeIn(c, role.Handle)
 	if !known {
 		return ""
 	}

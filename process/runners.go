@@ -66,7 +66,7 @@ func (r runners) cliRunner(role company.Role) turn.Runner {
 	if agent.Name == company.OtherAgent {
 		kind, task = turn.OtherCLI(agent.Command, agent.Env, agent.Config), agent.Prompt+howTurnsWork
 	}
-	task += aboutDocuments(role) + r.n.whereItWorks(role)
+	task += aboutDocuments(role) + whereItWorks(r.n.company(), role)
 	program.Program, program.Timeout = kind.Program[:1], agent.Timeout
 	// Agents keep sessions by folder, so turns that share one at once must not continue the newest.
 	forgets := role.MemoryScope != events.ScopeSeat || role.MaxTurns() > 1 && role.Dir != ""
@@ -80,7 +80,7 @@ func (r runners) acpRunner(role company.Role) turn.Runner {
 	agent, program := role.Runner.Agent, r.n.inSlots(role, r.program(role))
 	program.Program, program.Timeout = agent.Command, agent.Timeout
 	return turn.ACP{
-		Exec: program, Task: agent.Prompt + howTurnsWork + whoseToolsOverACP + aboutDocuments(role) + r.n.whereItWorks(role), Permit: role.Runner.Permit(),
+		Exec: program, Task: agent.Prompt + howTurnsWork + whoseToolsOverACP + aboutDocuments(role) + whereItWorks(r.n.company(), role), Permit: role.Runner.Permit(),
 		Gateway: r.n.Gateway, Forgets: role.MemoryScope != events.ScopeSeat, Scope: r.scopeOf,
 	}
 }
@@ -91,12 +91,18 @@ of your own, and nothing that you schedule with one outlasts this turn. Give you
 server's tool submit.`
 
 func (r runners) modelRunner(role company.Role) turn.Runner {
+	model := modelOf(r.n.company(), role, r.providers)
+	model.Log = r.n.Log
+	return model
+}
+
+func modelOf(c company.Company, role company.Role, providers *provider.Pool) turn.Model {
 	m := role.Runner.Model
-	model := turn.Model{Models: r.providers.Chain(role.Runner.Models()), Review: m.Review, History: m.HistoryTokens(), Timeout: m.Timeout, Log: r.n.Log}
+	model := turn.Model{Models: providers.Chain(role.Runner.Models()), Review: m.Review, History: m.HistoryTokens(), Timeout: m.Timeout}
 	if m.Style == company.StyleChat {
-		model.Task, model.ChatStyle = chatTask(r.n.company(), role), true
+		model.Task, model.ChatStyle = chatTask(c, role), true
 	} else {
-		model.Task = m.Prompt + howTurnsWork + aboutDocuments(role) + r.n.whereItWorks(role)
+		model.Task = m.Prompt + howTurnsWork + aboutDocuments(role) + whereItWorks(c, role)
 	}
 	return model
 }

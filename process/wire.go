@@ -32,6 +32,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	sessions, sessionsModule := n.wireSessions(memories)
 	servers, serversModule := n.wireMCP(ctx)
 	estate, estateModule := n.wireEstate(posture, meter, backups, asker)
+	erasureModule := n.wireErasure(channels, notices, memories, jobs, steps, transcripts, sessions, conversations)
 
 	n.exposed = exposed{posture, backups, estate}
 	if n.Runner == nil {
@@ -61,7 +62,8 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireSchedules(posture),
 		n.wireIntegrations(posture, slack.Check),
 		estateModule, n.wirePrograms(), sessionsModule,
-		n.wireErasure(channels, notices, memories, jobs, steps, transcripts, sessions, conversations),
+		erasureModule,
+		n.wireRehearsals(providers, channels, memories, meter, files, servers, estate, erasureModule.worker.erasures),
 		n.wireSignIn(),
 		n.wireAlerts(notices.Sender, meter, allowances, posture),
 	}

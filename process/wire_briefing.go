@@ -2,7 +2,6 @@ package process
 
 import (
 	"context"
-	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
@@ -11,10 +10,15 @@ import (
 
 // wireBriefing tells each attempt the company's time, who reads its reply, and whether it may send none.
 func (n *Node) wireBriefing(channels *channel.Router) module {
-	brief := func(ctx context.Context, t *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
-		c := n.company()
+	return module{worker: workerHooks{around: briefing(n.company, channels)}}
+}
+
+// briefing takes the time at which the attempt began, which its record keeps, so that a rehearsal can say the same.
+func briefing(inForce func() company.Company, channels *channel.Router) func(context.Context, *turn.Turn, func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
+	return func(ctx context.Context, t *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
+		c := inForce()
 		role, _ := c.Role(t.Seat)
-		t.Brief(time.Now().In(c.Location()), channels.Audience(role, t.Baggage.ReplyTo), func(handle string) bool {
+		t.Brief(t.Began.In(c.Location()), channels.Audience(role, t.Baggage.ReplyTo), func(handle string) bool {
 			sender, known := c.Role(handle)
 			return known && sender.Kind == company.Agent
 		})
@@ -23,7 +27,6 @@ func (n *Node) wireBriefing(channels *channel.Router) module {
 		}
 		return next(ctx)
 	}
-	return module{worker: workerHooks{around: brief}}
 }
 
 // howTurnsWork follows the prompt of every model and agent. It is the same for every turn; see turn.Briefing.

@@ -27,14 +27,23 @@ func (n *Node) wireRuleChecks(jobs *jobhost.Host, servers *servers.Servers) modu
 	ask := func(ctx context.Context, q rules.Question) (rules.Answer, error) {
 		ctx, cancel := context.WithTimeout(ctx, ruleCheckTimeout)
 		defer cancel()
-		lease, held, err := n.liveLease(ctx, events.SeatLease(q.Handle))
+		node, err := n.leaseHolder(ctx, q.Handle)
 		if err != nil {
 			return rules.Answer{}, err
 		}
-		if !held {
-			return rules.Answer{}, refusal.New(refusal.NoHolder, "no node holds seat %q", q.Handle)
-		}
-		return method.Call(ctx, lease.Owner.NodeID(), q)
+		return method.Call(ctx, node, q)
 	}
 	return module{peers: []func(){method.Serve}, api: func(d *graph.Deps) { d.Rules = ask }}
+}
+
+// leaseHolder returns the node that has the lease of a seat, as the log says now.
+func (n *Node) leaseHolder(ctx context.Context, handle string) (node string, _ error) {
+	lease, held, err := n.liveLease(ctx, events.SeatLease(handle))
+	if err != nil {
+		return "", err
+	}
+	if !held {
+		return "", refusal.New(refusal.NoHolder, "no node holds seat %q", handle)
+	}
+	return lease.Owner.NodeID(), nil
 }

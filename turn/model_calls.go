@@ -19,6 +19,9 @@ import (
 	"github.com/seat-tenure/tenure/tool"
 )
 
+// NoSuchTool begins the error of a model's call of a tool that it was not offered. Records keep it, so its words must stay.
+const NoSuchTool = "there is no tool "
+
 // maxParallelCalls is how many calls of one turn are under way at once.
 const maxParallelCalls = 8
 
@@ -98,7 +101,7 @@ func inParallel(ctx context.Context, step []int, call func(context.Context, int)
 func (r *modelRun) call(ctx context.Context, c openai.FunctionCall) (openai.ChatMessage, error) {
 	args := json.RawMessage(cmp.Or(c.Function.Arguments, "{}"))
 	if !r.req.offers(c.Function.Name) {
-		err := refusal.New(refusal.BadArguments, "there is no tool %s", clip(c.Function.Name, maxTool))
+		err := refusal.New(refusal.BadArguments, NoSuchTool+"%s", clip(c.Function.Name, maxTool))
 		steps.From(ctx).Add(callStep(time.Now(), c.ID, c.Function.Name, args, nil, err))
 		return resultOf(c.ID, nil, err.Error()), nil
 	}

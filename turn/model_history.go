@@ -123,6 +123,9 @@ func (m Model) exchanges(ctx context.Context, req Request, episodes []events.Epi
 	if req.recording == nil {
 		return nil
 	}
+	if !req.recording.stored() {
+		return req.recording.kept
+	}
 	var recent []string
 	for _, e := range episodes[max(0, len(episodes)-3):] {
 		if time.Since(e.Ended) < laggingFor {
@@ -141,7 +144,7 @@ func (m Model) exchanges(ctx context.Context, req Request, episodes []events.Epi
 
 // dropExchanges purges the turns that have left the history. If that fails, they are only read in vain.
 func (r Request) dropExchanges(ctx context.Context, before string) {
-	if r.recording == nil {
+	if !r.recording.stored() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, readFailingFor)

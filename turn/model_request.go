@@ -110,6 +110,7 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 			again = broken < maxBrokenAnswers
 		case errors.As(err, &later):
 			again, wait = r.begun || r.req.Attempt > promptAttempts && !later.Refused, max(backoff, later.After)
+			again = again || later.Limited && r.req.rehearsed && !errors.Is(err, openai.ErrNoCredit) // it has no inbox to wait in
 			ofAccount := errors.Is(err, openai.ErrNoCredit) || errors.Is(err, provider.ErrBusy)
 			large := later.Limited && !ofAccount && r.route.Size > provider.Large
 			if large && r.req.sizing != nil && r.req.sizing.shorten && shrinks < maxShrinks && r.shrink(said) {

@@ -55,12 +55,16 @@ func (r *Records) read(ctx context.Context, rerun bool, read func(context.Contex
 // recording is what an attempt shares with its runner about its record. It is nil if there is none.
 type recording struct {
 	*steps.Recorder
-	records *Records
+	records *Records                       // nil in a rehearsal, which reads and purges nothing
+	kept    map[string]events.ExchangeKept // the history of a rehearsal
 
 	progress []events.TurnStep    // of earlier attempts, which a Model goes on from
 	exchange *events.ExchangeKept // set by a Model: this turn for the history
 	restart  bool                 // set by a Model: the next attempt is to begin anew
 }
+
+// stored reports whether there is a record, and it goes to the stream.
+func (r *recording) stored() bool { return r != nil && r.records != nil }
 
 // startRecord begins the attempt's record, and returns a context that carries it.
 func (w *Worker) startRecord(ctx context.Context, t *Turn, owner events.Incarnation) context.Context {

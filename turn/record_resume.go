@@ -23,7 +23,7 @@ func resumes(r Runner) bool {
 // from the stream there are none, and the turn starts again, knowing its calls.
 func (w *Worker) resume(ctx context.Context, a *attempt) []events.TurnStep {
 	t, r := a.turn, a.turn.recording
-	if r == nil || !resumes(a.agent.Runner) {
+	if !r.stored() || !resumes(a.agent.Runner) {
 		return nil
 	}
 	rerun := t.Attempt > 1 || a.continued

@@ -93,6 +93,7 @@ type Request struct {
 
 	answersWriter    bool // Briefing.Readers says no more than that the reply goes to whoever wrote
 	ranBefore        bool // the cursor has an earlier attempt at its mail, perhaps one that was refunded
+	rehearsed        bool // see Rehearsal
 	recording        *recording
 	sizing           *sizing    // nil: nothing follows rate limits
 	run, traceParent string     // set for a kept program only

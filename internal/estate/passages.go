@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
@@ -29,6 +30,11 @@ const passagesTimeout = 2 * attemptTimeout
 // a seat without documents.
 func (s *Service) Passages(ctx context.Context, handle string, mail []json.RawMessage) (json.RawMessage, error) {
 	role, _ := s.Company().Role(handle)
+	return s.PassagesFor(ctx, role, mail)
+}
+
+// PassagesFor is Passages for a role that may come from a draft.
+func (s *Service) PassagesFor(ctx context.Context, role company.Role, mail []json.RawMessage) (json.RawMessage, error) {
 	if role.Documents == nil {
 		return nil, nil
 	}

@@ -90,6 +90,11 @@ type (
 	}
 )
 
+// Described returns the tools that the estate of a company has. They must not be called.
+func Described(c company.Company) []tool.Tool {
+	return (&Service{Deps: Deps{Company: func() company.Company { return c }}}).Tools()
+}
+
 // Tools returns the estate's tools, or none if the company has no estate.
 func (s *Service) Tools() []tool.Tool {
 	if !s.On() {

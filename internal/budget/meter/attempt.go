@@ -25,6 +25,7 @@ type Attempt struct {
 	work   Work
 	isTurn bool
 	share  share
+	spare  *spareShare // nil unless it is a rehearsal
 
 	mu       sync.Mutex          // guards what follows
 	record   events.UsageCharged // as it was last queued
@@ -147,7 +148,11 @@ const electionTime = 15 * time.Second
 func (a *Attempt) Step(ctx context.Context) error {
 	var admitted bool
 	a.change(func() { admitted, a.admitted = a.admitted, false })
-	if a != nil && a.share.load != nil && a.m.capped(a.seat, stepCap) {
+	if a != nil && a.spare != nil {
+		if err := a.awaitSpareRoom(ctx); err != nil {
+			return err
+		}
+	} else if a != nil && a.share.load != nil && a.m.capped(a.seat, stepCap) {
 		err := a.awaitStep(ctx, admitted)
 		if noRoom, is := errors.AsType[*NoRoomError](err); is && admitted {
 			noRoom.Idle = true
@@ -211,7 +216,7 @@ func (a *Attempt) Answered(u *openai.TokenUsage) { a.AnsweredAt(u, nil) }
 // estimated cost of the request, or 0 if that is not known.
 func (a *Attempt) AnsweredAt(u *openai.TokenUsage, price *budget.Price) (microUSD int64) {
 	known := false
-	defer func() { a.endStep(known) }()
+	defer func() { a.endStep(known); a.endSpareStep() }()
 	if u == nil {
 		return 0
 	}
@@ -295,6 +300,7 @@ func (a *Attempt) End(ctx context.Context) events.Usage {
 		return events.Usage{}
 	}
 	defer a.release()
+	defer a.leaveSpare()
 	if a.leave(); a.last().Number == 0 {
 		return events.Usage{}
 	}

@@ -43,6 +43,7 @@ type Meter struct {
 	log     *slog.Logger
 	outbox  outbox
 	leading chan struct{} // has a value while a round is under way
+	spare   spare
 
 	mu      sync.Mutex // guards what follows
 	view    view
@@ -81,6 +82,7 @@ func New(store broker.Store, shell *commands.Shell, current func() (company.Comp
 		outbox:  outbox{shell: shell, log: log, wake: make(chan struct{}, 1), progress: make(chan struct{})},
 		changed: make(chan struct{}), restart: func() {}, alarms: map[alarm]time.Time{}, local: budget.NewLedger(time.UTC),
 		leading: make(chan struct{}, 1), claims: map[string]claim{}, loads: map[string]*load{}, pending: map[string]pending{},
+		spare: spare{admitting: make(chan struct{}, 1)},
 	}
 }
 

@@ -200,12 +200,11 @@ type withdrawArgs struct {
 func (a *attempt) withdrawTool() tool.Tool {
 	const does = "Takes back one of this conversation's open jobs, such as a call that waits for approval and is no longer wanted. It will not be made."
 	return tool.New(nameWithdraw, does, false, func(ctx context.Context, _ tool.Call, args withdrawArgs) (any, error) {
-		related := a.related()
-		i := slices.IndexFunc(related, func(j *job.Record) bool { return j.ID() == args.Job })
-		if i < 0 {
-			return nil, tool.Refuse(nameWithdraw, "job: %.80q is not a job of this conversation; give the id of one of its open jobs", args.Job)
+		named, err := a.withdrawable(args)
+		if err != nil {
+			return nil, err
 		}
-		_, err := a.update(ctx, related[i].Key, func(j job.Record) (job.Record, bool, error) {
+		_, err = a.update(ctx, named.Key, func(j job.Record) (job.Record, bool, error) {
 			if j.Kind == "" {
 				return j, false, tool.Refuse(nameWithdraw, "job: %s has ended", args.Job)
 			}
@@ -214,6 +213,20 @@ func (a *attempt) withdrawTool() tool.Tool {
 			}
 			return job.Withdraw(j, args.Why, a.turn.Baggage.ReplyTo, utcNow())
 		})
-		return map[string]string{"id": args.Job, "end": string(events.JobCancelled)}, err
+		return withdrawn(args), err
 	})
+}
+
+// withdrawable returns the job that a call of withdraw names, if it belongs to the turn's thread.
+func (a *attempt) withdrawable(args withdrawArgs) (*job.Record, error) {
+	related := a.related()
+	i := slices.IndexFunc(related, func(j *job.Record) bool { return j.ID() == args.Job })
+	if i < 0 {
+		return nil, tool.Refuse(nameWithdraw, "job: %.80q is not a job of this conversation; give the id of one of its open jobs", args.Job)
+	}
+	return related[i], nil
+}
+
+func withdrawn(args withdrawArgs) map[string]string {
+	return map[string]string{"id": args.Job, "end": string(events.JobCancelled)}
 }

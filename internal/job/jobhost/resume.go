@@ -37,6 +37,7 @@ type attempt struct {
 	joins     bool     // requested is a job that was open already
 	text      string   // its brief, question or arguments
 	releases  []func() // see occupy
+	rehearsed bool     // see Rehearsal; it has no Shell
 }
 
 // saved is a job's context.
@@ -79,10 +80,15 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 	if err != nil {
 		return err
 	}
+	a.brief(ctx, c, role)
+	return nil
+}
+
+// brief gives the turn the tools that ask for jobs, and tells it of those that are open.
+func (a *attempt) brief(ctx context.Context, c company.Company, role company.Role) {
 	related := a.related()
 	a.turn.Tools = a.tools(c, role, len(related) > 0)
 	a.turn.OpenJobs = a.describe(ctx, c, related)
-	return nil
 }
 
 // mayContinue reports whether the turn gets the context that was kept for its mail. A sender chooses the mail's id.

@@ -13,10 +13,14 @@ import (
 
 // Check returns what the seat's rules, as they are now, do to a call of the turn. Package turn asks before each call.
 func (a *attempt) Check(t tool.Tool, args json.RawMessage, approved bool) rules.Verdict {
+	return a.check(t, args, approved, a.total)
+}
+
+func (a *attempt) check(t tool.Tool, args json.RawMessage, approved bool, total func(key string) events.TotalCounted) rules.Verdict {
 	c, role := a.inForce()
 	return rules.Check(c, role, rules.Call{
 		Tool: t.Name, Args: args, Requester: a.turn.Baggage.Requester, Schema: a.schemas[t.Name], Approved: approved,
-		Total: a.total, At: utcNow(),
+		Total: total, At: utcNow(),
 	})
 }
 

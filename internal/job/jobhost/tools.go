@@ -26,6 +26,9 @@ const (
 	stopNow        = "Stop now: this turn is over, and a new one brings the result. Your reply is handed to it as resume.state."
 )
 
+// ApprovalRequired begins the error of a call that waits for a person. Records of turns keep it, so its words must stay.
+const ApprovalRequired = "approval required"
+
 type sandboxArgs struct {
 	Brief string `json:"brief" jsonschema:"the task, with all that is needed to do it"`
 }
@@ -65,7 +68,7 @@ func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []to
 		tools = append(tools, a.escalate(role))
 	}
 	// In a chat the tools never change, since they precede all else in a provider's cache.
-	if (hasJobs || role.Runner.Model.Style == company.StyleChat) && c.Offers(role, nameWithdraw) && a.Shell.Level() >= level.Three {
+	if (hasJobs || role.Runner.Model.Style == company.StyleChat) && c.Offers(role, nameWithdraw) && (a.rehearsed || a.Shell.Level() >= level.Three) {
 		tools = append(tools, a.withdrawTool())
 	}
 	return tools
@@ -127,9 +130,9 @@ func (a *attempt) askApproval(t tool.Tool) tool.Tool {
 			return nil, err
 		}
 		if a.joins {
-			return nil, refusal.New(refusal.OnRecord, "approval required%s: %s has this call already, and makes it once if a person approves. %s", because(verdict), a.Suspended(), stopNow)
+			return nil, refusal.New(refusal.OnRecord, ApprovalRequired+"%s: %s has this call already, and makes it once if a person approves. %s", because(verdict), a.Suspended(), stopNow)
 		}
-		return nil, refusal.New(refusal.OnRecord, "approval required%s: %s waits for a person, and makes this call if they approve. %s", because(verdict), a.Suspended(), stopNow)
+		return nil, refusal.New(refusal.OnRecord, ApprovalRequired+"%s: %s waits for a person, and makes this call if they approve. %s", because(verdict), a.Suspended(), stopNow)
 	})
 }
 
@@ -163,14 +166,24 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 	if full := a.reserve(open); full != "" {
 		return nil, tool.Refuse(name, "%s: finish with what you know", full)
 	}
-	if err := a.Shell.Require(ctx, level.Two, "a job"); refusal.Is(err, refusal.NeedsUpgrade) {
-		return nil, fmt.Errorf("%s refused (%s): %w", name, refusal.NeedsUpgrade, err)
-	} else if err != nil {
+	if err := a.requireJobs(ctx, name); err != nil {
 		return nil, err
 	}
 	j.Key = events.RowKey(rand.Text())
 	a.requested, a.text = &j, text
 	return map[string]string{"id": j.ID(), "next": stopNow}, nil
+}
+
+// requireJobs refuses a call of the named tool while the fleet's level has no jobs.
+func (a *attempt) requireJobs(ctx context.Context, name string) error {
+	if a.rehearsed {
+		return nil
+	}
+	err := a.Shell.Require(ctx, level.Two, "a job")
+	if refusal.Is(err, refusal.NeedsUpgrade) {
+		return fmt.Errorf("%s refused (%s): %w", name, refusal.NeedsUpgrade, err)
+	}
+	return err
 }
 
 // openJobs counts the open jobs but the one with the key except, for work with that baggage.

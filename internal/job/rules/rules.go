@@ -59,6 +59,12 @@ func Applies(role company.Role, name string) bool {
 	return slices.ContainsFunc(role.Rules, func(r company.CallRule) bool { return r.Covers(entry) }) || len(role.Bound(name)) > 0
 }
 
+// HasTotal reports whether a rule of the role counts the tool's calls for a total.
+func HasTotal(role company.Role, name string) bool {
+	entry := approval.Entry(name)
+	return slices.ContainsFunc(role.Rules, func(r company.CallRule) bool { return r.Total != nil && r.Covers(entry) })
+}
+
 // Check binds the call's arguments, and applies all rules of its tool.
 func Check(c company.Company, role company.Role, call Call) Verdict {
 	v := Verdict{Args: call.Args}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
@@ -35,6 +36,11 @@ func Charge(total events.TotalCounted, c events.TotalCharge) (events.TotalCounte
 		return total, ErrTotalReached
 	}
 	return total, nil
+}
+
+// Full returns a total that has passed every limit, in any period.
+func Full(key string) events.TotalCounted {
+	return events.TotalCounted{Key: key, Sum: full, Until: time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)}
 }
 
 // Refund undoes Charge for a call that was certainly not made.

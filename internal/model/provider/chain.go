@@ -39,6 +39,7 @@ type link struct {
 	large           *largeLimit
 	slots           *slots // nil: requests are not counted
 	limit           int    // of the slots
+	guest           bool   // the slots keep the limit that they have
 }
 
 func (l link) String() string { return strings.TrimPrefix(l.provider+"/"+l.model, "/") }
@@ -226,8 +227,12 @@ func (l link) acquire(ctx context.Context) (release func(), err error) {
 	}
 	waiting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+	limit := l.limit
+	if l.guest {
+		limit = sameLimit
+	}
 	switch {
-	case l.slots.acquire(waiting, l.limit):
+	case l.slots.acquire(waiting, limit):
 		return l.slots.release, nil
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)

@@ -28,9 +28,17 @@ type Pool struct {
 
 	Transport http.RoundTripper // nil: the network
 
+	live *Pool // see Aside
+
 	slots    sync.Map // *slots by the provider's name
 	breakers sync.Map // *breaker by breakerKey
 	large    sync.Map // *largeLimit by breakerKey
+}
+
+// Aside returns a pool for requests that must not disturb those of p. It has breakers of its own. It waits for the slots
+// of p, and leaves their number alone, since its providers may come from a draft.
+func (p *Pool) Aside() *Pool {
+	return &Pool{Chat: p.Chat, Secret: p.Secret, Getenv: p.Getenv, Transport: p.Transport, live: p}
 }
 
 // breakerKey tells models apart, since most limits are those of one model. A revision that corrects an address or a key
@@ -55,7 +63,8 @@ func (p *Pool) Chain(models []company.ModelChoice) *Chain {
 			l.breaker = loadOrNew[breaker](&p.breakers, key)
 		}
 		if l.provider != "" {
-			l.slots, l.limit = loadOrNew[slots](&p.slots, l.provider), m.Provider.Concurrency
+			l.slots, l.limit = loadOrNew[slots](&cmp.Or(p.live, p).slots, l.provider), m.Provider.Concurrency
+			l.guest = p.live != nil
 		}
 		c.links = append(c.links, l)
 	}

@@ -133,14 +133,19 @@ func groupOf(seat string, a events.Attachment) blob.Group {
 
 // Read returns a file of a seat's mail, and delays its expiry. It fails with events.ErrNotFound if that is gone.
 func (s *Store) Read(ctx context.Context, seat string, a events.Attachment) ([]byte, error) {
-	if fleet, err := s.Level(ctx); err != nil || fleet < level.Three { // a sender on NATS made the list up
-		return nil, cmp.Or(err, events.ErrNotFound)
-	}
-	data, err := s.Blobs.Get(ctx, groupOf(seat, a), a.Digest)
+	data, err := s.Peek(ctx, seat, a)
 	if err == nil {
 		_ = s.Blobs.Touch(ctx, groupOf(seat, a)) // a full broker must not stop the turn
 	}
 	return data, err
+}
+
+// Peek is Read, but writes nothing.
+func (s *Store) Peek(ctx context.Context, seat string, a events.Attachment) ([]byte, error) {
+	if fleet, err := s.Level(ctx); err != nil || fleet < level.Three { // a sender on NATS made the list up
+		return nil, cmp.Or(err, events.ErrNotFound)
+	}
+	return s.Blobs.Get(ctx, groupOf(seat, a), a.Digest)
 }
 
 // Remove removes the files of a seat's mail with these ids.

@@ -17,7 +17,7 @@ const maxSteps = 5000
 // Recorder takes the steps of one attempt. Its methods may be called from any goroutine, and do nothing on a nil
 // Recorder. The values of a step must not change afterwards.
 type Recorder struct {
-	w    *Writer
+	w    *Writer             // nil: see Collect
 	head events.TurnRecorded // without steps
 
 	// Guarded by w.mu.
@@ -28,7 +28,12 @@ type Recorder struct {
 	queued  int  // bytes of both
 	listed  bool // it is in w.dirty
 	due     bool // the next write takes them
+
+	collect func(events.TurnStep)
 }
+
+// Collect returns a Recorder that stores nothing, and hands each step to add. Only Add and the waits may be used on it.
+func Collect(add func(events.TurnStep)) *Recorder { return &Recorder{collect: add} }
 
 type contextKey struct{}
 
@@ -45,7 +50,11 @@ func From(ctx context.Context) *Recorder {
 
 // Add records a step, and numbers it.
 func (r *Recorder) Add(s events.TurnStep) {
-	if r != nil {
+	switch {
+	case r == nil:
+	case r.w == nil:
+		r.collect(s)
+	default:
 		r.w.add(r, s, events.PartSteps)
 	}
 }
@@ -102,7 +111,7 @@ func (r *Recorder) Sync(ctx context.Context) { r.BeginSync()(ctx) }
 
 // BeginSync is Sync in two halves, for a caller who has something else to wait for meanwhile.
 func (r *Recorder) BeginSync() (wait func(context.Context)) {
-	if r == nil {
+	if r == nil || r.w == nil {
 		return func(context.Context) {}
 	}
 	written := r.w.hurry(&r.due)

@@ -17,20 +17,28 @@ type Progress struct {
 // A former holder may still be adding steps to its own attempt. That changes nothing for an attempt that has resumed it,
 // which has recorded how many it took.
 func Resume(earlier []Attempt, node string) Progress {
+	unusable := func(a Attempt, s events.TurnStep) bool {
+		return s.Cut || s.Redacted || s.Final || s.Local && a.Owner.NodeID() != node
+	}
 	for i, a := range slices.Backward(earlier) {
 		if end, _ := a.End(); end.Final {
 			break
 		}
-		if taken := wholeRounds(conversed(earlier[:i+1], node)); len(taken) > 0 {
+		if taken := wholeRounds(conversed(earlier[:i+1], unusable)); len(taken) > 0 {
 			return Progress{From: a.Run, Steps: taken}
 		}
 	}
 	return Progress{}
 }
 
+// Rounds returns the whole rounds of the last of some attempts at one piece of work, with those that it has inherited.
+func Rounds(attempts []Attempt) []events.TurnStep {
+	return wholeRounds(conversed(attempts, func(Attempt, events.TurnStep) bool { return false }))
+}
+
 // conversed returns the steps that make up the conversation of the last attempt, inherited ones first, up to the first
-// that is missing or cannot be taken as it is.
-func conversed(earlier []Attempt, node string) (all []events.TurnStep) {
+// that is missing or unusable.
+func conversed(earlier []Attempt, unusable func(Attempt, events.TurnStep) bool) (all []events.TurnStep) {
 	a := earlier[len(earlier)-1]
 	for i, s := range a.Steps {
 		if s.Number != i+1 {
@@ -42,7 +50,7 @@ func conversed(earlier []Attempt, node string) (all []events.TurnStep) {
 			if from < 0 {
 				return nil
 			}
-			if all = conversed(earlier[:from+1], node); len(all) < s.Taken {
+			if all = conversed(earlier[:from+1], unusable); len(all) < s.Taken {
 				return all
 			}
 			all = all[:s.Taken]
@@ -50,7 +58,7 @@ func conversed(earlier []Attempt, node string) (all []events.TurnStep) {
 			if s.Approved || s.Kind == events.StepAnswer && s.Error != "" { // the model has read neither
 				continue
 			}
-			if s.Cut || s.Redacted || s.Final || s.Local && a.Owner.NodeID() != node {
+			if unusable(a, s) {
 				return all
 			}
 			all = append(all, s)

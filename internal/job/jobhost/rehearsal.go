@@ -1,0 +1,122 @@
+package jobhost
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/rules"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// Rehearsal is the jobs' side of a rehearsed turn. The turn gets the tools, the rules and the open jobs that a live one
+// would, but no job is created or changed. It implements turn.JobAttempt, and its fields are set before Open.
+type Rehearsal struct {
+	Company company.Company
+	Role    company.Role
+	Turn    *turn.Turn
+	Store   broker.Store  // is only read, for the long values of Jobs
+	Jobs    []*job.Record // the seat's, as the turn finds them
+	Resumes *job.Record   // the job whose result is the turn's mail, or nil
+	Total   func(key string) events.TotalCounted
+	// Stopped, if not nil, reports whether a verdict that full totals would lead to is the right one. Past totals are not kept.
+	Stopped func(name string, v rules.Verdict) bool
+
+	// Unmatched is set by Open if a rule names no tool of the turn. A node would refuse the seat.
+	Unmatched error
+
+	a *attempt
+}
+
+var errRehearsed = errors.New("a rehearsal stores no job")
+
+// Open implements turn.JobAttempt.
+func (r *Rehearsal) Open(ctx context.Context, _ caller) error {
+	deps := &Deps{
+		Store: r.Store, Records: rehearsedRecords{r}, Company: func() company.Company { return r.Company },
+		CanRun: func(events.SandboxSpec) error { return nil },
+	}
+	a := &attempt{seat: &seat{Deps: deps}, turn: r.Turn, began: r.Company, schemas: schemasOf(r.Turn.Tools), rehearsed: true}
+	a.tenure.Lease = events.SeatLease(r.Role.Handle)
+	if r.Resumes != nil {
+		a.due = &dueJob{j: *r.Resumes}
+	}
+	r.a, r.Unmatched = a, unmatched(r.Role, r.Turn.Tools)
+	a.brief(ctx, r.Company, r.Role)
+	for i, t := range r.Turn.Tools {
+		if t.Name == nameWithdraw {
+			r.Turn.Tools[i] = tool.New(t.Name, t.Does, t.Outside, r.withdraw)
+		}
+	}
+	return nil
+}
+
+func (r *Rehearsal) withdraw(_ context.Context, _ tool.Call, args withdrawArgs) (any, error) {
+	j, err := r.a.withdrawable(args)
+	if err != nil {
+		return nil, err
+	}
+	r.Jobs = slices.DeleteFunc(slices.Clone(r.Jobs), func(other *job.Record) bool { return other == j })
+	return withdrawn(args), nil
+}
+
+// Check is asked by package turn before each call.
+func (r *Rehearsal) Check(t tool.Tool, args json.RawMessage, approved bool) rules.Verdict {
+	v := r.a.Check(t, args, approved)
+	if len(v.Totals) == 0 || r.Stopped == nil {
+		return v
+	}
+	if full := r.a.check(t, args, approved, rules.Full); r.Stopped(t.Name, full) {
+		return full
+	}
+	return v
+}
+
+// Suspended implements turn.JobAttempt.
+func (r *Rehearsal) Suspended() string { return r.a.Suspended() }
+
+// Left returns the jobs that the conversation's next turn would find.
+func (r *Rehearsal) Left() []*job.Record {
+	if r.a == nil || r.a.requested == nil || r.a.joins {
+		return r.Jobs
+	}
+	j, t := *r.a.requested, r.Turn
+	j.Handle, j.Conversation, j.Baggage, j.Created = t.Seat, t.Conversation(), t.Baggage, t.Began
+	switch j.Kind {
+	case events.JobApproval:
+		j.Args = job.Text(r.a.text)
+	case events.JobQuestion:
+		j = job.Ask(j, r.a.text, 0, t.Began)
+	default:
+		return r.Jobs // later mail would wait for the sandbox, or go to a person
+	}
+	return append(slices.Clip(r.Jobs), new(job.Wait(j, t.Began)))
+}
+
+// Commit implements turn.JobAttempt.
+func (*Rehearsal) Commit(context.Context, turn.TurnEnd) error { return errRehearsed }
+
+// Launch implements turn.JobAttempt.
+func (*Rehearsal) Launch(context.Context) {}
+
+// Close implements turn.JobAttempt.
+func (*Rehearsal) Close(bool, error) {}
+
+// rehearsedRecords implements Records.
+type rehearsedRecords struct{ r *Rehearsal }
+
+func (p rehearsedRecords) Jobs(string) []*job.Record { return p.r.Jobs }
+
+func (p rehearsedRecords) Total(_, key string) events.TotalCounted { return p.r.Total(key) }
+
+func (rehearsedRecords) StoreJob(context.Context, job.Record, string) (uint64, error) {
+	return 0, errRehearsed
+}
+
+func (rehearsedRecords) JobDropped(_, _ string) {}

@@ -1,0 +1,60 @@
+package process
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/channel/webchat"
+	"github.com/seat-tenure/tenure/internal/estate"
+	"github.com/seat-tenure/tenure/internal/fleet/peer"
+	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/rehearsal"
+	"github.com/seat-tenure/tenure/internal/work/attach"
+	"github.com/seat-tenure/tenure/memory"
+	"github.com/seat-tenure/tenure/servers"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// wireRehearsals lets the API have a seat's holder run turns under a draft.
+func (n *Node) wireRehearsals(
+	providers *provider.Pool, channels *channel.Router, memories *memory.Memories, meter *meter.Meter,
+	files *attach.Store, servers *servers.Servers, estate *estate.Service, erasures turn.Erasures,
+) module {
+	aside := providers.Aside()
+	service := rehearsal.New(rehearsal.Deps{
+		Company: n.company, Holds: n.holds,
+		Seat: func(c company.Company, role company.Role) rehearsal.Seat {
+			return rehearsedSeat(c, role, aside, channels)
+		},
+		Records: n.turnRecords(), Memories: memories, Store: n.Store, Meter: meter, Erasures: erasures,
+		Files: files.Peek, Passages: estate.PassagesFor, Servers: servers.Listed, Given: n.Given.Tools,
+		BuiltIn: func() []tool.Tool { return append(estate.Tools(), tool.SeatStatus(agents{n}.seatStatus)) },
+	})
+	method := peer.Method[rehearsal.Request, rehearsal.Report]{Name: "rehearse", Bus: n.bus, Self: n.self, Handle: service.Ask}
+	ofHolder := func(ctx context.Context, handle string) (func(context.Context, rehearsal.Request) (rehearsal.Report, error), error) {
+		node, err := n.leaseHolder(ctx, handle)
+		return func(ctx context.Context, q rehearsal.Request) (rehearsal.Report, error) {
+			return method.Call(ctx, node, q)
+		}, err
+	}
+	return module{loops: []task{service.Run}, peers: []func(){method.Serve}, api: func(d *graph.Deps) { d.Rehearsals = ofHolder }}
+}
+
+// RehearsedSeat returns a model seat as a node would run it, for conversations in its web chat that need no fleet.
+func RehearsedSeat(c company.Company, role company.Role, providers *provider.Pool) rehearsal.Seat {
+	channels := &channel.Router{}
+	channels.Add(webchat.Channel{})
+	return rehearsedSeat(c, role, providers, channels)
+}
+
+func rehearsedSeat(c company.Company, role company.Role, providers *provider.Pool, channels *channel.Router) rehearsal.Seat {
+	place, _ := placeIn(c, role.Handle)
+	return rehearsal.Seat{
+		Company: c, Role: role, Place: place, Model: modelOf(c, role, providers),
+		Brief: briefing(func() company.Company { return c }, channels),
+	}
+}
