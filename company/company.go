@@ -103,6 +103,8 @@ type Role struct {
 	EscalateTo string
 	// EscalateWithin is 0 unless the file sets it; see EscalateWithinOrDefault.
 	EscalateWithin time.Duration
+	// PromptEditors are the human roles that may change the prompt of its model, besides admins.
+	PromptEditors []string
 	// Texts are the fixed texts that the seat's customers read, in the role's language.
 	Texts texts.Set
 	// Schedules and Slack bring the seat work. Slack is nil if it has no app.
@@ -134,7 +136,7 @@ type Limits struct {
 
 // sameWork says whether turns of both roles run alike.
 func (r Role) sameWork(o Role) bool {
-	r.Title, r.Placement = o.Title, o.Placement
+	r.Title, r.Placement, r.PromptEditors = o.Title, o.Placement, o.PromptEditors
 	return reflect.DeepEqual(r, o)
 }
 

@@ -85,6 +85,7 @@ func (c *Company) readNotices(root strictyaml.Place) {
 	}
 	for seat, fields := range seats { // the report sorts its problems
 		c.readEscalation(seat, fields)
+		c.readPromptEditors(seat, fields)
 	}
 }
 

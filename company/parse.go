@@ -173,6 +173,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 	{"escalate_within", "only an agent hands conversations to a person", "move escalate_within into the agent's role"},
 	{"language", "only an agent sends fixed texts to customers", "move language into the agent's role"},
 	{"texts", "only an agent sends fixed texts to customers", "move texts into the agent's role"},
+	{"prompt_editors", "a human has no prompt", "move prompt_editors into the agent's role"},
 	{"when_broken", "a human has no turns", "remove when_broken"},
 	{"concurrency", "a human has no turns", "remove concurrency"},
 	{"budget", "a human has no turns", "remove budget"},
@@ -183,7 +184,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
 	fields, ok := n.FieldsOr(roleFix, "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "network", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl",
-		"rules", "bind", "issuers", "approval_titles", "escalate_to", "escalate_within", "language", "texts", "documents",
+		"rules", "bind", "issuers", "approval_titles", "escalate_to", "escalate_within", "language", "texts", "documents", "prompt_editors",
 	)
 	if !ok {
 		return role

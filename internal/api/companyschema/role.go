@@ -55,6 +55,8 @@ func seatKeys() keys {
 		"when_broken": enum("settle", "again").byDefault("settle").doc("For a turn that fails after an outside call: settle records the failure, and again retries."),
 		"budget":      budget().doc("Caps on this seat."),
 		"price":       price().doc("Dollars per million tokens whose cost is not reported."),
+
+		"prompt_editors": oneOrMore(handle).doc("Human roles that may change the prompt of the seat's model runner, besides admins."),
 	}
 }
 

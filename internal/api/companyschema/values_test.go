@@ -53,6 +53,7 @@ var samples = []string{
 	  {handle: h, kind: human, access: read, seats: [a], slack_user: U024BE7LH, email: h@a.example, notify: [slack]},
 	  {handle: a, runner: {exec: [a]}, slack: {token: t, signing_secret: s, app_token: a, allow: ["*"]}, supervisor: h, deputies: [h], remind_after: 1h, decide_within: 2h}]}`,
 	`roles: [{handle: h, kind: human}, {handle: a, runner: {echo: {}}, escalate_to: h, escalate_within: 1h, language: de, texts: {failed: a, send: {fr: a}}}]`,
+	`roles: [{handle: h, kind: human}, {handle: a, runner: {model: {prompt: p}}, prompt_editors: [h]}]`,
 }
 
 // spellings are tried in the place of every value.
