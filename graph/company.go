@@ -54,27 +54,33 @@ func (m mutationResolver) ApplyCompany(ctx context.Context, document string, exp
 	defer leave()
 	done, err := m.deps.Operator.Apply(ctx, Act{Actor: actorOf(ctx), Reason: reason}, document, over, is(dryRun))
 	var stale *aggregates.StaleRevisionError
-	nothingDone := errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrBusy)
 	switch {
 	case errors.As(err, &stale):
 		return nil, &model.Error{
 			Code: model.Refused, Message: stale.Error() + "; compare with it, and apply again over it",
 			More: map[string]any{"refusal": refusedStale, "revision": stale.Current},
 		}
-	case errors.Is(err, events.ErrUnknown), err != nil && ctx.Err() != nil && !nothingDone:
-		return nil, &model.Error{
-			Code:    model.Unavailable,
-			Message: "the document may have been applied; apply it again: if it is in force already, nothing changes",
-			More:    map[string]any{"outcome": "unknown"},
-		}
 	case err != nil:
-		return nil, err
+		return nil, applyError(ctx, err)
 	}
 	out := applyResult(done)
 	if slices.Contains(graphql.CollectAllFields(ctx), "warnings") { // they take another pass over the document
 		out.Warnings = shownProblems(company.Warnings("", []byte(document)))
 	}
 	return out, nil
+}
+
+// applyError returns the error of an apply, or says that its outcome is not known.
+func applyError(ctx context.Context, err error) error {
+	nothingDone := errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrBusy)
+	if errors.Is(err, events.ErrUnknown) || ctx.Err() != nil && !nothingDone {
+		return &model.Error{
+			Code:    model.Unavailable,
+			Message: "the document may have been applied; apply it again: if it is in force already, nothing changes",
+			More:    map[string]any{"outcome": "unknown"},
+		}
+	}
+	return err
 }
 
 func applyResult(done Applied) *model.ApplyResult {

@@ -12,6 +12,7 @@ var Refused = map[string]string{
 var Unknown = map[string]string{
 	"Query.asOf":                  "it describes who answers",
 	"Query.caller":                "it describes who asks",
+	"Query.editablePrompts":       "it describes who asks",
 	"Job.mayDecide":               "it describes who asks",
 	"ConversationStatus.mayReply": "it describes who asks",
 
