@@ -15,7 +15,7 @@ func (c Company) readPromptEditors(seat *Role, fields keys) {
 	if !ok {
 		return
 	}
-	if seat.Runner.Model.Prompt == "" {
+	if len(seat.Runner.Models()) == 0 {
 		// Other agents run programs and read files on the nodes, so their prompts are for admins.
 		n.Refuse("is only for a seat with a model runner and its prompt", "remove prompt_editors, or write runner: {model: {prompt: what to do}}")
 		return

@@ -70,8 +70,8 @@ func (q queryResolver) EditablePrompts(ctx context.Context) ([]*model.EditablePr
 	c, _ := q.deps.Company.Company()
 	who, prompts := callerOf(ctx), []*model.EditablePrompt{}
 	for _, role := range c.Roles {
-		if prompt := role.Runner.Model.Prompt; prompt != "" && who.edits(role) {
-			prompts = append(prompts, &model.EditablePrompt{Handle: role.Handle, Title: text(role.Title), Prompt: prompt})
+		if len(role.Runner.Models()) > 0 && who.edits(role) {
+			prompts = append(prompts, &model.EditablePrompt{Handle: role.Handle, Title: text(role.Title), Prompt: role.Runner.Model.Prompt})
 		}
 	}
 	return prompts, nil

@@ -29,7 +29,7 @@ func Patch(document []byte, handle, prompt string) ([]byte, error) {
 		return nil, errUnreadable
 	}
 	index := slices.IndexFunc(want.Roles, func(r company.Role) bool { return r.Handle == handle })
-	if index < 0 || want.Roles[index].Runner.Model.Prompt == "" {
+	if index < 0 || len(want.Roles[index].Runner.Models()) == 0 {
 		return nil, problem("is only for a seat with a model runner", "name such a seat")
 	}
 	old := want.Roles[index].Runner.Model.Prompt
@@ -45,11 +45,12 @@ func Patch(document []byte, handle, prompt string) ([]byte, error) {
 	}
 	for _, patched := range at.spellings(prompt) {
 		got, err := company.ParseApplied("", []byte(patched))
-		switch {
+		seat, _ := got.Role(handle)
+		switch written := seat.Runner.Model.Prompt; {
 		case err != nil:
 		case reflect.DeepEqual(got, want):
 			return []byte(patched), nil
-		case len(got.Roles) > index && got.Roles[index].Runner.Model.Prompt == prompt:
+		case written == prompt:
 			refused = problem("is shared with another part of the company file, through a YAML anchor",
 				"ask an admin to give this seat a prompt that nothing else refers to")
 		}
