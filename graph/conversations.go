@@ -41,6 +41,10 @@ func (q queryResolver) FindConversations(ctx context.Context, handle *string, st
 	if err != nil {
 		return nil, err
 	}
+	return q.listConversations(ctx, query, handle, after)
+}
+
+func (q queryResolver) listConversations(ctx context.Context, query conversation.Query, handle, after *string) (*model.ConversationStatusConnection, error) {
 	if callerOf(ctx).role == RoleDecide { // she is shown only open work, which is then only hers
 		if query.State != "" && query.State != outcome.Waiting {
 			query.Seats = func(string) bool { return false }

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/attach"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/internal/work/flags"
 	"github.com/seat-tenure/tenure/placement"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -55,6 +56,7 @@ type Deps struct {
 
 	Conversations *conversation.Index // nil: conversations are listed from the views, and their text is not searched
 	Blocks        blockList           // nil in a replay
+	Flags         *flags.Store        // nil in a replay
 
 	// Duties lists the fleet's duties; nil if no node runs.
 	Duties func(context.Context) ([]*model.Duty, error)

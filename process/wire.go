@@ -17,6 +17,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	backups, backupsModule := n.wireBackups()
 	allowances, allowancesModule := n.wireAllowances()
 	blocks, blocksModule := n.wireBlocks()
+	flags, flagsModule := n.wireFlags()
 	meter, budgetModule := n.wireBudget(allowances)
 	providers, providersModule := n.wireProviders(secrets)
 	transcripts, transcriptsModule := n.wireTranscripts()
@@ -43,14 +44,14 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireBriefing(channels),
 		n.wireLevel(), postureModule, n.wireTokens(), n.wireLogServers(),
 		backupsModule, n.wireMasking(), n.wireRetention(),
-		allowancesModule, blocksModule, n.wireRequesters(),
+		allowancesModule, blocksModule, flagsModule, n.wireRequesters(),
 		n.wireHooks(secrets, posture),
 		providersModule, transcriptsModule, n.wireTracing(), previewsModule,
 		n.wirePreflight(), serversModule, sandboxesModule,
 		channelsModule,
 		n.wireSlack(slack, channels, files, notices, posture, blocks),
 		n.wireCallbacks(secrets, channels),
-		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture, blocks),
+		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture, blocks, flags),
 		n.wireEmail(secrets, channels, files, allowances, blocks, jobs),
 		budgetModule, memoryModule, recordsModule, conversationsModule,
 		jobsModule, noticesModule, attachmentsModule,

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/attach"
+	"github.com/seat-tenure/tenure/internal/work/flags"
 	"github.com/seat-tenure/tenure/internal/work/live"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -23,7 +24,7 @@ import (
 // wireWebChat serves the seats' web chats on the hooks listener. A node without one still posts their replies.
 func (n *Node) wireWebChat(
 	secrets secretReader, channels *channel.Router, files *attach.Store, previews *live.Hub, allowances allowances, meter *meter.Meter,
-	posture *posture.Monitor, blocks *blocklist.List,
+	posture *posture.Monitor, blocks *blocklist.List, marks *flags.Store,
 ) module {
 	store := &webchat.Store{Broker: n.Store, Gate: n.gate.Pass}
 	channels.Add(webchat.Channel{Store: store})
@@ -41,7 +42,7 @@ func (n *Node) wireWebChat(
 	jobs := n.newJobReader()
 	server := webchat.NewServer(webchat.Deps{
 		Store: store, Files: files, Intake: n.newIntake(previews, jobs), Company: n.roster.Current, Secret: secrets,
-		Parties: allowances.Registry, Spent: meter.Allows, Blocked: blocks.Has,
+		Parties: allowances.Registry, Spent: meter.Allows, Blocked: blocks.Has, Flags: marks,
 		Escalate: n.askForPerson, Taken: jobs.Taken,
 		Withdrawn: func() bool { return posture.State().Withdrawn() },
 		Proxies:   n.Config.Web.Networks(), Count: n.Metrics.HookRequest, Log: n.Log,

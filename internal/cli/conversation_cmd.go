@@ -24,8 +24,14 @@ const (
     edges { node { ` + conversationFields + ` } } pageInfo { hasNextPage endCursor } openKnown
   }
 }`
+	flaggedFields = conversationFields + ` flags { ` + flagFields + ` }`
+	flaggedQuery  = `query($kinds: [FlagKind!]!, $handle: ID, $state: ConversationState, $channel: String, $search: String, $first: Int, $after: String) {
+  findConversations: flaggedConversations(kinds: $kinds, handle: $handle, state: $state, channel: $channel, search: $search, first: $first, after: $after) {
+    edges { node { ` + flaggedFields + ` } } pageInfo { hasNextPage endCursor } openKnown
+  }
+}`
 	conversationQuery = `query($handle: ID!, $conversation: String, $eventId: ID, $last: Int) {
-  conversation(handle: $handle, conversation: $conversation, eventId: $eventId) { ` + conversationFields + ` messages(last: $last) { ` + dialogueFields + ` } }
+  conversation(handle: $handle, conversation: $conversation, eventId: $eventId) { ` + flaggedFields + ` messages(last: $last) { ` + dialogueFields + ` } }
 }`
 	// As the API has them.
 	maxConversationPage = 100
@@ -36,7 +42,12 @@ const (
 type listedConversation model.ConversationStatus
 
 func (s *listedConversation) UnmarshalJSON(b []byte) error { return unmarshalModel(b, s) }
-func (s listedConversation) MarshalJSON() ([]byte, error)  { return marshalModel(s, conversationFields) }
+func (s listedConversation) MarshalJSON() ([]byte, error) {
+	if s.Flags == nil { // they were not asked for
+		return marshalModel(s, conversationFields)
+	}
+	return marshalModel(s, flaggedFields)
+}
 
 // key returns what the other verbs take as its ID.
 func (s listedConversation) key() string { return given(cmp.Or(s.Conversation, s.EventID)) }
@@ -65,7 +76,7 @@ type openedConversation struct {
 
 func (s *openedConversation) UnmarshalJSON(b []byte) error { return unmarshalModel(b, s) }
 func (s openedConversation) MarshalJSON() ([]byte, error) {
-	return marshalModel(s, conversationFields+" messages { "+dialogueFields+" }")
+	return marshalModel(s, flaggedFields+" messages { "+dialogueFields+" }")
 }
 
 func (c *cli) conversationCommand() *cobra.Command {
@@ -78,7 +89,8 @@ ID is the conversation's key, which "tenure conversation ls" shows.`,
   tenure conversation show support order-17
   tenure conversation reply support order-17 --text 'I will look into it.'
   tenure conversation return support order-17`,
-	}, c.conversationListCommand(), c.conversationShowCommand(), c.conversationTakeCommand(), c.conversationReplyCommand(), c.conversationReturnCommand())
+	}, c.conversationListCommand(), c.conversationShowCommand(), c.conversationTakeCommand(), c.conversationReplyCommand(), c.conversationReturnCommand(),
+		c.conversationFlagCommand(), c.conversationUnflagCommand())
 }
 
 // seatAndConversation takes the handle of a seat, and the key of one of its conversations.
@@ -98,14 +110,16 @@ func (c *cli) conversationListCommand() *cobra.Command {
 	state := word{words: []string{"WORKING", "WAITING", "FAILED", "QUEUED", "DONE", "STOPPED"}}
 	channel := word{words: []string{"WEB", "EMAIL", "SLACK", "WEBHOOK", "SCHEDULE", "SEAT", "API"}}
 	var search string
+	var flagged []string
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "ls [SEAT]",
 		Short: "list or search conversations, open ones first",
 		Long: `Lists the conversations of a seat, or of all seats, each with the customer's newest message.
 WITH is the person who has the conversation, or the agent. --search finds those that have all
-the words in their messages, or in the customer's name or id.`,
-		Example: "  tenure conversation ls\n  tenure conversation ls support --state waiting\n  tenure conversation ls --search 'refund A-17' --channel email",
+the words in their messages, or in the customer's name or id. --flagged finds those with a reply
+that a visitor has marked as bad or that has a note; --flagged=good names other kinds.`,
+		Example: "  tenure conversation ls\n  tenure conversation ls support --state waiting\n  tenure conversation ls --flagged\n  tenure conversation ls --search 'refund A-17' --channel email",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			variables := map[string]any{}
@@ -120,6 +134,13 @@ the words in their messages, or in the customer's name or id.`,
 				}
 				variables["handle"] = args[0]
 			}
+			if cmd.Flags().Changed("flagged") {
+				kinds, err := flagKinds(flagged)
+				if err != nil {
+					return err
+				}
+				variables["kinds"] = kinds
+			}
 			if err := checkLimit(limit, maxPage); err != nil {
 				return err
 			}
@@ -129,6 +150,8 @@ the words in their messages, or in the customer's name or id.`,
 	cmd.Flags().StringVar(&search, "search", "", "only those that have all these words")
 	cmd.Flags().Var(&state, "state", "only those in this state: "+state.choices())
 	cmd.Flags().Var(&channel, "channel", "only those of this channel: "+channel.choices())
+	cmd.Flags().StringSliceVar(&flagged, "flagged", nil, "only those with a flag of these `KINDS`: good, bad or noted")
+	cmd.Flags().Lookup("flagged").NoOptDefVal = "bad,noted"
 	cmd.Flags().IntVar(&limit, "limit", 50, "how many at most")
 	complete(cmd, "state", state.words)
 	complete(cmd, "channel", channel.words)
@@ -136,6 +159,11 @@ the words in their messages, or in the customer's name or id.`,
 }
 
 func (c *cli) listConversations(cmd *cobra.Command, variables map[string]any, limit int) error {
+	query, header := conversationsQuery, []string{"SEAT", "ID", "STATE", "WITH", "LAST", "CUSTOMER", "QUESTION"}
+	_, flagged := variables["kinds"]
+	if flagged {
+		query, header = flaggedQuery, append(header, "FLAGS")
+	}
 	all, openKnown, more := []listedConversation{}, true, true
 	for more && len(all) < limit { // a page may be short or empty although the list goes on
 		variables["first"] = min(limit-len(all), maxConversationPage)
@@ -144,7 +172,7 @@ func (c *cli) listConversations(cmd *cobra.Command, variables map[string]any, li
 				client.Page[listedConversation]
 				OpenKnown bool
 			}
-		}](c, cmd, conversationsQuery, variables)
+		}](c, cmd, query, variables)
 		if err != nil {
 			return err
 		}
@@ -164,10 +192,14 @@ func (c *cli) listConversations(cmd *cobra.Command, variables map[string]any, li
 	}
 	return listing[listedConversation]{
 		whole: map[string]any{"conversations": all, "openKnown": openKnown}, items: all,
-		header: []string{"SEAT", "ID", "STATE", "WITH", "LAST", "CUSTOMER", "QUESTION"},
+		header: header,
 		row: func(s listedConversation) []string {
 			customer := brief(*cmp.Or(s.CustomerName, s.Customer, new(unknown)))
-			return []string{plain.Text(s.Handle), s.key(), s.state(), s.with(), ago(&s.At, c.now()), customer, brief(*cmp.Or(s.Question, new(none)))}
+			row := []string{plain.Text(s.Handle), s.key(), s.state(), s.with(), ago(&s.At, c.now()), customer, brief(*cmp.Or(s.Question, new(none)))}
+			if flagged {
+				row = append(row, cmp.Or(flagCounts(s.Flags), none))
+			}
+			return row
 		},
 	}.write(c.output(cmd))
 }
@@ -179,6 +211,7 @@ func (c *cli) conversationShowCommand() *cobra.Command {
 		Short: "what was said in a conversation, and what was delivered",
 		Long: `Shows who has a conversation, and its newest messages, oldest first: the customer's, the agent's,
 people's replies and the fixed notices. Each that went out says whether it was delivered.
+A reply of the agent names the mail that it answers, and has its flags below it.
 Mail without a conversation is shown by its own id.`,
 		Example: "  tenure conversation show support order-17\n  tenure conversation show support order-17 --limit 200 -o json",
 		Args:    seatAndConversation,
@@ -237,6 +270,9 @@ func (o output) conversation(s *openedConversation) error {
 			rows = append(rows, []string{"returns", wallTime(t.ReturnsAt) + ", unless somebody replies"})
 		}
 	}
+	if len(s.Flags) > 0 {
+		rows = append(rows, []string{"flags", flagCounts(s.Flags)})
+	}
 	if err := o.table(nil, rows); err != nil {
 		return err
 	}
@@ -248,6 +284,9 @@ func (o output) conversation(s *openedConversation) error {
 		}
 		for _, file := range m.Attachments {
 			fmt.Fprintf(&b, "  file: %s\n", remarked(&file.Name, file.LeftOut))
+		}
+		if m.Author == model.MessageAuthorAgent && m.EventID != nil {
+			fmt.Fprintf(&b, "  answers: %s\n%s", plain.Text(*m.EventID), flagLines(s.Flags, *m.EventID))
 		}
 	}
 	_, err := fmt.Fprint(o.w, b.String())

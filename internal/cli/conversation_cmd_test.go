@@ -11,12 +11,14 @@ import (
 
 func TestConversationCommands(t *testing.T) {
 	const (
-		accepted = `{"data":{"done":{"__typename":"Accepted","position":"1","underWay":[{"kind":"CALL","text":"refund runs"}]}}}`
-		refused  = `{"data":{"done":{"__typename":"Refused","code":"NO_REPLY_ADDRESS","message":"no reply address"}}}`
-		lost     = `{"data":`
-		nothing  = `{"data":{"conversation":null}}`
-		empty    = `{"data":{"findConversations":{"edges":[],"openKnown":true,"pageInfo":{"hasNextPage":true,"endCursor":"next"}}}}`
-		listed   = `{"data":{"findConversations":{"openKnown":true,"pageInfo":{},"edges":[{"node":{"handle":"desk","conversation":"web:k",` +
+		accepted  = `{"data":{"done":{"__typename":"Accepted","position":"1","underWay":[{"kind":"CALL","text":"refund runs"}]}}}`
+		refused   = `{"data":{"done":{"__typename":"Refused","code":"NO_REPLY_ADDRESS","message":"no reply address"}}}`
+		lost      = `{"data":`
+		flags     = `"flags":[{"eventId":"m","kind":"BAD"},{"eventId":"m","kind":"NOTED","by":"ada","note":"\u001b"}]`
+		withFlags = `{"data":{"conversation":{` + flags + `,"messages":[{"author":"AGENT","eventId":"m","text":"no"}]}}}`
+		nothing   = `{"data":{"conversation":null}}`
+		empty     = `{"data":{"findConversations":{"edges":[],"openKnown":true,"pageInfo":{"hasNextPage":true,"endCursor":"next"}}}}`
+		listed    = `{"data":{"findConversations":{"openKnown":true,"pageInfo":{},"edges":[{"node":{"handle":"desk","conversation":"web:k",` +
 			`"state":"WAITING","customerName":"\u001b[2J","question":"where\u001b[0m?","taking":{"person":"ada"}}}]}}}`
 	)
 	shown := func(text, delivery string) string {
@@ -50,6 +52,13 @@ func TestConversationCommands(t *testing.T) {
 		"escapes":       {"show desk k", []string{shown(`a\n\u001b[2J`, "UNKNOWN")}, exit.Fine, "delivery not known\n    a\n    \"\\x1b[2J\"", ""},
 		"unknown":       {"show desk k", []string{nothing, nothing, `{"data":{"message":{}}}`}, exit.Failed, "has no conversation", ""},
 		"an older node": {"show desk k", []string{`{"data":{"conversation":{}}}`, nothing, `{"data":{"message":null}}`}, exit.Failed, "too old", ""},
+		"flag":          {"flag desk m --note rude", []string{`{"data":{"flagReply":{"kind":"NOTED"}}}`}, exit.Fine, "flagged  the reply of seat desk to m", `"note":"rude"`},
+		"no note":       {"flag desk m", nil, exit.Usage, "--note is missing", ""},
+		"unflag":        {"unflag desk m", []string{`{"data":{"unflagReply":false}}`}, exit.Fine, "has no note", `"eventId":"m"`},
+		"flagged":       {"ls --flagged desk", done(`null,` + flags), exit.Fine, "1 bad, 1 noted", `"kinds":["BAD","NOTED"]`},
+		"liked":         {"ls --flagged=good", []string{listed}, exit.Fine, "FLAGS", `"kinds":["GOOD"]`},
+		"an odd kind":   {"ls --flagged=ugly", nil, exit.Usage, "write good, bad or noted", ""},
+		"with flags":    {"show desk k", []string{withFlags}, exit.Fine, "answers: m\n  marked bad by the visitor\n  note by ada: \"\\x1b\"\n", ""},
 		"no schema":     {"show desk k", []string{nothing, nothing, `{"errors":[{"message":"no"}]}`}, exit.Failed, "has no conversation", ""},
 	} {
 		node := newRecordedNode(t)

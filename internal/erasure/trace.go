@@ -98,10 +98,14 @@ func (t *Trace) ofWork(workKey string) {
 
 // Filter returns the subjects of a stream that TraceOf reads; nil means all.
 func Filter(s events.Subjects, st events.Stream) []string {
-	if st == events.StreamBlobs {
+	switch st {
+	case events.StreamBlobs:
 		return []string{s.Prefix() + ".blobs.*.*.*.*.used"}
+	case streams.Chats: // a transcript is found by its visitor's name
+		return []string{s.Prefix() + ".chats.*.flag.>"}
+	default:
+		return nil
 	}
-	return nil
 }
 
 // TraceOf reads a message of one of streams.Searched. The trace has no Seat if the message is about no customer.
@@ -116,6 +120,9 @@ func (s Set) TraceOf(subjects events.Subjects, m events.Message) (Trace, error) 
 		return t, nil
 	case m.Stream == events.StreamBlobs:
 		return t, t.group(m.Data)
+	case m.Stream == streams.Chats:
+		t.Seat = tokens[2]
+		return t, t.flag(m.Data)
 	case m.Stream == events.StreamTurns && len(tokens) == 6:
 		t.Seat = tokens[2]
 		return t, t.record(tokens[4], tokens[5], m.Data)
@@ -175,6 +182,24 @@ func (t *Trace) group(data []byte) error {
 	} else {
 		t.Conversation = strings.TrimPrefix(g.ID, "conversation:")
 		t.links = append(t.links, threadLink(t.Seat, t.Conversation))
+	}
+	return nil
+}
+
+// flag reads a mark or a note on a reply. A note may name anybody who has written in its conversation, so it belongs to
+// each of them.
+func (t *Trace) flag(data []byte) error {
+	var f struct {
+		Conversation, Mail string
+		Senders            []string
+	}
+	if err := json.Unmarshal(data, &f); err != nil {
+		return err
+	}
+	t.Place, t.Senders, t.Conversation, t.several = streams.Flags, f.Senders, f.Conversation, true
+	t.linkMail(f.Mail)
+	if f.Conversation != "" {
+		t.links = append(t.links, threadLink(t.Seat, f.Conversation))
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package webchat
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,6 +38,9 @@ func (c Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 	e := Entry{ID: p.Key()[:32], From: FromNotice, Text: p.Text, By: p.By, Notice: p.Notice, At: time.Now().UTC()}
 	if p.HasWords() {
 		e.From = FromAgent
+	}
+	if ids := p.Completion.EventIDs; p.Kind == channel.KindReply && len(ids) > 0 {
+		e.Answers = slices.Max(ids)
 	}
 	if message, ok := strings.CutPrefix(p.ID, v.mailID("")); ok {
 		e.To = message

@@ -3,12 +3,14 @@ package webchat
 import (
 	"context"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/support/texts"
+	"github.com/seat-tenure/tenure/internal/work/flags"
 )
 
 const MaxUpload = maxUpload
@@ -56,4 +58,10 @@ func TakeSlots(parties Parties, party allowance.Party, total int) (got int) {
 // ChargeFiles counts the files of a message that is counted already.
 func (s *Store) ChargeFiles(ctx context.Context, web company.WebChat, v Visitor, address string, bytes int64) error {
 	return s.charge(ctx, v.Seat, quotas(company.Role{Web: &web}, v, address), time.Now(), count{Bytes: bytes})
+}
+
+// ParseFeedback reads the body of a request to mark a reply.
+func ParseFeedback(body string) (id string, mark flags.Kind, ok bool) {
+	f, ok := parseFeedback(strings.NewReader(body))
+	return f.id, f.mark, ok
 }

@@ -33,6 +33,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/attach"
+	"github.com/seat-tenure/tenure/internal/work/flags"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
@@ -58,6 +59,7 @@ type rig struct {
 	running sync.WaitGroup
 	log     slog.Handler
 	deaf    bool  // nodes that boot get no wake-ups
+	level   int   // of the fleet
 	room    int64 // of the store for files
 
 	spent    map[allowance.Kind]*allowance.Refusal
@@ -81,7 +83,7 @@ func must[T any](v T, err error) T {
 // newRig must be called in a bubble. web has more keys of support's chat.
 func newRig(t *testing.T, web string) *rig {
 	r := &rig{t: t, broker: must(broker.NewMemory(broker.Config{Prefix: "acme", LeaseTTL: 15 * time.Second})), watches: map[string]chan any{}, room: 1 << 30}
-	r.log = slog.DiscardHandler
+	r.log, r.level = slog.DiscardHandler, level.Three
 	r.company = must(company.Parse("company.yaml", fmt.Appendf(nil, rigCompany, web)))
 	if err := broker.CreateStreams(t.Context(), r.broker, level.Three); err != nil {
 		t.Fatal(err)
@@ -122,6 +124,7 @@ type node struct {
 	rig   *rig
 	conn  *broker.Memory
 	chats *webchat.Store
+	flags *flags.Store
 	store func(context.Context, events.Mail) (uint64, error)
 	calls chan net.Conn
 	ctx   context.Context
@@ -133,7 +136,7 @@ func (r *rig) boot() *node { return r.bootWith(r.t.Context(), r.store) }
 func (r *rig) bootWith(ctx context.Context, store func(context.Context, events.Mail) (uint64, error)) *node {
 	n := &node{rig: r, conn: r.broker.Peer(), store: store, calls: make(chan net.Conn)}
 	n.ctx, n.stop = context.WithCancel(ctx)
-	n.chats = &webchat.Store{Broker: n.conn}
+	n.chats, n.flags = &webchat.Store{Broker: n.conn}, &flags.Store{Broker: n.conn, Fleet: r}
 	if r.deaf {
 		n.chats.Broker = deafStore{n.conn}
 	}
@@ -142,7 +145,7 @@ func (r *rig) bootWith(ctx context.Context, store func(context.Context, events.M
 		Store: n.chats, Intake: n, Company: current, Log: log, Count: func(string, int) {}, Withdrawn: func() bool { return false },
 		Parties: parties.New(n.conn, nil, log), Spent: func(p allowance.Party) *allowance.Refusal { return r.spent[p.Kind] },
 		Taken: func(context.Context, string, string) (bool, error) { return r.taken, nil }, Escalate: r.escalate, Blocked: r.blocked,
-		Proxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")},
+		Flags: n.flags, Proxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")},
 		Secret: func(_ context.Context, name string) (string, error) {
 			return map[string]string{"site": siteSecret + "\n" + oldSecret + "\n", "short": "hunter2"}[name], nil
 		},

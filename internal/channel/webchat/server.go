@@ -28,6 +28,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/support/texts"
 	"github.com/seat-tenure/tenure/internal/work/attach"
+	"github.com/seat-tenure/tenure/internal/work/flags"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
@@ -55,6 +56,8 @@ type Deps struct {
 	Proxies   []netip.Prefix
 	Count     func(label string, status int)
 	Log       *slog.Logger
+	// Flags, if not nil, keeps the visitors' marks on replies.
+	Flags *flags.Store
 	// Blocked, if not nil, reports whether a sender's mail is to be dropped.
 	Blocked func(ctx context.Context, sender string) (bool, error)
 	// Taken, if not nil, reports whether a person has a conversation.
@@ -105,6 +108,7 @@ func NewServer(deps Deps) *Server {
 		"POST /chat/{seat}/events":   s.guarded(s.stream), // some tunnels hold back the answer to a GET until it ends
 		"POST /chat/{seat}/messages": s.guarded(s.receive),
 		"POST /chat/{seat}/person":   s.guarded(s.askForPerson),
+		"POST /chat/{seat}/feedback": s.guarded(s.receiveFeedback),
 	} {
 		s.routes.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, serve) })
 	}

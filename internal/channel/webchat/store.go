@@ -28,6 +28,7 @@ const maxConflicts = 32
 //
 //	SEAT.log.VISITOR   a transcript, one message for each Entry
 //	SEAT.count.NAME    a counter
+//	SEAT.flag.…        the flags on replies, which package flags keeps
 //	_key.DAY           the key that signs a day's passes
 //
 // Every read names one subject, so it costs the same however many visitors there are.
@@ -47,7 +48,7 @@ const (
 	FromNotice  = "notice" // a fixed text
 )
 
-// An Entry is one message of a transcript, as the visitor's browser gets it.
+// An Entry is one message of a transcript.
 type Entry struct {
 	ID    string    `json:"id"`
 	From  string    `json:"from"`
@@ -59,6 +60,8 @@ type Entry struct {
 	By string `json:"by,omitempty"`
 	// Notice is the key of a fixed text. Text then has its words in the role's language, for nodes that lack the key.
 	Notice texts.Key `json:"notice,omitempty"`
+	// Answers names the mail of the turn, if the agent wrote the entry; see flags.Reply. Earlier releases did not store it.
+	Answers string `json:"answers,omitempty"`
 }
 
 // in returns the entry as a reader of that language gets it.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/channel/hook"
 	"github.com/seat-tenure/tenure/internal/support/texts"
+	"github.com/seat-tenure/tenure/internal/work/flags"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
@@ -60,6 +61,7 @@ type chat struct {
 	w       http.ResponseWriter
 	control *http.ResponseController
 
+	marked   map[string]flags.Kind // when the stream began, by Entry.Answers
 	position uint64
 	progress progress
 	watch    watch
@@ -87,7 +89,10 @@ func (c *chat) run(ctx context.Context) error {
 	defer c.unwatch()
 	beat := time.NewTicker(heartbeat)
 	defer beat.Stop()
-	err := c.catchUp(ctx)
+	err := c.readMarks(ctx)
+	if err == nil {
+		err = c.catchUp(ctx)
+	}
 	if err == nil {
 		err = c.send(event{"ready", struct{}{}})
 	}
@@ -114,6 +119,13 @@ func (c *chat) run(ctx context.Context) error {
 	return err
 }
 
+func (c *chat) readMarks(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	c.marked, err = c.marks(ctx, c.visitor)
+	return err
+}
+
 func (c *chat) send(e event) error {
 	_ = c.control.SetWriteDeadline(time.Now().Add(writeTimeout)) // else the listener's own applies
 	_, err := fmt.Fprintf(c.w, "event: %s\ndata: %s\n\n", e.name, hook.Marshal(e.data))
@@ -130,7 +142,7 @@ func (c *chat) catchUp(ctx context.Context) (err error) {
 			c.unwatch()
 		}
 		c.progress = c.progress.add(e)
-		return c.send(event{"message", e.in(c.words)})
+		return c.send(event{"message", c.sent(e)})
 	})
 	return err
 }

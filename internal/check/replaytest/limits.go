@@ -6,6 +6,8 @@ var Refused = map[string]string{
 	"Query.checkCall":   "only running nodes know a seat's tools and totals",
 	"Query.logServers":  "the broker's servers are no events",
 	"Query.senderBlock": "an export does not have the key that names senders",
+
+	"Query.flaggedConversations": "an export does not have the flags of replies",
 }
 
 // Unknown lists the fields that a replay answers with null or UNKNOWN, or otherwise than a node, each with its reason.
@@ -26,6 +28,7 @@ var Unknown = map[string]string{
 	"ConversationStatus.openKnown":           "an export does not have the mail that waited",
 	"ConversationStatusConnection.openKnown": "an export does not have the mail that waited",
 	"Job.marks":                              "an export does not have the mail that waited, so a job that waits is marked MAIL_UNCHECKED",
+	"ConversationStatus.flags":               "an export does not have the flags of replies",
 	"Fleet.load":                             "only running nodes know it",
 	"Node.load":                              "only running nodes know it",
 	"Seat.load":                              "only running nodes know it",

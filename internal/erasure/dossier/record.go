@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 )
@@ -14,7 +15,7 @@ import (
 // A record is one element of records.json. Without Data it is not written.
 type record struct {
 	Seat string    `json:"seat"`
-	Type string    `json:"type"` // the name of its event, "mail", "kept-message" or "web-chat-entry"
+	Type string    `json:"type"` // the name of its event, "mail", "kept-message", "flag" or "web-chat-entry"
 	At   time.Time `json:"at"`
 	Data any       `json:"data"`
 }
@@ -23,6 +24,9 @@ type record struct {
 func (w *writer) recordOf(ctx context.Context, seat string, m events.Message) (record, error) {
 	if m.Stream == events.StreamMail {
 		return record{Seat: seat, Type: "mail", At: m.At, Data: w.storedMail(m)}, nil
+	}
+	if m.Stream == streams.Chats {
+		return record{Seat: seat, Type: "flag", At: m.At, Data: readable(m.Data)}, nil
 	}
 	stored, err := events.Decode(w.Subjects, m)
 	if err != nil {

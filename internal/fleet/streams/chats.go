@@ -2,7 +2,7 @@ package streams
 
 import "github.com/seat-tenure/tenure/events"
 
-// Chats holds what visitors of web chats see, and no events.
+// Chats holds what visitors of web chats see, and the flags on replies. It has no events.
 const Chats events.Stream = "CHATS"
 
 // What Chats keeps of a conversation.

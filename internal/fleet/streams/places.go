@@ -15,6 +15,7 @@ const (
 	Parked      Place = "parked"      // mail
 	Jobs        Place = "jobs"
 	WebChats    Place = "web_chats"   // transcripts
+	Flags       Place = "flags"       // marks and notes on replies
 	Completions Place = "completions" // masked, not removed
 )
 
@@ -31,6 +32,7 @@ var Places = []struct {
 	{Parked, "parked mails"},
 	{Jobs, "jobs"},
 	{WebChats, "transcripts of web chats"},
+	{Flags, "marks and notes on replies"},
 	{Completions, "completions, masked"},
 }
 
@@ -70,7 +72,7 @@ var Holdings = []Holding{
 	{string(events.StreamVectors), Unreached, "embeddings of shared tasks and pages", "", "as long as those"},
 	{string(events.StreamTurns), Removed, "records of turns", "by work and chain", ""},
 	{string(events.StreamBlobs), Removed, "attachments and sessions", "by mail and conversation", ""},
-	{string(Chats), Removed, "transcripts of web chats", "by conversation", ""},
+	{string(Chats), Removed, "transcripts of web chats, and marks and notes on replies", "by sender, conversation and mail", ""},
 
 	{"views", Removed, "each node's copy of completions and parked mail", "by folding erasure-found, also after downtime", ""},
 	{"conversation index", Removed, "the names and texts that a node searches", "by work, mail and chain, also after downtime", ""},

@@ -33,7 +33,7 @@ var table = []Traits{
 	{Name: events.StreamVectors, Level: level.Two, Compacted: true},
 	{Name: events.StreamTurns, Level: level.Three, Exported: true, Searched: true},
 	{Name: events.StreamBlobs, Level: level.Three, Compacted: true, Searched: true},
-	{Name: Chats, Level: level.Three, Compacted: true},
+	{Name: Chats, Level: level.Three, Compacted: true, Searched: true},
 }
 
 // Files is no stream of the broker. It names the last lines of a backup, which hold the bytes of the estate's files.

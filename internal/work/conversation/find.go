@@ -19,9 +19,18 @@ type Query struct {
 	State   outcome.State
 	Channel string
 	Search  string // at most MaxWords words of its messages, of the customer's id or name, or of its key
+	Among   Set    // unless it is nil, only these
 	After   Cursor
 	Limit   int
 }
+
+// A Set has some conversations.
+type Set map[digest]bool
+
+// Add adds a conversation.
+func (s Set) Add(id ID) { s[digestOf(id)] = true }
+
+func (q Query) allows(d digest) bool { return q.Among == nil || q.Among[d] }
 
 // A Cursor is a place in the list. Cursors sort as the list does, from the greatest down: first the conversations
 // with open work, then the others, each by time.
@@ -125,7 +134,7 @@ func (f *finder) matches(s Status) bool {
 
 // offer adds a conversation if it matches. It reports false once the page is known to have a successor.
 func (f *finder) offer(s Status, at Cursor) bool {
-	if cmp.Or(f.State, s.State) != s.State || cmp.Or(f.Channel, s.Channel) != s.Channel || !f.matches(s) {
+	if cmp.Or(f.State, s.State) != s.State || cmp.Or(f.Channel, s.Channel) != s.Channel || !f.allows(digestOf(s.ID)) || !f.matches(s) {
 		return true
 	}
 	if len(f.found.Items) == f.Limit {
@@ -184,7 +193,7 @@ func (f *finder) candidates(n int) (newest []candidate) {
 
 func (f *finder) mayMatch(d digest, h *head, state outcome.State) bool {
 	inState := f.State == "" || f.State == state || f.State == outcome.Done && state == outcome.Working // the colleague may have answered
-	if !inState || f.Channel != "" && f.Channel != Channels[h.channel] {
+	if !inState || !f.allows(d) || f.Channel != "" && f.Channel != Channels[h.channel] {
 		return false
 	}
 	open := f.open[d]

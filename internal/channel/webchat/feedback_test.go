@@ -1,0 +1,143 @@
+package webchat_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/channel/webchat"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/work/flags"
+)
+
+// Level implements flags.Fleet.
+func (r *rig) Level() int { return r.level }
+
+// Require implements flags.Fleet.
+func (r *rig) Require(_ context.Context, needs int, what string) error {
+	return level.Check(what, needs, r.level)
+}
+
+// answer has the visitor write, and adds a post of that kind for her mail. It returns the id of the post's entry.
+func (b browser) answer(message, kind string) string {
+	b.node.rig.expect(b.say(message, "hello"), "202")
+	mail := b.node.rig.stored()
+	m := mail[len(mail)-1]
+	p := channel.Post{Seat: m.Handle, Kind: kind, ID: m.ID, To: m.Baggage.ReplyTo, Text: message, Completion: events.TurnCompleted{EventIDs: []string{m.ID}}}
+	return must(webchat.Channel{Store: b.node.chats}.Send(b.node.ctx, p))
+}
+
+func (b browser) mark(id, mark string) string {
+	return b.call("POST /feedback", fmt.Appendf(nil, `{"id":%q,"mark":%q}`, id, mark))
+}
+
+// marks returns what a reload shows as markable: the text of each entry, and its mark.
+func (b browser) marks() (shown []string) {
+	resp := must(b.do("POST /events", nil))
+	defer resp.Body.Close()
+	var history []byte
+	for piece := make([]byte, 4096); !bytes.Contains(history, []byte("event: ready")); {
+		history = append(history, piece[:must(resp.Body.Read(piece))]...)
+	}
+	for line := range strings.Lines(string(history)) {
+		var e struct {
+			Text, Mark, Answers string
+			Markable            bool
+		}
+		json.Unmarshal([]byte(strings.TrimPrefix(line, "data: ")), &e)
+		if e.Markable || e.Mark != "" || e.Answers != "" {
+			shown = append(shown, e.Text+":"+e.Mark+e.Answers)
+		}
+	}
+	return shown
+}
+
+func TestAVisitorMarksOnlyTheAgentsRepliesToHer(t *testing.T) {
+	withRig(t, "", func(r *rig) {
+		r.level = level.Four
+		n := r.boot()
+		kim, lee := n.visit("192.0.2.1"), n.visit("192.0.2.2")
+		first, second := kim.answer("first", channel.KindReply), kim.answer("second", channel.KindReply)
+		r.same(kim.marks(), "first:", "second:")
+		for _, id := range []string{kim.answer("sorry", channel.KindApology), kim.answer("ada", channel.KindPerson), "first", "unknown"} {
+			r.expect(kim.mark(id, "bad"), "404", "no reply with that id")
+		}
+		r.expect(lee.mark(first, "bad"), "404", "no reply with that id")
+		r.expect(browser{node: n, seat: "support", from: "192.0.2.3"}.mark(first, "bad"), "401")
+		r.expect(kim.mark(first, "noted"), "400")
+		r.expect(kim.call("POST /feedback", []byte(`{"id":"`+first+`"}`)), "400")
+
+		r.expect(kim.say(first, "her own entry with the id of a reply"), "202")
+		r.expect(kim.mark(first, "good"), "204")
+		r.expect(kim.mark(first, "bad"), "204")
+		r.expect(kim.mark(second, "good"), "204")
+		r.same(kim.on(r.boot()).marks(), "first:bad", "second:good")
+
+		mail := r.stored()[1]
+		note := flags.Flag{Reply: flags.Reply{Seat: "support", Conversation: mail.Conversation, Mail: mail.ID}, Kind: flags.Noted, Note: "rude"}
+		if err := n.flags.Set(n.ctx, note, func(context.Context) (bool, error) { return true, nil }); err != nil {
+			r.t.Fatal(err)
+		}
+		r.expect(kim.mark(second, ""), "204")
+		r.same(kim.marks(), "first:bad", "second:")
+		if left := must(n.flags.OfSeat(n.ctx, "support", flags.Noted)); len(left) != 1 {
+			r.t.Errorf("the notes are %v, want the operator's", left)
+		}
+	})
+}
+
+func TestChangesOfMarksAreLimited(t *testing.T) {
+	withRig(t, "", func(r *rig) {
+		r.level = level.Four
+		kim := r.boot().visit("192.0.2.1")
+		id := kim.answer("first", channel.KindReply)
+		for i := range 100 {
+			r.advance(5 * time.Second) // within the rate of requests
+			r.expect(kim.mark(id, []string{"good", "bad"}[i%2]), "204")
+		}
+		r.expect(kim.mark(id, "bad"), "204") // a repeat
+		r.expect(kim.mark(id, "good"), "429")
+		r.expect(kim.say("more", "she can still write"), "202")
+		r.advance(24 * time.Hour)
+		r.expect(kim.mark(id, "good"), "204")
+	})
+}
+
+func TestABlockedVisitorsMarkIsDropped(t *testing.T) {
+	withRig(t, "", func(r *rig) {
+		blocked := false
+		r.level, r.blocked = level.Four, func(context.Context, string) (bool, error) { return blocked, nil }
+		kim := r.boot().visit("192.0.2.1")
+		id := kim.answer("first", channel.KindReply)
+		blocked = true
+		r.expect(kim.mark(id, "bad"), "204")
+		r.same(kim.marks(), "first:")
+	})
+}
+
+func TestNoMarksBelowLevelFour(t *testing.T) {
+	withRig(t, "", func(r *rig) {
+		kim := r.boot().visit("192.0.2.1")
+		r.expect(kim.mark(kim.answer("first", channel.KindReply), "bad"), "404", "cannot be marked")
+		r.same(kim.marks())
+	})
+}
+
+func FuzzFeedback(f *testing.F) {
+	for _, seed := range []string{`{"id":"a","mark":"bad"}`, `{"id":"a","mark":"noted"}`, `{"id":"a"}`, `{"mark":""}`, `null`} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, body string) {
+		id, mark, ok := webchat.ParseFeedback(body)
+		if ok && (id == "" || !slices.Contains([]flags.Kind{flags.Good, flags.Bad, ""}, mark)) {
+			t.Errorf("%q is read as %q, %q", body, id, mark)
+		}
+	})
+}

@@ -1,0 +1,90 @@
+// Package flags keeps what visitors and operators think of an agent's replies. See ADR 0123.
+//
+// Flags are messages of the stream CHATS, which drops each 30 days after it was set:
+//
+//	SEAT.flag.CONVERSATION.MAIL.mark   the visitor's mark
+//	SEAT.flag.CONVERSATION.MAIL.note   an operator's note
+//
+// CONVERSATION and MAIL are digests. The newest message of a subject counts, and its writer erases the older ones.
+// Package erasure reads these messages too, to find those of a customer.
+package flags
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// Kind is what a flag says.
+type Kind string
+
+// The kinds. Good and Bad are a visitor's marks, of which a reply has at most one.
+const (
+	Good  Kind = "good"
+	Bad   Kind = "bad"
+	Noted Kind = "noted"
+)
+
+// A Reply names what an agent answered in one turn.
+type Reply struct {
+	Seat         string `json:"seat"`
+	Conversation string `json:"conversation,omitempty"`
+	Mail         string `json:"mail"` // the greatest of the ids of the turn's mail, as the lists of turns have it
+}
+
+// A Flag is a mark or a note on a reply.
+type Flag struct {
+	Reply
+	Kind Kind      `json:"kind"`
+	Note string    `json:"note,omitempty"`
+	By   string    `json:"by,omitempty"` // the operator
+	At   time.Time `json:"at"`
+	// Senders says whose conversation it is, so that an erasure finds the flag after the turn's record has expired.
+	Senders []string `json:"senders,omitempty"`
+}
+
+// The last token of a subject.
+const (
+	markSlot = "mark"
+	noteSlot = "note"
+)
+
+func (k Kind) slot() string {
+	if k == Noted {
+		return noteSlot
+	}
+	return markSlot
+}
+
+// subjects makes the subjects and filters of one fleet's flags.
+type subjects string
+
+func (prefix subjects) of(seat string, rest ...string) string {
+	return string(prefix) + ".chats." + seat + ".flag." + strings.Join(rest, ".")
+}
+
+func (prefix subjects) slot(r Reply, slot string) string {
+	return prefix.of(r.Seat, r.conversationToken(), token(r.Mail), slot)
+}
+
+func token(name string) string { return events.Digest(name)[:32] }
+
+// conversationToken counts mail that has no conversation as one of its own.
+func (r Reply) conversationToken() string {
+	if r.Conversation == "" {
+		return token("mail:" + r.Mail)
+	}
+	return token("conversation:" + r.Conversation)
+}
+
+// decode reads a stored flag. It reports false for somebody else's message, and for a kind of a later release.
+func (prefix subjects) decode(m events.Message) (Flag, bool) {
+	var f Flag
+	if json.Unmarshal(m.Data, &f) != nil || !slices.Contains([]Kind{Good, Bad, Noted}, f.Kind) {
+		return Flag{}, false
+	}
+	return f, m.Subject == prefix.slot(f.Reply, f.Kind.slot())
+}

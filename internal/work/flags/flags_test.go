@@ -1,0 +1,149 @@
+package flags_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/work/flags"
+)
+
+type fleetAt int
+
+func (f fleetAt) Level() int { return int(f) }
+func (f fleetAt) Require(_ context.Context, needs int, what string) error {
+	return level.Check(what, needs, int(f))
+}
+
+type rig struct {
+	*flags.Store
+	t *testing.T
+}
+
+func withStore(t *testing.T, fleet int, test func(rig)) {
+	synctest.Test(t, func(t *testing.T) {
+		log, err := broker.NewMemory(broker.Config{Prefix: "acme", LeaseTTL: 15 * time.Second})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer log.Close()
+		if err := broker.CreateStreams(t.Context(), log, fleet); err != nil {
+			t.Fatal(err)
+		}
+		test(rig{&flags.Store{Broker: log, Fleet: fleetAt(fleet)}, t})
+	})
+}
+
+func exists(context.Context) (bool, error) { return true, nil }
+
+func flag(conversation, mail string, kind flags.Kind) flags.Flag {
+	return flags.Flag{Reply: flags.Reply{Seat: "desk", Conversation: conversation, Mail: mail}, Kind: kind}
+}
+
+func (r rig) set(all ...flags.Flag) {
+	r.t.Helper()
+	for _, f := range all {
+		if err := r.Set(r.t.Context(), f, exists); err != nil {
+			r.t.Fatal(err)
+		}
+	}
+}
+
+// expect returns a function that checks the result of a read.
+func (r rig) expect(want ...string) func([]flags.Flag, error) {
+	return func(all []flags.Flag, err error) {
+		r.t.Helper()
+		var got []string
+		for _, f := range all {
+			got = append(got, f.Mail+" "+string(f.Kind))
+		}
+		if err != nil || !slices.Equal(got, want) {
+			r.t.Errorf("got %q, %v; want %q", got, err, want)
+		}
+	}
+}
+
+func (r rig) expectStored(want uint64) {
+	r.t.Helper()
+	counts, err := r.Broker.Stream(streams.Chats).Subjects(r.t.Context(), "acme.chats.*.flag.>")
+	var got uint64
+	for _, n := range counts {
+		got += n
+	}
+	if err != nil || got != want {
+		r.t.Errorf("%d messages are stored (%v), want %d", got, err, want)
+	}
+}
+
+func TestAReplyHasOneMarkAndOneNote(t *testing.T) {
+	withStore(t, level.Four, func(r rig) {
+		ctx := r.t.Context()
+		r.set(flag("c", "m1", flags.Noted), flag("c", "m1", flags.Good), flag("c", "m2", flags.Good), flag("c", "m1", flags.Bad))
+		r.set(flag("", "c", flags.Noted))
+		r.expectStored(4)
+		r.expect("m1 noted", "m2 good", "m1 bad")(r.OfConversation(ctx, "desk", "c", ""))
+		r.expect("c noted")(r.OfConversation(ctx, "desk", "", "c"))
+		r.expect("m1 noted", "m1 bad", "c noted")(r.OfSeat(ctx, flags.AllSeats, flags.Bad, flags.Noted))
+		r.expect()(r.OfSeat(ctx, "other", flags.Bad, flags.Noted))
+
+		for _, want := range []bool{true, false} {
+			if had, err := r.RemoveNote(ctx, "desk", "m1"); had != want || err != nil {
+				r.t.Errorf("RemoveNote = %v, %v; want %v", had, err, want)
+			}
+		}
+		if err := r.RemoveMark(ctx, flag("c", "m2", "").Reply); err != nil {
+			r.t.Error(err)
+		}
+		r.expect("m1 bad")(r.OfConversation(ctx, "desk", "c", ""))
+		r.expectStored(2)
+	})
+}
+
+func TestAFlagThatAnErasureHasMissedIsRemoved(t *testing.T) {
+	withStore(t, level.Four, func(r rig) {
+		err := r.Set(r.t.Context(), flag("c", "m", flags.Noted), func(context.Context) (bool, error) { return false, nil })
+		if !errors.Is(err, flags.ErrNoReply) {
+			r.t.Errorf("got %v, want ErrNoReply", err)
+		}
+		r.expectStored(0)
+	})
+}
+
+func TestOnlyTheNewestOwnMessageCounts(t *testing.T) {
+	withStore(t, level.Four, func(r rig) {
+		ctx, chats := r.t.Context(), r.Broker.Stream(streams.Chats)
+		r.set(flag("c", "m", flags.Bad))
+		// Its writer fails before it has erased the older mark.
+		if r.Set(ctx, flag("c", "m", flags.Good), func(context.Context) (bool, error) { return false, events.ErrUnavailable }) == nil {
+			r.t.Error("the failure is not reported")
+		}
+		last, err := chats.Last(ctx, "acme.chats.desk.flag.>")
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		for _, data := range []string{"junk", `{"seat":"other","conversation":"c","mail":"m","kind":"bad"}`, `{"seat":"desk","conversation":"c","mail":"m","kind":"odd"}`} {
+			if _, err := chats.Append(ctx, events.Write{Subject: last.Subject, Data: []byte(data)}); err != nil {
+				r.t.Fatal(err)
+			}
+		}
+		r.expect("m good")(r.OfConversation(ctx, "desk", "c", ""))
+		r.expect()(r.OfSeat(ctx, "desk", flags.Bad))
+	})
+}
+
+func TestBelowLevelFourThereAreNoFlags(t *testing.T) {
+	withStore(t, level.Two, func(r rig) {
+		if err := r.Set(r.t.Context(), flag("c", "m", flags.Bad), exists); !errors.As(err, new(*level.Error)) {
+			r.t.Errorf("got %v, want a refusal for the level", err)
+		}
+		r.expect()(r.OfConversation(r.t.Context(), "desk", "c", ""))
+		r.expect()(r.OfSeat(r.t.Context(), "desk", flags.Bad))
+	})
+}
