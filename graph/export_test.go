@@ -29,6 +29,11 @@ func NewSpooling(deps Deps, most int64) http.Handler {
 	return a.routes()
 }
 
+// FlaggedMail returns the mail whose turns a rehearsal of a seat's flagged replies runs.
+func FlaggedMail(ctx context.Context, deps Deps, handle string) ([]string, error) {
+	return newAPI(deps).resolver.flaggedMail(ctx, handle)
+}
+
 // EventCursor is the cursor of the event at a position.
 func EventCursor(position uint64) string { return eventCursor(position) }
 

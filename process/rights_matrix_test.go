@@ -78,7 +78,7 @@ var routeProbes = map[string][]string{
 // showsOthers are rows in which an admin is shown what is hidden. That proves that a leak there would be noticed.
 const showsOthers = `Query.seat Query.seats Query.tenures Query.events Query.completion Query.lastCompletion Query.turns
 	Query.attempts Query.turnRecord Query.waitingMail Query.parkedMail Query.parkedContent Query.memory Query.memoryRow Query.recall
-	Query.conversations Query.conversation Query.findConversations
+	Query.conversations Query.conversation Query.findConversations Query.flaggedConversations
 	Query.usage Query.jobs Query.jobsForPeople Query.job Query.company Query.schedules Mutation.approveJob Mutation.approveChangedJob
 	Mutation.cancelJob Mutation.sendMessage Subscription.events Subscription.previews`
 
@@ -124,6 +124,7 @@ func (m *rightsMatrix) plant() {
 	for _, s := range [][3]string{{"shop", "private", "operator"}, {"hiddenseat", "hidden", "hiddenops"}} {
 		seat, mark, by := s[0], s[1], s[2]
 		m.want(m.mail(by, seat, mark+"mail", "note "+mark+" word", "conversation="+mark+"talk&from=chat:"+mark+"writer"), "^200")
+		m.want(m.graphql(by, fmt.Sprintf(`mutation {flagReply(handle: %q, eventId: "%smail", note: %[2]q) {kind}}`, seat, mark)), "NOTED")
 		m.want(m.mail(by, seat, mark+"parked", mark, "type=news"), "^202")
 		job := m.job(seat, mark+"job", map[string]string{"private": "ask privateperson", "hidden": "send"}[mark])
 		m.jobs[job] = mark
@@ -282,7 +283,7 @@ func (m *rightsMatrix) arguments(f *ast.FieldDefinition, a aim) string {
 			value = "{handle: " + values["handle"] + "}"
 		case arg.Name == "after" && f.Type.Name() == "EventEdge":
 			value = fmt.Sprintf("%q", m.cursor)
-		case arg.Name == "first" && f.Name == "findConversations": // the messages of more would cost too much
+		case arg.Name == "first" && (f.Name == "findConversations" || f.Name == "flaggedConversations"): // the messages of more would cost too much
 			value = "3"
 		case arg.Name == "conversation" && f.Name == "conversation":
 			value = cmp.Or(value, `"x"`)

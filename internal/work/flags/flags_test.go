@@ -147,3 +147,27 @@ func TestBelowLevelFourThereAreNoFlags(t *testing.T) {
 		r.expect()(r.OfSeat(r.t.Context(), "desk", flags.Bad))
 	})
 }
+
+// Whatever is stored on the subject of a mark, it is read as a mark of that reply or not at all.
+func FuzzStoredMark(f *testing.F) {
+	for _, kind := range []string{"bad", "noted", "odd"} {
+		f.Add([]byte(`{"seat":"desk","conversation":"c","mail":"m","kind":"` + kind + `"}`))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		withStore(t, level.Four, func(r rig) {
+			ctx, chats, mark := r.t.Context(), r.Broker.Stream(streams.Chats), flag("c", "m", flags.Good)
+			r.set(mark)
+			last, err := chats.Last(ctx, "acme.chats.desk.flag.>")
+			if err == nil {
+				_, err = chats.Append(ctx, events.Write{Subject: last.Subject, Data: data})
+			}
+			if err != nil {
+				r.t.Skip(err)
+			}
+			got, err := r.OfConversation(ctx, "desk", "c", "")
+			if err != nil || len(got) != 1 || got[0].Reply != mark.Reply || got[0].Kind != flags.Good && got[0].Kind != flags.Bad {
+				r.t.Errorf("%q is read as %+v, %v", data, got, err)
+			}
+		})
+	})
+}
