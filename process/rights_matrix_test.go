@@ -283,8 +283,10 @@ func (m *rightsMatrix) arguments(f *ast.FieldDefinition, a aim) string {
 			value = "{handle: " + values["handle"] + "}"
 		case arg.Name == "after" && f.Type.Name() == "EventEdge":
 			value = fmt.Sprintf("%q", m.cursor)
-		case arg.Name == "first" && (f.Name == "findConversations" || f.Name == "flaggedConversations"): // the messages of more would cost too much
+		case arg.Name == "first" && f.Name == "findConversations": // the messages of more would cost too much
 			value = "3"
+		case arg.Name == "first" && f.Name == "flaggedConversations":
+			value = "2"
 		case arg.Name == "conversation" && f.Name == "conversation":
 			value = cmp.Or(value, `"x"`)
 		case arg.Name == "dryRun", arg.Name == "first", !required && arg.Name == "handle" && a["bare"] == "":
