@@ -43,6 +43,7 @@ type posterShop struct {
 	frontDesk
 	model *modeltest.Server
 	next  []modeltest.Answer // guarded by mu
+	given []modeltest.Answer // likewise
 }
 
 func inPosterShop(t *testing.T, api openai.API, seatTools string, test func(*posterShop)) {
@@ -118,6 +119,7 @@ func (s *posterShop) answer(r modeltest.Request) (a modeltest.Answer) {
 		return modeltest.Answer{Text: "Nothing."}
 	}
 	a, s.next = s.next[0], s.next[1:]
+	s.given = append(s.given, a)
 	return a
 }
 

@@ -20,7 +20,7 @@ type Draft struct {
 func (d Draft) Apply(inForce company.Company, handle string) (c company.Company, role company.Role, err error) {
 	c = inForce
 	if d.Company != "" {
-		if c, err = company.Parse("", []byte(d.Company)); err != nil {
+		if c, err = company.Parse("draft", []byte(d.Company)); err != nil {
 			return c, role, err
 		}
 	}

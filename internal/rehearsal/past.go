@@ -21,6 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/memory"
+	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -119,9 +120,9 @@ func (b *rebuilder) scene(ctx context.Context, r record, pauses int) (_ scene, s
 		b.doubts.note("the model does not get the Slack thread, which is not kept")
 	}
 	sc := scene{turn: t, memory: memory.NewScratch(b.seat.Role, b.seat.Place), documents: b.documents(r), files: b.file}
-	at := knowledge.When{Position: episode.Knew}
-	if at.Position == 0 {
-		at.Time = r.Began
+	at := knowledge.When{Position: max(episode.Knew, 1)} // 0 would mean no position, and no row precedes a seat's first tenure
+	if !remembered {
+		at = knowledge.When{Time: r.Began.Add(-time.Nanosecond)}
 	}
 	complete, err := b.Memories.Rewind(ctx, sc.memory, t, at)
 	if err != nil {
@@ -130,11 +131,14 @@ func (b *rebuilder) scene(ctx context.Context, r record, pauses int) (_ scene, s
 	if !complete || !remembered || slices.ContainsFunc(episode.Shown, func(id events.RowID) bool { return !sc.memory.Has(id) }) {
 		b.doubts.note(doubtMemory)
 	}
+	sc.jobs = b.jobs(r)
+	if err := b.resume(ctx, r, sc, pauses); err != nil {
+		return sc, nil, err
+	}
 	if sc.history, err = b.history(ctx, r, sc); err != nil {
 		return sc, nil, fmt.Errorf("read the conversation's history: %w", err)
 	}
-	sc.jobs = b.jobs(r)
-	return sc, episode.Shown, b.resume(ctx, r, sc, pauses)
+	return sc, episode.Shown, nil
 }
 
 // history returns the stored turns of the conversation up to this one. Its own says where its history began.
@@ -146,7 +150,8 @@ func (b *rebuilder) history(ctx context.Context, r record, sc scene) (map[string
 	kept, err := b.Records.Exchanges(ctx, r.Handle, scope, r.Conversation, []string{r.WorkKey})
 	maps.DeleteFunc(kept, func(_ string, x events.ExchangeKept) bool { return x.Began.After(r.Began) })
 	for _, e := range episodes {
-		if _, has := kept[e.Work()]; !has && !e.Began.Before(kept[r.WorkKey].Since) {
+		continued := sc.turn.Resume != nil && slices.Contains(e.EventIDs, sc.turn.Resume.Events[0].ID) // the model reads that in full
+		if _, has := kept[e.Work()]; !has && !continued && !e.Began.Before(kept[r.WorkKey].Since) {
 			b.doubts.note(doubtHistory)
 		}
 	}
@@ -189,7 +194,7 @@ func (b *rebuilder) jobs(r record) *jobhost.Rehearsal {
 		if j.ID() == resumed {
 			found.Resumes = j
 		}
-		if j.Created.After(r.Began) {
+		if own := len(j.Mail) > 0 && slices.Contains(j.Mail[0].EventIDs, r.mail[0].ID); own || j.Created.After(r.Began) {
 			continue
 		}
 		then, exact := jobAt(*j, r.Began)
@@ -218,9 +223,9 @@ func jobAt(j job.Record, at time.Time) (then job.Record, exact bool) {
 // resume gives a turn the work that it continues. A job keeps that only until it ends, so the turn that paused is built anew
 // from its record, without asking the model.
 func (b *rebuilder) resume(ctx context.Context, r record, sc scene, pauses int) error {
-	paused, continues, err := b.paused(ctx, r, sc.jobs.Resumes)
+	paused, continues, err := b.paused(ctx, r, sc)
 	if !continues {
-		return err
+		return nil
 	}
 	if errors.As(err, new(skipError)) || pauses == 0 {
 		b.doubts.note(doubtContinued)
@@ -254,39 +259,34 @@ func (b *rebuilder) resume(ctx context.Context, r record, sc scene, pauses int) 
 	return nil
 }
 
-// paused returns the turn whose work r continues. resumes is the job whose result r has, if that is still kept.
-func (b *rebuilder) paused(ctx context.Context, r record, resumes *job.Record) (_ record, continues bool, _ error) {
-	first := r.mail[0]
+// paused returns the turn whose work r continues, if r has the result of a job or a seat's answer.
+func (b *rebuilder) paused(ctx context.Context, r record, sc scene) (_ record, continues bool, _ error) {
+	first, resumes := r.mail[0], sc.jobs.Resumes
 	switch {
+	case resumes != nil && resumes.Taking != nil && !resumes.Taking.Escalated: // a person took the conversation, and no turn asked for that
+		return record{}, false, nil
 	case resumes != nil && len(resumes.Mail) > 0 && len(resumes.Mail[0].EventIDs) > 0:
 		paused, err := b.read(ctx, resumes.Mail[0].EventIDs[0])
-		suspended := err == nil && outcome.OfAttempt(paused.end) == outcome.Suspended
-		if !suspended && resumes.Taking != nil { // a person took the conversation, and no turn asked for that
-			return paused, false, nil
-		}
 		return paused, true, err
-	case resumes != nil && resumes.Taking != nil:
-		return record{}, false, nil
 	case first.Type == events.JobFinished:
 		return record{}, true, errGone
-	case first.Type != events.A2AMessage || r.Conversation == "":
-		return record{}, false, nil
-	}
-	earlier, _, err := b.Records.List(ctx, steps.Query{Handle: r.Handle, Conversation: r.Conversation, Before: r.Position, Limit: maxAskersRead})
-	for _, a := range earlier {
-		if end, _ := a.End(); outcome.OfAttempt(end) != outcome.Suspended {
-			continue
-		}
-		if paused, err := b.read(ctx, a.EventIDs[0]); err == nil && paused.awaits(first.ID) {
-			return paused, true, nil
-		}
 	}
 	var answer struct{ Question string }
-	_ = json.Unmarshal(first.Data, &answer) // a message may say anything
-	if answer.Question != "" && err == nil {
-		return record{}, true, errGone
+	if first.Type != events.A2AMessage || json.Unmarshal(first.Data, &answer) != nil || answer.Question == "" {
+		return record{}, false, nil
 	}
-	return record{}, false, err
+	_, episodes := sc.memory.Conversation(sc.turn)
+	episodes = slices.DeleteFunc(episodes, func(e events.EpisodeRecorded) bool { return !slices.Contains(e.Tools, tool.NameAsk) || len(e.EventIDs) == 0 })
+	for _, e := range slices.Backward(episodes[max(0, len(episodes)-maxAskersRead):]) {
+		paused, err := b.read(ctx, e.EventIDs[0])
+		if err == nil && paused.awaits(first.ID) {
+			return paused, true, nil
+		}
+		if err != nil && !errors.As(err, new(skipError)) {
+			return record{}, true, err
+		}
+	}
+	return record{}, true, errGone
 }
 
 // recallsOther reports whether a tool of the memory has answered a call of the record differently.

@@ -17,7 +17,7 @@ import (
 const MaxTurns = 1000
 
 // maxParallel is how many turns of a seat are rehearsed at once.
-const maxParallel = 32
+const maxParallel = 50
 
 // Records is what a plan needs of steps.Reader.
 type Records interface {

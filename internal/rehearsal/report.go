@@ -173,8 +173,8 @@ func sameCalls(before, after []Call) bool {
 
 // Limits of a report that leaves its node. With six bytes of JSON for each, it stays within a reply on the bus.
 const (
-	maxShownText  = 16 << 10
-	maxShownArgs  = 24 << 10 // of all calls of a run
+	maxShownText  = 12 << 10
+	maxShownArgs  = 16 << 10 // of all calls of a run
 	maxShownCalls = 64
 	maxShownName  = 128
 )

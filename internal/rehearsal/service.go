@@ -68,8 +68,8 @@ const NotBegun State = ""
 
 // Limits of a node's rehearsals.
 const (
-	maxHeld      = 256              // that run, or wait to be fetched
-	abandonAfter = 30 * time.Second // without a question
+	maxHeld      = 256         // that run, or wait to be fetched
+	abandonAfter = time.Minute // without a question
 )
 
 // Service runs the rehearsals of the seats that this node holds. It keeps a report only until that is fetched.

@@ -8,6 +8,7 @@ var Refused = map[string]string{
 	"Query.senderBlock": "an export does not have the key that names senders",
 
 	"Query.flaggedConversations": "an export does not have the flags of replies",
+	"Query.rehearsalPlan":        "only running nodes can rehearse",
 }
 
 // Unknown lists the fields that a replay answers with null or UNKNOWN, or otherwise than a node, each with its reason.

@@ -1,0 +1,223 @@
+package rehearsal
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
+	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/work/steps"
+	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+const shopDoc = `company: {name: Acme}
+estate: {}
+providers: {p: {api: openai-chat, url: "http://127.0.0.1:1/v1", concurrency: 9}}
+servers:
+  shop:
+    url: http://127.0.0.1:1
+    operations:
+      order: {method: GET, path: /order}
+      refund: {method: POST, path: /refund}
+roles:
+  - {handle: ada, kind: human}
+  - handle: support
+    runner: {model: {provider: p, name: m, prompt: Help., history: 500, style: json}}
+    price: {input: 2, cached: 1, output: 10}
+    servers: [shop]
+    rules: []
+`
+
+func shopRole(t *testing.T, oldNew ...string) (company.Company, company.Role) {
+	t.Helper()
+	c, role, err := Draft{Company: strings.NewReplacer(oldNew...).Replace(shopDoc)}.Apply(company.Company{}, "support")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c, role
+}
+
+// obedient returns a seat whose model calls the tool that a message names, and then says what that returned.
+func obedient(t *testing.T, oldNew ...string) (Seat, *modeltest.Server) {
+	c, role := shopRole(t, oldNew...)
+	model := modeltest.New(openai.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
+		if r.Last().Role == openai.Tool {
+			return modeltest.Answer{Text: "got " + r.Last().Content}
+		}
+		var line struct {
+			Events []struct{ Data struct{ Text string } }
+		}
+		json.Unmarshal([]byte(r.Last().Content), &line)
+		name, args, _ := strings.Cut(line.Events[0].Data.Text, " ")
+		return modeltest.Answer{Calls: []modeltest.Call{{Name: name, Args: args}}}
+	})
+	tools, _, err := ServerTools(role, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Seat{
+		Company: c, Role: role, Tools: tools, Model: turn.Model{Models: provider.Of(model.Chat("m")), History: 500},
+		Brief: func(ctx context.Context, _ *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
+			return next(ctx)
+		},
+	}, model
+}
+
+func TestOnlyToolsThatReadInDraftAndInForceAreCalled(t *testing.T) {
+	for _, c := range []struct {
+		call              string
+		liveWrites, reads bool
+		want              Fate
+	}{
+		{"shop__order", false, true, Live},
+		{"shop__order", true, false, NoResult},
+		{"shop__refund", false, false, NoResult},
+		{"list_tasks", false, true, Live},
+		{`add_task {"title":"x"}`, false, false, Simulated},
+	} {
+		seat, _ := obedient(t)
+		called := false
+		seat.Live = func(name string) (tool.Tool, bool) {
+			return tool.OfServer(tool.Tool{Name: name, Outside: c.liveWrites}, func(context.Context, json.RawMessage) (json.RawMessage, error) {
+				called = true
+				return []byte(`1`), nil
+			}), true
+		}
+		r := seat.Converse(Customer{}).Say(t.Context(), Message{Text: c.call})
+		if r.After.Calls[0].Fate != c.want || called != c.reads || (r.State == Unfinished) != (c.want == NoResult) {
+			t.Errorf("%+v: called %v, %+v, %+v", c, called, r, r.After)
+		}
+	}
+}
+
+func TestAConversationKeepsItsMemoryTotalsAndJobs(t *testing.T) {
+	seat, model := obedient(t, "rules: []", "rules: [{tool: shop__refund, total: {day: 1}, then: require_approval}]")
+	c := seat.Converse(Customer{})
+	done := func(string, json.RawMessage) (Result, bool) { return Result{Value: []byte(`"done"`), Fate: Recorded}, true }
+	var fates []Fate
+	for _, text := range []string{`remember {"text":"Frames are A2."}`, "shop__refund", "shop__refund", `recall {"query":"frames"}`} {
+		r := c.Say(t.Context(), Message{Text: text, Results: done})
+		if fates = append(fates, r.After.Calls[0].Fate); r.State != Done {
+			t.Fatalf("%s: %+v", text, r)
+		}
+	}
+	all := model.Requests()
+	last := all[len(all)-1]
+	if want := []Fate{Simulated, Recorded, NeedsApproval, Simulated}; !slices.Equal(fates, want) {
+		t.Errorf("the calls were %v", fates)
+	}
+	if !strings.Contains(last.Last().Content, "Frames are A2.") || !strings.Contains(fmt.Sprint(last.Messages), `"open_jobs":[{`) {
+		t.Errorf("the model last read %v", last.Messages)
+	}
+}
+
+func TestAFenceEndsARehearsalBeforeItsNextRequest(t *testing.T) {
+	seat, model := obedient(t)
+	seat.Fence = func() error {
+		if len(model.Requests()) > 0 {
+			return errErased
+		}
+		return nil
+	}
+	if r := seat.Converse(Customer{}).Say(t.Context(), Message{Text: `recall {"query":"x"}`}); r.State != Failed || len(model.Requests()) != 1 {
+		t.Errorf("%+v after %d requests", r, len(model.Requests()))
+	}
+}
+
+func TestADraftsServerIsCallableOnlyIfItIsUnchanged(t *testing.T) {
+	_, live := shopRole(t)
+	listed, _, _ := ServerTools(live, nil)
+	for change, want := range map[string]int{"/refund": 2, "/elsewhere": 0} {
+		_, draft := shopRole(t, "/refund", change)
+		if tools, callable, _, err := toolsUnder(draft, live, listed); err != nil || len(tools) != 2 || len(callable) != want {
+			t.Errorf("%s: %d tools, of which %d are callable: %v", change, len(tools), len(callable), err)
+		}
+	}
+}
+
+func attemptOf(all ...events.TurnStep) steps.Attempt {
+	for i := range all {
+		all[i].Number = i + 1
+	}
+	return steps.Attempt{Steps: all}
+}
+
+var (
+	mailStep   = events.TurnStep{Kind: events.StepMail, Input: []byte(`{"id":"m","data":"\u003c\\u003c"}`)}
+	answerStep = events.TurnStep{Kind: events.StepAnswer}
+	endStep    = events.TurnStep{Kind: events.StepEnded, Outcome: "completed"}
+)
+
+func TestRecordsThatCannotBeRehearsed(t *testing.T) {
+	gap := attemptOf(mailStep, answerStep, answerStep, endStep)
+	gap.Steps = slices.Delete(gap.Steps, 1, 2)
+	for want, a := range map[error]steps.Attempt{
+		nil:        attemptOf(mailStep, events.TurnStep{Kind: events.StepInstructions, Cut: true}, answerStep, endStep),
+		errGone:    {},
+		errUnended: attemptOf(mailStep, answerStep),
+		errCut:     attemptOf(mailStep, answerStep, events.TurnStep{Kind: events.StepCall, Cut: true}, endStep),
+		errNoModel: attemptOf(mailStep, endStep),
+		errGaps:    gap,
+	} {
+		r, err := recordOf([]steps.Attempt{a})
+		if !errors.Is(err, want) || err == nil && string(r.mail[0].Data) != `"<\\u003c"` {
+			t.Errorf("got %v with %s, want %v", err, r.mail, want)
+		}
+	}
+}
+
+func TestCallsGetTheResultsOfTheRecordInOrder(t *testing.T) {
+	call := func(name, args, output string) events.TurnStep {
+		return events.TurnStep{Kind: events.StepCall, Tool: name, Input: []byte(args), Output: []byte(output), Outcome: "made"}
+	}
+	approved, denied, unknown := call("refund", `{}`, `"refunded"`), call("cancel", `{}`, ``), call("new", `{}`, ``)
+	approved.Approved = true
+	denied.Outcome, denied.Refusal, denied.Error = "refused", "DENIED", "no"
+	unknown.Outcome, unknown.Refusal, unknown.Error = "refused", "BAD_ARGUMENTS", turn.NoSuchTool+"new"
+	results := record{Attempt: attemptOf(approved, denied, unknown, call("order", `{"a":1,"b":2}`, `"paid"`), call("order", `{"a":1,"b":2}`, `"refunded"`))}.results()
+	var got []string
+	for _, c := range []string{`order {"b":2, "a":1}`, `order {}`, `order {"a":1,"b":2}`, `order {"a":1,"b":2}`, `refund {}`, `cancel {}`, `new {}`} {
+		name, args, _ := strings.Cut(c, " ")
+		if r, ok := results(name, []byte(args)); ok {
+			got = append(got, string(r.Value)+" "+string(r.Fate))
+		}
+	}
+	if want := []string{`"paid" RECORDED`, `"paid" OTHER_ARGUMENTS`, `"refunded" RECORDED`, `"refunded" RECORDED`}; !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestTheLargestReportFitsTheBus(t *testing.T) {
+	long := strings.Repeat("<", 1<<20)
+	run := &Run{Reply: long, Calls: slices.Repeat([]Call{{Tool: long, Args: long, Rule: long[:320]}}, 100)}
+	encoded, _ := json.Marshal(Report{Why: long, Message: long, Before: run, After: run}.shortened())
+	if len(encoded) > broker.MaxReply {
+		t.Errorf("it has %d bytes", len(encoded))
+	}
+}
+
+func TestEstimateAndParallel(t *testing.T) {
+	_, live := shopRole(t)
+	turns := []Chosen{{usage: events.Usage{Input: 1000, Cached: 900, Output: 100, MicroUSD: 7}}, {At: time.Now(), Skipped: "erased"}}
+	const price = "price: {input: 2, cached: 1, output: 10}"
+	for want, change := range map[int64][]string{3000: nil, 6000: {"input: 2", "input: 5"}, 7: {price, ""}, 0: {price, "", "name: m", "name: other"}} {
+		_, draft := shopRole(t, change...)
+		if got := Estimate(turns, draft, live); got.MicroUSD != want || got.Tokens() != 1100 {
+			t.Errorf("%q: %+v, want %d", change, got, want)
+		}
+	}
+	if n := Parallel(live); n != 4 {
+		t.Errorf("%d of 9 requests at once", n)
+	}
+}
