@@ -28,9 +28,10 @@ func NewScratch(role company.Role, place knowledge.Job) *Scratch {
 		ScopeMode: func(string) (events.ScopeMode, bool) { return role.MemoryScope, true },
 		Shares:    func(string) bool { return role.SharesMemory },
 	}}
-	s := newSeat(context.Background(), m.Deps, &commands.MemoryFence{Tenure: commands.Tenure{Lease: events.SeatLease(role.Handle)}})
+	// It is closed, so that nothing can start a writer.
+	s := &seat{Deps: m.Deps, handle: role.Handle, closed: true, used: map[events.RowID]events.RowUse{}, totals: totalRows{}}
 	c := &Scratch{m, s}
-	s.scratch, s.closed = c, true // closed, so that nothing can start a writer
+	s.scratch = c
 	m.seats = map[string]*seat{role.Handle: s}
 	return c
 }
@@ -48,7 +49,7 @@ func (m *Memories) Rewind(ctx context.Context, into *Scratch, t *turn.Turn, at k
 	if err != nil {
 		return false, err
 	}
-	into.s.knows = *then
+	into.s.knows, into.s.life = *then, ctx // for the requests to the embeddings endpoint
 	m.meanings.mu.Lock()
 	defer m.meanings.mu.Unlock()
 	into.m.meanings.endpoint, into.m.meanings.everyday = m.meanings.endpoint, m.meanings.everyday

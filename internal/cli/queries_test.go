@@ -25,7 +25,7 @@ import (
 var otherQueries = []string{
 	"call check s send --user u", "job approve j --set a=1", "sender block s", "sender unblock s", "sender show s",
 	"conversation take s c --for p", "conversation return s c", "conversation reply s c --text t --keep-agent",
-	"conversation flag s m --note n", "conversation unflag s m", "conversation ls --flagged", "rehearse s --conversation c --flagged",
+	"conversation flag s m --note n", "conversation unflag s m", "conversation ls --flagged", "rehearse s --company c.yaml --flagged",
 	"company apply c.yaml --reason r", "company diff c.yaml", "erase --sender s --reason r", "erase --conversation c --dry-run",
 	"estate evict n --reason r", "estate readmit n --reason r", "file get p", "file rm p --reason r", "fleet upgrade",
 	"inbox drop s 1 --reason r", "inbox drop s --waiting --all --reason r", "inbox ls s", "inbox parked s 1", "inbox peek s", "inbox replay s --all --reason r",
@@ -99,11 +99,12 @@ func TestQueriesFitTheSchemaAndTheirTypes(t *testing.T) {
 
 // sampleFailures are what commands say that have read a sample answer, and are not content with it.
 var sampleFailures = map[string]string{
-	"company apply c.yaml --reason r": "c.yaml:1:1",
-	"company diff c.yaml":             "c.yaml:1:1",
-	"file get p":                      "has no /files/p",
-	"integration run k":               "k is not ready",
-	"provider check nobody":           "the company in force:1:1",
+	"company apply c.yaml --reason r":       "c.yaml:1:1",
+	"company diff c.yaml":                   "c.yaml:1:1",
+	"file get p":                            "has no /files/p",
+	"integration run k":                     "k is not ready",
+	"rehearse s --company c.yaml --flagged": "c.yaml:1:1",
+	"provider check nobody":                 "the company in force:1:1",
 }
 
 // unplaced lists the selected fields for which a type has no place.

@@ -35,8 +35,8 @@ roles:
     servers: [shop]
 `
 
-// clerk is a model that does what its prompt says.
-func clerk(r modeltest.Request) modeltest.Answer {
+// shopModel is a model that does what its prompt says.
+func shopModel(r modeltest.Request) modeltest.Answer {
 	call := func(name, order string) modeltest.Answer {
 		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__" + name, Args: `{"id":"` + order + `"}`}}}
 	}
@@ -79,7 +79,7 @@ func (w *witness) since(n int) []string {
 func TestRehearseFindsWhatADraftChangesAndLeavesNoTrace(t *testing.T) {
 	t.Parallel()
 	outside := &witness{}
-	shop, model := httptest.NewServer(outside), httptest.NewServer(modeltest.New(openai.ChatCompletions, clerk))
+	shop, model := httptest.NewServer(outside), httptest.NewServer(modeltest.New(openai.ChatCompletions, shopModel))
 	defer shop.Close()
 	defer model.Close()
 	doc, secrets := strings.NewReplacer("MODEL", model.URL, "WITNESS", shop.URL).Replace(rehearsedCompany), t.TempDir()
@@ -111,7 +111,7 @@ func TestRehearseFindsWhatADraftChangesAndLeavesNoTrace(t *testing.T) {
 	rehearse("--conversation lee", 0, "no such turn")
 	rehearse("--last 0", 2, "--last")
 	rehearse("", 78, `draft.yaml:\d+:\d+: .*promt`, "prompt:", "promt:")
-	rehearse("--last 1", 1, "m4 +failed(?s:.*)the rehearsal of 1 turn failed", model.URL, "http://127.0.0.1:1")
+	rehearse("--last 1", 1, "the rehearsal of 1 turn failed(?s:.*)m4 +failed(?s:.*)connection refused", model.URL, "http://127.0.0.1:1")
 	if seen := outside.since(live); len(seen) > 0 {
 		t.Errorf("the rehearsals have made the requests %q", seen)
 	}

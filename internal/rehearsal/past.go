@@ -9,11 +9,11 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/channel/slack"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/rules"
@@ -116,7 +116,7 @@ func (b *rebuilder) scene(ctx context.Context, r record, pauses int) (_ scene, s
 	t := &turn.Turn{Run: r.Run, Began: r.Began, Questions: r.questions()}
 	t.Seat, t.Epoch, t.WorkKey, t.Events = r.Handle, r.Epoch, r.WorkKey, r.mail
 	t.Baggage = events.Baggage{Scope: r.Scope, ReplyTo: episode.ReplyTo, ReplyFor: episode.ReplyFor, Requester: started.Requester}
-	if _, inSlack := slack.ParseAddress(episode.ReplyTo); inSlack {
+	if strings.HasPrefix(episode.ReplyTo, company.ViaSlack+":") {
 		b.doubts.note("the model does not get the Slack thread, which is not kept")
 	}
 	sc := scene{turn: t, memory: memory.NewScratch(b.seat.Role, b.seat.Place), documents: b.documents(r), files: b.file}
@@ -276,7 +276,9 @@ func (b *rebuilder) paused(ctx context.Context, r record, sc scene) (_ record, c
 		return record{}, false, nil
 	}
 	_, episodes := sc.memory.Conversation(sc.turn)
-	episodes = slices.DeleteFunc(episodes, func(e events.EpisodeRecorded) bool { return !slices.Contains(e.Tools, tool.NameAsk) || len(e.EventIDs) == 0 })
+	episodes = slices.DeleteFunc(episodes, func(e events.EpisodeRecorded) bool {
+		return !slices.Contains(e.Tools, tool.NameAsk) || len(e.EventIDs) == 0
+	})
 	for _, e := range slices.Backward(episodes[max(0, len(episodes)-maxAskersRead):]) {
 		paused, err := b.read(ctx, e.EventIDs[0])
 		if err == nil && paused.awaits(first.ID) {

@@ -1,4 +1,4 @@
-package rehearsal
+package rehearsal_test
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/rehearsal"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/tool"
@@ -41,7 +42,7 @@ roles:
 
 func shopRole(t *testing.T, oldNew ...string) (company.Company, company.Role) {
 	t.Helper()
-	c, role, err := Draft{Company: strings.NewReplacer(oldNew...).Replace(shopDoc)}.Apply(company.Company{}, "support")
+	c, role, err := rehearsal.Draft{Company: strings.NewReplacer(oldNew...).Replace(shopDoc)}.Apply(company.Company{}, "support")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +50,7 @@ func shopRole(t *testing.T, oldNew ...string) (company.Company, company.Role) {
 }
 
 // obedient returns a seat whose model calls the tool that a message names, and then says what that returned.
-func obedient(t *testing.T, oldNew ...string) (Seat, *modeltest.Server) {
+func obedient(t *testing.T, oldNew ...string) (rehearsal.Seat, *modeltest.Server) {
 	c, role := shopRole(t, oldNew...)
 	model := modeltest.New(openai.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
 		if r.Last().Role == openai.Tool {
@@ -62,11 +63,11 @@ func obedient(t *testing.T, oldNew ...string) (Seat, *modeltest.Server) {
 		name, args, _ := strings.Cut(line.Events[0].Data.Text, " ")
 		return modeltest.Answer{Calls: []modeltest.Call{{Name: name, Args: args}}}
 	})
-	tools, _, err := ServerTools(role, nil)
+	tools, _, err := rehearsal.ServerTools(role, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Seat{
+	return rehearsal.Seat{
 		Company: c, Role: role, Tools: tools, Model: turn.Model{Models: provider.Of(model.Chat("m")), History: 500},
 		Brief: func(ctx context.Context, _ *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
 			return next(ctx)
@@ -78,13 +79,13 @@ func TestOnlyToolsThatReadInDraftAndInForceAreCalled(t *testing.T) {
 	for _, c := range []struct {
 		call              string
 		liveWrites, reads bool
-		want              Fate
+		want              rehearsal.Fate
 	}{
-		{"shop__order", false, true, Live},
-		{"shop__order", true, false, NoResult},
-		{"shop__refund", false, false, NoResult},
-		{"list_tasks", false, true, Live},
-		{`add_task {"title":"x"}`, false, false, Simulated},
+		{"shop__order", false, true, rehearsal.Live},
+		{"shop__order", true, false, rehearsal.NoResult},
+		{"shop__refund", false, false, rehearsal.NoResult},
+		{"list_tasks", false, true, rehearsal.Live},
+		{`add_task {"title":"x"}`, false, false, rehearsal.Simulated},
 	} {
 		seat, _ := obedient(t)
 		called := false
@@ -94,8 +95,8 @@ func TestOnlyToolsThatReadInDraftAndInForceAreCalled(t *testing.T) {
 				return []byte(`1`), nil
 			}), true
 		}
-		r := seat.Converse(Customer{}).Say(t.Context(), Message{Text: c.call})
-		if r.After.Calls[0].Fate != c.want || called != c.reads || (r.State == Unfinished) != (c.want == NoResult) {
+		r := seat.Converse(rehearsal.Customer{}).Say(t.Context(), rehearsal.Message{Text: c.call})
+		if r.After.Calls[0].Fate != c.want || called != c.reads || (r.State == rehearsal.Unfinished) != (c.want == rehearsal.NoResult) {
 			t.Errorf("%+v: called %v, %+v, %+v", c, called, r, r.After)
 		}
 	}
@@ -103,18 +104,20 @@ func TestOnlyToolsThatReadInDraftAndInForceAreCalled(t *testing.T) {
 
 func TestAConversationKeepsItsMemoryTotalsAndJobs(t *testing.T) {
 	seat, model := obedient(t, "rules: []", "rules: [{tool: shop__refund, total: {day: 1}, then: require_approval}]")
-	c := seat.Converse(Customer{})
-	done := func(string, json.RawMessage) (Result, bool) { return Result{Value: []byte(`"done"`), Fate: Recorded}, true }
-	var fates []Fate
+	c := seat.Converse(rehearsal.Customer{})
+	done := func(string, json.RawMessage) (rehearsal.Result, bool) {
+		return rehearsal.Result{Value: []byte(`"done"`), Fate: rehearsal.Recorded}, true
+	}
+	var fates []rehearsal.Fate
 	for _, text := range []string{`remember {"text":"Frames are A2."}`, "shop__refund", "shop__refund", `recall {"query":"frames"}`} {
-		r := c.Say(t.Context(), Message{Text: text, Results: done})
-		if fates = append(fates, r.After.Calls[0].Fate); r.State != Done {
+		r := c.Say(t.Context(), rehearsal.Message{Text: text, Results: done})
+		if fates = append(fates, r.After.Calls[0].Fate); r.State != rehearsal.Done {
 			t.Fatalf("%s: %+v", text, r)
 		}
 	}
 	all := model.Requests()
 	last := all[len(all)-1]
-	if want := []Fate{Simulated, Recorded, NeedsApproval, Simulated}; !slices.Equal(fates, want) {
+	if want := []rehearsal.Fate{rehearsal.Simulated, rehearsal.Recorded, rehearsal.NeedsApproval, rehearsal.Simulated}; !slices.Equal(fates, want) {
 		t.Errorf("the calls were %v", fates)
 	}
 	if !strings.Contains(last.Last().Content, "Frames are A2.") || !strings.Contains(fmt.Sprint(last.Messages), `"open_jobs":[{`) {
@@ -126,21 +129,21 @@ func TestAFenceEndsARehearsalBeforeItsNextRequest(t *testing.T) {
 	seat, model := obedient(t)
 	seat.Fence = func() error {
 		if len(model.Requests()) > 0 {
-			return errErased
+			return errors.New("erased")
 		}
 		return nil
 	}
-	if r := seat.Converse(Customer{}).Say(t.Context(), Message{Text: `recall {"query":"x"}`}); r.State != Failed || len(model.Requests()) != 1 {
+	if r := seat.Converse(rehearsal.Customer{}).Say(t.Context(), rehearsal.Message{Text: `recall {"query":"x"}`}); r.State != rehearsal.Failed || len(model.Requests()) != 1 {
 		t.Errorf("%+v after %d requests", r, len(model.Requests()))
 	}
 }
 
 func TestADraftsServerIsCallableOnlyIfItIsUnchanged(t *testing.T) {
 	_, live := shopRole(t)
-	listed, _, _ := ServerTools(live, nil)
+	listed, _, _ := rehearsal.ServerTools(live, nil)
 	for change, want := range map[string]int{"/refund": 2, "/elsewhere": 0} {
 		_, draft := shopRole(t, "/refund", change)
-		if tools, callable, _, err := toolsUnder(draft, live, listed); err != nil || len(tools) != 2 || len(callable) != want {
+		if tools, callable, _, err := rehearsal.ToolsUnder(draft, live, listed); err != nil || len(tools) != 2 || len(callable) != want {
 			t.Errorf("%s: %d tools, of which %d are callable: %v", change, len(tools), len(callable), err)
 		}
 	}
@@ -163,16 +166,16 @@ func TestRecordsThatCannotBeRehearsed(t *testing.T) {
 	gap := attemptOf(mailStep, answerStep, answerStep, endStep)
 	gap.Steps = slices.Delete(gap.Steps, 1, 2)
 	for want, a := range map[error]steps.Attempt{
-		nil:        attemptOf(mailStep, events.TurnStep{Kind: events.StepInstructions, Cut: true}, answerStep, endStep),
-		errGone:    {},
-		errUnended: attemptOf(mailStep, answerStep),
-		errCut:     attemptOf(mailStep, answerStep, events.TurnStep{Kind: events.StepCall, Cut: true}, endStep),
-		errNoModel: attemptOf(mailStep, endStep),
-		errGaps:    gap,
+		nil:                  attemptOf(mailStep, events.TurnStep{Kind: events.StepInstructions, Cut: true}, answerStep, endStep),
+		rehearsal.ErrGone:    {},
+		rehearsal.ErrUnended: attemptOf(mailStep, answerStep),
+		rehearsal.ErrCut:     attemptOf(mailStep, answerStep, events.TurnStep{Kind: events.StepCall, Cut: true}, endStep),
+		rehearsal.ErrNoModel: attemptOf(mailStep, endStep),
+		rehearsal.ErrGaps:    gap,
 	} {
-		r, err := recordOf([]steps.Attempt{a})
-		if !errors.Is(err, want) || err == nil && string(r.mail[0].Data) != `"<\\u003c"` {
-			t.Errorf("got %v with %s, want %v", err, r.mail, want)
+		mail, err := rehearsal.RecordedMail(a)
+		if !errors.Is(err, want) || err == nil && string(mail[0].Data) != `"<\\u003c"` {
+			t.Errorf("got %v with %s, want %v", err, mail, want)
 		}
 	}
 }
@@ -185,7 +188,7 @@ func TestCallsGetTheResultsOfTheRecordInOrder(t *testing.T) {
 	approved.Approved = true
 	denied.Outcome, denied.Refusal, denied.Error = "refused", "DENIED", "no"
 	unknown.Outcome, unknown.Refusal, unknown.Error = "refused", "BAD_ARGUMENTS", turn.NoSuchTool+"new"
-	results := record{Attempt: attemptOf(approved, denied, unknown, call("order", `{"a":1,"b":2}`, `"paid"`), call("order", `{"a":1,"b":2}`, `"refunded"`))}.results()
+	results := rehearsal.RecordedResults(attemptOf(approved, denied, unknown, call("order", `{"a":1,"b":2}`, `"paid"`), call("order", `{"a":1,"b":2}`, `"refunded"`)))
 	var got []string
 	for _, c := range []string{`order {"b":2, "a":1}`, `order {}`, `order {"a":1,"b":2}`, `order {"a":1,"b":2}`, `refund {}`, `cancel {}`, `new {}`} {
 		name, args, _ := strings.Cut(c, " ")
@@ -200,8 +203,8 @@ func TestCallsGetTheResultsOfTheRecordInOrder(t *testing.T) {
 
 func TestTheLargestReportFitsTheBus(t *testing.T) {
 	long := strings.Repeat("<", 1<<20)
-	run := &Run{Reply: long, Calls: slices.Repeat([]Call{{Tool: long, Args: long, Rule: long[:320]}}, 100)}
-	encoded, _ := json.Marshal(Report{Why: long, Message: long, Before: run, After: run}.shortened())
+	run := &rehearsal.Run{Reply: long, Calls: slices.Repeat([]rehearsal.Call{{Tool: long, Args: long, Rule: long[:320]}}, 100)}
+	encoded, _ := json.Marshal(rehearsal.Shortened(rehearsal.Report{Why: long, Message: long, Before: run, After: run}))
 	if len(encoded) > broker.MaxReply {
 		t.Errorf("it has %d bytes", len(encoded))
 	}
@@ -209,15 +212,15 @@ func TestTheLargestReportFitsTheBus(t *testing.T) {
 
 func TestEstimateAndParallel(t *testing.T) {
 	_, live := shopRole(t)
-	turns := []Chosen{{usage: events.Usage{Input: 1000, Cached: 900, Output: 100, MicroUSD: 7}}, {At: time.Now(), Skipped: "erased"}}
+	turns := []rehearsal.Chosen{rehearsal.HavingUsed(events.Usage{Input: 1000, Cached: 900, Output: 100, MicroUSD: 7}), {At: time.Now(), Skipped: "erased"}}
 	const price = "price: {input: 2, cached: 1, output: 10}"
 	for want, change := range map[int64][]string{3000: nil, 6000: {"input: 2", "input: 5"}, 7: {price, ""}, 0: {price, "", "name: m", "name: other"}} {
 		_, draft := shopRole(t, change...)
-		if got := Estimate(turns, draft, live); got.MicroUSD != want || got.Tokens() != 1100 {
+		if got := rehearsal.Estimate(turns, draft, live); got.MicroUSD != want || got.Tokens() != 1100 {
 			t.Errorf("%q: %+v, want %d", change, got, want)
 		}
 	}
-	if n := Parallel(live); n != 4 {
+	if n := rehearsal.Parallel(live); n != 4 {
 		t.Errorf("%d of 9 requests at once", n)
 	}
 }

@@ -1,0 +1,29 @@
+package rehearsal
+
+import (
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/work/steps"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+const (
+	ErrGone    = errGone
+	ErrCut     = errCut
+	ErrGaps    = errGaps
+	ErrNoModel = errNoModel
+	ErrUnended = errUnended
+)
+
+var (
+	ToolsUnder = toolsUnder
+	Shortened  = Report.shortened
+)
+
+func RecordedMail(a steps.Attempt) ([]turn.TriggerEvent, error) {
+	r, err := recordOf([]steps.Attempt{a})
+	return r.mail, err
+}
+
+func RecordedResults(a steps.Attempt) Results { return record{Attempt: a}.results() }
+
+func HavingUsed(u events.Usage) Chosen { return Chosen{usage: u} }
