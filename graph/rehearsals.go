@@ -48,6 +48,8 @@ func rehearsalCosts(c *generated.ComplexityRoot) {
 func (r *resolver) draftFor(ctx context.Context, action, handle string, draft *model.Draft) (d rehearsal.Draft, _ error) {
 	who := callerOf(ctx)
 	switch {
+	case draft != nil && (draft.Company == nil) == (draft.Prompt == nil): // @oneOf is not checked in variables
+		return d, model.Badf("draft", "write either company or prompt")
 	case draft != nil && draft.Company != nil:
 		if refusal := who.lacks(action+" with a draft of the company", RoleAdmin); refusal != nil {
 			return d, refusal
@@ -116,7 +118,7 @@ func (q queryResolver) RehearsalPlan(ctx context.Context, handle string, draft *
 	for _, t := range turns {
 		plan.Turns = append(plan.Turns, &model.PlannedTurn{EventID: t.EventID, Conversation: text(t.Conversation), At: t.At, Skipped: text(t.Skipped)})
 	}
-	plan.Estimate, plan.Parallel = cmp.Or(stepUsageOf(rehearsal.Estimate(turns, role, live)), plan.Estimate), rehearsal.Parallel(role)
+	plan.Estimate, plan.Parallel = cmp.Or(stepUsageOf(rehearsal.Estimate(turns, role, live)), plan.Estimate), rehearsal.Parallel(role, inForce)
 	return plan, nil
 }
 
@@ -168,6 +170,11 @@ func (m mutationResolver) RehearseMessage(ctx context.Context, handle, message s
 
 // rehearse begins the work on the seat's holder, unless it has begun, and waits a little for it.
 func (r *resolver) rehearse(ctx context.Context, handle, id string, w rehearsal.Work) (*model.Rehearsal, error) {
+	if w.LiveReads { // they are made in the name of past customers
+		if refusal := callerOf(ctx).lacks("liveReads", RoleOperate); refusal != nil {
+			return nil, refusal
+		}
+	}
 	encoded, err := encodeWork(w)
 	if err = cmp.Or(err, line("id", id, maxRehearsalID)); err != nil {
 		return nil, err

@@ -48,7 +48,25 @@ func TestOnlyEditorsRehearseAnotherSeatsPrompt(t *testing.T) {
 	}
 }
 
-func TestADraftIsSentToTheHolderOnce(t *testing.T) {
+func TestLiveReadsNeedAnOperator(t *testing.T) {
+	for role, want := range map[string]string{"decide": "FORBIDDEN", "operate": "DONE"} {
+		if got, _ := rehearseAs(t, role, "liveReads: true", rehearsal.Done); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", role, got)
+		}
+	}
+}
+
+func TestADraftInAVariableHasExactlyOneKey(t *testing.T) {
+	for _, draft := range []map[string]any{{}, {"prompt": nil}, {"company": nil}, {"prompt": "a", "company": "b"}} {
+		_, deps := withRevisions(t, "admin")
+		query := request(`query($d: Draft) {rehearsalPlan(handle: "support" draft: $d) {parallel}}`, map[string]any{"d": draft})
+		if got := post(graph.New(deps), query).Raw; !strings.Contains(got, "BAD_REQUEST") {
+			t.Errorf("%v: %s", draft, got)
+		}
+	}
+}
+
+func TestOnlyTheFirstQuestionToTheHolderHasTheDraft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		got, asked := rehearseAs(t, "admin", "", rehearsal.Running, rehearsal.Running, rehearsal.Done)
 		if !strings.Contains(got, "DONE") || len(asked) != 3 || asked[0].Work == nil || asked[2].Work != nil || asked[2].Key != asked[0].Key {

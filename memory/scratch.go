@@ -49,6 +49,7 @@ func (m *Memories) Rewind(ctx context.Context, into *Scratch, t *turn.Turn, at k
 	if err != nil {
 		return false, err
 	}
+	then.Prepare()
 	into.s.knows, into.s.life = *then, ctx // for the requests to the embeddings endpoint
 	m.meanings.mu.Lock()
 	defer m.meanings.mu.Unlock()

@@ -131,6 +131,38 @@ func pastSituations() map[string]func(*posterShop) {
 			s.node.Hooks.(*memoryListener).request("POST /chat/support/messages", `{"text":"Is 1 < 2 & \\u003c?"}`, withKey(s.newVisitor()))
 			s.Advance(2 * time.Second)
 		},
+		"page-changes-later": func(s *posterShop) {
+			s.withDocuments()
+			s.startDataNode()
+			s.graphql(`mutation {writePage(path: "help/torn.md", text: "A torn poster is <b>refunded</b>.") {version}}`, `"version":1`)
+			s.will(refundA17, "Refunded.")
+			s.chat(s.newVisitor(), "Torn")
+			s.graphql(`mutation {writePage(path: "help/torn.md", text: "A torn poster is replaced.", version: 1) {version}}`, `"version":2`)
+			s.settle("approveJob(id: %q)")
+		},
+		"all-tools": func(s *posterShop) {
+			s.revise("seat_tools: [ask, remember, recall, person, withdraw]", "escalate_to: ada\n    seat_tools: [ask, send, seat_status, remember, recall, forget, person, skill, "+
+				"conversation, withdraw, add_task, get_task, update_task, claim_task, list_tasks, read_page, write_page, list_paths, search, put_file, get_file]\nestate: {}")
+			s.startDataNode()
+			s.will(`add_task {"title":"Print"}`+"\n"+`list_tasks {}`+"\n"+`send {"to":"store"}`+"\n"+`seat_status {"seat":"store"}`, "Done.")
+			s.chat(s.newVisitor(), "Print it")
+		},
+		"file": func(s *posterShop) {
+			const form = "--b\r\nContent-Disposition: form-data; name=data\r\n\r\n{\"text\":\"See\"}\r\n" +
+				"--b\r\nContent-Disposition: form-data; name=file; filename=a.txt\r\n\r\nOrder A-17\r\n--b--\r\n"
+			s.will(refundA17, "Refunded.")
+			s.api("POST /seats/support/mail?conversation=c&wait=5s", form, "200", "Content-Type", "multipart/form-data; boundary=b")
+			s.settle("approveJob(id: %q)")
+		},
+		"two-customers-in-a-turn": func(s *posterShop) {
+			s.graphql(`mutation {pauseSeat(handle: "support", reason: "r") {__typename}}`, "Accepted")
+			for _, who := range []string{"kim", "lee"} {
+				s.graphql(`mutation {sendMessage(handle: "support", type: "external_notification", conversation: "c", data: {text: "Hi"}, sender: {platform: "shop", id: "`+who+`"}) {id}}`, "id")
+			}
+			s.will("Hello, both.")
+			s.graphql(`mutation {resumeSeat(handle: "support", reason: "r") {__typename}}`, "Accepted")
+			s.Advance(10 * time.Second)
+		},
 		"total-is-reached": func(s *posterShop) {
 			s.revise("approve: [shop__refund]", "rules: [{tool: shop__refund, total: {day: 1}, then: deny}]")
 			s.will(refundA17, "Refunded.", refundA17, "Not today.")
@@ -301,15 +333,15 @@ func TestARehearsalCountsTokensButNoTurnsAndStopsBeforeACap(t *testing.T) {
 		const usage = `{ usage(handle: "support") { tokens turns } }`
 		s.revise("budget: {turns: {day: 100}}", "budget: {turns: {day: 3}, tokens: {day: 10000}}")
 		s.graphql(usage, `"tokens":5250,"turns":3`)
-		s.will("One.", "Two.", "Three.")
+		s.will("One.", "Two.")
 		var states []string
 		for range 4 {
 			states = append(states, s.rehearse(turns[0], "tokens: {day: 10000}", "tokens: {day: 99999}").State)
 		}
-		if got := fmt.Sprint(states); got != "[DONE DONE DONE STOPPED]" {
+		if got := fmt.Sprint(states); got != "[DONE DONE STOPPED STOPPED]" {
 			s.t.Error(got)
 		}
-		s.graphql(usage, `"tokens":8400,"turns":3`)
+		s.graphql(usage, `"tokens":7350,"turns":3`)
 	})
 }
 
@@ -360,5 +392,32 @@ func TestARehearsalEndsWhenNobodyAsksOrItsNodeDies(t *testing.T) {
 		s.graphql(begin, "RUNNING") // it begins anew
 		s.failOverToModel()
 		s.graphql(begin, "DONE")
+	})
+}
+
+func TestContinuedWorkDoesNotBringBackWhatWasForgotten(t *testing.T) {
+	inPosterShop(t, openai.ChatCompletions, "[remember, recall]", func(s *posterShop) {
+		lee := s.newVisitor()
+		s.will(`remember {"text":"Lee has diabetes."}`, "Noted.", `recall {"query":"Lee"}`, refundA17, "Refunded.", "Refunded.")
+		s.chat(lee, "A fact")
+		s.chat(lee, "Refund")
+		s.settle("approveJob(id: %q)")
+		note := s.graphql(`{ memory(handle: "support", kinds: [NOTE]) { edges { node { id } } } }`, `"(note-[^"]+)"`)[1]
+		s.graphql(fmt.Sprintf(`mutation { forgetMemory(handle: "support", id: %q, reason: "private") { ... on Refused { message } } }`, note), `:{}`)
+		s.Advance(5 * time.Second)
+		r := s.rehearse(s.plan("")[2])
+		if read := s.read(); strings.Contains(read, "diabetes") || !strings.Contains(read, refundA17) || len(r.Approximate) == 0 {
+			s.t.Errorf("%+v after reading\n%s", r, read)
+		}
+	})
+}
+
+func TestAPersonsReplyIsNoTurnToRehearse(t *testing.T) {
+	inShopWithTurns(t, func(s *posterShop, turns []plannedTurn) {
+		s.graphql(fmt.Sprintf(`mutation { replyToConversation(handle: "support", conversation: %q, text: "Ada here.") { __typename } }`, turns[0].Conversation), "Accepted")
+		s.Advance(5 * time.Second)
+		if got := s.plan("last: 3"); !slices.Equal(got, turns) {
+			s.t.Errorf("the plan has %v", got)
+		}
 	})
 }

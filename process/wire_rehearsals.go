@@ -24,9 +24,9 @@ func (n *Node) wireRehearsals(
 	providers *provider.Pool, channels *channel.Router, memories *memory.Memories, meter *meter.Meter,
 	files *attach.Store, servers *servers.Servers, estate *estate.Service, erasures turn.Erasures,
 ) module {
-	aside := providers.Aside()
+	aside := providers.Aside(n.company)
 	service := rehearsal.New(rehearsal.Deps{
-		Company: n.company, Holds: n.holds,
+		Company: n.company, Holds: n.holds, Log: n.Log,
 		Seat: func(c company.Company, role company.Role) rehearsal.Seat {
 			return rehearsedSeat(c, role, aside, channels)
 		},

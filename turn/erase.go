@@ -26,8 +26,12 @@ type Erasures interface {
 const whyErased = "its customer was erased"
 
 func (w *Worker) erased(handle string, mail, chains []string) bool {
-	return w.Erasures != nil && (slices.ContainsFunc(chains, w.Erasures.HasChain) ||
-		slices.ContainsFunc(mail, func(id string) bool { return w.Erasures.HasMail(handle, id) }))
+	return w.Erasures != nil && Erased(w.Erasures, handle, mail, chains)
+}
+
+// Erased reports whether an erasure has named any of that mail of a seat, or any of those chains.
+func Erased(e Erasures, handle string, mail, chains []string) bool {
+	return slices.ContainsFunc(chains, e.HasChain) || slices.ContainsFunc(mail, func(id string) bool { return e.HasMail(handle, id) })
 }
 
 // splitErased divides triggers into those of erased customers and the rest.

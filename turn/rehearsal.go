@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"slices"
 	"sync"
 
 	"github.com/seat-tenure/tenure/events"
@@ -25,9 +26,10 @@ type Rehearsal struct {
 	// Fence returns an error once the rehearsal may do nothing more.
 	Fence func() error
 
-	// Given, if not nil, are the turn's rounds. Then the model is not asked and no tool is called: the rehearsal only
-	// builds what later turns read of this one.
-	Given []events.TurnStep
+	// Given, if not nil, are the turn's rounds. Then the model is not asked: the rehearsal only builds what later turns read
+	// of this one. Of their calls, only those of the tools in Repeated are made, and get new results.
+	Given    []events.TurnStep
+	Repeated []string
 }
 
 // Rehearsed is what a Rehearsal did.
@@ -53,7 +55,7 @@ func (r Rehearsal) Run(ctx context.Context, t *Turn) (done Rehearsed) {
 	w.Around = append(w.Around, r.Around)
 	a := &attempt{agent: Agent{Runner: r.Model}, turn: t, jobs: r.Jobs, log: w.Log}
 	if r.Given != nil {
-		a.agent.Runner = givenRounds{r.Model, r.Given}
+		a.agent.Runner = givenRounds{r.Model, r.Given, r.Repeated}
 	}
 	t.recording, t.files, t.flight = &recording{Recorder: recorder, kept: r.History}, r.Files, &flight{}
 	t.rehearsed, t.Rewords = true, true
@@ -74,16 +76,24 @@ func (f fenceOnly) Fence(string, uint64) error { return f() }
 // givenRounds is a Model whose answers and results are known.
 type givenRounds struct {
 	Model
-	rounds []events.TurnStep
+	rounds   []events.TurnStep
+	repeated []string
 }
 
 // Run implements Runner.
-func (g givenRounds) Run(ctx context.Context, req Request, _ Calls) (Reply, error) {
+func (g givenRounds) Run(ctx context.Context, req Request, calls Calls) (Reply, error) {
 	run := &modelRun{Model: g.Model, req: req}
 	if err := run.open(ctx); err != nil {
 		return Reply{}, err
 	}
-	last, err := run.replay(g.rounds)
+	rounds := slices.Clone(g.rounds)
+	for i, s := range rounds {
+		if s.Kind == events.StepCall && s.Outcome == string(events.CallMade) && slices.Contains(g.repeated, s.Tool) {
+			value, err := calls.Call(ctx, s.CallID, s.Tool, s.Input)
+			rounds[i] = callStep(s.At, s.CallID, s.Tool, s.Input, value, err)
+		}
+	}
+	last, err := run.replay(rounds)
 	if err != nil {
 		return Reply{}, err
 	}

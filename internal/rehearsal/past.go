@@ -101,7 +101,7 @@ func (b *rebuilder) kept(r record) error {
 }
 
 func (b *rebuilder) erased(r record) error {
-	if slices.ContainsFunc(r.Chains, b.Erasures.HasChain) || slices.ContainsFunc(r.EventIDs, func(id string) bool { return b.Erasures.HasMail(r.Handle, id) }) {
+	if turn.Erased(b.Erasures, r.Handle, r.EventIDs, r.Chains) {
 		return errErased
 	}
 	return nil
@@ -119,12 +119,15 @@ func (b *rebuilder) scene(ctx context.Context, r record, pauses int) (_ scene, s
 	if strings.HasPrefix(episode.ReplyTo, company.ViaSlack+":") {
 		b.doubts.note("the model does not get the Slack thread, which is not kept")
 	}
+	if b.seat.Role.MemoryScope != b.inForce.MemoryScope || b.seat.Role.SharesMemory != b.inForce.SharesMemory {
+		b.doubts.note("the draft divides the memory differently, and the turn keeps the scope that it had")
+	}
 	sc := scene{turn: t, memory: memory.NewScratch(b.seat.Role, b.seat.Place), documents: b.documents(r), files: b.file}
 	at := knowledge.When{Position: max(episode.Knew, 1)} // 0 would mean no position, and no row precedes a seat's first tenure
 	if !remembered {
 		at = knowledge.When{Time: r.Began.Add(-time.Nanosecond)}
 	}
-	complete, err := b.Memories.Rewind(ctx, sc.memory, t, at)
+	complete, err := b.rewind(ctx, sc.memory, t, at)
 	if err != nil {
 		return sc, nil, fmt.Errorf("read the seat's memory: %w", err)
 	}
@@ -149,6 +152,9 @@ func (b *rebuilder) history(ctx context.Context, r record, sc scene) (map[string
 	scope, episodes := sc.memory.Conversation(sc.turn)
 	kept, err := b.Records.Exchanges(ctx, r.Handle, scope, r.Conversation, []string{r.WorkKey})
 	maps.DeleteFunc(kept, func(_ string, x events.ExchangeKept) bool { return x.Began.After(r.Began) })
+	if b.seat.Model.History > b.inForce.Runner.Model.HistoryTokens() && !kept[r.WorkKey].Since.IsZero() {
+		b.doubts.note("the draft has a longer history, but the turns that had left the old one are purged")
+	}
 	for _, e := range episodes {
 		continued := sc.turn.Resume != nil && slices.Contains(e.EventIDs, sc.turn.Resume.Events[0].ID) // the model reads that in full
 		if _, has := kept[e.Work()]; !has && !continued && !e.Began.Before(kept[r.WorkKey].Since) {
@@ -247,6 +253,9 @@ func (b *rebuilder) resume(ctx context.Context, r record, sc scene, pauses int) 
 	if p.Err != nil || p.Reply.Messages == nil {
 		b.doubts.note(doubtContinued)
 		return nil
+	}
+	if recallsOther(earlier.given, p.Steps) {
+		b.doubts.note(doubtMemory)
 	}
 	resume := &turn.Resume{Events: t.Events, Messages: p.Reply.Messages}
 	if t.Resume != nil {

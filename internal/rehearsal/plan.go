@@ -1,6 +1,7 @@
 package rehearsal
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/projections"
@@ -134,9 +136,6 @@ func Estimate(turns []Chosen, draft, inForce company.Role) events.Usage {
 }
 
 // Parallel returns how many turns of a role are rehearsed at once. Customers keep half of its provider's concurrency.
-func Parallel(role company.Role) int {
-	if limit := role.Runner.Models()[0].Provider.Concurrency; limit > 0 {
-		return min(maxParallel, max(1, limit/2))
-	}
-	return maxParallel
+func Parallel(draft company.Role, inForce company.Company) int {
+	return min(maxParallel, cmp.Or(provider.LimitAside(draft.Runner.Models()[0].Provider, inForce), maxParallel))
 }

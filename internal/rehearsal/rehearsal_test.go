@@ -211,7 +211,7 @@ func TestTheLargestReportFitsTheBus(t *testing.T) {
 }
 
 func TestEstimateAndParallel(t *testing.T) {
-	_, live := shopRole(t)
+	c, live := shopRole(t)
 	turns := []rehearsal.Chosen{rehearsal.HavingUsed(events.Usage{Input: 1000, Cached: 900, Output: 100, MicroUSD: 7}), {At: time.Now(), Skipped: "erased"}}
 	const price = "price: {input: 2, cached: 1, output: 10}"
 	for want, change := range map[int64][]string{3000: nil, 6000: {"input: 2", "input: 5"}, 7: {price, ""}, 0: {price, "", "name: m", "name: other"}} {
@@ -220,7 +220,8 @@ func TestEstimateAndParallel(t *testing.T) {
 			t.Errorf("%q: %+v, want %d", change, got, want)
 		}
 	}
-	if n := rehearsal.Parallel(live); n != 4 {
+	_, unlimited := shopRole(t, ", concurrency: 9", "")
+	if n := rehearsal.Parallel(unlimited, c); n != 4 {
 		t.Errorf("%d of 9 requests at once", n)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/refusal"
@@ -201,10 +202,7 @@ func (r Report) shortened() Report {
 	return r
 }
 
-// The log stores JSON with these escapes, and turns read it without them. A pair of backslashes is matched first, so that
-// its second one begins no escape.
-var htmlEscapes = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
-
+// unescaped returns a value of the record as turns read it.
 func unescaped(value json.RawMessage) json.RawMessage {
-	return json.RawMessage(htmlEscapes.Replace(string(value)))
+	return json.RawMessage(plainjson.Unescape(string(value)))
 }

@@ -82,9 +82,13 @@ func (s Seat) play(ctx context.Context, sc scene) played {
 	if fence == nil {
 		fence = func() error { return nil }
 	}
+	var ofMemory []string // their recorded results may quote what was forgotten since
+	for _, t := range sc.memory.Tools() {
+		ofMemory = append(ofMemory, t.Name)
+	}
 	done := turn.Rehearsal{
 		Model: s.Model, Tools: stand.tools(sc.memory), Memory: sc.memory, Jobs: sc.jobs, History: sc.history,
-		Documents: sc.documents, Files: sc.files, Around: s.Brief, Fence: fence, Given: sc.given,
+		Documents: sc.documents, Files: sc.files, Around: s.Brief, Fence: fence, Given: sc.given, Repeated: ofMemory,
 	}.Run(ctx, sc.turn)
 	report := reportOf(done, stand.fate)
 	report.Message = messageOf(sc.turn.Events)

@@ -4,6 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"log/slog"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
@@ -38,13 +41,28 @@ type Deps struct {
 	Servers func(handle string) []tool.Tool // the tools of a seat's servers
 	BuiltIn func() []tool.Tool
 	Given   []tool.Tool // of a program that embeds the node; nothing says whether they write, so none is called
+
+	Log *slog.Logger
+
+	rewinding chan struct{} // is held during rewind
+}
+
+// rewind is Memories.Rewind for one turn at a time. A large memory takes most of a second, and customers need the other processors.
+func (d *Deps) rewind(ctx context.Context, into *memory.Scratch, t *turn.Turn, at knowledge.When) (complete bool, _ error) {
+	select {
+	case d.rewinding <- struct{}{}:
+		defer func() { <-d.rewinding }()
+	case <-ctx.Done():
+		return false, context.Cause(ctx)
+	}
+	return d.Memories.Rewind(ctx, into, t, at)
 }
 
 // A Request asks about a rehearsal, and may begin it. Nodes pass it to each other as JSON.
 type Request struct {
 	Key    string `json:"key"` // names the rehearsal, and all that Work says
 	Handle string `json:"handle"`
-	// Work is nil if the rehearsal has begun, so that a large draft is sent once.
+	// Work may be nil once the rehearsal has begun, so that frequent questions need not repeat a large draft.
 	Work *Work `json:"work,omitempty"`
 }
 
@@ -91,7 +109,10 @@ type held struct {
 }
 
 // New returns a service, which works while Run does.
-func New(d Deps) *Service { return &Service{deps: d, held: map[string]*held{}} }
+func New(d Deps) *Service {
+	d.rewinding = make(chan struct{}, 1)
+	return &Service{deps: d, held: map[string]*held{}}
+}
 
 // Run ends the rehearsals that nobody asks about, and all of them when ctx ends.
 func (s *Service) Run(ctx context.Context) error {
@@ -158,7 +179,7 @@ func (s *Service) begin(q Request) (Report, error) {
 		return Report{}, changingHands(q.Handle)
 	case s.held[q.Key] != nil:
 		return Report{State: Running}, nil
-	case len(s.held) >= maxHeld || s.runningFor(q.Handle) >= Parallel(role):
+	case len(s.held) >= maxHeld || s.runningFor(q.Handle) >= Parallel(role, inForce):
 		return Report{State: NotBegun}, nil
 	}
 	ctx, cancel := context.WithCancel(s.life)
@@ -166,18 +187,32 @@ func (s *Service) begin(q Request) (Report, error) {
 	s.held[q.Key] = h
 	s.running.Go(func() {
 		defer cancel()
-		seat := s.deps.Seat(c, role)
-		seat.Fence = func() error { return s.deps.Holds(q.Handle, epoch) }
-		live, _ := inForce.Role(q.Handle)
-		report := s.rehearse(ctx, seat, live, *q.Work)
+		fence := func() error { return s.deps.Holds(q.Handle, epoch) }
+		report := s.guarded(q.Handle, func() Report {
+			seat := s.deps.Seat(c, role)
+			seat.Fence = fence
+			live, _ := inForce.Role(q.Handle)
+			return s.rehearse(ctx, seat, live, *q.Work)
+		})
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		h.report = report.shortened()
-		if seat.Fence() != nil { // it may have seen half a memory; the next holder begins anew
+		if fence() != nil { // it may have seen half a memory; the next holder begins anew
 			h.report = Report{State: NotBegun}
 		}
 	})
 	return h.report, nil
+}
+
+// guarded keeps a defect that a draft or an old record brings out from ending the node.
+func (s *Service) guarded(handle string, rehearse func() Report) (report Report) {
+	defer func() {
+		if p := recover(); p != nil {
+			s.deps.Log.Error("rehearsal_panicked", "seat", handle, "err", fmt.Sprint(p), "stack", string(debug.Stack()), "do", "report this defect")
+			report = Report{State: Failed, Why: "internal error; the log of the seat's holder has it under rehearsal_panicked"}
+		}
+	}()
+	return rehearse()
 }
 
 // runningFor counts the rehearsals of a seat that have not ended. The caller holds mu.
@@ -241,7 +276,7 @@ func finder(tools []tool.Tool) func(name string) (tool.Tool, bool) {
 func (d *Deps) answer(ctx context.Context, seat Seat, w Work) (Report, error) {
 	c, now := seat.Converse(Customer{}), time.Now()
 	first := &turn.Turn{Request: turn.Request{Seat: seat.Role.Handle, Baggage: c.from.Baggage}}
-	if _, err := d.Memories.Rewind(ctx, c.memory, first, knowledge.When{Time: now}); err != nil {
+	if _, err := d.rewind(ctx, c.memory, first, knowledge.When{Time: now}); err != nil {
 		return Report{}, err
 	}
 	for _, x := range w.Earlier {

@@ -300,7 +300,7 @@ func (a *Attempt) End(ctx context.Context) events.Usage {
 		return events.Usage{}
 	}
 	defer a.release()
-	defer a.leaveSpare()
+	defer a.endSpareStep()
 	if a.leave(); a.last().Number == 0 {
 		return events.Usage{}
 	}

@@ -18,11 +18,14 @@ import (
 type spare struct {
 	admitting chan struct{} // is held by the one step that checks for room
 
-	mu       sync.Mutex  // guards what follows
-	attempts int         // that have not ended
-	flying   int         // steps whose charge is not queued yet
-	step     budget.Cost // the most that one has cost since attempts was 0; zero if that is not known
+	mu      sync.Mutex  // guards what follows
+	flying  int         // steps whose charge is not queued yet
+	step    budget.Cost // the most that a recent one has cost; zero if that is not known
+	lastEnd time.Time   // of a step
 }
+
+// spareMemory is how long the cost of a step is remembered after the last one. A later rehearsal may have another model.
+const spareMemory = 10 * time.Minute
 
 // spareShare is an attempt's part in spare, whose mu guards it.
 type spareShare struct {
@@ -37,7 +40,9 @@ func (m *Meter) Rehearsal(seat string, price *budget.Price) *Attempt {
 	a.share, a.spare, a.tally.Price = share{}, &spareShare{}, cmp.Or(price, a.tally.Price)
 	m.spare.mu.Lock()
 	defer m.spare.mu.Unlock()
-	m.spare.attempts++
+	if time.Since(m.spare.lastEnd) > spareMemory {
+		m.spare.step = budget.Cost{}
+	}
 	return a
 }
 
@@ -117,21 +122,7 @@ func (a *Attempt) endSpareStep() {
 		s.step[unit] = max(s.step[unit], cost)
 	}
 	if a.spare.flying {
-		s.flying--
+		s.flying, s.lastEnd = s.flying-1, time.Now()
 	}
 	*a.spare = spareShare{before: spent}
-}
-
-func (a *Attempt) leaveSpare() {
-	if a.spare == nil {
-		return
-	}
-	a.endSpareStep()
-	s := &a.m.spare
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.attempts--
-	if s.attempts == 0 {
-		s.step = budget.Cost{}
-	}
 }

@@ -128,7 +128,5 @@ func compact(value []byte) string {
 	if json.Compact(&b, value) != nil {
 		return quote(string(value))
 	}
-	return htmlEscapes.Replace(b.String())
+	return plainjson.Unescape(b.String())
 }
-
-var htmlEscapes = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")

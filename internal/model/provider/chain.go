@@ -37,9 +37,13 @@ type link struct {
 	open            func(context.Context) (chat *openai.Chat, secrets []string, err error)
 	breaker         *breaker // nil: the model is always asked
 	large           *largeLimit
-	slots           *slots // nil: requests are not counted
-	limit           int    // of the slots
-	guest           bool   // the slots keep the limit that they have
+	limits          []limit // none: requests are not counted
+}
+
+// A limit is slots, and how many of them there are; 0 for any number.
+type limit struct {
+	slots *slots
+	n     int
 }
 
 func (l link) String() string { return strings.TrimPrefix(l.provider+"/"+l.model, "/") }
@@ -218,7 +222,7 @@ var ErrBusy = errors.New("still busy")
 // acquire waits for one of the provider's slots, for at most half of the time that ctx has left. Then the provider counts
 // as at its limit, so that a queue on this node does not use up the mail's attempts.
 func (l link) acquire(ctx context.Context) (release func(), err error) {
-	if l.slots == nil {
+	if len(l.limits) == 0 {
 		return func() {}, nil
 	}
 	patience := maxQuiet
@@ -227,17 +231,23 @@ func (l link) acquire(ctx context.Context) (release func(), err error) {
 	}
 	waiting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	limit := l.limit
-	if l.guest {
-		limit = sameLimit
+	for i, limit := range l.limits {
+		if limit.slots.acquire(waiting, limit.n) {
+			continue
+		}
+		releaseAll(l.limits[:i])
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+		return nil, &openai.LaterError{Limited: true, Err: fmt.Errorf("provider %s is %w with the %d requests that its concurrency allows this node", l.provider, ErrBusy, limit.n)}
 	}
-	switch {
-	case l.slots.acquire(waiting, limit):
-		return l.slots.release, nil
-	case ctx.Err() != nil:
-		return nil, context.Cause(ctx)
+	return func() { releaseAll(l.limits) }, nil
+}
+
+func releaseAll(held []limit) {
+	for _, limit := range held {
+		limit.slots.release()
 	}
-	return nil, &openai.LaterError{Limited: true, Err: fmt.Errorf("provider %s is %w with the %d requests that its concurrency allows this node", l.provider, ErrBusy, l.limit)}
 }
 
 // unavailable sums up why no model of a chain answers. Models that refuse the key have no say in how long to wait.

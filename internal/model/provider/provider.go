@@ -28,17 +28,37 @@ type Pool struct {
 
 	Transport http.RoundTripper // nil: the network
 
-	live *Pool // see Aside
+	live    *Pool // see Aside
+	inForce func() company.Company
 
 	slots    sync.Map // *slots by the provider's name
 	breakers sync.Map // *breaker by breakerKey
 	large    sync.Map // *largeLimit by breakerKey
 }
 
-// Aside returns a pool for requests that must not disturb those of p. It has breakers of its own. It waits for the slots
-// of p, and leaves their number alone, since its providers may come from a draft.
-func (p *Pool) Aside() *Pool {
-	return &Pool{Chat: p.Chat, Secret: p.Secret, Getenv: p.Getenv, Transport: p.Transport, live: p}
+// Aside returns a pool for requests that must not disturb those of p, and whose models may come from a draft. It has breakers
+// of its own. Its requests wait for the slots of p, as the company in force has them, and hold at most half of them.
+func (p *Pool) Aside(inForce func() company.Company) *Pool {
+	return &Pool{Chat: p.Chat, Secret: p.Secret, Getenv: p.Getenv, Transport: p.Transport, live: p, inForce: inForce}
+}
+
+// LimitAside returns how many requests a pool of Aside makes at once to a provider of a draft; 0 for any number.
+func LimitAside(draft company.Provider, inForce company.Company) int {
+	limit := draft.Concurrency
+	if live := inForce.Providers[draft.Name].Concurrency; live > 0 && (limit == 0 || live < limit) {
+		limit = live
+	}
+	return min(limit, max(1, limit/2))
+}
+
+// limitsOf returns the slots that a request to a provider needs, in the order in which it takes them.
+func (p *Pool) limitsOf(to company.Provider) []limit {
+	own := loadOrNew[slots](&p.slots, to.Name)
+	if p.live == nil {
+		return []limit{{own, to.Concurrency}}
+	}
+	c := p.inForce()
+	return []limit{{own, LimitAside(to, c)}, {loadOrNew[slots](&p.live.slots, to.Name), c.Providers[to.Name].Concurrency}}
 }
 
 // breakerKey tells models apart, since most limits are those of one model. A revision that corrects an address or a key
@@ -63,8 +83,7 @@ func (p *Pool) Chain(models []company.ModelChoice) *Chain {
 			l.breaker = loadOrNew[breaker](&p.breakers, key)
 		}
 		if l.provider != "" {
-			l.slots, l.limit = loadOrNew[slots](&cmp.Or(p.live, p).slots, l.provider), m.Provider.Concurrency
-			l.guest = p.live != nil
+			l.limits = p.limitsOf(m.Provider)
 		}
 		c.links = append(c.links, l)
 	}

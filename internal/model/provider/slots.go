@@ -15,15 +15,11 @@ type slots struct {
 	waiting list.List // of chan struct{}, which is closed when it has a slot
 }
 
-const sameLimit = -1
-
-// acquire takes a slot, and reports false if ctx ends first. limit replaces the earlier one, unless it is sameLimit.
+// acquire takes a slot, and reports false if ctx ends first. limit replaces the earlier one.
 func (s *slots) acquire(ctx context.Context, limit int) bool {
 	granted := make(chan struct{})
 	s.mu.Lock()
-	if limit != sameLimit {
-		s.limit = limit
-	}
+	s.limit = limit
 	place := s.waiting.PushBack(granted)
 	s.grant()
 	s.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"strings"
 )
 
 // NewEncoder returns an encoder that writes to w.
@@ -29,3 +30,9 @@ func Marshal(v any) ([]byte, error) {
 	line, err := Line(v)
 	return bytes.TrimSuffix(line, []byte("\n")), err
 }
+
+// A pair of backslashes is matched first, so that its second one begins no escape.
+var htmlEscapes = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
+
+// Unescape returns JSON without the escapes for HTML that package json writes.
+func Unescape(text string) string { return htmlEscapes.Replace(text) }
