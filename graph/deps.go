@@ -87,6 +87,8 @@ type Deps struct {
 	// NextErasure reads the first event of any erasure from that position of FLEET on, or returns events.ErrNotFound.
 	// It is nil in a replay, whose file is masked already.
 	NextErasure func(ctx context.Context, from uint64) (events.Message, error)
+	// NewestCompany reads the company's newest revision from the event log. It is nil if no node runs.
+	NewestCompany func(context.Context) (r events.Recorded, found bool, err error)
 	// LogServers is nil if no node runs.
 	LogServers logServers
 	// ReadOnly says why nothing can be changed here; "" if tokens decide.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/99designs/gqlgen/graphql"
 
@@ -16,14 +15,9 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/model/promptpatch"
 	"github.com/seat-tenure/tenure/internal/support/identity"
-	"github.com/seat-tenure/tenure/projections"
 )
 
-const (
-	maxPromptTries = 4                     // of applyPrompt, while other revisions come in between
-	catchUpTimeout = 5 * time.Second       // for this node's view to have what the event log has
-	catchUpPause   = 20 * time.Millisecond // between two looks at the view
-)
+const maxPromptTries = 4 // of applyPrompt, while other revisions come in between
 
 func promptCosts(c *generated.ComplexityRoot) {
 	c.Query.EditablePrompts = func(child int) int { return child + costMail }
@@ -123,7 +117,7 @@ func (m mutationResolver) editNewest(ctx context.Context, edit promptEdit) (*mod
 	if err != nil {
 		return nil, err
 	}
-	c, err := company.ParseApplied("", []byte(document))
+	c, err := company.ParseApplied("", document)
 	if err != nil { // its problems would quote the document
 		return nil, model.Unavailablef("this node cannot read revision %d of the company; ask another node", revision)
 	}
@@ -139,7 +133,7 @@ func (m mutationResolver) editNewest(ctx context.Context, edit promptEdit) (*mod
 			More: map[string]any{"refusal": refusedStale, "revision": revision},
 		}
 	}
-	patched, err := promptpatch.Patch([]byte(document), edit.handle, edit.prompt)
+	patched, err := promptpatch.Patch(document, edit.handle, edit.prompt)
 	if problems, refused := errors.AsType[company.Problems](err); refused {
 		return applyResult(Applied{Problems: problems}), nil
 	}
@@ -166,41 +160,19 @@ func promptResult(ctx context.Context, done Applied, document []byte) *model.App
 	return out
 }
 
-// newestCompany returns the newest revision that the event log had when it was called, or a later one.
-func (r *resolver) newestCompany(ctx context.Context) (revision uint64, document string, err error) {
-	bounds, err := r.deps.Events.Bounds(ctx, events.StreamFleet)
+// newestCompany reads the event log, since this node's view may lack an edit that another node has just applied.
+func (r *resolver) newestCompany(ctx context.Context) (revision uint64, document []byte, _ error) {
+	if r.deps.NewestCompany == nil {
+		return 0, nil, model.Unavailablef("no node runs here, so the company cannot be changed")
+	}
+	record, found, err := r.deps.NewestCompany(ctx)
 	if err != nil {
-		return 0, "", err
+		return 0, nil, err
 	}
-	if err := r.catchUp(ctx, bounds.Last); err != nil {
-		return 0, "", err
+	newest, applied := record.Event.(events.CompanyApplied)
+	if !found || !applied {
+		return 0, nil, model.Unavailablef("there is no company yet; apply one first")
 	}
-	var newest projections.Company
-	var found bool
-	err = r.deps.Views.View(ctx, func(reader projections.Reader) (err error) {
-		newest, found, err = reader.Company()
-		return err
-	})
-	if err != nil {
-		return 0, "", err
-	}
-	if !found {
-		return 0, "", model.Unavailablef("there is no company yet; apply one first")
-	}
-	document, err = r.documents.read(ctx, r.deps.Company, revisionOf(newest))
+	document, err = company.Unpack(newest.Document)
 	return newest.Revision, document, err
-}
-
-// catchUp waits until this node's view has FLEET up to that position.
-func (r *resolver) catchUp(ctx context.Context, position uint64) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, catchUpTimeout, model.Unavailablef("this node is behind the event log; try again, or ask another node"))
-	defer cancel()
-	for r.deps.Views.Copy(events.StreamFleet).Position < position {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(catchUpPause):
-		}
-	}
-	return nil
 }

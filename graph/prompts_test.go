@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/company"
@@ -23,13 +22,11 @@ roles:
   - {handle: bob, kind: human}
 `
 
-// revisions is a world whose company can be revised. Its node keeps working by the first revision.
+// revisions is the event log of a company that can be revised. The node keeps working by the first revision.
 type revisions struct {
 	*world
-	companyOf
 
-	t         *testing.T
-	documents []string // by revision, from 1; each is also at that position of FLEET
+	documents []string // by revision, from 1
 	between   []string // each is applied just before one of the API's applies
 	problems  company.Problems
 	actor     string
@@ -37,25 +34,22 @@ type revisions struct {
 
 func withRevisions(t *testing.T, role string) (*revisions, graph.Deps) {
 	w := newWorld()
-	r := &revisions{world: w, companyOf: companyOf{w}, t: t}
-	r.revise(editedCompany)
+	r := &revisions{world: w, documents: []string{editedCompany}}
 	c, err := company.Parse("", []byte(editedCompany))
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.company = &c
 	deps := w.deps(t)
-	deps.Company, deps.Operator, deps.Tokens = r, r, tokens(t, "ann:"+annsToken+" "+role)
+	deps.NewestCompany, deps.Operator, deps.Tokens = r.newest, r, tokens(t, "ann:"+annsToken+" "+role)
 	return r, deps
 }
 
-func (r *revisions) revise(document string) {
-	r.documents = append(r.documents, document)
-	r.add(r.t, events.StreamFleet, companyWith(uint64(len(r.documents))))
-}
+func (r *revisions) revise(document string) { r.documents = append(r.documents, document) }
 
-func (r *revisions) Document(_ context.Context, position uint64) (string, error) {
-	return r.documents[position-1], nil
+func (r *revisions) newest(context.Context) (events.Recorded, bool, error) {
+	packed, _, err := company.Pack([]byte(r.documents[len(r.documents)-1]), company.MaxDocument)
+	return events.Recorded{Event: events.CompanyApplied{Revision: uint64(len(r.documents)), Document: packed}}, true, err
 }
 
 func (r *revisions) Apply(_ context.Context, by graph.Act, document string, expected *uint64, dry bool) (graph.Applied, error) {
@@ -145,14 +139,4 @@ func TestOnlyAdminsReadOfTheRestOfTheDocument(t *testing.T) {
 			t.Errorf("%s: got %s, want a problem, and shown to be %v", role, got, shown)
 		}
 	}
-}
-
-func TestALaggingNodeEditsNoPrompt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r, deps := withRevisions(t, "decide")
-		r.streams[events.StreamFleet] = []events.Message{{Seq: 2}}
-		if got := applyPrompt(deps, editSupport); !strings.Contains(got, "behind the event log") {
-			t.Errorf("got %s, want the node to say that it is behind", got)
-		}
-	})
 }

@@ -53,6 +53,7 @@ roles:
 		eve.query(a, list, 200, `"editablePrompts":[]`)
 		eve.query(a, edit("first", "hers"), 200, "FORBIDDEN")
 
+		f.Advance(time.Minute) // FLEET now ends with renewals, which no view reads
 		ada.query(a, edit("first", "second"), 200, `{"revision":2,"unchanged":false,"changed":["support"]}`)
 		ada.query(b, edit("second", "third\nline"), 200, `"revision":3`)
 		ada.query(a, edit("second", "third\nline"), 200, `{"revision":3,"unchanged":true`)
