@@ -11,6 +11,9 @@ export interface Settings extends Words {
   escalates?: boolean
 }
 
+/** A Mark is what the visitor thinks of a reply. The empty one takes a mark back. */
+export type Mark = 'good' | 'bad' | ''
+
 export interface Entry {
   id: string
   from: 'visitor' | 'agent' | 'notice'
@@ -19,6 +22,8 @@ export interface Entry {
   to?: string
   by?: string // the person who wrote it in the agent's place
   notice?: string
+  markable?: boolean
+  mark?: Mark
   at: string
 }
 
@@ -57,6 +62,10 @@ export async function post(base: string, token: string, id: string, text: string
 
 export async function askForPerson(base: string, token: string, id: string): Promise<void> {
   await request(`${base}/person`, token, { method: 'POST', headers: { 'Idempotency-Key': id } })
+}
+
+export async function feedback(base: string, token: string, id: string, mark: Mark): Promise<void> {
+  await request(`${base}/feedback`, token, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ id, mark }) })
 }
 
 /** openStream uses POST, because some tunnels hold back the answer to a GET until it ends. */

@@ -1,5 +1,5 @@
 // One visitor's conversation: what was said, what is yet to be sent, and the connection.
-import { askForPerson, backoff, type ChatEvent, type Entry, listen, post, Refusal, request, type State } from './api'
+import { askForPerson, backoff, type ChatEvent, type Entry, feedback, listen, type Mark, post, Refusal, request, type State } from './api'
 import { load, save, type Saved } from './saved'
 import { t } from './words'
 
@@ -47,6 +47,7 @@ export class Conversation {
   private stream: AbortController | undefined
   private wanted = false
   private flushing = false
+  private readonly marking = new Map<Entry, Mark>() // chosen, and not yet stored
 
   constructor(private readonly base: string, readonly user?: User) {
     this.key = `tenure-chat ${base} ${user ? subject(user.token) : ''}`
@@ -123,6 +124,30 @@ export class Conversation {
         else await backoff(failures)
       }
     }
+    this.changed()
+  }
+
+  markOf(reply: Entry): Mark {
+    return this.marking.get(reply) ?? reply.mark ?? ''
+  }
+
+  /** mark shows the choice at once, and undoes it if it is not stored. One request runs for a reply, so the last choice wins. */
+  async mark(reply: Entry, mark: Mark): Promise<void> {
+    const running = this.marking.has(reply)
+    this.marking.set(reply, mark)
+    this.problem = ''
+    this.changed()
+    if (running) return
+    try {
+      do {
+        const chosen = this.markOf(reply)
+        await this.authorized((token) => feedback(this.base, token, reply.id, chosen))
+        reply.mark = chosen
+      } while (this.markOf(reply) !== reply.mark)
+    } catch {
+      this.problem = t('not_marked')
+    }
+    this.marking.delete(reply)
     this.changed()
   }
 
@@ -236,9 +261,13 @@ export class Conversation {
     }
   }
 
-  /** add takes an entry once, although each connection begins with the whole transcript. */
+  /** add takes an entry once, although each connection begins with the whole transcript. Only its mark can have changed. */
   private add(entry: Entry): void {
-    if (this.entries.some((e) => e.id === entry.id && e.from === entry.from)) return
+    const known = this.entries.find((e) => e.id === entry.id && e.from === entry.from)
+    if (known) {
+      Object.assign(known, { markable: entry.markable, mark: entry.mark })
+      return
+    }
     if (entry.from !== 'visitor') {
       Object.assign(this, { draft: '', state: 'idle' })
       if (this.asked === 'sent') this.asked = undefined

@@ -1,7 +1,7 @@
 // Shows a conversation.
-import type { Entry, State } from './api'
+import type { Entry, Mark, State } from './api'
 import type { Conversation, Outgoing } from './conversation'
-import { h, icon, say } from './dom'
+import { button, h, icon, say } from './dom'
 import { markdown, plain } from './markdown'
 import { type Key, label, locale, t } from './words'
 
@@ -13,6 +13,7 @@ const states: Partial<Record<State, Key>> = {
   failed: 'failed',
 }
 const speakers = { visitor: 'label_visitor', agent: 'label_agent', notice: 'label_notice' } as const
+const marks = [['good', 'mark_good'], ['bad', 'mark_bad']] as const
 const pause = 30 * 60_000 // after which a message shows its time
 
 export function size(bytes: number): string {
@@ -39,6 +40,14 @@ function time(at: string): HTMLElement {
   const date = new Date(at)
   const today = date.toDateString() === new Date().toDateString()
   return h('time', { datetime: at }, date.toLocaleString(locale(), { timeStyle: 'short', dateStyle: today ? undefined : 'medium' }))
+}
+
+/** showMarks keeps two buttons under a reply that may be marked. A press on the chosen one takes the mark back. */
+function showMarks(element: HTMLElement, reply: Entry, c: Conversation): void {
+  if (!reply.markable) return element.querySelector('.marks')?.remove()
+  const press = (mark: Mark): void => void c.mark(reply, c.markOf(reply) === mark ? '' : mark)
+  const row = element.querySelector('.marks') ?? element.appendChild(h('div', { class: 'marks' }, ...marks.map(([mark, name]) => button(`plain ${mark}`, t(name), 'thumb', () => press(mark)))))
+  marks.forEach(([mark], i) => row.children[i]?.setAttribute('aria-pressed', String(c.markOf(reply) === mark)))
 }
 
 /** arrange makes nodes the children of parent. It leaves those in place that are, or a screen reader would read them again. */
@@ -78,10 +87,12 @@ export class Transcript {
 
   show(c: Conversation): void {
     this.log.setAttribute('aria-busy', String(!c.ready && c.entries.length > 0))
-    arrange(this.log, c.entries.map((e, i) => this.once(e, () => {
+    arrange(this.log, c.entries.map((e, i) => {
       const before = c.entries[i - 1]
-      return h('div', { class: 'entry' }, (!before || Date.parse(e.at) - Date.parse(before.at) > pause) && time(e.at), bubble(e))
-    })))
+      const element = this.once(e, () => h('div', { class: 'entry' }, (!before || Date.parse(e.at) - Date.parse(before.at) > pause) && time(e.at), bubble(e)))
+      showMarks(element, e, c)
+      return element
+    }))
     arrange(this.pending, c.outgoing.map((m) => this.outgoing(m)))
     this.draft.hidden = c.draft === ''
     if (this.shownDraft !== c.draft) this.draft.replaceChildren(...markdown(this.shownDraft = c.draft))
