@@ -7,7 +7,8 @@ import { param } from './filters'
 import { List, Unseen } from './list'
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
-import { may } from './rights'
+import { RehearsalChat } from './rehearsal-chat'
+import { editable, may } from './rights'
 import type { Conversation, ParkedMail, WaitingMail } from './schema'
 import { newId, useSend } from './send'
 import { inOrder, isOpen, OpenMail, ParkedNote, type Timed, TurnPager, TurnView, useTurns } from './turn'
@@ -21,7 +22,23 @@ const inbox = gql`query($handle: ID!) {
   parkedMail(handle: $handle, first: 20) { edges { node { position handle conversation at reason } } }
 }`
 
+/** Chat has its mode in the address, so that a reload never turns a rehearsal into the live chat. The modes share no text field. */
 export function Chat({ handle }: { handle: string }): JSX.Element {
+  const rehearsing = param('mode') === 'rehearsal'
+  return (
+    <>
+      {(rehearsing || editable.value.includes(handle)) && (
+        <nav class="modes" aria-label="Mode of the chat">
+          <a href={link('seat', { handle, part: 'chat' })} aria-current={rehearsing ? undefined : 'true'}>Live, with real tools</a>
+          <a href={link('seat', { handle, part: 'chat', mode: 'rehearsal' })} aria-current={rehearsing ? 'true' : undefined}>Rehearsal</a>
+        </nav>
+      )}
+      {rehearsing ? <RehearsalChat handle={handle} /> : <LiveChat handle={handle} />}
+    </>
+  )
+}
+
+function LiveChat({ handle }: { handle: string }): JSX.Element {
   const conversation = param('conversation')
   return (
     <div class="chat">

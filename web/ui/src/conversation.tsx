@@ -10,6 +10,7 @@ import { Avatar, channels, isSender, nameOf, stateOf, titleOf } from './customer
 import type { Erasable } from './erase'
 import { Spoken } from './exchange'
 import { param } from './filters'
+import { FlagView, OtherFlags, ReplyFlags } from './flags'
 import { ended } from './fleet'
 import { JobById } from './job'
 import { More, Unseen } from './list'
@@ -20,11 +21,11 @@ import { may, wholeCompany } from './rights'
 import type { ConversationMessage, ConversationStatus, Message, Seat, Turn } from './schema'
 import { Steps } from './steps'
 import { StepIn } from './taking'
-import { distinct, inOrder, jobOf, MessageView, personReplied, progressOf, type Timed, timeOf, TurnPager, TurnView } from './turn'
+import { distinct, inOrder, jobOf, MessageView, personReplied, progressOf, questionOf, type Timed, timeOf, TurnPager, TurnView } from './turn'
 import { count } from './words'
 
 const message = `id type from fromName at data attachments { name type bytes leftOut path }`
-const basics = `handle conversation eventId customer customerName channel state delivery at question mayReply taking { job person escalated reason waitingSince returnsAt }`
+const basics = `handle conversation eventId customer customerName channel state delivery at question mayReply flags { eventId kind note by at } taking { job person escalated reason waitingSince returnsAt }`
 const status = gql`query($handle: ID!, $conversation: String, $eventId: ID) {
   conversation(handle: $handle, conversation: $conversation, eventId: $eventId) {
     ${basics} lastTurn job openKnown unanswered { ${message} state why parked }
@@ -111,11 +112,12 @@ function Hers(props: Props): JSX.Element {
   const { got, why } = useAnswer<Answered>(statusOfHers, props.which, 1500)
   const { messages, why: unread } = useExchange(props.which, got?.conversation)
   const reason = got?.conversation?.taking?.reason
+  const flagsOf = (m: ConversationMessage): ComponentChildren => m.author === 'AGENT' && got?.conversation?.flags?.filter((f) => f.eventId === m.eventId).map((f) => <FlagView flag={f} />)
   return (
     <Frame {...props} c={got?.conversation} why={why ?? unread} none="This conversation is not with you. It may have gone back to the agent.">
       <div class="scroller" role="log" aria-label="Messages" tabIndex={0}>
         <div>
-          <ol class="turns">{messages?.map((m) => <Spoken key={m.id} message={m} handle={props.which.handle} />)}</ol>
+          <ol class="turns">{messages?.map((m) => <Spoken key={m.id} message={m} handle={props.which.handle}>{flagsOf(m)}</Spoken>)}</ol>
           {reason && <p class="reason verbatim"><b>Why it is with you:</b> <bdi>{reason}</bdi></p>}
         </div>
       </div>
@@ -199,6 +201,15 @@ function sentBy(t: Turn, { c, messages }: LogProps): ConversationMessage | undef
   return sent?.delivery !== 'NOT_SENT' || ['web', 'email', 'slack'].includes(c.channel) ? sent : undefined
 }
 
+/** flagsAt returns what goes under a turn's reply. While the flags are not known it offers nothing, since a note could replace one unseen. */
+function flagsAt(t: Turn, { c, messages }: LogProps): ComponentChildren {
+  const { eventIds, reply, replyBytes } = t.completion
+  const flags = c.flags?.filter((f) => eventIds.includes(f.eventId))
+  const sent = messages.find((m) => m.author === 'AGENT' && eventIds.includes(m.eventId!))
+  const replied = !jobOf(t) && !questionOf(t) && (reply !== null || (replyBytes ?? 0) > 'null'.length)
+  return flags && (replied || flags.length > 0) && <ReplyFlags handle={c.handle} eventId={sent?.eventId ?? eventIds[0]} flags={flags} />
+}
+
 function Log(props: LogProps): JSX.Element {
   const { c, turns, earlier } = props
   const beside = besideTurns(props)
@@ -215,10 +226,11 @@ function Log(props: LogProps): JSX.Element {
     <div ref={log} class="scroller" role="log" aria-label="Messages" tabIndex={0}>
       <div>
         <Ids c={c} />
+        <OtherFlags flags={c.flags?.filter((f) => !turns.some((t) => t.completion.eventIds.includes(f.eventId))) ?? []} />
         <TurnPager earlier={earlier} />
         <ol class="turns">
           {inOrder([
-            ...turns.filter((t) => !repeats(t)).map((t): Timed => [timeOf(t), <TurnView key={`${t.completion.at} ${t.completion.eventIds[0]}`} turn={t} withCustomer={withCustomer} sent={sentBy(t, props)} />]),
+            ...turns.filter((t) => !repeats(t)).map((t): Timed => [timeOf(t), <TurnView key={`${t.completion.at} ${t.completion.eventIds[0]}`} turn={t} withCustomer={withCustomer} sent={sentBy(t, props)} flags={flagsAt(t, props)} />]),
             ...beside.map((m): Timed => [m.at, <Spoken key={`said ${m.id}`} message={m} handle={handle} />]),
             ...open.filter((m) => m.parked).map((m): Timed => [m.at, item(m)]),
           ])}
@@ -229,6 +241,7 @@ function Log(props: LogProps): JSX.Element {
         </ol>
         {waiting.length > maxUnanswered && <p class="soft">{count(waiting.length - maxUnanswered, 'more message')} queued.</p>}
         {latest && c.state === 'QUEUED' && !ended.value && <BudgetWait handle={handle} />}
+        {!c.flags && !ended.value && <p class="meta">Whether its replies are flagged is not known just now.</p>}
         {!c.openKnown && !ended.value && <p class="warn">More may wait in <a class="link" href={link('seat', { handle, part: 'mail' })}>the seat’s inbox</a>, which is too long to search.</p>}
       </div>
     </div>

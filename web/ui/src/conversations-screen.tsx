@@ -8,24 +8,30 @@ import { Conversation } from './conversation'
 import { Avatar, channels, stateOf, states, titleOf } from './customer'
 import { type Erasable, EraseDialog } from './erase'
 import { Filter, param } from './filters'
+import { FlagBadge } from './flags'
 import { caller, ended, seats } from './fleet'
 import { Unseen } from './list'
 import { nodesOf, type Page } from './pages'
 import { link, note } from './place'
 import { may } from './rights'
-import type { ConversationState, ConversationStatus, ConversationStatusConnection, Seat } from './schema'
+import type { ConversationState, ConversationStatus, ConversationStatusConnection, FlagKind, Seat } from './schema'
 import { clock, excerpt, span } from './words'
 
+const found = `
+  edges { node { handle conversation eventId customer customerName channel state delivery at summary question taking { person waitingSince } flags { kind } } }
+  pageInfo { hasNextPage endCursor }
+  working waiting queued openKnown`
 const listing = gql`query($handle: ID, $state: ConversationState, $channel: String, $search: String, $after: String) {
-  findConversations(handle: $handle, state: $state, channel: $channel, search: $search, after: $after) {
-    edges { node { handle conversation eventId customer customerName channel state delivery at summary question taking { person waitingSince } } }
-    pageInfo { hasNextPage endCursor }
-    working waiting queued openKnown
-  }
+  findConversations(handle: $handle, state: $state, channel: $channel, search: $search, after: $after) { ${found} }
+}`
+const listingFlagged = gql`query($kinds: [FlagKind!]!, $handle: ID, $state: ConversationState, $channel: String, $search: String, $after: String) {
+  findConversations: flaggedConversations(kinds: $kinds, handle: $handle, state: $state, channel: $channel, search: $search, after: $after) { ${found} }
 }`
 const troubles = gql`query($prefix: String) { seats(filter: {handlePrefix: $prefix}, first: 200) { edges { node { handle load { channelError } } } } }`
 
-const filters = ['seat', 'state', 'channel', 'search']
+const filters = ['seat', 'state', 'channel', 'search', 'flags']
+
+const flagFilters = new Map<string | null, FlagKind[]>([['flagged', ['BAD', 'NOTED']], ['good', ['GOOD']]])
 
 /** here returns the address of this screen with its filters, and with a conversation open. */
 function here(c?: ConversationStatus): string {
@@ -38,7 +44,7 @@ export function ConversationsScreen({ now }: { now: number }): JSX.Element {
   const [handle, conversation, eventId] = [param('handle'), param('conversation'), param('mail')]
   const which = handle && (conversation || eventId) ? { handle, conversation, eventId } : null
   const state = Object.keys(states).find((s) => s === param('state')?.toUpperCase()) as ConversationState | undefined
-  const filter = { handle: param('seat'), state, channel: param('channel'), search: param('search') }
+  const filter = { handle: param('seat'), state, channel: param('channel'), search: param('search'), kinds: may('READ') ? flagFilters.get(param('flags')) : undefined }
   const closeErase = (erased: boolean): void => {
     setErasing(null)
     if (erased) location.replace(link('conversations')) // the address names the customer
@@ -64,14 +70,14 @@ function ChannelErrors({ seat }: { seat: string | null }): ComponentChildren {
   )
 }
 
-interface ListingProps { filter: { handle: string | null; state?: ConversationState; channel: string | null; search: string | null }; now: number }
+interface ListingProps { filter: { handle: string | null; state?: ConversationState; channel: string | null; search: string | null; kinds?: FlagKind[] }; now: number }
 
 function Listing({ filter, now }: ListingProps): JSX.Element {
   const key = JSON.stringify(filter)
   const [paged, setPaged] = useState<{ key: string; cursors: (string | null)[] }>({ key, cursors: [null] })
   const cursors = paged.key === key ? paged.cursors : [null] // of this page and those before it
   const go = (to: (string | null)[]): void => setPaged({ key, cursors: to })
-  const { got, why } = useAnswer<{ findConversations: ConversationStatusConnection }>(listing, { ...filter, after: cursors.at(-1) }, ended.value ? 0 : 1500)
+  const { got, why } = useAnswer<{ findConversations: ConversationStatusConnection }>(filter.kinds ? listingFlagged : listing, { ...filter, after: cursors.at(-1) }, ended.value ? 0 : 1500)
   const page = got?.findConversations
   const [counts, setCounts] = useState(page) // kept while another page loads
   if (page && page !== counts) setCounts(page)
@@ -116,6 +122,7 @@ function Filters({ state, counts }: { state?: ConversationState; counts?: Conver
       <Search />
       <Menu name="channel" label="Channel" all="All channels" options={Object.entries(channels)} />
       {handles.length > maxOffered ? <Filter name="seat" label="Seat" /> : <Menu name="seat" label="Seat" all="All seats" options={handles.map((h) => [h, h])} />}
+      <Menu name="flags" label="Flags" all="Flagged or not" options={[['flagged', 'Flagged or marked bad'], ['good', 'Marked good']]} />
       <div class="states" role="group" aria-label="State">
         <button aria-pressed={!state} onClick={() => note('state', null)}>All</button>
         {(Object.keys(states) as ConversationState[]).map((s) => (
@@ -158,7 +165,7 @@ function Row({ c, now }: { c: ConversationStatus; now: number }): JSX.Element {
         <b class="ellipsis"><bdi>{name}</bdi></b>
         <time dateTime={c.at} title={clock(c.at)}>{span(now - Date.parse(c.at)).replace(/ h .*/, ' h')}</time>
         <span class="ellipsis said"><bdi>{c.question ?? excerpt(c.summary)}</bdi></span>
-        <span class="where"><span class="ellipsis">{channels[c.channel] ?? c.channel} · {c.handle}</span>{status !== states.DONE && <Badge status={status} />}</span>
+        <span class="where"><span class="ellipsis">{channels[c.channel] ?? c.channel} · {c.handle}</span><FlagBadge flags={c.flags} />{status !== states.DONE && <Badge status={status} />}</span>
       </a>
     </li>
   )

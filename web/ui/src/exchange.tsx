@@ -21,7 +21,7 @@ export const Undelivered = ({ message: m }: { message?: ConversationMessage }): 
 
 const looks: Record<MessageAuthor, string> = { CUSTOMER: 'in', OPERATOR: 'aside', COLLEAGUE: 'aside', AGENT: '', PERSON: 'person', NOTICE: 'notice' }
 
-export function Spoken({ message: m, handle }: { message: ConversationMessage; handle: string }): JSX.Element {
+export function Spoken({ message: m, handle, children }: { message: ConversationMessage; handle: string; children?: ComponentChildren }): JSX.Element {
   const name = m.author === 'NOTICE' ? 'Automatic notice' : m.author === 'AGENT' ? handle : nameOf(m.from, m.fromName) || 'Message'
   const status = looks[m.author] === 'aside' ? forAgentOnly : m.author === 'CUSTOMER' ? null : deliveryOf(m.delivery)
   return (
@@ -35,6 +35,7 @@ export function Spoken({ message: m, handle }: { message: ConversationMessage; h
         {m.author === 'AGENT' ? <Markdown text={m.text} /> : m.text && <p class="verbatim" dir="auto">{m.text}</p>}
         {m.attachments.length > 0 && <Attachments files={m.attachments} />}
         <Undelivered message={m} />
+        {children}
       </div>
     </li>
   )

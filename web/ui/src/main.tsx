@@ -15,6 +15,7 @@ import { MailScreen } from './mail-screen'
 import { Navigation, titles } from './menu'
 import { PagesScreen } from './pages-screen'
 import { place, type Screen } from './place'
+import { FollowEditable, PromptsScreen } from './prompt-editor'
 import { finishSignIn } from './provider'
 import { mayOpen } from './rights'
 import { SeatScreen } from './seat-screen'
@@ -29,7 +30,7 @@ setInterval(() => (now.value = Date.now()), 1000)
 
 const screens: Record<Screen, ComponentType<{ now: number }>> = {
   home: HomeScreen, conversations: ConversationsScreen, jobs: JobsScreen, tasks: TasksScreen, pages: PagesScreen, usage: UsageScreen, company: CompanyScreen,
-  fleet: FleetScreen, timeline: Timeline, mail: MailScreen, events: EventsScreen, seat: SeatScreen, thread: ThreadScreen,
+  fleet: FleetScreen, timeline: Timeline, mail: MailScreen, events: EventsScreen, seat: SeatScreen, thread: ThreadScreen, prompts: PromptsScreen,
 }
 
 // A replay opens on the fleet, which every export has.
@@ -56,6 +57,7 @@ function Page() {
         {asOf.value && (mayOpen(here) ? <Shown now={shown(now.value)} /> : <p class="sheet empty">{caller.value!.name} may only send mail, which needs no console.</p>)}
       </main>
       <Dialog />
+      {asOf.value && !ended.value && <FollowEditable />}
     </>
   )
 }

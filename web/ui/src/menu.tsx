@@ -8,10 +8,10 @@ import { mayOpen } from './rights'
 
 export const titles: Record<Screen, string> = {
   home: 'Home', conversations: 'Conversations', jobs: 'Approvals', tasks: 'Tasks', pages: 'Pages', usage: 'Usage', company: 'Company',
-  fleet: 'Fleet', timeline: 'Timeline', mail: 'Inboxes', events: 'Events', seat: 'Seat', thread: 'What it led to',
+  fleet: 'Fleet', timeline: 'Timeline', mail: 'Inboxes', events: 'Events', seat: 'Seat', thread: 'What it led to', prompts: 'Prompts',
 }
 
-const daily: Screen[] = ['home', 'conversations', 'jobs', 'tasks', 'pages']
+const daily: Screen[] = ['home', 'conversations', 'jobs', 'tasks', 'pages', 'prompts']
 
 const others: [Screen, hint: string][] = [
   ['usage', 'What the agents cost'],

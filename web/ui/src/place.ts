@@ -1,7 +1,7 @@
 // Where the page is: the screen and its filters, all of it in the address.
 import { signal } from '@preact/signals'
 
-const screens = ['home', 'conversations', 'jobs', 'tasks', 'pages', 'usage', 'thread', 'fleet', 'timeline', 'mail', 'events', 'company', 'seat'] as const
+const screens = ['home', 'conversations', 'jobs', 'tasks', 'pages', 'usage', 'thread', 'fleet', 'timeline', 'mail', 'events', 'company', 'seat', 'prompts'] as const
 export type Screen = (typeof screens)[number]
 
 function read() {

@@ -14,7 +14,8 @@ import { activityOf } from './load'
 import { Parked } from './mail-screen'
 import { Memory } from './memory'
 import { link, place } from './place'
-import { mayOpen, wholeCompany } from './rights'
+import { PromptEditor } from './prompt-editor'
+import { editable, mayOpen, wholeCompany } from './rights'
 import type { PlacementExplanation, Saga, Seat, WaitingMail } from './schema'
 import { Work } from './seat-work'
 import { clock, count, seconds, span, took } from './words'
@@ -35,7 +36,7 @@ const waiting = gql`query($handle: ID!, $after: String) {
 }`
 type Seen = { seat?: Seat | null; sagas: { edges: { node: Saga }[] } | null }
 
-const parts = { work: 'Work', chat: 'Chat', mail: 'Inbox', memory: 'Memory', calls: 'Calls', ownership: 'Ownership' }
+const parts = { work: 'Work', prompt: 'Prompt', chat: 'Chat', mail: 'Inbox', memory: 'Memory', calls: 'Calls', ownership: 'Ownership' }
 type Part = keyof typeof parts
 
 export function SeatScreen({ now }: { now: number }) {
@@ -48,10 +49,12 @@ export function SeatScreen({ now }: { now: number }) {
   if (seat === undefined) return <Unseen why="the node does not know how the seat is" />
   if (!seat) return <p class="calm">The log has never named a seat “{handle}”.</p>
   const chosen = (Object.keys(parts) as Part[]).find((id) => id === query.get('part')) ?? (query.has('conversation') ? 'chat' : 'work')
+  const offered = Object.entries(parts).filter(([id]) => id !== 'prompt' || editable.value.includes(handle))
   const on = { on: handle, args: { handle } }
   const pause: Act = seat.paused ? { ...on, name: 'Resume', mutation: 'resumeSeat' } : { ...on, name: 'Pause', mutation: 'pauseSeat', tick: { arg: 'stopTurn', label: 'End the turn that runs, too' } }
   const shown: Record<Part, JSX.Element> = {
     work: <Work key={handle} seat={seat} now={now} />,
+    prompt: <PromptEditor key={handle} handle={handle} />,
     chat: <Chat key={handle} handle={handle} />,
     mail: <Mail key={handle} handle={handle} />,
     memory: <Memory key={handle} handle={handle} />,
@@ -70,7 +73,7 @@ export function SeatScreen({ now }: { now: number }) {
       <Troubles seat={seat} />
       <LastError e={seat.lastError} now={now} />
       <nav class="parts" aria-label="About this seat">
-        {Object.entries(parts).map(([id, title]) => <a href={link('seat', { handle, part: id })} aria-current={id === chosen ? 'true' : undefined}>{title}</a>)}
+        {offered.map(([id, title]) => <a href={link('seat', { handle, part: id })} aria-current={id === chosen ? 'true' : undefined}>{title}</a>)}
       </nav>
       {shown[chosen]}
     </article>

@@ -8,7 +8,7 @@ import { LatestTurns, Panel } from './home-screen'
 import { JobList } from './job'
 import { DayChart, Figures, useForPeople } from './load'
 import { link } from './place'
-import { may, mayOpen } from './rights'
+import { editable, may, mayOpen } from './rights'
 import type { Seat } from './schema'
 
 const work = gql`query($handle: ID!) {
@@ -45,8 +45,9 @@ export function Work({ seat, now }: { seat: Seat; now: number }): JSX.Element {
 function Prompt({ handle }: { handle: string }): JSX.Element {
   const { got, why } = useAnswer<{ seat: Seat | null }>(prompt, { handle }, 10_000)
   const text = got?.seat?.prompt
+  const editor = editable.value.includes(handle) ? link('seat', { handle, part: 'prompt' }) : text && may('ADMIN') && mayOpen('company') && link('company')
   return (
-    <Panel title="Prompt" got={got} why={why} more={text && may('ADMIN') && mayOpen('company') && <a class="link" href={link('company')}>Change it</a>}>
+    <Panel title="Prompt" got={got} why={why} more={editor && <a class="link" href={editor}>Change it</a>}>
       {text ? <p class="card verbatim prompt" dir="auto" tabIndex={0}>{text}</p> : <p class="soft">The company gives it no prompt. A program brings its own.</p>}
     </Panel>
   )

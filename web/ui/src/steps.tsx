@@ -47,7 +47,7 @@ const duration = (ms: number): string => (ms < 1000 ? `${Math.round(ms)} ms` : m
 
 const price = (usd: number): string => (usd > 0.0001 && usd < 1 ? `$${usd.toFixed(4).replace(/0?0$/, '')}` : dollars(usd))
 
-const costOf = (u: StepUsage | null): string => (!u ? '' : u.usd === null ? count(u.inputTokens + u.outputTokens, 'token') : price(u.usd))
+export const costOf = (u: StepUsage | null): string => (!u ? '' : u.usd === null ? count(u.inputTokens + u.outputTokens, 'token') : price(u.usd))
 
 /** extent returns when a step began and ended. The last step's took is that of the whole attempt. */
 function extent(step: TurnStep): [from: number, to: number] {

@@ -172,6 +172,8 @@ interface TurnProps {
   withCustomer?: boolean
   /** The reply as the customer was to get it, where that is known. */
   sent?: ConversationMessage
+  /** What goes under the agent's reply. */
+  flags?: ComponentChildren
 }
 
 /** TurnView shows what a seat read, did and said. */
@@ -205,7 +207,7 @@ function whyNoReply({ position, completion: { why, replyBytes } }: Turn): string
   return expired ? 'No reply is on record for this step. A person may have answered, or the agent later.' : 'It gave no reply.'
 }
 
-function AgentsReply({ turn, inThread, withCustomer, sent }: TurnProps): JSX.Element {
+function AgentsReply({ turn, inThread, withCustomer, sent, flags }: TurnProps): JSX.Element {
   const c = turn.completion
   const [job, question, status] = [jobOf(turn), questionOf(turn), statusOf(turn)]
   const aside = withCustomer && turn.from.length > 0 && turn.from.every((from) => isAside(turn.type, from))
@@ -223,6 +225,7 @@ function AgentsReply({ turn, inThread, withCustomer, sent }: TurnProps): JSX.Ele
       {job ? <JobById id={job} /> : question ? <Markdown text={question.text} /> : c.reply !== null ? <Body data={c.reply} />
         : <p class="soft verbatim">{whyNoReply(turn)}</p>}
       <Undelivered message={sent} />
+      {flags}
       <More title={stepsTitle(turn)}>
         {() => (
           <>
