@@ -201,13 +201,12 @@ function sentBy(t: Turn, { c, messages }: LogProps): ConversationMessage | undef
   return sent?.delivery !== 'NOT_SENT' || ['web', 'email', 'slack'].includes(c.channel) ? sent : undefined
 }
 
-/** flagsAt returns what goes under a turn's reply. While the flags are not known it offers nothing, since a note could replace one unseen. */
-function flagsAt(t: Turn, { c, messages }: LogProps): ComponentChildren {
+/** flagsAt returns what goes under a turn's reply. Any mail of a turn names its reply. */
+function flagsAt(t: Turn, c: ConversationStatus): ComponentChildren {
   const { eventIds, reply, replyBytes } = t.completion
   const flags = c.flags?.filter((f) => eventIds.includes(f.eventId))
-  const sent = messages.find((m) => m.author === 'AGENT' && eventIds.includes(m.eventId!))
   const replied = !jobOf(t) && !questionOf(t) && (reply !== null || (replyBytes ?? 0) > 'null'.length)
-  return flags && (replied || flags.length > 0) && <ReplyFlags handle={c.handle} eventId={sent?.eventId ?? eventIds[0]} flags={flags} />
+  return (replied || !!flags?.length) && <ReplyFlags handle={c.handle} eventId={eventIds[0]} flags={flags} />
 }
 
 function Log(props: LogProps): JSX.Element {
@@ -230,7 +229,7 @@ function Log(props: LogProps): JSX.Element {
         <TurnPager earlier={earlier} />
         <ol class="turns">
           {inOrder([
-            ...turns.filter((t) => !repeats(t)).map((t): Timed => [timeOf(t), <TurnView key={`${t.completion.at} ${t.completion.eventIds[0]}`} turn={t} withCustomer={withCustomer} sent={sentBy(t, props)} flags={flagsAt(t, props)} />]),
+            ...turns.filter((t) => !repeats(t)).map((t): Timed => [timeOf(t), <TurnView key={`${t.completion.at} ${t.completion.eventIds[0]}`} turn={t} withCustomer={withCustomer} sent={sentBy(t, props)} flags={flagsAt(t, c)} />]),
             ...beside.map((m): Timed => [m.at, <Spoken key={`said ${m.id}`} message={m} handle={handle} />]),
             ...open.filter((m) => m.parked).map((m): Timed => [m.at, item(m)]),
           ])}

@@ -119,10 +119,12 @@ function Filters({ state, counts }: { state?: ConversationState; counts?: Conver
   const open: Partial<Record<ConversationState, number>> = { WAITING: counts?.waiting, WORKING: counts?.working, QUEUED: counts?.queued }
   return (
     <div class="filters">
-      <Search />
+      <div class="search">
+        <Search />
+        {!ended.value && <Menu name="flags" label="Flags" all="All replies" options={[['flagged', 'Flagged'], ['good', 'Good']]} />}
+      </div>
       <Menu name="channel" label="Channel" all="All channels" options={Object.entries(channels)} />
       {handles.length > maxOffered ? <Filter name="seat" label="Seat" /> : <Menu name="seat" label="Seat" all="All seats" options={handles.map((h) => [h, h])} />}
-      <Menu name="flags" label="Flags" all="Flagged or not" options={[['flagged', 'Flagged or marked bad'], ['good', 'Marked good']]} />
       <div class="states" role="group" aria-label="State">
         <button aria-pressed={!state} onClick={() => note('state', null)}>All</button>
         {(Object.keys(states) as ConversationState[]).map((s) => (
@@ -152,7 +154,7 @@ function Search(): JSX.Element {
     const timer = setTimeout(() => { note('search', typed); setTyped(null) }, 200)
     return () => clearTimeout(timer)
   }, [typed])
-  return <input class="search" type="search" aria-label="Search conversations" placeholder="Search messages and names" value={typed ?? param('search') ?? ''} onInput={(e) => setTyped(e.currentTarget.value)} />
+  return <input type="search" aria-label="Search conversations" placeholder="Search messages and names" value={typed ?? param('search') ?? ''} onInput={(e) => setTyped(e.currentTarget.value)} />
 }
 
 function Row({ c, now }: { c: ConversationStatus; now: number }): JSX.Element {

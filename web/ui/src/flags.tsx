@@ -37,14 +37,14 @@ export const OtherFlags = ({ flags }: { flags: Flag[] }): ComponentChildren =>
 
 interface Props { handle: string; eventId: string }
 
-/** ReplyFlags shows the flags of one reply, and lets an operator set its note. */
-export function ReplyFlags({ handle, eventId, flags }: Props & { flags: Flag[] }): JSX.Element {
-  const noted = flags.find((f) => f.kind === 'NOTED')
+/** ReplyFlags shows the flags of one reply, and lets an operator set its note. While they are not known it has no button, since a note could replace one unseen. */
+export function ReplyFlags({ handle, eventId, flags }: Props & { flags?: Flag[] }): JSX.Element {
+  const noted = flags?.find((f) => f.kind === 'NOTED')
   const [open, setOpen] = useState(false)
   return (
     <>
-      {flags.map((f) => <FlagView flag={f} />)}
-      {may('OPERATE') && <button class="small quiet flag-it" onClick={() => setOpen(true)}>{noted ? 'Change the flag' : 'Flag'}</button>}
+      {flags?.map((f) => <FlagView flag={f} />)}
+      {flags && may('OPERATE') && <button class="small quiet flag-it" onClick={() => setOpen(true)}>{noted ? 'Change the flag' : 'Flag'}</button>}
       {open && <NoteForm handle={handle} eventId={noted?.eventId ?? eventId} note={noted?.note ?? null} close={() => setOpen(false)} />}
     </>
   )

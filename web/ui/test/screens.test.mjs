@@ -208,7 +208,8 @@ test('an approval shows the message, what was looked up, the reason, the argumen
 
 test('every screen fits, and axe finds nothing, light and dark, wide and narrow', async (t) => {
   const [, names] = readFileSync(path('../src/place.ts'), 'utf8').match(/const screens = \[(.*?)\]/s)
-  assert.deepEqual(new Set(Object.values(screens()).map(([hash]) => screenOf(hash))), new Set(names.match(/\w+/g)), 'add the new screen to this test')
+  const elsewhere = ['prompts'] // admins do not have it, so rehearsing.test.mjs looks at it
+  assert.deepEqual(new Set([...Object.values(screens()).map(([hash]) => screenOf(hash)), ...elsewhere]), new Set(names.match(/\w+/g)), 'add the new screen to this test')
   const page = await signedIn(t, 'root')
   for (const [name, screen] of Object.entries(screens())) {
     await visit(page, screen)

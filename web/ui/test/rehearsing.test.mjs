@@ -1,0 +1,348 @@
+// Flags, a prompt's editor and the chat's rehearsal, on a real node with a scripted model. With SCREENSHOTS=DIR, pictures are saved there.
+import assert from 'node:assert/strict'
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { json } from 'node:stream/consumers'
+import { after, before, test } from 'node:test'
+import { promisify } from 'node:util'
+import { accessible, browse, firstMatch, go, patience, reads, tenure, terminate, until } from './fleet.mjs'
+import { hostile } from './hostile.mjs'
+
+const dir = mkdtempSync(tmpdir() + '/tenure-rehearsing-')
+const rights = { root: 'admin', olga: 'operate', rita: 'read', ada: 'decide', bob: 'decide' }
+const tokenOf = (name) => name.repeat(8)
+const prompt = 'You answer the customers of a tea shop.\nLook an order up before you say anything about it.'
+const hasty = 'You answer the customers of a tea shop.\nAnswer at once.'
+const requests = [] // the messages of each request to the model
+let node, addr, hooks, browser
+
+/** answerTo is the scripted model. It looks orders up only if its prompt says so. */
+function answerTo(messages) {
+  const [system, last] = [JSON.stringify(messages[0]), messages.at(-1)]
+  const order = JSON.stringify(last).match(/order (A-\d+)/)?.[1]
+  if (last.role === 'tool') return { content: 'It was **delivered** this week.' }
+  if (JSON.stringify(last).includes('window.ran')) return { content: hostile }
+  if (!order) return { content: 'We ship within two days.' }
+  if (!system.includes('Look an order up')) return { content: 'It is surely on its way.' }
+  return { tool_calls: [{ id: 'c1', type: 'function', function: { name: 'shop__get_order', arguments: JSON.stringify({ order }) } }] }
+}
+
+const model = createServer(async (req, res) => {
+  const { messages, stream } = await json(req)
+  requests.push(messages)
+  const message = { role: 'assistant', ...answerTo(messages) }
+  const finish_reason = message.tool_calls ? 'tool_calls' : 'stop'
+  const usage = { prompt_tokens: 1000, completion_tokens: 100 }
+  if (!stream) return res.end(JSON.stringify({ choices: [{ message, finish_reason }], usage }))
+  res.writeHead(200, { 'Content-Type': 'text/event-stream' }).end(`data: ${JSON.stringify({ choices: [{ index: 0, delta: message, finish_reason }], usage })}\n\ndata: [DONE]\n\n`)
+})
+
+function write(name, content) {
+  writeFileSync(`${dir}/${name}`, content, { mode: 0o600 })
+  return `${dir}/${name}`
+}
+
+const as = async (name, ...args) => (await promisify(execFile)(tenure, ['--addr', addr, '--token-file', `${dir}/${name}`, ...args], { timeout: patience })).stdout.trim()
+
+async function query(text, variables) {
+  const headers = { 'Authorization': `Bearer ${tokenOf('root')}`, 'Content-Type': 'application/json' }
+  const { data, errors } = await (await fetch(addr + '/graphql', { method: 'POST', headers, body: JSON.stringify({ query: text, variables }) })).json()
+  assert.equal(errors, undefined)
+  return data
+}
+
+const promptOf = async (handle) => (await query('query($handle: ID!) { seat(handle: $handle) { prompt } }', { handle })).seat.prompt
+
+before(async () => {
+  await once(model.listen(0, '127.0.0.1'), 'listening')
+  for (const name of Object.keys(rights)) write(name, tokenOf(name))
+  const role = { runner: { model: { provider: 'local', name: 'scripted', prompt } }, price: { input: 2, output: 10 }, servers: ['shop'], memory: { scope: 'conversation' } }
+  const company = write('company.yaml', JSON.stringify({
+    company: { name: 'Northwind' },
+    providers: { local: { api: 'openai-chat', url: `http://127.0.0.1:${model.address().port}/v1` } },
+    servers: { shop: { command: [process.execPath, new URL('shop-server.mjs', import.meta.url).pathname], reads: ['get_order'] } },
+    roles: [
+      { handle: 'ada', kind: 'human' },
+      { handle: 'bob', kind: 'human' },
+      { handle: 'books', runner: { echo: {} } },
+      { handle: 'support', ...role, budget: { turns: { day: 100 } }, web: { title: 'Northwind support' } },
+      { handle: 'trade', ...role, prompt_editors: ['ada'] },
+    ],
+  }, null, 2))
+  const tokens = write('tokens', Object.entries(rights).map(([name, may]) => `${name}:${tokenOf(name)} ${may}\n`).join(''))
+  const config = write('node.yaml', JSON.stringify({ data_dir: dir + '/data', api: { listen: '127.0.0.1:0', tokens }, hooks: { listen: '127.0.0.1:0' } }))
+  node = spawn(tenure, ['run', '--config', config, '--company', company], { stdio: ['ignore', 'ignore', 'pipe'] })
+  ;[addr, hooks, browser] = await Promise.all([firstMatch(node.stderr, /msg=node_started.* api=(\S+)\s/), firstMatch(node.stderr, /hooks_listening.*addr=(\S+)\s/), browse()])
+  const mail = [['support', 'mia', 'Where is order A-17?'], ['support', 'lena', 'When do you ship?'], ['trade', 'noah', 'Where is order A-23?'], ['trade', 'eve', hostile]]
+  for (const [seat, from, text] of mail) await as('root', 'send', seat, '--data', JSON.stringify({ text }), '--from', `chat:${from}`, '--conversation', from, '--wait')
+  await until(async () => (await query('{ turns(first: 10) { edges { node { position } } } }')).turns.edges.length === mail.length)
+}, { timeout: 3 * patience })
+
+after(async () => {
+  await browser?.close()
+  model.close().closeAllConnections()
+  if (node) await terminate(node)
+  rmSync(dir, { recursive: true, force: true, maxRetries: 5 })
+})
+
+const see = (within, text) => within.getByText(text).filter({ visible: true }).first().waitFor()
+const region = (page, name) => page.getByRole('region', { name, exact: true })
+const button = (within, name) => within.getByRole('button', { name, exact: true })
+const link = (within, name) => within.getByRole('link', { name, exact: true })
+const desktop = { width: 1280, height: 860 }
+
+async function open(t, address) {
+  const page = await browser.newPage({ bypassCSP: true, viewport: desktop }) // the page must be safe without its policy, too
+  t.after(() => page.close())
+  page.setDefaultTimeout(patience)
+  page.on('pageerror', (e) => { throw e })
+  await page.goto(address)
+  return page
+}
+
+async function signedIn(t, name, hash) {
+  const page = await open(t, await as(name, 'open'))
+  await see(page, 'Live from')
+  if (hash) await go(page, hash)
+  return page
+}
+
+async function looksRight(page, name) {
+  for (const [size, viewport, colorScheme] of [['phone', { width: 360, height: 740 }, 'dark'], ['desktop', desktop, 'light']]) {
+    await page.setViewportSize(viewport)
+    await page.emulateMedia({ colorScheme })
+    await accessible(page, `${name}, ${size}`)
+    assert.equal(await page.locator('main').evaluate((e) => e.scrollWidth - e.clientWidth), 0, `${name} is wider than a ${size}`)
+    if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}-${size}.png` })
+  }
+}
+
+/** stub answers the requests that name a field in the node's place. */
+const stub = (page, field, answer) => page.route('**/graphql', (route) => {
+  const { query: text, variables } = route.request().postDataJSON()
+  return text.includes(field + '(') ? answer(route, variables) : route.fallback()
+})
+
+async function tryIt(page) {
+  await button(page, 'Try on past conversations').click()
+  await button(page.getByRole('dialog'), 'Start').click()
+}
+
+async function apply(page) {
+  await page.getByLabel('Reason, which the log keeps').fill('shorter answers')
+  await button(page, 'Apply').click()
+}
+
+test('an operator flags a reply, finds it by the filter, changes the note and removes it', async (t) => {
+  const page = await signedIn(t, 'olga', 'conversations?handle=support&conversation=lena')
+  const [conversation, dialog, names] = [region(page, 'Conversation'), page.getByRole('dialog'), page.locator('.rows li b')]
+  await button(conversation, 'Flag').click()
+  await dialog.getByRole('textbox').fill('<b>Three</b> days')
+  await looksRight(page, 'flag-dialog')
+  await button(dialog, 'Save').click()
+  await see(conversation.locator('.message', { hasText: 'We ship' }), '<b>Three</b> days')
+  await page.getByLabel('Flags').selectOption('flagged')
+  await reads(names, ['chat:lena'])
+  await see(page.locator('.rows li'), 'Flagged')
+  await looksRight(page, 'flagged')
+
+  const reader = await signedIn(t, 'rita', 'conversations?handle=support&conversation=lena')
+  await see(reader, '<b>Three</b> days')
+  assert.equal(await reader.getByRole('button', { name: /flag/i }).count(), 0)
+
+  await button(conversation, 'Change the flag').click()
+  assert.equal(await dialog.getByRole('textbox').inputValue(), '<b>Three</b> days')
+  await dialog.getByRole('textbox').fill('Four days')
+  await button(dialog, 'Save').click()
+  await reads(conversation.locator('.flag .verbatim'), ['Four days'])
+  await button(conversation, 'Change the flag').click()
+  await button(dialog, 'Remove the flag').click()
+  await reads(conversation.locator('.flag'), [])
+  await see(page, 'No conversation matches')
+})
+
+test('flags that are not known are not shown as none', async (t) => {
+  const page = await signedIn(t, 'olga')
+  await stub(page, 'conversation', async (route) => {
+    const answer = await (await route.fetch()).json()
+    if (answer.data.conversation?.flags) answer.data.conversation.flags = null
+    await route.fulfill({ json: answer })
+  })
+  await go(page, 'conversations?handle=support&conversation=lena')
+  await see(page, 'Whether its replies are flagged is not known')
+  await see(region(page, 'Conversation'), 'We ship')
+  assert.equal(await button(page, 'Flag').count(), 0)
+  await page.unrouteAll({ behavior: 'ignoreErrors' })
+})
+
+test('a prompt is tried after its cost was shown, and the turn that it changes stands out', async (t) => {
+  const page = await signedIn(t, 'root', 'seat?handle=support')
+  await link(page, 'Prompt').click()
+  const [field, results, asked] = [page.getByLabel('Prompt of support'), region(page, 'Results'), requests.length]
+  await reads(() => field.inputValue(), prompt)
+  await field.fill(hasty)
+  await button(page, 'Try on past conversations').click()
+  await see(page.getByRole('dialog'), /This runs 2 turns again, for about \$0\.009/)
+  await looksRight(page, 'estimate')
+  assert.equal(requests.length, asked, 'the model was asked before the person agreed')
+  await button(page, 'Start').click()
+  await see(results, '2 of 2 turns tried, 1 with other calls. Cost before: $0.009. With this prompt: $0.006.')
+  const changed = results.locator('.card', { hasText: 'other calls' })
+  await see(changed, 'Where is order A-17?')
+  for (const text of ['delivered', 'get order (shop)', 'order: A-17']) await see(changed.getByRole('group', { name: 'Before' }), text)
+  for (const text of ['surely on its way', 'No calls']) await see(changed.getByRole('group', { name: 'With this prompt' }), text)
+  await see(results.locator('.card', { hasText: 'When do you ship?' }), 'same calls')
+  await changed.scrollIntoViewIfNeeded()
+  await looksRight(page, 'trial')
+  assert.equal(await promptOf('support'), prompt)
+
+  await field.fill(hasty + ' Be kind.')
+  await see(results, 'These results are for an earlier text')
+  await link(page, 'Work').click()
+  await link(page, 'Change it').and(page.locator('[href*="part=prompt"]')).click()
+  await see(results, 'surely on its way')
+  assert.equal(await field.inputValue(), hasty + ' Be kind.')
+  await looksRight(page, 'earlier-text')
+})
+
+test('a trial has four requests in flight, repeats each under its id, and starts no turn after a stop or a cancel', async (t) => {
+  const page = await signedIn(t, 'root', 'seat?handle=support&part=prompt')
+  const turns = Array.from({ length: 10 }, (_, i) => ({ eventId: `m${i}`, conversation: `c${i}`, at: new Date().toISOString(), skipped: i === 0 ? 'its record was erased' : null }))
+  const estimate = { inputTokens: 900, cachedTokens: 0, outputTokens: 100, usd: null }
+  await stub(page, 'rehearsalPlan', (route) => route.fulfill({ json: { data: { rehearsalPlan: { problems: [], turns, estimate, parallel: 16 } } } }))
+  const held = []
+  await stub(page, 'rehearseTurn', (route, variables) => void held.push({ route, ...variables }))
+  const run = { reply: 'Yes.', calls: [], usage: null }
+  const answer = ({ route }, state, more) => route.fulfill({ json: { data: { rehearsal: { state, why: null, message: 'Hello', sameCalls: null, approximate: [], before: null, after: null, ...more } } } })
+  const results = region(page, 'Results')
+
+  await tryIt(page)
+  await reads(() => held.map((r) => r.eventId).sort(), ['m1', 'm2', 'm3', 'm4'])
+  await answer(held[0], 'RUNNING')
+  await reads(() => held[4]?.id, held[0].id)
+  await held[4].route.abort()
+  await reads(() => held[5]?.id, held[0].id)
+  await answer(held[5], 'STOPPED', { why: 'the seat has used 80 % of its dollars' })
+  await see(results, '80 % of its dollars')
+  await looksRight(page, 'trial-running')
+  for (const r of held.slice(1, 4)) await answer(r, 'DONE', { before: run, after: run, sameCalls: true, approximate: ['a memory was forgotten'] })
+  for (const text of ['It ended early: the seat has used', '3 of 9 turns tried, 1 skipped. Cost before: not known', 'its record was erased', 'Approximate: a memory was forgotten']) await see(results, text)
+  assert.equal(held.length, 6)
+
+  await tryIt(page)
+  await reads(() => held.length, 10)
+  assert.equal(new Set(held.map((r) => r.id)).size, 8)
+  await button(results, 'Cancel').click()
+  await see(results, 'you cancelled it')
+  assert.equal(held.length, 10)
+})
+
+test('the chat’s rehearsal keeps its conversation on the page, and calls tools only when told to', async (t) => {
+  const page = await signedIn(t, 'root', 'seat?handle=support&part=chat')
+  await see(page, 'Its tools are live')
+  await page.getByRole('textbox').fill('typed for the live chat')
+  await link(page, 'Rehearsal').waitFor()
+  await looksRight(page, 'chat-live')
+  await link(page, 'Rehearsal').click()
+  await see(page, 'This is a rehearsal')
+  await page.reload()
+  await see(page, 'This is a rehearsal')
+  assert.equal(await page.getByText('Its tools are live').or(button(page, 'Send')).count(), 0)
+  const say = async (text, reply) => {
+    await page.getByRole('textbox').fill(text)
+    await button(page, 'Rehearse').click()
+    await see(page.locator('.turn').last(), reply)
+  }
+  await say('Do you ship on Fridays?', 'We ship within two days.')
+  await say('Where is order A-17?', 'unfinished')
+  assert.match(JSON.stringify(requests.at(-1)), /Fridays.*within two days.*A-17/)
+  await see(page.locator('.turn').last(), 'not made, no result')
+  assert.notEqual(await page.locator('.turn .undelivered').textContent(), '')
+  await page.getByLabel('Really call tools that only read').check()
+  await say('And order A-23?', 'really read')
+  await see(page.locator('.turn').last(), 'delivered')
+  await looksRight(page, 'chat-rehearsal')
+  assert.equal((await query('{ turns(handle: "support", first: 10) { edges { node { position } } } }')).turns.edges.length, 2)
+  await button(page, 'Start over').click()
+  await reads(page.locator('.turn'), [])
+
+  await go(page, 'seat?handle=books&part=chat')
+  await page.getByLabel('Message to books').waitFor()
+  assert.equal(await link(page, 'Rehearsal').or(link(page, 'Prompt')).count(), 0)
+})
+
+test('an editor who may only decide tries and applies her prompt, and keeps her text when another change came first', async (t) => {
+  const page = await signedIn(t, 'ada')
+  await link(page, 'Prompts').click()
+  const field = page.getByLabel('Prompt of trade')
+  await field.fill(hasty)
+  await tryIt(page)
+  await see(page, '2 of 2 turns tried')
+  for (const place of ['.quoted', '.sides .message']) await see(page.locator(place), '-- hidden --')
+  assert.equal(await page.locator('main :is(script, img, iframe, style, [onload])').count(), 0)
+  assert.equal(await page.evaluate(() => window.ran), undefined)
+  await looksRight(page, 'prompts')
+
+  // The other change lands between her click and its arrival.
+  const others = prompt + '\nNever promise a date.'
+  await stub(page, 'applyPrompt', async (route) => {
+    await query('mutation($prompt: String!) { applyPrompt(handle: "trade", prompt: $prompt, reason: "dates") { revision } }', { prompt: others })
+    await route.fallback()
+  })
+  await apply(page)
+  await see(page.locator('.overtaken'), 'Never promise a date.')
+  await page.unrouteAll()
+  assert.equal(await field.inputValue(), hasty)
+  assert.equal(await promptOf('trade'), others)
+  await looksRight(page, 'overtaken')
+  await button(page, 'Continue with my text').click()
+  await apply(page)
+  await see(page, 'Applied.')
+  assert.equal(await field.inputValue(), hasty)
+  await reads(() => promptOf('trade'), hasty)
+})
+
+test('those who are not editors only read a prompt', async (t) => {
+  for (const [name, shows] of [['olga', 'tea shop'], ['bob', 'Approvals']]) {
+    const page = await open(t, 'about:blank')
+    const asked = page.waitForResponse((r) => r.request().postData()?.includes('editablePrompts'))
+    await page.goto(await as(name, 'open'))
+    assert.deepEqual(await (await asked).json(), { data: { editablePrompts: [] } })
+    await go(page, 'seat?handle=support')
+    await see(page, shows)
+    assert.equal(await page.getByRole('link', { name: /^(Prompts?|Change it)$/ }).count(), 0)
+  }
+})
+
+test('a visitor marks a reply and takes that back, and the console shows it', async (t) => {
+  const page = await open(t, `http://${hooks}/chat/support`)
+  await page.getByRole('textbox').fill('Do you ship to Norway?')
+  await button(page, 'Send').click()
+  const pressed = () => page.locator('[aria-pressed=true]').evaluateAll((all) => all.map((e) => e.ariaLabel))
+  const press = (name) => Promise.all([page.waitForResponse(/feedback/), button(page, name).click()])
+  await press('Good reply')
+  await press('Bad reply')
+  await reads(pressed, ['Bad reply'])
+  await looksRight(page, 'widget')
+
+  const desk = await signedIn(t, 'olga', 'conversations?flags=flagged')
+  await desk.locator('.rows li', { hasText: 'Marked bad' }).click()
+  await see(region(desk, 'Conversation').locator('.message', { hasText: 'We ship' }), 'Marked bad')
+
+  await page.route('**/feedback?*', (route) => route.fulfill({ status: 503 }), { times: 1 })
+  await press('Good reply')
+  await see(page.getByRole('alert'), 'could not be saved')
+  await reads(pressed, ['Bad reply'])
+
+  await page.goto(`http://${hooks}/chat/support?lang=de`)
+  await reads(pressed, ['Schlechte Antwort'])
+  await press('Schlechte Antwort')
+  await reads(pressed, [])
+  await reads(desk.locator('.flag'), [])
+  await press('Gute Antwort')
+  await desk.getByLabel('Flags').selectOption('good')
+  await see(desk.locator('.rows li'), 'Marked good')
+})
