@@ -95,10 +95,10 @@ var needs = map[string]TokenRole{
 	"flagReply":   RoleOperate,
 	"unflagReply": RoleOperate,
 
-	// Their resolvers ask for more, since a role may name anybody as an editor of its prompt.
-	"applyPrompt":     RoleRead,
-	"rehearseTurn":    RoleRead,
-	"rehearseMessage": RoleRead,
+	// Their resolvers ask for more: a prompt is for admins and its editors, and a whole draft for admins.
+	"applyPrompt":     RoleOperate,
+	"rehearseTurn":    RoleOperate,
+	"rehearseMessage": RoleOperate,
 }
 
 // Needs returns the role that a mutation asks for. decided is false for a mutation that
