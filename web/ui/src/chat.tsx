@@ -9,7 +9,7 @@ import { nodesOf, type Page } from './pages'
 import { link } from './place'
 import { RehearsalChat } from './rehearsal-chat'
 import { editable, may } from './rights'
-import type { Conversation, ParkedMail, WaitingMail } from './schema'
+import type { Conversation, ParkedMail, Seat, WaitingMail } from './schema'
 import { newId, useSend } from './send'
 import { inOrder, isOpen, OpenMail, ParkedNote, type Timed, TurnPager, TurnView, useTurns } from './turn'
 import { clock, excerpt, isJobResult } from './words'
@@ -21,13 +21,17 @@ const inbox = gql`query($handle: ID!) {
   waitingMail(handle: $handle, first: 50) { edges { node { position id from conversation at state data lastError { why attempt } } } pageInfo { hasNextPage } }
   parkedMail(handle: $handle, first: 20) { edges { node { position handle conversation at reason } } }
 }`
+const prompt = gql`query($handle: ID!) { seat(handle: $handle) { prompt } }`
 
 /** Chat has its mode in the address, so that a reload never turns a rehearsal into the live chat. The modes share no text field. */
 export function Chat({ handle }: { handle: string }): JSX.Element {
   const rehearsing = param('mode') === 'rehearsal'
+  // An admin may edit the prompts of all model seats. An operator sees only that a seat has a prompt, which agents have too.
+  const prompted = !!useAnswer<{ seat: Pick<Seat, 'prompt'> | null }>(prompt, { handle }).got?.seat?.prompt
+  const offered = editable.value.includes(handle) || (prompted && may('OPERATE') && !may('ADMIN'))
   return (
     <>
-      {(rehearsing || editable.value.includes(handle)) && (
+      {(rehearsing || offered) && (
         <nav class="modes" aria-label="Mode of the chat">
           <a href={link('seat', { handle, part: 'chat' })} aria-current={rehearsing ? undefined : 'true'}>Live, with real tools</a>
           <a href={link('seat', { handle, part: 'chat', mode: 'rehearsal' })} aria-current={rehearsing ? 'true' : undefined}>Rehearsal</a>

@@ -15,7 +15,7 @@ import { Results, TryForm } from './trial'
 import { NotSaved, useWrite } from './write'
 
 const handles = gql`query { editablePrompts { handle } }`
-const prompts = gql`query { editablePrompts { handle title prompt } }`
+const prompts = gql`query { editablePrompts { handle prompt } }`
 const applying = gql`mutation($handle: ID!, $prompt: String!, $expected: String!, $reason: String!) {
   applyPrompt(handle: $handle, prompt: $prompt, expectedPrompt: $expected, reason: $reason) { problems { message fix } }
 }`
@@ -81,7 +81,7 @@ function Editor({ handle, seen }: { handle: string; seen: string }): JSX.Element
         </div>
       )}
       <textarea aria-label={`Prompt of ${handle}`} rows={10} dir="auto" value={text} onInput={(e) => keep({ text: e.currentTarget.value, from })} />
-      <p class="meta" role="status">{changed ? 'Not applied yet. Customers still meet the prompt in force.' : applied === inForce ? 'Applied. New turns use this prompt.' : 'This is the prompt in force.'}</p>
+      <p class="meta" role="status">{changed ? 'Not applied yet. The seat still uses the old prompt.' : applied === inForce ? 'Applied. New turns use this prompt.' : 'This is the prompt in force.'}</p>
       <TryForm handle={handle} prompt={text} />
       <Results handle={handle} prompt={text} />
       {changed && <Apply key={from} handle={handle} edit={{ text, from }} inForce={inForce} done={done} discard={() => keep(null)} />}

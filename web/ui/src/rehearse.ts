@@ -22,25 +22,27 @@ const within = 20_000 // milliseconds for an answer; the node ends a rehearsal t
 const maxLostAnswers = 3
 const maxInFlight = 4 // a browser opens six connections to a host, and the rest of the page needs some
 
-/** outcome repeats a mutation until its rehearsal has ended. Every repeat has the same id, so the model is asked once. */
-async function outcome(mutation: string, variables: object, stop: AbortSignal): Promise<Rehearsal> {
-  const id = newId()
-  for (let lost = 0; ;) {
+/** poll begins the rehearsal that has the id in variables, or asks how far it is. So a request whose answer was lost can be repeated. */
+async function poll(mutation: string, variables: object, stop: AbortSignal): Promise<Rehearsal> {
+  for (let lost = 1; ; lost++) {
     try {
-      const { rehearsal } = await ask<{ rehearsal: Rehearsal }>(mutation, { ...variables, id }, stop, within)
-      if (rehearsal.state !== 'RUNNING') return rehearsal
-      lost = 0
+      return (await ask<{ rehearsal: Rehearsal }>(mutation, variables, stop, within)).rehearsal
     } catch (e) {
-      lost++
       if (stop.aborted || !(e instanceof Away || e instanceof Late) || lost > maxLostAnswers) throw e
     }
-    await pause(lost ? 1000 * lost : 100)
+    await pause(1000 * lost)
   }
 }
 
-export interface Sayings { handle: string; text: string; earlier: { text: string; reply: string }[]; liveReads: boolean }
+interface Sayings { handle: string; text: string; earlier: { text: string; reply: string }[]; liveReads: boolean }
 
-export const rehearseMessage = (sayings: Sayings, stop: AbortSignal): Promise<Rehearsal> => outcome(ofMessage, sayings, stop)
+export async function rehearseMessage(sayings: Sayings, stop: AbortSignal): Promise<Rehearsal> {
+  const id = newId()
+  for (;;) {
+    const rehearsal = await poll(ofMessage, { ...sayings, id }, stop) // the node holds the request for a while
+    if (rehearsal.state !== 'RUNNING') return rehearsal
+  }
+}
 
 /** A Proposal is a prompt to try, with the turns to try it on. */
 export interface Proposal { handle: string; prompt: string; plan: RehearsalPlan }
@@ -55,20 +57,28 @@ export async function propose(handle: string, prompt: string, which: { last: num
  * but waits for those that run, since they are paid for. It returns why it ended early, or null.
  */
 export async function rehearseTurns({ handle, prompt, plan }: Proposal, stop: AbortSignal, report: (eventId: string, r: Rehearsal) => void): Promise<string | null> {
-  const queue = plan.turns.filter((t) => t.skipped === null)
+  const waiting = plan.turns.filter((t) => t.skipped === null).map((t) => ({ eventId: t.eventId, id: newId(), begun: false }))
+  // More turns run than requests are in flight. They take turns in this queue, so the node hears of each well within 30 seconds.
+  const queue = waiting.splice(0, Math.max(plan.parallel, 1))
   let why: string | null = null
   const work = async (): Promise<void> => {
-    while (why === null && queue.length > 0) {
-      const { eventId } = queue.shift()!
+    for (let turn = queue.shift(); turn; turn = queue.shift()) {
+      const { eventId, id, begun } = turn
+      if (why !== null && !begun) continue
       try {
-        const rehearsal = await outcome(ofTurn, { handle, eventId, prompt }, stop)
+        const rehearsal = await poll(ofTurn, { handle, eventId, prompt, id }, stop)
+        if (rehearsal.state === 'RUNNING') {
+          queue.push({ eventId, id, begun: true })
+          continue
+        }
         if (rehearsal.state === 'STOPPED') why ??= rehearsal.why ?? 'the seat has used 80 % of a cap'
         report(eventId, rehearsal)
+        queue.push(...waiting.splice(0, 1))
       } catch (e) {
         why ??= stop.aborted ? 'you cancelled it' : (e as Error).message
       }
     }
   }
-  await Promise.all(Array.from({ length: Math.min(Math.max(plan.parallel, 1), maxInFlight) }, work))
+  await Promise.all(Array.from({ length: maxInFlight }, work))
   return why
 }
