@@ -1,6 +1,6 @@
 // Changing a model seat's prompt. It asks only for what a prompt's editor with the role decide may use.
 import type { ComponentChildren, JSX } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { ask, gql, Refused } from './api'
 import { Changes } from './changes'
@@ -63,13 +63,14 @@ function Editor({ handle, seen }: { handle: string; seen: string }): JSX.Element
   const inForce = applied !== null && seen === replaced ? applied : seen
   const { text, from } = edit ?? { text: inForce, from: inForce }
   useEffect(() => {
-    if (edit?.text === inForce) keep(null) // also if it was applied, and the answer was lost
+    if (edit?.text === inForce) keep(null) // only then, so that what is typed during an apply stays
   }, [edit, inForce])
   const changed = text !== inForce
+  const status = useRef<HTMLParagraphElement>(null)
   const done = (): void => {
     setApplied(text)
     setReplaced(from)
-    keep(null)
+    status.current?.focus() // the form is about to go, and may be far below
   }
   return (
     <section class="prompt-editor" aria-label="Prompt">
@@ -81,7 +82,7 @@ function Editor({ handle, seen }: { handle: string; seen: string }): JSX.Element
         </div>
       )}
       <textarea aria-label={`Prompt of ${handle}`} rows={10} dir="auto" value={text} onInput={(e) => keep({ text: e.currentTarget.value, from })} />
-      <p class="meta" role="status">{changed ? 'Not applied yet. The seat still uses the old prompt.' : applied === inForce ? 'Applied. New turns use this prompt.' : 'This is the prompt in force.'}</p>
+      <p ref={status} class="meta" role="status" tabIndex={-1}>{changed ? 'Not applied yet. The seat still uses the old prompt.' : applied === inForce ? 'Applied. New turns use this prompt.' : 'This is the prompt in force.'}</p>
       <TryForm handle={handle} prompt={text} />
       <Results handle={handle} prompt={text} />
       {changed && <Apply key={from} handle={handle} edit={{ text, from }} inForce={inForce} done={done} discard={() => keep(null)} />}

@@ -114,7 +114,7 @@ function summaryOf(trial: Trial): string {
     ...some(all.filter((r) => r.state === 'FAILED').length, 'failed'),
     ...some(trial.plan.turns.length - runnable(trial) + all.filter((r) => r.state === 'SKIPPED').length, 'skipped'),
   ]
-  return `${counts.join(', ')}.${ran.length > 0 ? ` Cost before: ${cost('before')}. With this prompt: ${cost('after')}.` : ''}`
+  return `${counts.join(', ')}.${ran.length > 0 ? ` Cost before: ${cost('before')}. Cost after: ${cost('after')}.` : ''}`
 }
 
 /** Results shows the seat's last trial. prompt is the text that is in the editor now. */

@@ -189,7 +189,7 @@ test('a prompt is tried after its cost was shown, and the turn that it changes s
   await looksRight(page, 'estimate')
   assert.equal(requests.length, asked, 'the model was asked before the person agreed')
   await button(page, 'Start').click()
-  await see(results, '2 of 2 turns tried, 1 with other calls. Cost before: $0.009. With this prompt: $0.006.')
+  await see(results, '2 of 2 turns tried, 1 with other calls. Cost before: $0.009. Cost after: $0.006.')
   const changed = results.locator('.card', { hasText: 'other calls' })
   await see(changed, 'Where is order A-17?')
   for (const text of ['delivered', 'get order (shop)', 'order: A-17']) await see(changed.getByRole('group', { name: 'Before' }), text)
