@@ -18,7 +18,7 @@ const ofMessage = gql`mutation($handle: ID!, $text: String!, $earlier: [Rehearse
   rehearsal: rehearseMessage(handle: $handle, text: $text, earlier: $earlier, liveReads: $liveReads, id: $id) { state why approximate after { ${run} } }
 }`
 
-const within = 20_000 // milliseconds for an answer; the node ends a rehearsal that nobody asks about for 30 seconds
+const within = 20_000 // milliseconds for an answer; the node ends a rehearsal that nobody asks about for a minute
 const maxLostAnswers = 3
 const maxInFlight = 4 // a browser opens six connections to a host, and the rest of the page needs some
 
@@ -58,7 +58,7 @@ export async function propose(handle: string, prompt: string, which: { last: num
  */
 export async function rehearseTurns({ handle, prompt, plan }: Proposal, stop: AbortSignal, report: (eventId: string, r: Rehearsal) => void): Promise<string | null> {
   const waiting = plan.turns.filter((t) => t.skipped === null).map((t) => ({ eventId: t.eventId, id: newId(), begun: false }))
-  // More turns run than requests are in flight. They take turns in this queue, so the node hears of each well within 30 seconds.
+  // More turns run than requests are in flight. They take turns in this queue, so the node hears of each well within that minute.
   const queue = waiting.splice(0, Math.max(plan.parallel, 1))
   let why: string | null = null
   const work = async (): Promise<void> => {
