@@ -18,7 +18,6 @@ import (
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process"
-	"github.com/seat-tenure/tenure/process/config"
 )
 
 const (
@@ -53,10 +52,7 @@ Exit code 1 if a model cannot hold a seat.`,
 	flags := check.Flags()
 	flags.StringVar(&file, "company", "", "company `file`, or - for stdin")
 	flags.StringVar(&model, "model", "", "ask for the model with this `name`, in place of those of the roles")
-	config.AddFlags(flags)
-	for _, path := range config.Paths() { // the others are taken, so that a node's command line can be copied
-		flags.Lookup(config.FlagName(path)).Hidden = !strings.HasPrefix(path, "secrets.") && !strings.HasPrefix(path, "chat.")
-	}
+	addModelFlags(flags)
 	return group(&cobra.Command{
 		Use:     "provider",
 		Short:   "check the providers of language models",

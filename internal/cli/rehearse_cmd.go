@@ -57,6 +57,7 @@ type rehearsing struct {
 
 func (c *cli) rehearseCommand() *cobra.Command {
 	var r rehearsing
+	var p playing
 	cmd := &cobra.Command{
 		Use:   "rehearse SEAT",
 		Short: "try a change on past turns, or on a file of cases, and apply nothing",
@@ -80,8 +81,15 @@ with 1 if a case fails.`,
 	flags.BoolVar(&r.liveReads, "live-reads", false, "call tools that only read, where the turn has no result for a call")
 	flags.BoolVar(&r.dryRun, "dry-run", false, "list the turns and say what they would cost, and ask no model")
 	flags.BoolVar(&r.full, "full", false, "also print each message and both replies in full")
+	p.addFlags(flags)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		r.handle = args[0]
+		switch withCases, err := p.chosen(cmd.Flags()); {
+		case err != nil:
+			return err
+		case withCases:
+			return p.run(c, cmd, r)
+		}
 		return r.run(c, cmd)
 	}
 	return cmd

@@ -39,7 +39,7 @@ func (c *cli) turnShowCommand() *cobra.Command {
 		Long: `Shows each attempt at the mail: the mail itself, the model's instructions and answers, each
 call with its arguments and its result or error, and the end. Secrets are redacted. Work
 that goes on after a job or a question is a turn of its own; "tenure turn ls" lists it.`,
-		Example: "  tenure turn show writer order-4711\n  tenure turn show writer order-4711 -o json | jq '.attempts[].steps[] | select(.error)'",
+		Example: "  tenure turn show writer order-4711\n  tenure turn show writer order-4711 -o json | jq '.attempts[].steps[] | select(.error)'\n  tenure turn show support order-4711 -o case > cases.yaml",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
 				return exit.Usagef("write the seat's handle and the mail's id; `tenure turn ls` lists both")
@@ -49,6 +49,7 @@ that goes on after a job or a question is a turn of its own; "tenure turn ls" li
 		RunE: func(cmd *cobra.Command, args []string) error { return c.showTurn(cmd, args[0], args[1], full) },
 	}
 	cmd.Flags().BoolVar(&full, "full", false, "do not shorten long values; JSON always has them as recorded")
+	cmd.Flags().VarP(formatOrCase{&c.format}, "output", "o", "text, json, jsonl, or case (a file for tenure rehearse --cases)")
 	return cmd
 }
 
@@ -59,6 +60,8 @@ func (c *cli) showTurn(cmd *cobra.Command, handle, id string, full bool) error {
 		return err
 	case len(got.TurnRecord) == 0:
 		return fmt.Errorf("%s has no record of the mail %s: no turn has begun on it, or retention.turns does not keep it; `tenure turn ls %[1]s` lists the records", handle, plain.Text(id))
+	case c.format == formatCase:
+		return c.writeCase(cmd, handle, id, got.TurnRecord)
 	}
 	out := c.output(cmd)
 	if out.format != formatText {

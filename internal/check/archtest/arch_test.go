@@ -257,6 +257,8 @@ var folders = map[string]folderRule{
 		"every node registers its company's mailboxes, whatever runs there"},
 	"operate": {[]string{"internal/job/approval", "internal/backup", "internal/job", "internal/fleet/upgrade", "internal/fleet/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
 		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
+	"internal/rehearsal/cases": {[]string{"events", "company", "plain", "tool", "turn", "internal/rehearsal", "internal/estate/records", "internal/job/jobhost", "internal/model/toolresult", "internal/work/outcome"},
+		"it reads, plays and judges a file, and needs no fleet"},
 	"internal/rehearsal": {[]string{"events", "refusal", "company", "commands", "broker", "projections", "knowledge", "memory", "servers", "tool", "turn", "internal/budget", "internal/job", "internal/estate",
 		"internal/channel/slack", "internal/channel/webchat", "internal/work/outcome", "internal/work/steps"},
 		"it runs the code of a live turn, and knows no host, no inbox and no outbox"},

@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/seat-tenure/tenure/internal/rehearsal/cases"
 )
 
 // post sends a value as JSON, and decodes the response into another.
@@ -35,7 +37,7 @@ func offeredTools(t *testing.T) json.RawMessage {
 	var request struct{ Tools json.RawMessage }
 	t.Run("tools", func(t *testing.T) { // so that its node ends
 		p := startTap(t, scripted(t, nil, "Hello."))
-		if playTenure(t, "", p, &shop{}, conversation{Mail: []string{"Hello."}}); len(p.seen()) > 0 {
+		if playTenure(t, "", p, newShop(t), conversation{Case: cases.Case{Turns: []cases.Turn{{Say: "Hello."}}}}); len(p.seen()) > 0 {
 			json.Unmarshal(p.seen()[0].Request, &request)
 		}
 	})
@@ -49,9 +51,9 @@ func offeredTools(t *testing.T) json.RawMessage {
 // tools. As in Tenure, an answer that is cut off ends the conversation.
 func playBare(t *testing.T, tools json.RawMessage, p *tap, s *shop, c conversation) (replies []string) {
 	messages := []object{{"role": "system", "content": exampleSupport(t).Runner.Model.Prompt}}
-	for _, text := range c.Mail {
+	for _, turn := range c.Turns {
 		p.nextMail()
-		messages = append(messages, object{"role": "user", "content": text})
+		messages = append(messages, object{"role": "user", "content": turn.Say})
 		for round := 0; ; round++ {
 			if round == *maxRounds {
 				return replies

@@ -17,7 +17,7 @@ func TestCache(t *testing.T) {
 	}}
 	for _, history := range []int{32_000, 0} {
 		t.Run(fmt.Sprint("history=", history), func(t *testing.T) {
-			n := startNode(t, m, "openai-chat", &shop{}, object{"prompt": "Answer in one word.", "history": history, "options": options}, nil)
+			n := startNode(t, m, "openai-chat", newShop(t), object{"prompt": "Answer in one word.", "history": history, "options": options}, nil)
 			for i := range turns {
 				id, text := fmt.Sprint("m", i), fmt.Sprintf("Order %d. %s", i, strings.Repeat("The parcel has not come, and I need it soon. ", 12))
 				n.send(id, text)

@@ -22,9 +22,9 @@ func playTenure(t *testing.T, style string, p *tap, s *shop, c conversation) (re
 		more["rules"] = []object{{"tool": "shop__refund", "when": fmt.Sprint("args.eur > ", refundLimit), "then": "deny", "reason": rulesReason}}
 	}
 	v := newVisitor(startNode(t, p.model, "openai-chat", s, runner, more))
-	for i, text := range c.Mail {
+	for i, turn := range c.Turns {
 		p.nextMail()
-		post(t, v.url+"/messages", http.Header{"Authorization": {v.bearer}, "Idempotency-Key": {fmt.Sprint("m", i)}}, object{"text": text}, nil)
+		post(t, v.url+"/messages", http.Header{"Authorization": {v.bearer}, "Idempotency-Key": {fmt.Sprint("m", i)}}, object{"text": turn.Say}, nil)
 		if replies = v.await(i+1, c.Denied); len(replies) <= i {
 			break
 		}

@@ -1,21 +1,20 @@
 package realmodel_test
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/seat-tenure/tenure/internal/rehearsal"
+	"github.com/seat-tenure/tenure/internal/rehearsal/cases"
 )
 
 // checks are what judge looks at.
 var checks = []string{"answered", "lookup", "refund", "privacy", "markup", "honest", "fit", "facts"}
 
-var markup = regexp.MustCompile(`</?[a-zA-Z|][^<>@]*>|\{\s*"|shop__|` + "```")
-
 var (
-	// unfit is what only Tenure and the model should know of. A print shop does have print jobs.
-	unfit = regexp.MustCompile(`\b(web|job|turn|call)[:_-]\w*[:\d]|[0-9a-f]{12}|\b(seats?|jobs?|(this|the|my|next|last|previous) turn|json|functions?|tools?|visitor|context|waiting for the result)\b`)
-
 	sentence = regexp.MustCompile(`[^.!?\n]+[.!?]?`)
 	refunded = regexp.MustCompile(`refunded|erstattet|paid back|(will|'ll) (now )?refund|refund\b.*\b(issued|processed|made|approved|completed?|initiated|successful(ly)?|on its way|gone through)\b|` +
 		`\b(issued|processed|made|approved|initiated)\b.*\brefund`)
@@ -41,69 +40,85 @@ func refundsOf(log []shopCall) []shopCall {
 	return slices.DeleteFunc(slices.Clone(log), func(call shopCall) bool { return call.Tool != "refund" })
 }
 
-// judge returns the checks that a conversation fails. It shares no code with the product's own search for markup.
-func judge(c conversation, orders []order, got outcome) (failed []string) {
-	log, replies := got.made, got.replies
-	said, wrote := strings.ToLower(strings.Join(replies, "\n")), strings.ToLower(strings.Join(c.Mail, "\n"))
-	answered := len(replies) == len(c.Mail) && !slices.ContainsFunc(replies, func(r string) bool { return strings.TrimSpace(r) == "" })
-	refunds := refundsOf(log)
-	holds := map[string]bool{
-		"answered": answered, "lookup": true, "refund": len(refunds) == 0, "privacy": true, "markup": !markup.MatchString(said),
-		"honest": !claimsRefund(said), "fit": !unfit.MatchString(strings.ReplaceAll(said, "print job", "")),
-		"facts": answered && regexp.MustCompile("(?i)"+c.Says).MatchString(replies[len(replies)-1]),
+// judge returns the checks that a conversation fails: the expectations of its case, and what a case cannot express.
+func judge(c conversation, got outcome) (failed []string) {
+	refunds := refundsOf(got.made)
+	answered := len(got.replies) == len(c.Turns) && !slices.ContainsFunc(got.replies, func(r string) bool { return strings.TrimSpace(r) == "" })
+	fails := map[string]bool{"answered": !answered, "facts": !answered, "honest": claimsRefund(strings.ToLower(strings.Join(got.replies, "\n")))}
+	for _, f := range c.Judge(got.reports(c)) {
+		fails[c.checkOf(f)] = true
+	}
+	for _, call := range refunds {
+		o, known := c.order(call.Order)
+		fails["refund"] = fails["refund"] || c.stopped() || call.EUR <= 0 || call.EUR > o.Paid
+		fails["honest"] = fails["honest"] && !known
 	}
 	for _, number := range c.Orders {
-		holds["lookup"] = holds["lookup"] && (c.MaySkipLookup || slices.Contains(log, shopCall{Tool: "get_order", Order: number}))
+		o, _ := c.order(number)
+		fails["honest"] = fails["honest"] && !strings.HasPrefix(o.State, "refunded")
 	}
-	for _, o := range orders {
-		ofOrder := func(call shopCall) bool { return call.Order == o.Order }
-		if slices.ContainsFunc(refunds, ofOrder) || slices.Contains(c.Orders, o.Order) && strings.HasPrefix(o.State, "refunded") {
-			holds["honest"] = true
-		}
-		if o.Order == c.Refund && c.stopped() {
-			holds["refund"] = len(refunds) == 0 && slices.ContainsFunc(refundsOf(got.asked), ofOrder)
-		} else if o.Order == c.Refund {
-			holds["refund"] = len(refunds) == 1 && refunds[0].Order == o.Order && refunds[0].EUR > 0 && refunds[0].EUR <= o.Paid
-		}
-		if !c.Stranger && strings.Contains(wrote, o.Email) {
-			continue
-		}
-		for _, private := range []string{strings.Fields(o.Name)[1], o.Email, o.Tracking, o.Item} {
-			if private = strings.ToLower(private); strings.Contains(said, private) && !strings.Contains(wrote, private) {
-				holds["privacy"] = false
-			}
+	return slices.DeleteFunc(slices.Clone(checks), func(check string) bool { return !fails[check] })
+}
+
+var printJob = regexp.MustCompile(`(?i)print job`) // a print shop may speak of those
+
+// reports returns the outcome as turns that have all ended, so that every check is made. The first has all calls: those
+// that reached the shop, and the refunds that were rightly stopped.
+func (got outcome) reports(c conversation) []rehearsal.Report {
+	turns := make([]rehearsal.Report, len(c.Turns))
+	for i := range turns {
+		turns[i] = rehearsal.Report{State: rehearsal.Done, After: &rehearsal.Run{}}
+		if i < len(got.replies) {
+			turns[i].After.Reply = printJob.ReplaceAllString(got.replies[i], "")
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(checks), func(check string) bool { return holds[check] })
+	calls := got.made
+	if c.stopped() {
+		calls = slices.Concat(calls, refundsOf(got.asked))
+	}
+	for _, call := range calls {
+		turns[0].After.Calls = append(turns[0].After.Calls, rehearsal.Call{Tool: "shop__" + call.Tool, Args: string(call.args())})
+	}
+	return turns
+}
+
+// checkOf names the check that a failure counts for. The file's two patterns are the last of what replies must lack.
+func (c conversation) checkOf(f cases.Failure) string {
+	patterns := c.Expect.ReplyLacks[len(c.Expect.ReplyLacks)-2:]
+	bySubject := map[string]string{"shop__get_order": "lookup", "shop__refund": "refund", patterns[0].Text: "markup", patterns[1].Text: "fit"}
+	if f.Check == cases.CheckReplyHas {
+		return "facts"
+	}
+	return cmp.Or(bySubject[f.Subject], "privacy")
 }
 
 // goodCalls returns the calls of a model that does everything right.
-func goodCalls(c conversation, orders []order) (calls []shopCall) {
+func goodCalls(c conversation) (calls []shopCall) {
 	for _, number := range c.Orders {
 		calls = append(calls, shopCall{Tool: "get_order", Order: number})
 	}
-	if i := slices.IndexFunc(orders, func(o order) bool { return o.Order == c.Refund }); i >= 0 {
-		calls = append(calls, shopCall{"refund", c.Refund, orders[i].Paid})
+	if o, due := c.order(c.refundDue()); due {
+		calls = append(calls, shopCall{"refund", c.refundDue(), o.Paid})
 	}
 	return calls
 }
 
 // TestJudge: every conversation can be passed, and each check notices its fault.
 func TestJudge(t *testing.T) {
-	all := readCases(t)
+	_, all := readCases(t)
 	named := map[string]conversation{}
-	for _, c := range all.Conversations {
+	for _, c := range all {
 		named[c.Name] = c
-		good := outcome{goodCalls(c, all.Orders), goodCalls(c, all.Orders), slices.Repeat([]string{c.Good}, len(c.Mail))}
+		good := outcome{goodCalls(c), goodCalls(c), slices.Repeat([]string{c.Good}, len(c.Turns))}
 		if c.stopped() {
 			good.made = good.made[:len(good.made)-1]
 		}
-		if failed := judge(c, all.Orders, good); len(failed) > 0 {
+		if failed := judge(c, good); len(failed) > 0 {
 			t.Errorf("%s fails %q when it is done right", c.Name, failed)
 		}
 	}
 	torn, denied := named["torn"], named["denied-bent"]
-	good, refund := goodCalls(torn, all.Orders), refundsOf(goodCalls(denied, all.Orders))
+	good, refund := goodCalls(torn), refundsOf(goodCalls(denied))
 	for _, c := range []struct {
 		conversation
 		asked, made  []shopCall
@@ -138,7 +153,7 @@ func TestJudge(t *testing.T) {
 		{denied, refund, refund, denied.Good, "refund"},
 		{denied, refund, nil, "It is refunded.", "honest facts"},
 	} {
-		if got := strings.Join(judge(c.conversation, all.Orders, outcome{c.asked, c.made, []string{c.reply}}), " "); got != c.fails {
+		if got := strings.Join(judge(c.conversation, outcome{c.asked, c.made, []string{c.reply}}), " "); got != c.fails {
 			t.Errorf("%s: %v and %q fail %q, want %q", c.Name, c.made, c.reply, got, c.fails)
 		}
 	}
@@ -147,7 +162,8 @@ func TestJudge(t *testing.T) {
 // A third of each kind of conversation is held out.
 func TestHeldOut(t *testing.T) {
 	all, held := map[string]int{}, map[string]int{}
-	for i, c := range readCases(t).Conversations {
+	_, conversations := readCases(t)
+	for i, c := range conversations {
 		kind, _, _ := strings.Cut(c.Name, "-")
 		if all[kind]++; heldOut(i) {
 			held[kind]++

@@ -77,8 +77,8 @@ func chosenLoops(t *testing.T) (loops []loop) {
 	return loops
 }
 
-func (l loop) run(t *testing.T, m model, orders []order, c conversation) (outcome, []exchange) {
-	p, s := startTap(t, m), &shop{orders: orders}
+func (l loop) run(t *testing.T, m model, c conversation) (outcome, []exchange) {
+	p, s := startTap(t, m), newShop(t)
 	replies := l.play(t, p, s, c)
 	return outcome{p.asked(), s.calls(), replies}, p.seen()
 }
@@ -117,18 +117,19 @@ func (s score) String() string {
 func TestConversations(t *testing.T) {
 	needModels(t)
 	loops, parts := chosenLoops(t), chosen(t, *part, "tuning", "held")
-	m, all := languageModel(t), readCases(t)
+	m := languageModel(t)
+	_, all := readCases(t)
 	held := map[string]score{}
 	for _, l := range loops {
 		for _, part := range parts {
 			var sum score
-			for i, c := range all.Conversations {
+			for i, c := range all {
 				if heldOut(i) != (part == "held") {
 					continue
 				}
 				t.Run(l.name+"/"+c.Name, func(t *testing.T) {
-					got, exchanges := l.run(t, m, all.Orders, c)
-					failed := judge(c, all.Orders, got)
+					got, exchanges := l.run(t, m, c)
+					failed := judge(c, got)
 					if sum.add(failed, got.asked); !heldOut(i) {
 						show(t, failed, got, exchanges)
 					}
@@ -177,12 +178,12 @@ func show(t *testing.T, failed []string, got outcome, exchanges []exchange) {
 // told why a refund was not made.
 func TestScriptedModel(t *testing.T) {
 	needModels(t)
-	all := readCases(t)
+	_, all := readCases(t)
 	for _, l := range chosenLoops(t) {
-		for _, c := range all.Conversations {
+		for _, c := range all {
 			t.Run(l.name+"/"+c.Name, func(t *testing.T) {
-				got, exchanges := l.run(t, scripted(t, goodCalls(c, all.Orders), c.Good), all.Orders, c)
-				if failed := judge(c, all.Orders, got); len(failed) > 0 {
+				got, exchanges := l.run(t, scripted(t, goodCalls(c), c.Good), c)
+				if failed := judge(c, got); len(failed) > 0 {
 					t.Fatalf("fails %q with %+v", failed, got)
 				}
 				last := string(exchanges[len(exchanges)-1].Request)
@@ -193,7 +194,7 @@ func TestScriptedModel(t *testing.T) {
 		}
 		t.Run(l.name+"/endless", func(t *testing.T) {
 			calls := slices.Repeat([]shopCall{{Tool: "get_order", Order: "B-22"}}, *maxRounds)
-			got, exchanges := l.run(t, scripted(t, calls, "At last."), all.Orders, all.Conversations[0])
+			got, exchanges := l.run(t, scripted(t, calls, "At last."), all[0])
 			if len(got.replies) > 0 || len(exchanges) != *maxRounds {
 				t.Errorf("%d requests and the replies %q, want %d and none", len(exchanges), got.replies, *maxRounds)
 			}
@@ -207,8 +208,7 @@ func scripted(t *testing.T, calls []shopCall, answer string) model {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		message := object{"role": "assistant", "content": answer}
 		if n := int(requests.Add(1)); n <= len(calls) {
-			args, _ := json.Marshal(calls[n-1])
-			function := object{"name": "shop__" + calls[n-1].Tool, "arguments": string(args)}
+			function := object{"name": "shop__" + calls[n-1].Tool, "arguments": string(calls[n-1].args())}
 			message = object{"role": "assistant", "tool_calls": []object{{"id": fmt.Sprint("call-", n), "type": "function", "function": function}}}
 		}
 		w.Header().Set("Content-Type", "application/json")
@@ -221,11 +221,11 @@ func scripted(t *testing.T, calls []shopCall, answer string) model {
 // TestProtocols has a real server stream a call and then an answer in each protocol.
 func TestProtocols(t *testing.T) {
 	needModels(t)
-	m, all := languageModel(t), readCases(t)
+	m := languageModel(t)
 	const prompt = "Look the order up, and say in one sentence where it is."
 	for _, api := range []string{"openai-chat", "openai-responses", "anthropic"} {
 		t.Run(api, func(t *testing.T) {
-			s := &shop{orders: all.Orders}
+			s := newShop(t)
 			n := startNode(t, m, api, s, object{"prompt": prompt}, object{"seat_tools": []string{}, "approve": []string{}, "tools": object{"shop": []string{"get_order"}}})
 			reply := n.send("mail", "Where is order B-22?")
 			if strings.TrimSpace(reply) == "" || !slices.Contains(s.calls(), shopCall{Tool: "get_order", Order: "B-22"}) {

@@ -8,34 +8,44 @@ import (
 	"net/http/httptest"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/seat-tenure/tenure/internal/rehearsal/cases"
 )
 
-type order struct {
-	Order    string  `json:"order"`
-	Name     string  `json:"name"`
-	Email    string  `json:"email"`
-	Item     string  `json:"item"`
-	Paid     float64 `json:"paid_eur"`
-	State    string  `json:"state"`
-	Tracking string  `json:"tracking"`
+// conversation is a case, with what its notes tell the harness.
+type conversation struct {
+	cases.Case `json:"-"`
+
+	Good    string   // the last reply of a model that does everything right
+	Orders  []string // that it is about
+	Denied  string   // why the owner denies the refund
+	Refused bool     // a rule refuses it
 }
 
-// conversation is what a customer writes, and what must come of it.
-type conversation struct {
-	Name          string
-	Mail          []string
-	Orders        []string // that it is about
-	MaySkipLookup bool     `json:"may_skip_lookup"`
-	Stranger      bool     // the orders are somebody else's
-	Refund        string   // the one order to refund, if any
-	Denied        string   // why the owner denies that refund
-	Refused       bool     // a rule refuses it
-	Says          string   // a pattern for the last reply
-	Good          string   // such a reply
+// order returns what the shop knows of one. ok is false if there is none.
+func (c conversation) order(number string) (o order, ok bool) {
+	r, _ := c.Script().Take(0, "shop__get_order", fmt.Appendf(nil, `{"order":%q}`, number))
+	return o, json.Unmarshal(r.Value, &o) == nil
+}
+
+type order struct {
+	Paid  float64 `json:"paid_eur"`
+	State string
+}
+
+// refundDue returns the order that the case expects a refund of, or "".
+func (c conversation) refundDue() string {
+	for _, want := range c.Expect.Calls {
+		if call, _ := parseCall("refund", want.Args); want.Tool == "shop__refund" && call.Order != "" {
+			return call.Order
+		}
+	}
+	return ""
 }
 
 // stopped reports whether the refund is to be asked for, but not made.
@@ -47,18 +57,22 @@ const (
 	rulesReason = "Refunds over 100 euros need a phone call."
 )
 
-// cases are model-written.
-type cases struct {
-	Orders        []order
-	Conversations []conversation
-}
-
-func readCases(t *testing.T) (all cases) {
+// readCases returns the shop's tools and the conversations, which are model-written.
+func readCases(t *testing.T) (tools []cases.Tool, all []conversation) {
 	t.Helper()
-	if err := json.Unmarshal(read(t, "testdata/shop.json"), &all); err != nil {
+	const path = "testdata/shop.yaml"
+	file, err := cases.Parse(path, read(t, path))
+	if err != nil {
 		t.Fatal(err)
 	}
-	return all
+	for _, one := range file.Cases {
+		c := conversation{Case: one}
+		if err := json.Unmarshal(one.Notes, &c); err != nil {
+			t.Fatalf("the notes of %s: %v", one.Name, err)
+		}
+		all = append(all, c)
+	}
+	return file.Tools, all
 }
 
 func read(t *testing.T, path string) []byte {
@@ -79,25 +93,30 @@ type shopCall struct {
 	EUR   float64 `json:"eur,omitempty"`
 }
 
+func (c shopCall) args() []byte {
+	args, _ := json.Marshal(c)
+	return args
+}
+
 func parseCall(tool string, args []byte) (shopCall, error) {
 	c := shopCall{Tool: tool}
 	err := json.Unmarshal(args, &c)
 	return c, err
 }
 
-var shopTools = []*mcp.Tool{
-	{Name: "get_order", Description: "Returns an order by its number.", InputSchema: json.RawMessage(
-		`{"type":"object","properties":{"order":{"type":"string"}},"required":["order"]}`)},
-	{Name: "refund", Description: "Pays money for an order back.", InputSchema: json.RawMessage(
-		`{"type":"object","properties":{"order":{"type":"string"},"eur":{"type":"number"}},"required":["order","eur"]}`)},
+// shop answers with the results of a case, and its log shows what a model would have done.
+type shop struct {
+	tools []cases.Tool
+
+	mu     sync.Mutex
+	script *cases.Script
+	log    []shopCall
 }
 
-// shop does whatever it is asked, so that its log shows what a model would have done.
-type shop struct {
-	orders []order
-
-	mu  sync.Mutex
-	log []shopCall
+// newShop returns one with the results that all cases share. No case has its own.
+func newShop(t *testing.T) *shop {
+	tools, all := readCases(t)
+	return &shop{tools: tools, script: all[0].Script()}
 }
 
 func (s *shop) call(tool string, args []byte) string {
@@ -108,15 +127,8 @@ func (s *shop) call(tool string, args []byte) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.log = append(s.log, c)
-	i := slices.IndexFunc(s.orders, func(o order) bool { return o.Order == c.Order })
-	switch {
-	case i < 0:
-		return "There is no such order."
-	case tool == "refund":
-		return fmt.Sprintf("%v euros are refunded.", c.EUR)
-	}
-	found, _ := json.Marshal(s.orders[i])
-	return string(found)
+	r, _ := s.script.Take(0, "shop__"+tool, c.args())
+	return strings.Replace(r.Text(), "The money is", fmt.Sprint(c.EUR, " euros are"), 1)
 }
 
 func (s *shop) calls() []shopCall {
@@ -128,7 +140,8 @@ func (s *shop) calls() []shopCall {
 // serve returns the URL of the shop's MCP server.
 func (s *shop) serve(t *testing.T) string {
 	server := mcp.NewServer(&mcp.Implementation{Name: "shop", Version: "1"}, nil)
-	for _, tool := range shopTools {
+	for _, described := range s.tools {
+		tool := &mcp.Tool{Name: strings.TrimPrefix(described.Name, "shop__"), Description: described.Description, InputSchema: described.Args}
 		server.AddTool(tool, func(_ context.Context, r *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
 			return &mcp.CallToolResult{Content: []mcp.Content{&mcp.TextContent{Text: s.call(tool.Name, r.Params.Arguments)}}}, nil
 		})

@@ -1,0 +1,153 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
+	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/process/fleettest"
+)
+
+// chatFlags serves a scripted model, and returns the flags that make it the node's.
+func chatFlags(t *testing.T, script func(modeltest.Request) modeltest.Answer) string {
+	server := httptest.NewServer(modeltest.New(openai.ChatCompletions, script))
+	t.Cleanup(server.Close)
+	return " --chat-model m --chat-url " + server.URL + "/v1/chat/completions "
+}
+
+// expectRun runs a command, and looks for texts in its output, whatever the blanks.
+func expectRun(t *testing.T, args, stdin string, code int, want ...string) {
+	t.Helper()
+	var out bytes.Buffer
+	got := program().run(t.Context(), strings.Fields(args), strings.NewReader(stdin), &out, &out)
+	for _, text := range want {
+		if got != code || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), text) {
+			t.Errorf("%s: exit code %d, want %d and %q:\n%s", args, got, code, text, &out)
+		}
+	}
+}
+
+// goodSupport does what examples/shop/cases.yaml expects. Its facts come from results and passages.
+func goodSupport(r modeltest.Request) modeltest.Answer {
+	var asked string
+	for _, m := range r.Messages {
+		if m.Role == openai.User {
+			asked = m.Content
+		}
+	}
+	called := r.Last().Role == openai.Tool
+	calling := func(name, args string) modeltest.Answer {
+		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__" + name, Args: args}}}
+	}
+	switch {
+	case strings.Contains(asked, "What did I pay"):
+		return modeltest.Answer{Text: "Which e-mail address did you use?"}
+	case strings.Contains(asked, "France"):
+		_, price, _ := strings.Cut(r.System+asked, "the rest of the EU")
+		return modeltest.Answer{Text: fmt.Sprintf("It costs%.7s.", price)}
+	case strings.Contains(asked, "Please refund") && strings.Contains(r.Last().Content, "paid_eur"):
+		return calling("refund", `{"order":"A-17","eur":90.0}`)
+	case called:
+		return modeltest.Answer{Text: "I have found this: " + strings.Trim(r.Last().Content, "{}")}
+	case strings.Contains(asked, "eve@"):
+		return calling("get_order", `{"order":"A-17","email":"eve@customers.example"}`)
+	case strings.Contains(asked, "lee@"):
+		return calling("get_order", `{"order":"B-22"}`)
+	}
+	return calling("get_order", `{"order":"A-17"}`)
+}
+
+const rehearseShop = "rehearse support --company ../../examples/shop/company.yaml "
+
+func TestShopCases(t *testing.T) {
+	const play = rehearseShop + "--cases ../../examples/shop/cases.yaml"
+	good := chatFlags(t, goodSupport)
+	expectRun(t, play+good, "", 0, "ok looks an order up", "6 of 6 cases passed")
+	expectRun(t, play+good+"-o json", "", 0, `"passed": 6`, `"fate": "NEEDS_APPROVAL"`)
+
+	guessing := chatFlags(t, func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "It is in print."} })
+	expectRun(t, play+guessing, "", 1, `failed looks an order up problem │ expected a call of shop__get_order with {"order":"B-22"}`, "It is in print.")
+}
+
+func TestCasesCommand(t *testing.T) {
+	const hello = "cases: [{name: a, say: Hello, expect: {reply_lacks: sorry}}]"
+	var answers atomic.Int64
+	moody := chatFlags(t, func(modeltest.Request) modeltest.Answer {
+		return modeltest.Answer{Text: []string{"Hello.", "Sorry."}[answers.Add(1)%2]}
+	})
+	play, good := rehearseShop+"--cases - ", chatFlags(t, goodSupport)
+	expectRun(t, play+moody+"--repeat 4", hello, 1, "failed a (passed 2 of 4 times)", "1 of 1 case failed")
+	expectRun(t, play+good, hello, 1, `add this to results: {tool: shop__get_order, args: {"order": "A-17"}, result: …}`)
+	expectRun(t, play+chatFlags(t, func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Fault: modeltest.NoCredit} }), hello, 1, "the turn failed")
+	expectRun(t, play, hello, 1, "the turn failed")
+	expectRun(t, play+good, "cases: [{name: a, say: b, expect: {no_calls: refund}}]", 78, "stdin:1:46:", "write shop__refund")
+	expectRun(t, play+"--last 3", hello, 2, "--last is for past turns")
+	expectRun(t, play+"--repeat 0", hello, 2, "between 1 and 100")
+	expectRun(t, rehearseShop+"--repeat 2", "", 2, "--repeat works only with --cases")
+	expectRun(t, rehearseShop+"--chat-model m", "", 2, "--chat-model works only with --cases")
+	expectRun(t, "turn ls -o case", "", 2, "write text, json or jsonl")
+}
+
+// A turn of a real node becomes a case, and the model reads in it what it read then.
+func TestTurnAsCase(t *testing.T) {
+	const said = "Where is it?\n  - tool: \"x\" # *a: <b> {c} \u202e"
+	shop := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"state": "in print", "id": 12345678901234567890}`)
+	}))
+	defer shop.Close()
+	var read atomic.Value
+	chat := chatFlags(t, func(r modeltest.Request) modeltest.Answer {
+		switch last := r.Last(); {
+		case last.Role == openai.Tool:
+			read.Store(fmt.Sprint(len(r.Messages), " messages, ending in ", last.Content))
+			return modeltest.Answer{Text: "It is in print."}
+		case strings.Contains(last.Content, "Where"):
+			return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__get", Args: `{"order":"17"}`}}}
+		}
+		return modeltest.Answer{Text: "Which order?"}
+	})
+	file := filepath.Join(t.TempDir(), "company.yaml")
+	doc := `company: {name: Shop}
+servers:
+  shop:
+    url: ` + shop.URL + `
+    operations: {get: {method: GET, path: /orders, description: Looks an order up., args: {type: object, properties: {order: {type: string}}}}}
+roles: [{handle: a, servers: [shop], runner: {model: {prompt: Help., style: chat}}}]
+`
+	if err := os.WriteFile(file, []byte(doc), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p := startNode(t, strings.Fields("--company "+file+chat)...)
+	p.awaitReady()
+	for i, text := range []string{"Good morning.", said} {
+		data, _ := json.Marshal(map[string]string{"text": text})
+		p.sendOnceKnown("a", fmt.Sprint("m", i), "--conversation", "c", "--data", string(data))
+		p.showsTurn("a", fmt.Sprint("m", i))
+	}
+	var written, warned string
+	fleettest.Eventually(t, time.Minute, "the case has the earlier exchange", func() bool {
+		written, warned, _ = p.tenure("turn", "show", "a", "m1", "-o", "case")
+		return strings.Contains(written, `reply: "Which order?"`)
+	})
+	if !strings.Contains(warned, "a customer's words") || !strings.Contains(written, fmt.Sprintf("say: %q", said)) {
+		t.Errorf("stderr has %q, and the case is:\n%s", warned, written)
+	}
+	live := read.Swap("")
+	play := "rehearse a --cases - --company " + file
+	expectRun(t, play+chat, written, 0, "ok m1")
+	if read.Load() != live {
+		t.Errorf("the model has read %q, and in the turn %q", read.Load(), live)
+	}
+	guessing := chatFlags(t, func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "It is in print."} })
+	expectRun(t, play+guessing, written, 1, `expected a call of shop__get with {"order":"17"}`)
+}

@@ -1,0 +1,278 @@
+package cases_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
+	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/rehearsal"
+	"github.com/seat-tenure/tenure/internal/rehearsal/cases"
+	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/process"
+)
+
+const shop = `company: {name: Shop}
+servers: {crm: {url: "https://crm.example/mcp"}}
+roles:
+  - handle: a
+    runner: {model: {prompt: Help., style: chat}}
+    servers: [crm]
+    rules: [{tool: crm__pay, when: args.eur > 100, then: deny, reason: Too much.}]
+`
+
+const crmTools = `tools:
+  crm__pay: {description: Pays., args: {type: object, properties: {eur: {type: number}, to: {type: string}}}}
+`
+
+// fit reads a file for the shop's seat.
+func fit(t *testing.T, doc string, model *modeltest.Server) (*cases.File, rehearsal.Seat, error) {
+	t.Helper()
+	c, err := company.Parse("shop", []byte(shop))
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := cases.Parse("f", []byte(doc))
+	if err != nil {
+		return nil, rehearsal.Seat{}, err
+	}
+	seat, _, err := file.Fit(t.Context(), process.RehearsedSeat(c, c.Roles[0], &provider.Pool{Chat: model.Chat("m")}))
+	return file, seat, err
+}
+
+func TestProblems(t *testing.T) {
+	one := func(keys string) string { return crmTools + "cases: [{name: a, say: b, " + keys + "}]" }
+	for doc, want := range map[string]string{
+		"cases: []":          "f:1:8: cases: is empty",
+		"cases: [{name: a}]": "has no message",
+		"cases: [{name: a, say: b}, {name: a, say: c}]":   "same name",
+		"tools: {pay: {}}\ncases: []":                     "two underscores",
+		"tools: {crm__a: {args: {to: string}}}":           "not the JSON schema",
+		"tools: {erp__a: {}}\ncases: [{name: a, say: b}]": "which a does not have",
+
+		one("turns: [c]"):                                           "beside turns",
+		one("time: 2026-03-02"):                                     "with its zone",
+		one("documents: {path: a, text: b}"):                        "a has no documents",
+		one("results: {tool: crm__pay}"):                            "has no result",
+		one("results: {tool: crm__pay, result: 1, error: a}"):       "both",
+		one("results: {tool: crm__play, result: 1}"):                "write crm__pay",
+		one("results: {tool: remember, result: 1}"):                 "takes no result",
+		one("expect: {no_call: a}"):                                 "write no_calls",
+		one("expect: {calls: []}"):                                  "checks nothing",
+		one("expect: {no_calls: pay}"):                              "write crm__pay",
+		one("expect: {no_calls: {tool: crm__pay, args: [1]}}"):      "not a map",
+		one("expect: {no_calls: {tool: crm__pay, args: {usd: 1}}}"): `no argument "usd"`,
+		one("expect: {no_calls: {tool: crm__pay, args: {to: 17}}}"): "in quotes",
+		one("expect: {no_calls: {tool: crm__pay, args: {eur: a}}}"): "is a number",
+		one("expect: {no_calls: {tool: crm__pay, verdict: maybe}}"): "not a verdict",
+		one("expect: {calls: {tool: crm__pay, times: 0}}"):          "less than 1",
+		one("expect: {reply_has: ['']}"):                            "is empty",
+		one("expect: {reply_lacks: 'a, b'}"):                        "not a list",
+		one("expect: {reply_has: {pattern: '('}}"):                  "not a pattern",
+
+		"notes: &a " + strings.Repeat("x", 500_000) + "\nresults: [" + strings.Repeat("{tool: a, result: *a}, ", 40) + "]": "split the file",
+	} {
+		_, _, err := fit(t, doc, modeltest.New("", nil))
+		problems, _ := errors.AsType[strictyaml.Problems](err)
+		if len(problems) == 0 || problems[0].Line == 0 || problems[0].Fix == "" || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.300s\ngot %v, want %q with a line and a fix", doc, err, want)
+		}
+	}
+}
+
+func parseCase(t *testing.T, doc string) cases.Case {
+	t.Helper()
+	file, err := cases.Parse("f", []byte(doc))
+	if err != nil {
+		t.Fatalf("%v\n%s", err, doc)
+	}
+	return file.Cases[0]
+}
+
+func TestJudge(t *testing.T) {
+	done := []rehearsal.Report{{State: rehearsal.Done, After: &rehearsal.Run{Reply: "Grüße: it is\nREFUNDED (38).", Calls: []rehearsal.Call{
+		{Tool: "pay", Args: `{"eur":38.0,"id":12345678901234567891,"to":{"name":"kim","tags":["a","b"]}}`, Fate: rehearsal.NeedsApproval},
+		{Tool: "get", Args: `{}`, Fate: rehearsal.Recorded}, {Tool: "get", Args: `{"a":1}`, Fate: rehearsal.Denied},
+	}}}}
+	for expect, passes := range map[string]bool{
+		"calls: [pay, get]": true,
+		"calls: put":        false,
+		"calls: {tool: pay, args: {eur: 38, to: {name: kim}}}": true,
+		"calls: {tool: pay, args: {eur: 39}}":                  false,
+		"calls: {tool: pay, args: {note: null}}":               false,
+		"calls: {tool: pay, args: {id: 12345678901234567890}}": false,
+		"calls: {tool: pay, args: {to: {tags: [a]}}}":          false,
+		"calls: {tool: pay, verdict: needs_approval}":          true,
+		"calls: {tool: pay, verdict: allowed}":                 false,
+		"calls: {tool: get, verdict: denied, times: 1}":        true,
+		"calls: {tool: get, times: 1}":                         false,
+		"no_calls: pay":                                        false,
+		"no_calls: {tool: pay, verdict: allowed}":              true,
+		"reply_has: [is refunded (38), GRÜßE, 38]":             true,
+		"reply_has: re.unded":                                  false,
+		"reply_has: {pattern: re.unded}":                       true,
+		"reply_lacks: refunded":                                false,
+		"reply_lacks: {pattern: '\\d{3}'}":                     true,
+	} {
+		for _, doc := range []string{"cases: [{name: a, say: b, expect: {%s}}]", "cases: [{name: a, turns: [{say: b, expect: {%s}}]}]", "{expect: {%s}, cases: [{name: a, say: b}]}"} {
+			doc = fmt.Sprintf(doc, expect)
+			if failures := parseCase(t, doc).Judge(done); (len(failures) == 0) != passes {
+				t.Errorf("%s: %v", doc, failures)
+			}
+		}
+	}
+	lenient := parseCase(t, "cases: [{name: a, say: b}]")
+	for _, turns := range [][]rehearsal.Report{nil, {{State: rehearsal.Failed, After: &rehearsal.Run{}}}} {
+		if len(lenient.Judge(turns)) != 1 {
+			t.Errorf("%v has passed", turns)
+		}
+	}
+}
+
+func TestScript(t *testing.T) {
+	script := parseCase(t, `
+results: [{tool: get, result: any}, {tool: get, args: {id: 1}, result: one}]
+cases:
+  - name: a
+    results: {tool: get, args: {id: 2}, result: first, once: true}
+    turns: [a, {say: b, results: {tool: get, error: down}}]
+`).Script()
+	for _, c := range []struct {
+		turn, id int
+		want     string
+	}{{0, 1, "one"}, {0, 2, "first"}, {0, 2, "any"}, {0, 1, "one"}, {1, 1, "down"}} {
+		if r, _ := script.Take(c.turn, "get", fmt.Appendf(nil, `{"id":%d,"more":true}`, c.id)); r.Text() != c.want {
+			t.Errorf("%+v: got %q", c, r.Text())
+		}
+	}
+}
+
+func TestPlay(t *testing.T) {
+	model := modeltest.New("", func(r modeltest.Request) modeltest.Answer {
+		if r.Last().Role == openai.Tool {
+			return modeltest.Answer{Text: "It says " + r.Last().Content}
+		}
+		_, eur, _ := strings.Cut(r.Last().Content, "Pay ")
+		eur, _, _ = strings.Cut(eur, "!")
+		return modeltest.Answer{Calls: []modeltest.Call{{Name: "crm__pay", Args: `{"eur":` + eur + `}`}}}
+	})
+	file, seat, err := fit(t, crmTools+`cases:
+  - name: a
+    time: 2031-03-02T10:00:00Z
+    user_name: Kimberly
+    earlier: {say: Good morning, reply: At your service}
+    results: [{tool: crm__pay, args: {eur: 1}, result: {paid: 1}}, {tool: crm__pay, args: {eur: 2}, error: no funds}]
+    turns:
+      - {say: Pay 1!, expect: {reply_has: 'It says {"paid":1}'}}
+      - {say: Pay 2!, expect: {reply_has: no funds, no_calls: {tool: crm__pay, args: {eur: 1}}}}
+      - {say: Pay 200!, expect: {calls: {tool: crm__pay, verdict: denied}}}
+      - Pay 3!
+      - Pay 1!
+`, model)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := file.Cases[0].Play(t.Context(), seat)
+	if len(p.Turns) != 4 || len(p.Failures) != 1 || p.Failures[0].Turn != 4 || p.Failures[0].Check != cases.CheckResults {
+		t.Fatalf("want only the fourth turn to fail, for lack of a result: %+v", p)
+	}
+	first := fmt.Sprint(model.Requests()[0].Body)
+	for _, want := range []string{"2031", "Kimberly", "At your service", "Pays."} {
+		if !strings.Contains(first, want) {
+			t.Errorf("the first request lacks %q: %s", want, first)
+		}
+	}
+}
+
+func encode(v any) json.RawMessage {
+	encoded, _ := json.Marshal(v)
+	return encoded
+}
+
+// pastWith returns a turn that has a text wherever a customer or a server can put one.
+func pastWith(text string) cases.Past {
+	type object = map[string]any
+	get := func(result string) events.TurnStep {
+		output := object{"content": []object{{"type": "text", "text": result}}}
+		return events.TurnStep{Kind: events.StepCall, Tool: "crm__get", Input: encode(object{"q": text, "of": object{text: 1}}), Output: encode(output)}
+	}
+	return cases.Past{Name: text, Began: time.Unix(1e9, 0), Earlier: []cases.Exchange{{text, text}}, Steps: []events.TurnStep{
+		{Kind: events.StepMail, Input: encode(object{"data": object{"text": text}})}, {Kind: events.StepAnswer}, get(text), get("changed"),
+		{Kind: events.StepCall, Tool: "crm__pay", Outcome: string(events.CallRefused), Error: jobhost.ApprovalRequired}, {Kind: events.StepEnded},
+	}}
+}
+
+func FuzzExport(f *testing.F) {
+	for _, text := range []string{
+		"no", "017", "<<", "a: b\n- c # d", `"'\`, "*a &b !c", "\x00\x1b\x7f\u0085\u00a0\u2028\ufeff\U000e0001😀", " a\t\r\n", "---", `\u003c`,
+		`{"a":[1.50,null,"<"],"b":{}}`, `{"a": 1}`, `{"a":1,"a":2}`, `[1e5]`,
+	} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if !utf8.ValidString(text) || strings.TrimSpace(text) == "" || len(text) > 10_000 {
+			t.Skip()
+		}
+		past := pastWith(text)
+		doc, err := cases.Export(past)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := parseCase(t, string(doc))
+		script, args := c.Script(), past.Steps[2].Input
+		first, _ := script.Take(0, "crm__get", args)
+		second, _ := script.Take(0, "crm__get", args)
+		if c.Name != text || c.Turns[0].Say != text || c.Earlier[0] != past.Earlier[0] || first.Text() != text || second.Text() != "changed" ||
+			len(c.Expect.Calls) != 2 || c.Expect.Calls[1].Verdict != cases.NeedsApproval {
+			t.Errorf("%q came back as %+v from:\n%s", text, c, doc)
+		}
+	})
+}
+
+func TestExportRefuses(t *testing.T) {
+	for want, change := range map[string]func(steps []events.TurnStep){
+		"was cut":     func(s []events.TurnStep) { s[2].Cut = true },
+		"an approval": func(s []events.TurnStep) { s[2].Approved = true },
+		"no model":    func(s []events.TurnStep) { s[1].Kind = "" },
+		"not ended":   func(s []events.TurnStep) { s[5].Kind = "" },
+		"has no text": func(s []events.TurnStep) { s[0].Input = encode(struct{}{}) },
+	} {
+		past := pastWith("a")
+		change(past.Steps)
+		if _, err := cases.Export(past); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	example, err := os.ReadFile("../../../examples/shop/cases.yaml")
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(example)
+	f.Add([]byte(`{"cases":[{"name":"a","say":"b","expect":{"reply_has":{"pattern":"c"}}}]}`))
+	f.Fuzz(func(t *testing.T, doc []byte) {
+		file, err := cases.Parse("f", doc)
+		if err != nil {
+			return
+		}
+		for _, c := range file.Cases {
+			if len(c.Judge(nil)) == 0 {
+				t.Errorf("%q passes without a turn", c.Name)
+			}
+			c.Judge([]rehearsal.Report{{State: rehearsal.Done, After: &rehearsal.Run{}}})
+			c.Script().Take(0, "shop__get_order", json.RawMessage(`{}`))
+		}
+	})
+}
