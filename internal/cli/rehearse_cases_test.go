@@ -131,7 +131,10 @@ roles: [{handle: a, servers: [shop], runner: {model: {prompt: Help., style: chat
 	p.awaitReady()
 	for i, text := range []string{"Good morning.", said} {
 		data, _ := json.Marshal(map[string]string{"text": text})
-		p.sendOnceKnown("a", fmt.Sprint("m", i), "--conversation", "c", "--data", string(data))
+		fleettest.Eventually(t, time.Minute, "the node takes the mail", func() bool {
+			_, _, code := p.tenure("send", "a", "--id", fmt.Sprint("m", i), "--conversation", "c", "--data", string(data))
+			return code == 0
+		})
 		p.showsTurn("a", fmt.Sprint("m", i))
 	}
 	var written, warned string
