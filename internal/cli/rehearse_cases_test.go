@@ -127,7 +127,7 @@ roles: [{handle: a, servers: [shop], runner: {model: {prompt: Help., style: chat
 	if err := os.WriteFile(file, []byte(doc), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p := startNode(t, strings.Fields("--company "+file+chat)...)
+	p := startNode(t, strings.Fields("run --api-listen 127.0.0.1:0 --data-dir "+t.TempDir()+" --company "+file+chat)...)
 	p.awaitReady()
 	for i, text := range []string{"Good morning.", said} {
 		data, _ := json.Marshal(map[string]string{"text": text})
