@@ -28,6 +28,7 @@ roles:
   - handle: a
     runner: {model: {prompt: Help., style: chat}}
     servers: [crm]
+    bind: {crm__pay: {to: requester.user}}
     rules: [{tool: crm__pay, when: args.eur > 100, then: deny, reason: Too much.}]
 `
 
@@ -169,11 +170,12 @@ func TestPlay(t *testing.T) {
 	file, seat, err := fit(t, crmTools+`cases:
   - name: a
     time: 2031-03-02T10:00:00Z
+    user: u7
     user_name: Kimberly
     earlier: {say: Good morning, reply: At your service}
     results: [{tool: crm__pay, args: {eur: 1}, result: {paid: 1}}, {tool: crm__pay, args: {eur: 2}, error: no funds}]
     turns:
-      - {say: Pay 1!, expect: {reply_has: 'It says {"paid":1}'}}
+      - {say: Pay 1!, expect: {reply_has: 'It says {"paid":1}', calls: {tool: crm__pay, args: {to: u7}}}}
       - {say: Pay 2!, expect: {reply_has: no funds, no_calls: {tool: crm__pay, args: {eur: 1}}}}
       - {say: Pay 200!, expect: {calls: {tool: crm__pay, verdict: denied}}}
       - Pay 3!
@@ -242,7 +244,7 @@ func FuzzExport(f *testing.F) {
 func TestExportRefuses(t *testing.T) {
 	for want, change := range map[string]func(steps []events.TurnStep){
 		"was cut":     func(s []events.TurnStep) { s[2].Cut = true },
-		"an approval": func(s []events.TurnStep) { s[2].Approved = true },
+		"from a job":  func(s []events.TurnStep) { s[0].Input = encode(map[string]string{"type": events.JobFinished}) },
 		"no model":    func(s []events.TurnStep) { s[1].Kind = "" },
 		"not ended":   func(s []events.TurnStep) { s[5].Kind = "" },
 		"has no text": func(s []events.TurnStep) { s[0].Input = encode(struct{}{}) },

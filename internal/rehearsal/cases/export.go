@@ -72,8 +72,6 @@ func (p Past) exportable() error {
 		return errors.New("it has not ended")
 	case len(p.steps(events.StepAnswer)) == 0:
 		return errors.New("no model answered in it")
-	case slices.ContainsFunc(p.Steps, func(s events.TurnStep) bool { return s.Approved }):
-		return errors.New("it goes on after an approval; choose the turn on the customer's message")
 	case slices.ContainsFunc(p.Steps, func(s events.TurnStep) bool { return s.Cut && s.Kind != events.StepInstructions }):
 		return errors.New("its record was cut, because a value was too long")
 	}
@@ -146,6 +144,9 @@ func (w *writer) message(mail []events.TurnStep) error {
 		var e turn.TriggerEvent
 		if err := json.Unmarshal(s.Input, &e); err != nil {
 			return fmt.Errorf("its mail cannot be read: %w", err)
+		}
+		if slices.Contains([]string{events.JobFinished, events.A2ARequest, events.A2AMessage}, e.Type) {
+			return errors.New("its mail is from a job or another seat; choose the turn on the customer's message")
 		}
 		texts = append(texts, outcome.Words(e.Data, "question"))
 		who.User, _ = members(e.Data)["user"].(string)
