@@ -221,7 +221,7 @@ var folders = map[string]folderRule{
 	"web": {[]string{"events", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "graph"},
 		"the console talks to the API and to nothing behind it"},
 	"cmd": {[]string{"internal/cli"}, "both import paths of the program are the same command line"},
-	"internal/cli": {[]string{"internal/agent/openapi", "internal/agent/rest", "internal/estate/documents", "internal/work/explain", "internal/api/companyschema", "internal/work/attach", "internal/model/provider", "internal/backup", "internal/estate/records", "graph", "refusal", "internal/channel/schedule", "internal/channel/slack", "audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway", "examples", "internal/cli/setup"},
+	"internal/cli": {[]string{"internal/rehearsal/cases", "internal/agent/openapi", "internal/agent/rest", "internal/estate/documents", "internal/work/explain", "internal/api/companyschema", "internal/work/attach", "internal/model/provider", "internal/backup", "internal/estate/records", "graph", "refusal", "internal/channel/schedule", "internal/channel/slack", "audit", "cmd/node/demo", "cmd/node/dev", "company", "events", "graph/client", "lines", "plain", "plain/exit", "process", "process/config", "process/statedir", "replay", "roster", "child", "gateway", "examples", "internal/cli/setup"},
 		"a command asks a node or starts one; what a seat, a lease or a broker is, it need not know"},
 	"internal/work/preview":     {nil, "every runner reports previews, without knowing who watches"},
 	"internal/support/inbound":  {nil, "every listener bounds forms and JSON in one way"},
