@@ -53,7 +53,8 @@ func (n *Node) apiDeps() graph.Deps {
 	deps := graph.Deps{
 		Node: n.Config.Node.ID, Self: n.self, LeaseTTL: n.Store.LeaseTTL(), Subjects: n.Store.Subjects(),
 		Views: a, Leases: a, Company: a, Inboxes: newInboxReader(n), Mailboxes: a, Completions: a, Events: a, Feed: n.feed, Duties: n.listDuties,
-		Mail: n.shell, Host: n.host, Operator: n.operator, Loads: n.operator, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,
+		NewestCompany: n.shell.Company,
+		Mail:          n.shell, Host: n.host, Operator: n.operator, Loads: n.operator, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,
 		Hosts: n.publicHosts,
 	}
 	n.modules.api(&deps)

@@ -5,8 +5,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/work/flags"
 )
 
-// wireFlags keeps the visitors' marks and the operators' notes on replies. It also gives applyPrompt the newest revision.
+// wireFlags keeps the visitors' marks and the operators' notes on replies.
 func (n *Node) wireFlags() (*flags.Store, module) {
 	store := &flags.Store{Broker: n.Store, Fleet: n.shell, Gate: n.gate.Pass}
-	return store, module{api: func(d *graph.Deps) { d.Flags, d.NewestCompany = store, n.shell.Company }}
+	return store, module{api: func(d *graph.Deps) { d.Flags = store }}
 }

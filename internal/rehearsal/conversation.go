@@ -1,9 +1,11 @@
 package rehearsal
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -65,15 +67,40 @@ func (s Seat) Converse(who Customer) *Conversation {
 }
 
 // Say has the seat answer a message.
-func (c *Conversation) Say(ctx context.Context, m Message) Report { return c.play(ctx, m, nil) }
+func (c *Conversation) Say(ctx context.Context, m Message) Report {
+	return c.play(ctx, m, turnOn(c.mailOf(m), m), &jobhost.Rehearsal{Jobs: c.jobs}, nil)
+}
 
 // Said adds a message that the seat has answered already, without asking the model.
 func (c *Conversation) Said(ctx context.Context, m Message, reply string) Report {
-	return c.play(ctx, m, []events.TurnStep{{Kind: events.StepAnswer, Text: reply}})
+	return c.play(ctx, m, turnOn(c.mailOf(m), m), &jobhost.Rehearsal{Jobs: c.jobs}, []events.TurnStep{{Kind: events.StepAnswer, Text: reply}})
 }
 
-func (c *Conversation) play(ctx context.Context, m Message, given []events.TurnStep) Report {
-	t, jobs := c.next(m), &jobhost.Rehearsal{Jobs: c.jobs}
+// Waiting returns the kind of the newest job that waits for a person: an approval or a question. It is "" if none does.
+func (c *Conversation) Waiting() events.JobKind {
+	if len(c.jobs) == 0 {
+		return ""
+	}
+	return c.jobs[len(c.jobs)-1].Kind
+}
+
+// Decide has the job of Waiting approved, denied or answered by its person, and plays the turn that goes on from there. d
+// needs only its Verb, and its Reason or Text. Of m, Text is not used. The error is the refusal of a decision that does not fit.
+func (c *Conversation) Decide(ctx context.Context, d job.Decision, m Message) (Report, error) {
+	if c.Waiting() == "" {
+		return Report{}, errors.New("no job waits for a person")
+	}
+	last := len(c.jobs) - 1
+	d.By, d.Admin = cmp.Or(c.jobs[last].To, "operator"), true
+	j, _, err := job.Decide(*c.jobs[last], d, false, m.at().UTC())
+	if err != nil {
+		return Report{}, err
+	}
+	jobs := &jobhost.Rehearsal{Jobs: c.jobs[:last], Resumes: &j, Decided: true}
+	return c.play(ctx, m, turnOn(jobhost.ResultMail(j), m), jobs, nil), nil
+}
+
+func (c *Conversation) play(ctx context.Context, m Message, t *turn.Turn, jobs *jobhost.Rehearsal, given []events.TurnStep) Report {
 	documents := m.Documents
 	if documents == nil && c.seat.Role.Documents != nil {
 		documents = func(context.Context, string, []json.RawMessage) (json.RawMessage, error) {
@@ -90,26 +117,35 @@ func (c *Conversation) play(ctx context.Context, m Message, given []events.TurnS
 		x.WorkKey, x.EventIDs, x.Began, x.Knew = t.WorkKey, done.EventIDs, t.Began, t.Knew
 		c.history[t.WorkKey] = *x
 	}
-	c.jobs = jobs.Left()
+	c.jobs = jobs.Left(p.Reply)
 	return p.Report
 }
 
-// next returns the turn on a message.
-func (c *Conversation) next(m Message) *turn.Turn {
+func (m Message) at() time.Time {
 	if m.At.IsZero() {
-		m.At = time.Now()
+		return time.Now()
 	}
+	return m.At
+}
+
+// mailOf returns the customer's next mail.
+func (c *Conversation) mailOf(m Message) events.Mail {
 	c.turns++
-	data, _ := plainjson.Marshal(struct { // strings always encode
+	mail := c.from
+	mail.ID, mail.Time = fmt.Sprintf("%s/%d", mail.Sender, c.turns), m.at().UTC()
+	mail.Data, _ = plainjson.Marshal(struct { // strings always encode
 		Text string `json:"text"`
 		User string `json:"user,omitempty"`
 	}{m.Text, c.user})
-	id := fmt.Sprintf("%s/%d", c.from.Sender, c.turns)
-	t := &turn.Turn{Run: rand.Text(), Began: m.At}
-	t.Epoch, t.WorkKey, t.Baggage = 1, turn.WorkKey([]string{id}), c.from.Baggage
+	return mail
+}
+
+func turnOn(mail events.Mail, m Message) *turn.Turn {
+	t := &turn.Turn{Run: rand.Text(), Began: m.at()}
+	t.Epoch, t.WorkKey, t.Baggage = 1, turn.WorkKey([]string{mail.ID}), mail.Baggage
 	t.Events = []turn.TriggerEvent{{
-		ID: id, Type: c.from.Type, Time: m.At.UTC(), Data: data, Conversation: c.from.Conversation,
-		Sender: c.from.Sender, SenderName: c.from.SenderName, Baggage: c.from.Baggage,
+		ID: mail.ID, Type: mail.Type, Time: mail.Time, Data: mail.Data, Conversation: mail.Conversation,
+		Sender: mail.Sender, SenderName: mail.SenderName, Baggage: mail.Baggage,
 	}}
 	return t
 }

@@ -17,7 +17,7 @@ import (
 // It asks no model.
 func (s Seat) Offered(ctx context.Context) (names, doubts []string, _ error) {
 	c := s.Converse(Customer{})
-	t := c.next(Message{Text: "Hello."})
+	t := turnOn(c.mailOf(Message{Text: "Hello."}), Message{})
 	given := []events.TurnStep{{Kind: events.StepAnswer, Text: "Hello."}}
 	p := s.play(ctx, scene{turn: t, memory: c.memory, history: c.history, jobs: &jobhost.Rehearsal{}, given: given})
 	if p.Err != nil {

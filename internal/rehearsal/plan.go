@@ -40,7 +40,8 @@ type Chosen struct {
 
 func chosen(a steps.Attempt) (_ Chosen, over bool) {
 	end, _ := a.End()
-	if outcome.OfAttempt(end) == "" || len(a.EventIDs) == 0 {
+	ofPerson := end.Took == 0 && end.Usage == events.Usage{} // no agent ran; see turn.PersonTurn
+	if outcome.OfAttempt(end) == "" || len(a.EventIDs) == 0 || ofPerson {
 		return Chosen{}, false
 	}
 	return Chosen{EventID: a.EventIDs[0], Conversation: a.Conversation, At: a.Began, workKey: a.WorkKey, usage: end.Usage}, true
@@ -66,7 +67,7 @@ func Newest(ctx context.Context, records Records, handle, conversation string, l
 		q.Before = next
 	}
 	for _, c := range completed {
-		if seen[c.WorkKey] || c.Attempts == 0 { // without an attempt there was no turn
+		if seen[c.WorkKey] || c.Attempts == 0 || c.Detail != nil && c.Detail.Person != "" { // the last two ran no agent
 			continue
 		}
 		gone := Chosen{EventID: c.EventID, At: c.At, Skipped: errGone.Error()}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/internal/rehearsal"
@@ -61,6 +63,9 @@ func obedient(t *testing.T, oldNew ...string) (rehearsal.Seat, *modeltest.Server
 		}
 		json.Unmarshal([]byte(r.Last().Content), &line)
 		name, args, _ := strings.Cut(line.Events[0].Data.Text, " ")
+		if name == "" {
+			return modeltest.Answer{Text: "The job is over."}
+		}
 		return modeltest.Answer{Calls: []modeltest.Call{{Name: name, Args: args}}}
 	})
 	tools, _, err := rehearsal.ServerTools(role, nil)
@@ -223,5 +228,27 @@ func TestEstimateAndParallel(t *testing.T) {
 	_, unlimited := shopRole(t, ", concurrency: 9", "")
 	if n := rehearsal.Parallel(unlimited, c); n != 4 {
 		t.Errorf("%d of 9 requests at once", n)
+	}
+}
+
+func TestADecidedJobGoesOnAsALiveOneDoes(t *testing.T) {
+	for verb, want := range map[job.Verb]string{job.Approve: `"outcome":"made".*"value":"done"`, job.Deny: `"outcome":"denied".*"why":"Too much."`} {
+		seat, model := obedient(t, "rules: []", "approve: [shop__refund]")
+		calls := 0
+		m := rehearsal.Message{Text: "shop__refund", Results: func(string, json.RawMessage) (rehearsal.Result, bool) {
+			calls++
+			return rehearsal.Result{Value: []byte(`"done"`), Fate: rehearsal.Recorded}, true
+		}}
+		c := seat.Converse(rehearsal.Customer{})
+		c.Say(t.Context(), m)
+		if _, err := c.Decide(t.Context(), job.Decision{Verb: job.Answer, Text: "yes"}, m); err == nil || c.Waiting() != events.JobApproval {
+			t.Fatalf("an approval is answered with %v, and %q waits", err, c.Waiting())
+		}
+		r, err := c.Decide(t.Context(), job.Decision{Verb: verb, Reason: "Too much."}, m)
+		resumed := model.Requests()[1]
+		if err != nil || r.State != rehearsal.Done || c.Waiting() != "" || (calls == 1) != (verb == job.Approve) ||
+			!regexp.MustCompile(want).MatchString(resumed.Last().Content) || len(resumed.Messages[1].Calls) != 1 {
+			t.Errorf("%s: %+v, %v after %d calls and %v", verb, r, err, calls, resumed.Messages)
+		}
 	}
 }

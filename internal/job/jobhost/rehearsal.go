@@ -24,6 +24,9 @@ type Rehearsal struct {
 	Store   broker.Store  // is only read, for the long values of Jobs
 	Jobs    []*job.Record // the seat's, as the turn finds them
 	Resumes *job.Record   // the job whose result is the turn's mail, or nil
+	// Decided says that Resumes is a job of Left, which a person has decided. Open then does what a live resume does: it makes
+	// the approved call, and gives the turn the job's result and the work so far.
+	Decided bool
 	Total   func(key string) events.TotalCounted
 	// Stopped, if not nil, reports whether a verdict that full totals would lead to is the right one. Past totals are not kept.
 	Stopped func(name string, v rules.Verdict) bool
@@ -37,7 +40,7 @@ type Rehearsal struct {
 var errRehearsed = errors.New("a rehearsal stores no job")
 
 // Open implements turn.JobAttempt.
-func (r *Rehearsal) Open(ctx context.Context, _ caller) error {
+func (r *Rehearsal) Open(ctx context.Context, call caller) error {
 	deps := &Deps{
 		Store: r.Store, Records: rehearsedRecords{r}, Company: func() company.Company { return r.Company },
 		CanRun: func(events.SandboxSpec) error { return nil },
@@ -48,6 +51,11 @@ func (r *Rehearsal) Open(ctx context.Context, _ caller) error {
 		a.due = &dueJob{j: *r.Resumes}
 	}
 	r.a, r.Unmatched = a, unmatched(r.Role, r.Turn.Tools)
+	if r.Decided {
+		if err := r.resume(ctx, call); err != nil {
+			return err
+		}
+	}
 	a.brief(ctx, r.Company, r.Role)
 	for i, t := range r.Turn.Tools {
 		if t.Name == nameWithdraw {
@@ -55,6 +63,28 @@ func (r *Rehearsal) Open(ctx context.Context, _ caller) error {
 		}
 	}
 	return nil
+}
+
+func (r *Rehearsal) resume(ctx context.Context, call caller) (err error) {
+	j, calls := job.Resume(*r.Resumes, 0, 1, true, r.Turn.Began)
+	if err := r.a.restore(ctx, j); err != nil {
+		return err
+	}
+	if calls {
+		past, err := call(j.Tool, j.Args.Bytes)
+		if err != nil {
+			return err
+		}
+		j = job.Called(j, past.Outcome, past.Value, past.Why)
+	}
+	r.Turn.Events[0].Data, err = r.a.outcome(ctx, j)
+	return err
+}
+
+// ResultMail returns the mail, without its data, with which the agent of a decided job resumes.
+func ResultMail(j job.Record) events.Mail {
+	mail, _ := (&dueJob{j: j}).Trigger()
+	return mail
 }
 
 func (r *Rehearsal) withdraw(_ context.Context, _ tool.Call, args withdrawArgs) (any, error) {
@@ -81,13 +111,14 @@ func (r *Rehearsal) Check(t tool.Tool, args json.RawMessage, approved bool) rule
 // Suspended implements turn.JobAttempt.
 func (r *Rehearsal) Suspended() string { return r.a.Suspended() }
 
-// Left returns the jobs that the conversation's next turn would find.
-func (r *Rehearsal) Left() []*job.Record {
+// Left returns the jobs that the conversation's next turn would find, after a turn with that reply.
+func (r *Rehearsal) Left(reply turn.Reply) []*job.Record {
 	if r.a == nil || r.a.requested == nil || r.a.joins {
 		return r.Jobs
 	}
-	j, t := *r.a.requested, r.Turn
-	j.Handle, j.Conversation, j.Baggage, j.Created = t.Seat, t.Conversation(), t.Baggage, t.Began
+	t := r.Turn
+	j, _ := r.a.record(*r.a.requested, turn.TurnEnd{Reply: reply}) // its context was decoded from JSON
+	j.Created = t.Began
 	switch j.Kind {
 	case events.JobApproval:
 		j.Args = job.Text(r.a.text)
