@@ -9350,7 +9350,7 @@ type Mutation {
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
   ): ApplyResult!
-  "Runs a past turn of a model seat again under a draft. It changes nothing but the seat's usage. While the answer is RUNNING, repeat the mutation with the same arguments; a rehearsal that nobody asks about for 30 seconds is ended. A draft of the company needs the role admin, and one of the prompt the rights of applyPrompt."
+  "Runs a past turn of a model seat again under a draft. It changes nothing but the seat's usage. While the answer is RUNNING, repeat the mutation with the same arguments; a rehearsal that nobody asks about for a minute is ended. A draft of the company needs the role admin, and one of the prompt the rights of applyPrompt."
   rehearseTurn(
     "Handle of the seat."
     handle: ID!
@@ -9358,9 +9358,9 @@ type Mutation {
     eventId: ID!
     "What to try; the company in force if it is left out."
     draft: Draft
-    "Call tools that only read, if the turn has no recorded result for them."
+    "Call tools that only read, if the turn has no recorded result for them. It needs the role operate."
     liveReads: Boolean = false
-    "Any name for this rehearsal, of 1 to 256 bytes. Use a new one to run the turn again."
+    "Any name for this rehearsal, of 1 to 256 bytes. Its report is given once; a repeat after that runs the turn again."
     id: ID!
   ): Rehearsal!
   "As rehearseTurn, for a message that was never sent. The seat answers as it would answer a new visitor of its web chat."
@@ -9373,7 +9373,7 @@ type Mutation {
     earlier: [RehearsedExchange!] = []
     "What to try; the company in force if it is left out."
     draft: Draft
-    "Call tools that only read."
+    "Call tools that only read. It needs the role operate."
     liveReads: Boolean = false
     "Any name for this rehearsal, of 1 to 256 bytes."
     id: ID!
@@ -12233,7 +12233,7 @@ type EditablePrompt {
 
 "A change that is tried and not applied."
 input Draft @oneOf {
-  "A whole company document, YAML or JSON, of at most 512 KiB."
+  "A whole company document, YAML or JSON, of at most about 200 KiB."
   company: String
   "Another prompt for the seat; all else is as in force."
   prompt: String
@@ -12319,7 +12319,7 @@ type RehearsedRun {
 type RehearsedCall {
   "The tool."
   tool: String!
-  "Its arguments, as the text of a JSON object."
+  "Its arguments, as the text of a JSON object. Very long ones are shortened."
   argumentsText: String!
   "What became of it."
   fate: CallFate!
@@ -12335,7 +12335,7 @@ enum CallFate {
   RECORDED
   "It got the result that the turn's record has for other arguments."
   OTHER_ARGUMENTS
-  "A built-in tool pretended to do it."
+  "A built-in tool did it on a copy of the memory, or pretended to do it."
   SIMULATED
   "It only reads, and was made because of liveReads."
   LIVE

@@ -446,7 +446,7 @@ type ConversationStatusEdge struct {
 
 // A change that is tried and not applied.
 type Draft struct {
-	// A whole company document, YAML or JSON, of at most 512 KiB.
+	// A whole company document, YAML or JSON, of at most about 200 KiB.
 	Company *string `json:"company,omitempty"`
 	// Another prompt for the seat; all else is as in force.
 	Prompt *string `json:"prompt,omitempty"`
@@ -1326,7 +1326,7 @@ type RehearsalPlan struct {
 type RehearsedCall struct {
 	// The tool.
 	Tool string `json:"tool"`
-	// Its arguments, as the text of a JSON object.
+	// Its arguments, as the text of a JSON object. Very long ones are shortened.
 	ArgumentsText string `json:"argumentsText"`
 	// What became of it.
 	Fate CallFate `json:"fate"`
@@ -1952,7 +1952,7 @@ const (
 	CallFateRecorded CallFate = "RECORDED"
 	// It got the result that the turn's record has for other arguments.
 	CallFateOtherArguments CallFate = "OTHER_ARGUMENTS"
-	// A built-in tool pretended to do it.
+	// A built-in tool did it on a copy of the memory, or pretended to do it.
 	CallFateSimulated CallFate = "SIMULATED"
 	// It only reads, and was made because of liveReads.
 	CallFateLive CallFate = "LIVE"
