@@ -13,6 +13,10 @@ export class Away extends Error {}
 export class Refused extends Error {}
 const final = ['BAD_REQUEST', 'TOO_COMPLEX', 'BEFORE_HISTORY', 'FORBIDDEN']
 
+/** The node cannot answer now, as while a seat moves to another node. */
+export class Unavailable extends Error {}
+const passing = ['UNAVAILABLE', 'NO_HOLDER', 'HOLDER_UNAVAILABLE']
+
 export const patience = 10_000 // milliseconds for an answer
 
 /**
@@ -57,7 +61,9 @@ export async function ask<T>(query: string, variables?: object, stop?: AbortSign
   const { data, errors } = await answer.text().then(parse).catch(failed)
   if (!data || (errors && Object.values(data).every((field) => field === null))) {
     const why = errors?.[0]
-    throw new (final.includes(why?.extensions?.code) ? Refused : Error)(why?.message ?? answer.statusText, { cause: why?.extensions?.refusal })
+    const code = why?.extensions?.code
+    const Failure = final.includes(code) ? Refused : passing.includes(code) ? Unavailable : Error
+    throw new Failure(why?.message ?? answer.statusText, { cause: why?.extensions?.refusal })
   }
   for (const { path } of errors ?? []) if (path && data[path[0]] === null) delete data[path[0]]
   return data

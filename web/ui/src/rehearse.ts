@@ -1,5 +1,5 @@
 // Asking the node for rehearsals: of past turns under another prompt, and of a message that was never sent.
-import { ask, Away, gql, Late } from './api'
+import { ask, Away, gql, Late, Unavailable } from './api'
 import { pause } from './fleet'
 import type { Rehearsal, RehearsalPlan } from './schema'
 import { newId } from './send'
@@ -18,28 +18,45 @@ const ofMessage = gql`mutation($handle: ID!, $text: String!, $earlier: [Rehearse
   rehearsal: rehearseMessage(handle: $handle, text: $text, earlier: $earlier, liveReads: $liveReads, id: $id) { state why approximate after { ${run} } }
 }`
 
-const within = 20_000 // milliseconds for an answer; the node ends a rehearsal that nobody asks about for a minute
-const maxLostAnswers = 3
+const within = 20_000 // milliseconds for an answer
+const holderAwaited = 120_000 // milliseconds for a seat to move to another node
+const maxLostAnswers = 3 // of one rehearsal
 const maxInFlight = 4 // a browser opens six connections to a host, and the rest of the page needs some
+// A request waits up to 2 s, so each of these is asked about every 10 s. The node ends a rehearsal that nobody asks about for a minute.
+const maxRunning = 20
 
-/** poll begins the rehearsal that has the id in variables, or asks how far it is. So a request whose answer was lost can be repeated. */
-async function poll(mutation: string, variables: object, stop: AbortSignal): Promise<Rehearsal> {
-  for (let lost = 1; ; lost++) {
-    try {
-      return (await ask<{ rehearsal: Rehearsal }>(mutation, variables, stop, within)).rehearsal
-    } catch (e) {
-      if (stop.aborted || !(e instanceof Away || e instanceof Late) || lost > maxLostAnswers) throw e
+/**
+ * poller returns a function that begins one rehearsal, or asks how far it is. The node gives a finished report once. If that answer
+ * is lost, the next request runs the turn again and pays for it again, so lost answers are counted over the whole rehearsal.
+ */
+function poller(mutation: string, variables: object, stop: AbortSignal): () => Promise<Rehearsal> {
+  const id = newId()
+  let lost = 0
+  let answered: number | undefined
+  return async () => {
+    answered ??= Date.now()
+    for (;;) {
+      try {
+        const { rehearsal } = await ask<{ rehearsal: Rehearsal }>(mutation, { ...variables, id }, stop, within)
+        answered = Date.now()
+        return rehearsal
+      } catch (e) {
+        const wasLost = e instanceof Away || e instanceof Late
+        if (wasLost) lost++
+        const again = wasLost ? lost <= maxLostAnswers : e instanceof Unavailable && Date.now() - answered < holderAwaited
+        if (stop.aborted || !again) throw e
+      }
+      await pause(1000 * Math.max(lost, 1))
     }
-    await pause(1000 * lost)
   }
 }
 
 interface Sayings { handle: string; text: string; earlier: { text: string; reply: string }[]; liveReads: boolean }
 
 export async function rehearseMessage(sayings: Sayings, stop: AbortSignal): Promise<Rehearsal> {
-  const id = newId()
+  const poll = poller(ofMessage, sayings, stop)
   for (;;) {
-    const rehearsal = await poll(ofMessage, { ...sayings, id }, stop) // the node holds the request for a while
+    const rehearsal = await poll() // the node holds the request for a while
     if (rehearsal.state !== 'RUNNING') return rehearsal
   }
 }
@@ -57,18 +74,18 @@ export async function propose(handle: string, prompt: string, which: { last: num
  * but waits for those that run, since they are paid for. It returns why it ended early, or null.
  */
 export async function rehearseTurns({ handle, prompt, plan }: Proposal, stop: AbortSignal, report: (eventId: string, r: Rehearsal) => void): Promise<string | null> {
-  const waiting = plan.turns.filter((t) => t.skipped === null).map((t) => ({ eventId: t.eventId, id: newId(), begun: false }))
-  // More turns run than requests are in flight. They take turns in this queue, so the node hears of each well within that minute.
-  const queue = waiting.splice(0, Math.max(plan.parallel, 1))
+  const waiting = plan.turns.filter((t) => t.skipped === null).map(({ eventId }) => ({ eventId, poll: poller(ofTurn, { handle, eventId, prompt }, stop), begun: false }))
+  // More turns run than requests are in flight. They take turns in this queue.
+  const queue = waiting.splice(0, Math.min(Math.max(plan.parallel, 1), maxRunning))
   let why: string | null = null
   const work = async (): Promise<void> => {
     for (let turn = queue.shift(); turn; turn = queue.shift()) {
-      const { eventId, id, begun } = turn
+      const { eventId, poll, begun } = turn
       if (why !== null && !begun) continue
       try {
-        const rehearsal = await poll(ofTurn, { handle, eventId, prompt, id }, stop)
+        const rehearsal = await poll()
         if (rehearsal.state === 'RUNNING') {
-          queue.push({ eventId, id, begun: true })
+          queue.push({ ...turn, begun: true })
           continue
         }
         if (rehearsal.state === 'STOPPED') why ??= rehearsal.why ?? 'the seat has used 80 % of a cap'

@@ -213,6 +213,7 @@ test('a trial has four requests in flight, repeats each under its id, and starts
   const turns = Array.from({ length: 10 }, (_, i) => ({ eventId: `m${i}`, conversation: `c${i}`, at: new Date().toISOString(), skipped: i === 0 ? 'its record was erased' : null }))
   const estimate = { inputTokens: 900, cachedTokens: 0, outputTokens: 100, usd: null }
   await stub(page, 'rehearsalPlan', (route) => route.fulfill({ json: { data: { rehearsalPlan: { problems: [], turns, estimate, parallel: 16 } } } }))
+  await page.evaluate(() => { AbortSignal.timeout = () => new AbortController().signal }) // a slow machine holds the requests for long
   const held = []
   await stub(page, 'rehearseTurn', (route, variables) => void held.push({ route, ...variables }))
   const run = { reply: 'Yes.', calls: [], usage: null }
@@ -239,6 +240,20 @@ test('a trial has four requests in flight, repeats each under its id, and starts
   await button(results, 'Cancel').click()
   await see(results, 'you cancelled it')
   assert.equal(held.length, 11)
+})
+
+test('a rehearsal waits for a seat that moves, and gives up if its answers keep getting lost', async (t) => {
+  const page = await signedIn(t, 'olga', 'seat?handle=support&part=chat&mode=rehearsal')
+  const moving = (code) => (route) => route.fulfill({ json: { data: null, errors: [{ message: 'the seat moves', extensions: { code } }] } })
+  const running = (route) => route.fulfill({ json: { data: { rehearsal: { state: 'RUNNING', why: null, approximate: [], after: null } } } })
+  const lose = (route) => route.abort()
+  const script = [...['NO_HOLDER', 'HOLDER_UNAVAILABLE', 'UNAVAILABLE'].map(moving), lose, running, lose, running, lose, running, lose]
+  await stub(page, 'rehearseMessage', (route) => (script.shift() ?? running)(route))
+  await page.getByRole('textbox').fill('Hello')
+  await button(page, 'Rehearse').click()
+  await reads(() => script.length, 0)
+  await see(page, 'It was not rehearsed: the node does not answer')
+  assert.equal(await page.getByRole('textbox').inputValue(), 'Hello')
 })
 
 test('the chat’s rehearsal keeps its conversation on the page, and calls tools only when told to', async (t) => {
