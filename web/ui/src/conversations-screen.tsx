@@ -17,15 +17,16 @@ import { may } from './rights'
 import type { ConversationState, ConversationStatus, ConversationStatusConnection, FlagKind, Seat } from './schema'
 import { clock, excerpt, span } from './words'
 
-const found = `
-  edges { node { handle conversation eventId customer customerName channel state delivery at summary question taking { person waitingSince } flags { kind } } }
-  pageInfo { hasNextPage endCursor }
-  working waiting queued openKnown`
+const row = `handle conversation eventId customer customerName channel state delivery at summary question taking { person waitingSince }`
+const totals = `pageInfo { hasNextPage endCursor } working waiting queued openKnown`
 const listing = gql`query($handle: ID, $state: ConversationState, $channel: String, $search: String, $after: String) {
-  findConversations(handle: $handle, state: $state, channel: $channel, search: $search, after: $after) { ${found} }
+  findConversations(handle: $handle, state: $state, channel: $channel, search: $search, after: $after) { edges { node { ${row} } } ${totals} }
 }`
+// Each row's flags are a request to the event log, and the filter reads all flags. So only this list has them, and is asked less often.
 const listingFlagged = gql`query($kinds: [FlagKind!]!, $handle: ID, $state: ConversationState, $channel: String, $search: String, $after: String) {
-  findConversations: flaggedConversations(kinds: $kinds, handle: $handle, state: $state, channel: $channel, search: $search, after: $after) { ${found} }
+  findConversations: flaggedConversations(kinds: $kinds, handle: $handle, state: $state, channel: $channel, search: $search, after: $after) {
+    edges { node { ${row} flags { kind } } } ${totals}
+  }
 }`
 const troubles = gql`query($prefix: String) { seats(filter: {handlePrefix: $prefix}, first: 200) { edges { node { handle load { channelError } } } } }`
 
@@ -44,7 +45,8 @@ export function ConversationsScreen({ now }: { now: number }): JSX.Element {
   const [handle, conversation, eventId] = [param('handle'), param('conversation'), param('mail')]
   const which = handle && (conversation || eventId) ? { handle, conversation, eventId } : null
   const state = Object.keys(states).find((s) => s === param('state')?.toUpperCase()) as ConversationState | undefined
-  const filter = { handle: param('seat'), state, channel: param('channel'), search: param('search'), kinds: may('READ') ? flagFilters.get(param('flags')) : undefined }
+  const kinds = may('READ') && !ended.value ? flagFilters.get(param('flags')) : undefined // a replay has no flags
+  const filter = { handle: param('seat'), state, channel: param('channel'), search: param('search'), kinds }
   const closeErase = (erased: boolean): void => {
     setErasing(null)
     if (erased) location.replace(link('conversations')) // the address names the customer
@@ -77,7 +79,8 @@ function Listing({ filter, now }: ListingProps): JSX.Element {
   const [paged, setPaged] = useState<{ key: string; cursors: (string | null)[] }>({ key, cursors: [null] })
   const cursors = paged.key === key ? paged.cursors : [null] // of this page and those before it
   const go = (to: (string | null)[]): void => setPaged({ key, cursors: to })
-  const { got, why } = useAnswer<{ findConversations: ConversationStatusConnection }>(filter.kinds ? listingFlagged : listing, { ...filter, after: cursors.at(-1) }, ended.value ? 0 : 1500)
+  const [query, every] = filter.kinds ? [listingFlagged, 5000] : [listing, 1500]
+  const { got, why } = useAnswer<{ findConversations: ConversationStatusConnection }>(query, { ...filter, after: cursors.at(-1) }, ended.value ? 0 : every)
   const page = got?.findConversations
   const [counts, setCounts] = useState(page) // kept while another page loads
   if (page && page !== counts) setCounts(page)

@@ -17,7 +17,7 @@ const unflagging = gql`mutation($handle: ID!, $eventId: ID!) { unflagReply(handl
 const kinds: Record<FlagKind, Status> = { NOTED: ['waits', 'Flagged'], BAD: ['bad', 'Marked bad'], GOOD: ['good', 'Marked good'] }
 
 /** FlagBadge stands for all flags of a conversation. */
-export function FlagBadge({ flags }: { flags: Pick<Flag, 'kind'>[] | null }): ComponentChildren {
+export function FlagBadge({ flags }: { flags?: Pick<Flag, 'kind'>[] | null }): ComponentChildren {
   const kind = (Object.keys(kinds) as FlagKind[]).find((k) => flags?.some((f) => f.kind === k))
   return kind && <Badge status={kinds[kind]} />
 }
