@@ -6,7 +6,7 @@ import { ask, gql, Refused } from './api'
 import { Changes } from './changes'
 import { useDraft } from './draft'
 import { param } from './filters'
-import { narrow, revision } from './fleet'
+import { revision } from './fleet'
 import { Unseen } from './list'
 import { link } from './place'
 import { editable } from './rights'
@@ -22,9 +22,9 @@ const applying = gql`mutation($handle: ID!, $prompt: String!, $expected: String!
 
 type Prompts = { editablePrompts: EditablePrompt[] }
 
-/** FollowEditable keeps editable up to date. It asks again for each revision, or from time to time for a caller who sees none. */
+/** FollowEditable keeps editable up to date. It also asks between revisions: some callers see none, and a node shows one before it works by it. */
 export function FollowEditable(): ComponentChildren {
-  const { got } = useAnswer<Prompts>(handles, { revision: revision.value }, narrow.value ? 10_000 : 0)
+  const { got } = useAnswer<Prompts>(handles, { revision: revision.value }, 10_000)
   useEffect(() => {
     if (got) editable.value = got.editablePrompts.map((p) => p.handle)
   }, [got])
@@ -66,10 +66,12 @@ function Editor({ handle, seen }: { handle: string; seen: string }): JSX.Element
     if (edit?.text === inForce) keep(null) // only then, so that what is typed during an apply stays
   }, [edit, inForce])
   const changed = text !== inForce
+  const [reason, setReason] = useState('') // it outlives the form, which begins anew after somebody else's change
   const status = useRef<HTMLParagraphElement>(null)
   const done = (): void => {
     setApplied(text)
     setReplaced(from)
+    setReason('')
     status.current?.focus() // the form is about to go, and may be far below
   }
   return (
@@ -85,20 +87,19 @@ function Editor({ handle, seen }: { handle: string; seen: string }): JSX.Element
       <p ref={status} class="meta" role="status" tabIndex={-1}>{changed ? 'Not applied yet. The seat still uses the old prompt.' : applied === inForce ? 'Applied. New turns use this prompt.' : 'This is the prompt in force.'}</p>
       <TryForm handle={handle} prompt={text} />
       <Results handle={handle} prompt={text} />
-      {changed && <Apply key={from} handle={handle} edit={{ text, from }} inForce={inForce} done={done} discard={() => keep(null)} />}
+      {changed && <Apply key={from} handle={handle} edit={{ text, from }} inForce={inForce} reason={reason} setReason={setReason} done={done} discard={() => keep(null)} />}
     </section>
   )
 }
 
-interface ApplyProps { handle: string; edit: Edit; inForce: string; done: () => void; discard: () => void }
+interface ApplyProps { handle: string; edit: Edit; inForce: string; reason: string; setReason: (reason: string) => void; done: () => void; discard: () => void }
 
-function Apply({ handle, edit, inForce, done, discard }: ApplyProps): JSX.Element {
+function Apply({ handle, edit, inForce, reason, setReason, done, discard }: ApplyProps): JSX.Element {
   const { busy, failure, run } = useWrite()
   const submit = (e: SubmitEvent): void => {
     e.preventDefault()
-    const reason = (new FormData(e.currentTarget as HTMLFormElement).get('reason') as string).trim()
     run(edit, async () => {
-      const { applyPrompt: { problems } } = await ask<{ applyPrompt: ApplyResult }>(applying, { handle, prompt: edit.text, expected: edit.from, reason })
+      const { applyPrompt: { problems } } = await ask<{ applyPrompt: ApplyResult }>(applying, { handle, prompt: edit.text, expected: edit.from, reason: reason.trim() })
       if (problems.length > 0) throw new Refused(problems.map((p) => (p.fix ? `${p.message}; ${p.fix}` : p.message)).join('. '))
       done()
     })
@@ -108,7 +109,7 @@ function Apply({ handle, edit, inForce, done, discard }: ApplyProps): JSX.Elemen
       <h3>Your changes</h3>
       <Changes before={inForce} after={edit.text} />
       <div class="row">
-        <label class="grow">Reason, which the log keeps <input name="reason" required maxLength={500} autocomplete="off" /></label>
+        <label class="grow">Reason, which the log keeps <input required maxLength={500} autocomplete="off" value={reason} onInput={(e) => setReason(e.currentTarget.value)} /></label>
         <button type="button" disabled={busy} onClick={() => confirm('Discard your changes?') && discard()}>Discard</button>
         <button class="do" disabled={busy || edit.from !== inForce}>Apply</button>
       </div>

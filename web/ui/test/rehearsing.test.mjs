@@ -131,11 +131,6 @@ async function tryIt(page) {
   await button(page.getByRole('dialog'), 'Start').click()
 }
 
-async function apply(page) {
-  await page.getByLabel('Reason, which the log keeps').fill('shorter answers')
-  await button(page, 'Apply').click()
-}
-
 test('an operator flags a reply, finds it by the filter, changes the note and removes it', async (t) => {
   const page = await signedIn(t, 'olga', 'conversations?handle=support&conversation=lena')
   const [conversation, dialog, names] = [region(page, 'Conversation'), page.getByRole('dialog'), page.locator('.rows li b')]
@@ -308,14 +303,15 @@ test('an editor who may only decide tries and applies her prompt, and keeps her 
     await query('mutation($prompt: String!) { applyPrompt(handle: "trade", prompt: $prompt, reason: "dates") { revision } }', { prompt: others })
     await route.fallback()
   })
-  await apply(page)
+  await page.getByLabel('Reason, which the log keeps').fill('shorter answers')
+  await button(page, 'Apply').click()
   await see(page.locator('.overtaken'), 'Never promise a date.')
   await page.unrouteAll()
   assert.equal(await field.inputValue(), hasty)
   assert.equal(await promptOf('trade'), others)
   await looksRight(page, 'overtaken')
   await button(page, 'Continue with my text').click()
-  await apply(page)
+  await button(page, 'Apply').click() // her reason is still there
   await see(page, 'Applied.')
   assert.equal(await field.inputValue(), hasty)
   await reads(() => promptOf('trade'), hasty)
