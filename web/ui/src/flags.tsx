@@ -70,7 +70,7 @@ function NoteForm({ handle, eventId, note, close }: Props & { note: string | nul
       <form onSubmit={submit}>
         <h2 id="flag-title">Flag this reply</h2>
         <label>What is wrong with it <textarea rows={4} maxLength={2000} dir="auto" readOnly={busy} value={text} onInput={(e) => setText(e.currentTarget.value)} /></label>
-        <p class="soft">Neither the customer nor the agent sees the note.</p>
+        <p class="soft">The agent does not see the note. The customer sees it only in an export of her data.</p>
         {failure && <NotSaved error={failure} />}
         <footer>
           {note !== null && <button type="button" class="danger" disabled={busy} onClick={() => write(unflagging)}>Remove the flag</button>}

@@ -77,7 +77,7 @@ function Estimate({ proposal, close }: { proposal: Proposal; close: () => void }
       <form method="dialog" onSubmit={() => void begin(proposal)}>
         <h2 id="try-title">Try the prompt of {proposal.handle}</h2>
         {problems.map((p) => <p class="warn">{p.message}{p.fix && `; ${p.fix}`}</p>)}
-        {problems.length === 0 && n === 0 && <p>There is no such turn to try it on.</p>}
+        {problems.length === 0 && n === 0 && <p>No past turn matches, so there is nothing to try it on.</p>}
         {n > 0 && <p>This runs {count(n, 'turn')} again, for <b>about {estimate.usd === null ? tokens : `${costOf(estimate)} (${tokens})`}</b>.{estimate.usd === null && ' Their price is not known.'}</p>}
         {n > 0 && <p class="soft">That counts against the seat’s budget. Only the model is asked: no tool is called, and no customer gets anything.</p>}
         {skipped.length > 0 && <More title={`${count(skipped.length, 'turn')} will be skipped`}>{() => skipped.map((t) => <p class="soft">{clock(t.at)}: {t.skipped}</p>)}</More>}
