@@ -37,7 +37,7 @@ func (c caller) edits(role company.Role) bool {
 func (c caller) notAnEditor(action string) *model.Error {
 	return &model.Error{
 		Code: model.Forbidden,
-		Message: fmt.Sprintf("%s is for admins, and for those in the seat's prompt_editors who have the role decide or operate; the role of %s is %s",
+		Message: fmt.Sprintf("%s needs the role admin, or a name in the seat's prompt_editors together with the role decide or operate; the caller is %s, with the role %s",
 			action, c.name, c.role),
 		More: map[string]any{"needed": RoleAdmin.String(), "role": c.role.String()},
 	}

@@ -16,7 +16,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 const (
@@ -28,6 +30,7 @@ const (
 
 	// rehearsalWait is how long one request waits for a rehearsal. A browser takes turns among many with a few connections.
 	rehearsalWait = 2 * time.Second
+	holderTimeout = 8 * time.Second // more than that, for the holder's last answer
 	// The holder is asked again and again, since a question that waited there would keep others off the bus.
 	pollSoon, pollLate = 10 * time.Millisecond, 100 * time.Millisecond
 )
@@ -51,8 +54,8 @@ func (r *resolver) draftFor(ctx context.Context, action, handle string, draft *m
 	case draft != nil && (draft.Company == nil) == (draft.Prompt == nil): // @oneOf is not checked in variables
 		return d, model.Badf("draft", "write either company or prompt")
 	case draft != nil && draft.Company != nil:
-		if refusal := who.lacks(action+" with a draft of the company", RoleAdmin); refusal != nil {
-			return d, refusal
+		if forbidden := who.lacks(action+" with a draft of the company", RoleAdmin); forbidden != nil {
+			return d, forbidden
 		}
 		if who.seats.Limited() {
 			return d, who.tooNarrow(action + " with a draft of the company")
@@ -128,7 +131,7 @@ func (q queryResolver) chooseTurns(ctx context.Context, f projections.TurnFilter
 		if err != nil {
 			return nil, err
 		}
-		return rehearsal.OnMail(ctx, q.deps.Records, f.Handle, f.Conversation, last, mail)
+		return rehearsal.OnMail(ctx, q.deps.Records, f.Handle, f.Conversation, last, q.withTheirBeginnings(ctx, f.Handle, mail))
 	}
 	// The completions come first: a model's record is stored before its completion, so none seems to lack one by mistake.
 	var completed projections.Page[projections.Completion]
@@ -139,6 +142,26 @@ func (q queryResolver) chooseTurns(ctx context.Context, f projections.TurnFilter
 		return nil, err
 	}
 	return rehearsal.Newest(ctx, q.deps.Records, f.Handle, f.Conversation, last, completed.Items)
+}
+
+// withTheirBeginnings adds to the result of each job the mail whose turn asked for that job, since a reply after an approval is
+// mostly bad because of the call. A job that is no longer kept adds nothing.
+func (q queryResolver) withTheirBeginnings(ctx context.Context, handle string, flagged []string) (all []string) {
+	for _, id := range flagged {
+		for len(all) < rehearsal.MaxTurns {
+			all = append(all, id)
+			resumed := outcome.JobResumedBy(id)
+			if resumed == "" || q.deps.Jobs == nil {
+				break
+			}
+			j, err := q.deps.Jobs.Get(ctx, handle, resumed)
+			if err != nil || len(j.Mail) == 0 || len(j.Mail[0].EventIDs) == 0 {
+				break
+			}
+			id = j.Mail[0].EventIDs[0]
+		}
+	}
+	return all
 }
 
 // RehearseTurn runs a past turn under a draft.
@@ -171,26 +194,42 @@ func (m mutationResolver) RehearseMessage(ctx context.Context, handle, message s
 // rehearse begins the work on the seat's holder, unless it has begun, and waits a little for it.
 func (r *resolver) rehearse(ctx context.Context, handle, id string, w rehearsal.Work) (*model.Rehearsal, error) {
 	if w.LiveReads { // they are made in the name of past customers
-		if refusal := callerOf(ctx).lacks("liveReads", RoleOperate); refusal != nil {
-			return nil, refusal
+		if forbidden := callerOf(ctx).lacks("liveReads", RoleOperate); forbidden != nil {
+			return nil, forbidden
 		}
 	}
 	encoded, err := encodeWork(w)
 	if err = cmp.Or(err, line("id", id, maxRehearsalID)); err != nil {
 		return nil, err
 	}
-	ask, err := r.deps.Rehearsals(ctx, handle)
+	ctx, cancel := context.WithTimeout(ctx, rehearsalWait+holderTimeout)
+	defer cancel()
+	report, err := r.poll(ctx, rehearsal.Request{Key: events.DigestAll(principalOf(ctx).ID, id, handle, string(encoded)), Handle: handle, Work: &w})
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) { // a dead holder keeps its lease for longer than clients wait
+		err = refusal.New(refusal.HolderUnavailable, "the holder of seat %q does not answer; try again in a few seconds", handle)
+	}
 	if err != nil {
 		return nil, err
 	}
-	q := rehearsal.Request{Key: events.DigestAll(principalOf(ctx).ID, id, handle, string(encoded)), Handle: handle, Work: &w}
+	return &model.Rehearsal{
+		State: model.RehearsalState(report.State), Why: text(report.Why), Message: text(report.Message),
+		Before: rehearsedRun(report.Before), After: rehearsedRun(report.After), SameCalls: report.SameCalls, Approximate: orEmpty(report.Approximate),
+	}, nil
+}
+
+// poll asks the seat's holder until the rehearsal is over, or rehearsalWait has passed.
+func (r *resolver) poll(ctx context.Context, q rehearsal.Request) (rehearsal.Report, error) {
 	report := rehearsal.Report{State: rehearsal.Running}
+	ask, err := r.deps.Rehearsals(ctx, q.Handle)
+	if err != nil {
+		return report, err
+	}
 	for pause, began := pollSoon, time.Now(); report.State == rehearsal.Running && time.Since(began) < rehearsalWait; {
 		if q.Work == nil && !retry.Sleep(ctx, pause) {
-			return nil, context.Cause(ctx)
+			return report, context.Cause(ctx)
 		}
 		if report, err = ask(ctx, q); err != nil {
-			return nil, err
+			return report, err
 		}
 		q.Work, pause = nil, timing.Double(pause, pollSoon, pollLate)
 	}
@@ -198,10 +237,7 @@ func (r *resolver) rehearse(ctx context.Context, handle, id string, w rehearsal.
 		retry.Sleep(ctx, 5*pollLate)
 		report.State = rehearsal.Running
 	}
-	return &model.Rehearsal{
-		State: model.RehearsalState(report.State), Why: text(report.Why), Message: text(report.Message),
-		Before: rehearsedRun(report.Before), After: rehearsedRun(report.After), SameCalls: report.SameCalls, Approximate: orEmpty(report.Approximate),
-	}, nil
+	return report, nil
 }
 
 func rehearsedRun(r *rehearsal.Run) *model.RehearsedRun {

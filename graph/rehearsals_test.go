@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/rehearsal"
@@ -86,4 +87,21 @@ func TestBadDraftsAreRefused(t *testing.T) {
 			t.Errorf("%.40s: %.300s", draft, got)
 		}
 	}
+}
+
+func TestASilentHolderIsReportedBeforeAClientGivesUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, deps := withRevisions(t, "admin")
+		deps.Rehearsals = func(context.Context, string) (func(context.Context, rehearsal.Request) (rehearsal.Report, error), error) {
+			return func(ctx context.Context, _ rehearsal.Request) (rehearsal.Report, error) {
+				<-ctx.Done()
+				return rehearsal.Report{}, ctx.Err()
+			}, nil
+		}
+		began := time.Now()
+		got := post(graph.New(deps), request(`mutation {rehearseTurn(handle: "support" eventId: "m" id: "x") {state}}`, nil)).Raw
+		if !strings.Contains(got, "HOLDER_UNAVAILABLE") || time.Since(began) > 15*time.Second {
+			t.Errorf("after %v: %s", time.Since(began), got)
+		}
+	})
 }

@@ -421,3 +421,20 @@ func TestAPersonsReplyIsNoTurnToRehearse(t *testing.T) {
 		}
 	})
 }
+
+func TestTheChoiceOfTurns(t *testing.T) {
+	inShopWithTurns(t, func(s *posterShop, turns []plannedTurn) {
+		s.will("Refunded.", "Go away.")
+		s.settle("approveJob(id: %q)")
+		resumed := s.plan("last: 1")[0]
+		s.graphql(fmt.Sprintf(`mutation { flagReply(handle: "support", eventId: %q, note: "not due") { kind } }`, resumed.EventID), "NOTED")
+		if got := s.plan("flagged: true"); !slices.Equal(got, []plannedTurn{turns[2], resumed}) {
+			s.t.Errorf("a flagged reply after an approval brings %v", got)
+		}
+		s.chat(s.newVisitor(), "Spam")
+		s.graphql(fmt.Sprintf(`mutation { erase(sender: %q, reason: "asked") { done } }`, s.plan("last: 1")[0].Conversation), `"done":true`)
+		if got := s.plan("last: 1"); len(got) != 2 || got[0] != resumed || got[1].Skipped == "" {
+			s.t.Errorf("behind an erased turn, the last one is %v", got)
+		}
+	})
+}

@@ -8548,11 +8548,11 @@ type Query {
     handle: ID!
     "What to try; the company in force if it is left out."
     draft: Draft
-    "How many of the newest turns, 1 to 1000."
+    "How many of the newest turns, 1 to 1000. Erased turns are listed, and do not count."
     last: Int = 20
     "Only turns of this conversation."
     conversation: String
-    "Only turns whose reply has a flag of the kind BAD or NOTED."
+    "Only turns whose reply has a flag of the kind BAD or NOTED, and those that asked for a job whose result they had."
     flagged: Boolean = false
   ): RehearsalPlan!
   "One conversation; null when nothing is kept of it."

@@ -79,7 +79,7 @@ with 1 if a case fails.`,
 	flags.StringVar(&r.conversation, "conversation", "", "only turns of this conversation")
 	flags.BoolVar(&r.flagged, "flagged", false, "only turns whose reply was marked as bad, or has a note")
 	flags.BoolVar(&r.liveReads, "live-reads", false, "call tools that only read, where the turn has no result for a call")
-	flags.BoolVar(&r.dryRun, "dry-run", false, "list the turns and say what they would cost, and ask no model")
+	flags.BoolVar(&r.dryRun, "dry-run", false, "list the turns and say what they would cost together, and ask no model")
 	flags.BoolVar(&r.full, "full", false, "also print each message and both replies in full")
 	p.addFlags(flags)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -102,6 +102,9 @@ func (r *rehearsing) run(c *cli, cmd *cobra.Command) error {
 	plan, err := r.plan(c, cmd)
 	if err != nil {
 		return err
+	}
+	if len(plan.Turns) == 0 && r.conversation != "" && !r.flagged {
+		return fmt.Errorf("no turn of the conversation %q is on record; tenure conversation ls lists the conversations", r.conversation)
 	}
 	report := newRehearsalReport(r.handle, plan.RehearsalPlan)
 	warn(cmd, report.forecast())

@@ -48,7 +48,7 @@ func chosen(a steps.Attempt) (_ Chosen, over bool) {
 }
 
 // Newest returns the last so many turns of a seat, or of one of its conversations, newest first. completed are the newest
-// completions of the same choice. They name the turns that have no record any more.
+// completions of the same choice. They name the turns in that span that have no record any more, which do not count.
 func Newest(ctx context.Context, records Records, handle, conversation string, last int, completed []projections.Completion) ([]Chosen, error) {
 	var turns []Chosen
 	seen := map[string]bool{}
@@ -66,6 +66,11 @@ func Newest(ctx context.Context, records Records, handle, conversation string, l
 		}
 		q.Before = next
 	}
+	turns = newestOf(turns, last)
+	var since time.Time
+	if len(turns) == last {
+		since = turns[last-1].At
+	}
 	for _, c := range completed {
 		if seen[c.WorkKey] || c.Attempts == 0 || c.Detail != nil && c.Detail.Person != "" { // the last two ran no agent
 			continue
@@ -80,9 +85,11 @@ func Newest(ctx context.Context, records Records, handle, conversation string, l
 		if c.Erased {
 			gone.Skipped = errErased.Error()
 		}
-		turns = append(turns, gone)
+		if gone.At.After(since) {
+			turns = append(turns, gone)
+		}
 	}
-	return newestOf(turns, last), nil
+	return newestOf(turns, len(turns)), nil
 }
 
 // OnMail is Newest for the turns on certain mail, of which the first that belong to the conversation are taken.

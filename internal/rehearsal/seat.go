@@ -37,6 +37,8 @@ type Seat struct {
 
 	// Tools describe those that are not built in. They are never called.
 	Tools []tool.Tool
+	// AllTools says that a node would find no others, so that a rule which matches none of them is a mistake.
+	AllTools bool
 	// Live returns a tool that may really be called if it only reads. If it is nil, none is.
 	Live func(name string) (_ tool.Tool, ok bool)
 	// Fence, if not nil, returns an error once the rehearsal has to end.
@@ -77,6 +79,7 @@ type played struct {
 func (s Seat) play(ctx context.Context, sc scene) played {
 	sc.turn.Seat, sc.turn.AgentID, sc.turn.Attempt = s.Role.Handle, company.AgentID(s.Company.Name, s.Role.Handle), 1
 	sc.jobs.Company, sc.jobs.Role, sc.jobs.Turn, sc.jobs.Total = s.Company, s.Role, sc.turn, sc.memory.Total
+	sc.jobs.AllTools = s.AllTools
 	stand := &standIns{seat: s, turn: sc.turn, results: sc.results, fates: map[string]Fate{}}
 	fence := s.Fence
 	if fence == nil {
@@ -92,7 +95,7 @@ func (s Seat) play(ctx context.Context, sc scene) played {
 	}.Run(ctx, sc.turn)
 	report := reportOf(done, stand.fate)
 	report.Message = messageOf(sc.turn.Events)
-	if sc.jobs.Unmatched != nil {
+	if sc.jobs.Unmatched != nil && !s.AllTools {
 		report.note("a node would refuse this seat, unless it has more tools than the rehearsal: " + sc.jobs.Unmatched.Error())
 	}
 	return played{done, report}

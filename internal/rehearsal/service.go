@@ -239,7 +239,7 @@ func (s *Service) rehearse(ctx context.Context, seat Seat, live company.Role, w 
 	if err != nil {
 		return Report{State: Failed, Why: err.Error()}
 	}
-	seat.Tools = append(tools, d.Given...)
+	seat.Tools, seat.AllTools = append(tools, d.Given...), len(doubts) == 0
 	if w.LiveReads {
 		seat.Live = finder(slices.Concat(callable, d.BuiltIn()))
 	}

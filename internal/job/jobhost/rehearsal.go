@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/seat-tenure/tenure/broker"
@@ -31,7 +32,9 @@ type Rehearsal struct {
 	// Stopped, if not nil, reports whether a verdict that full totals would lead to is the right one. Past totals are not kept.
 	Stopped func(name string, v rules.Verdict) bool
 
-	// Unmatched is set by Open if a rule names no tool of the turn. A node would refuse the seat.
+	// Unmatched is set by Open if a rule names no tool of the turn. A node would refuse the seat, and so does Open if AllTools
+	// says that the turn has all the tools that a node would find.
+	AllTools  bool
 	Unmatched error
 
 	a *attempt
@@ -51,6 +54,9 @@ func (r *Rehearsal) Open(ctx context.Context, call caller) error {
 		a.due = &dueJob{j: *r.Resumes}
 	}
 	r.a, r.Unmatched = a, unmatched(r.Role, r.Turn.Tools)
+	if r.Unmatched != nil && r.AllTools {
+		return fmt.Errorf("a node would refuse this seat: %w", r.Unmatched)
+	}
 	if r.Decided {
 		if err := r.resume(ctx, call); err != nil {
 			return err
