@@ -81,6 +81,7 @@ func (r *Rehearsal) resume(ctx context.Context, call caller) (err error) {
 		if err != nil {
 			return err
 		}
+		past = r.a.noteApproved(j, past, true)
 		j = job.Called(j, past.Outcome, past.Value, past.Why)
 	}
 	r.Turn.Events[0].Data, err = r.a.outcome(ctx, j)

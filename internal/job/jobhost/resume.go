@@ -148,16 +148,7 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 				return err
 			}
 		}
-		if past.Outcome == events.CallMade && (len(past.Value) > maxValue || events.ValidData(past.Value) != nil) {
-			past.Value, past.Why = nil, "the call was made, but its result was too large to keep"
-		}
-		switch {
-		case !calls || past.Outcome == events.CallRefused:
-		case j.Tool == tool.NameAsk: // there it ends the turn, as a question does; the answer resumes the agent
-			a.turn.Before = append(a.turn.Before, past)
-		default:
-			a.approved = []tool.Past{past}
-		}
+		past = a.noteApproved(j, past, calls)
 		if _, err := a.due.change(ctx, func(j job.Record) job.Record { return job.Called(j, past.Outcome, past.Value, past.Why) }); err != nil {
 			return err
 		}
@@ -165,6 +156,21 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 	a.turn.Events[0].Attachments = a.laterFiles(a.get(key))
 	a.turn.Events[0].Data, err = a.outcome(ctx, a.get(key))
 	return err
+}
+
+// noteApproved returns what j keeps of its approved call. If this attempt has made the call, the work's later turns are told of it.
+func (a *attempt) noteApproved(j job.Record, past tool.Past, madeNow bool) tool.Past {
+	if past.Outcome == events.CallMade && (len(past.Value) > maxValue || events.ValidData(past.Value) != nil) {
+		past.Value, past.Why = nil, "the call was made, but its result was too large to keep"
+	}
+	switch {
+	case !madeNow || past.Outcome == events.CallRefused:
+	case j.Tool == tool.NameAsk: // there it ends the turn, as a question does; the answer resumes the agent
+		a.turn.Before = append(a.turn.Before, past)
+	default:
+		a.approved = []tool.Past{past}
+	}
+	return past
 }
 
 // completeMail records the mail of j in the ledger, so that no resume overtakes the mail that waits for it. Another turn that still
