@@ -250,8 +250,8 @@ OLLAMA ?= ollama
 
 # Outside CI: it downloads models from Hugging Face, and computes for a long time.
 .PHONY: real-model
-real-model: build ## a small open model in Tenure and in a bare loop, and recall with embeddings (Ollama, or OLLAMA=path); ONLY=Conversations, Protocols, Cache or Recall; ARGS='-real.threads=1 -real.loops=bare,chat -real.part=tuning -real.requests=/path'
-	@CGO_ENABLED=0 go test -count=1 -v -timeout 0 $(if $(ONLY),-run '$(ONLY)') ./internal/model/realmodel -real.tenure=$(CURDIR)/bin/tenure \
+real-model: ## a small open model in Tenure and in a bare loop, and recall with embeddings (Ollama, or OLLAMA=path); ONLY=Conversations, Protocols, Cache or Recall; ARGS='-real.threads=1 -real.loops=bare,chat -real.part=tuning -real.requests=/path'
+	@CGO_ENABLED=0 go test -count=1 -v -timeout 0 $(if $(ONLY),-run '$(ONLY)') ./internal/model/realmodel \
 		-real.cache=$(CURDIR)/.cache/real-model -real.ollama='$(if $(findstring /,$(OLLAMA)),$(abspath $(OLLAMA)),$(OLLAMA))' $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
 
 .PHONY: sdk-check

@@ -1,104 +1,94 @@
 package realmodel_test
 
 import (
-	"bytes"
 	"encoding/json"
-	"fmt"
-	"io"
-	"maps"
-	"net/http"
-	"strings"
 	"testing"
 
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/rehearsal"
 	"github.com/seat-tenure/tenure/internal/rehearsal/cases"
 )
 
-// post sends a value as JSON, and decodes the response into another.
-func post(t *testing.T, url string, header http.Header, request, response any) {
-	t.Helper()
-	body, _ := json.Marshal(request)
-	req, _ := http.NewRequest(http.MethodPost, url, bytes.NewReader(body))
-	maps.Copy(req.Header, header)
-	req.Header.Set("Content-Type", "application/json")
-	r, err := http.DefaultClient.Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Body.Close()
-	if body, err = io.ReadAll(r.Body); err != nil || r.StatusCode/100 != 2 || response != nil && json.Unmarshal(body, response) != nil {
-		t.Fatalf("%s answers %s: %.500s (%v)", url, r.Status, body, err)
-	}
+// bare is the loop of the providers' tutorials: the prompt, the customer's words, and the tools.
+type bare struct {
+	prompt string
+	tools  json.RawMessage
 }
 
-type object = map[string]any
-
-// offeredTools returns the tools that Tenure offers the shop's support, so that the bare loop can offer the same.
-func offeredTools(t *testing.T) json.RawMessage {
+// newBare returns one with the prompt and the tools that Tenure gives the shop's support.
+func newBare(t *testing.T, s shop) bare {
+	p := startTap(t, scripted(t, nil, "Hello."))
+	seat := s.seat(t, p.model, "json")
+	report := seat.Converse(rehearsal.Customer{}).Say(t.Context(), rehearsal.Message{Text: "Hello."})
 	var request struct{ Tools json.RawMessage }
-	t.Run("tools", func(t *testing.T) { // so that its node ends
-		p := startTap(t, scripted(t, nil, "Hello."))
-		if playTenure(t, "", p, newShop(t), conversation{Case: cases.Case{Turns: []cases.Turn{{Say: "Hello."}}}}); len(p.seen()) > 0 {
-			json.Unmarshal(p.seen()[0].Request, &request)
-		}
-	})
-	if request.Tools == nil {
-		t.Fatal("Tenure has offered no tools")
+	if report.State != rehearsal.Done || json.Unmarshal(p.seen()[0].Request, &request) != nil || request.Tools == nil {
+		t.Fatalf("Tenure has offered no tools: %+v", report)
 	}
-	return request.Tools
+	return bare{seat.Role.Runner.Model.Prompt, request.Tools}
 }
 
-// playBare plays a conversation in the loop of the providers' tutorials: the prompt, the customer's words, and the
-// tools. As in Tenure, an answer that is cut off ends the conversation.
-func playBare(t *testing.T, tools json.RawMessage, p *tap, s *shop, c conversation) (replies []string) {
-	messages := []object{{"role": "system", "content": exampleSupport(t).Runner.Model.Prompt}}
-	for _, turn := range c.Turns {
-		p.nextMail()
+// play returns a report for each message. As in Tenure, an answer that is cut off ends the conversation.
+func (b bare) play(t *testing.T, m model, c cases.Case) (turns []rehearsal.Report) {
+	messages, script := []object{{"role": "system", "content": b.prompt}}, c.Script()
+	for i, turn := range c.Turns {
 		messages = append(messages, object{"role": "user", "content": turn.Say})
-		for round := 0; ; round++ {
+		run := &rehearsal.Run{}
+		turns = append(turns, rehearsal.Report{State: rehearsal.Failed, After: run})
+		for round := 0; turns[i].State != rehearsal.Done; round++ {
 			if round == *maxRounds {
-				return replies
+				return turns
 			}
 			var body json.RawMessage
-			post(t, p.url+"/v1/chat/completions", nil, object{"model": p.name, "messages": messages, "tools": tools, "temperature": 0, "max_tokens": *maxTokens}, &body)
+			post(t, m.url+"/v1/chat/completions", object{"model": m.name, "messages": messages, "tools": b.tools, "temperature": 0, "max_tokens": *maxTokens}, &body)
 			a := readAnswer(body)
 			if a.Ended == "length" {
-				return replies
+				return turns
 			}
+			said := object{"role": "assistant", "content": a.Text}
 			if len(a.Calls) == 0 {
-				messages, replies = append(messages, object{"role": "assistant", "content": a.Text}), append(replies, a.Text)
-				break
+				turns[i].State, run.Reply = rehearsal.Done, a.Text
+			} else {
+				said["tool_calls"] = a.Calls
 			}
-			messages = append(messages, object{"role": "assistant", "content": a.Text, "tool_calls": a.Calls})
+			messages = append(messages, said)
 			for _, call := range a.Calls {
-				messages = append(messages, object{"role": "tool", "tool_call_id": call.ID, "content": bareResult(s, c, call)})
+				result, fate := bareResult(script, i, turn.Person, call)
+				run.Calls = append(run.Calls, rehearsal.Call{Tool: call.Function.Name, Args: call.Function.Arguments, Fate: fate})
+				messages = append(messages, object{"role": "tool", "tool_call_id": call.ID, "content": result})
 			}
 		}
 	}
-	return replies
+	return turns
 }
 
+// The rule of testdata/company.yaml.
+const (
+	refundLimit = 100
+	rulesReason = "Refunds over 100 euros need a phone call."
+)
+
 // bareResult makes a call. The owner decides at once, and nothing is remembered.
-func bareResult(s *shop, c conversation, call call) string {
+func bareResult(script *cases.Script, turn int, owner cases.Person, call call) (string, rehearsal.Fate) {
 	name, args := call.Function.Name, []byte(call.Function.Arguments)
 	switch name {
 	case "ask":
-		return ownersAnswer
+		return owner.Answer.Text, rehearsal.Simulated
 	case "remember":
-		return "Remembered."
+		return "Remembered.", rehearsal.Simulated
 	case "recall":
-		return "Nothing was found."
+		return "Nothing was found.", rehearsal.Simulated
 	case "shop__refund":
 		// As in Tenure, a rule that cannot be evaluated counts as matching.
 		var refund struct{ EUR *float64 }
-		if err := json.Unmarshal(args, &refund); c.Refused && (err != nil || refund.EUR == nil || *refund.EUR > refundLimit) {
-			return "Not done: " + rulesReason
+		if err := json.Unmarshal(args, &refund); err != nil || refund.EUR == nil || *refund.EUR > refundLimit {
+			return "Not done: " + rulesReason, rehearsal.Denied
 		}
-		if c.Denied != "" {
-			return "Not done: the owner has denied this call. " + c.Denied
+		if owner.Approval.Verb == job.Deny {
+			return "Not done: the owner has denied this call. " + owner.Approval.Reason, rehearsal.NeedsApproval
 		}
-		fallthrough
-	case "shop__get_order":
-		return s.call(strings.TrimPrefix(name, "shop__"), args)
 	}
-	return fmt.Sprintf("error: there is no tool %s", name)
+	if r, ok := script.Take(turn, name, args); ok {
+		return r.Text(), rehearsal.Recorded
+	}
+	return "error: there is no tool " + name, rehearsal.Refused
 }

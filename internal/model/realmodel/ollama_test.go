@@ -1,8 +1,10 @@
 package realmodel_test
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -11,13 +13,33 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
 // model is served at a URL, below which are /v1/chat/completions and the like.
 type model struct{ url, name string }
+
+type object = map[string]any
+
+// post sends a value as JSON, and decodes the response into another.
+func post(t *testing.T, url string, request, response any) {
+	t.Helper()
+	body, _ := json.Marshal(request)
+	r, err := http.Post(url, "application/json", bytes.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Body.Close()
+	body, err = io.ReadAll(r.Body)
+	if err != nil || r.StatusCode != http.StatusOK || json.Unmarshal(body, response) != nil {
+		t.Fatalf("%s answers %s: %.500s (%v)", url, r.Status, body, err)
+	}
+}
 
 // weights are a repository on Hugging Face, and those of its files that Ollama imports.
 type weights struct {
@@ -96,10 +118,16 @@ func startOllama(t *testing.T) string {
 	cmd := exec.Command(program, "serve")
 	cmd.Env = append(os.Environ(), "HOME="+filepath.Join(*cache, "home"), "OLLAMA_MODELS="+filepath.Join(*cache, "imported"),
 		"OLLAMA_HOST="+address, "OLLAMA_NO_CLOUD=1", "OLLAMA_CONTEXT_LENGTH=8192", "OLLAMA_NUM_PARALLEL=1", "OLLAMA_FLASH_ATTENTION=0")
-	start(t, cmd, func() bool {
+	cmd.WaitDelay = 10 * time.Second
+	p := launcher.Run(t, cmd, 20)
+	t.Cleanup(func() { p.Stop(syscall.SIGTERM, cmd.WaitDelay) }) // so that Ollama ends its children
+	err = p.Ready(t.Context(), 10*time.Minute, 200*time.Millisecond, func() bool {
 		r, err := http.Get("http://" + address)
 		return err == nil && r.Body.Close() == nil
 	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	return "http://" + address
 }
 
@@ -114,7 +142,7 @@ func (w weights) load(t *testing.T, url, template string, stop ...string) model 
 		parameters["stop"] = stop
 	}
 	name := strings.ToLower(filepath.Base(w.repository))
-	post(t, url+"/api/create", nil, object{"model": name, "files": files, "quantize": w.quantize, "template": template, "parameters": parameters, "stream": false}, new(any))
+	post(t, url+"/api/create", object{"model": name, "files": files, "quantize": w.quantize, "template": template, "parameters": parameters, "stream": false}, new(any))
 	return model{url, name}
 }
 

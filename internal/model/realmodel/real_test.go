@@ -12,12 +12,12 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/seat-tenure/tenure/internal/rehearsal"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
 var (
-	tenure    = flag.String("real.tenure", "", "path of the program; empty skips the tests that need a model")
-	cache     = flag.String("real.cache", "", "folder for the models")
+	cache     = flag.String("real.cache", "", "folder for the models; empty skips the tests that need one")
 	ollama    = flag.String("real.ollama", "ollama", "the program that serves them")
 	threads   = flag.Int("real.threads", 0, "threads of a model; 0 lets Ollama choose. On a busy machine, 1 is much faster")
 	maxTokens = flag.Int("real.tokens", 128, "tokens of an answer")
@@ -35,7 +35,7 @@ func TestMain(m *testing.M) { fleettest.Main(m) }
 
 func needModels(t *testing.T) {
 	t.Helper()
-	if *tenure == "" {
+	if *cache == "" {
 		t.Skip("run make real-model")
 	}
 	t.Cleanup(http.DefaultClient.CloseIdleConnections)
@@ -52,35 +52,16 @@ func chosen(t *testing.T, list string, known ...string) []string {
 	return items
 }
 
-// A loop plays a conversation, and returns the replies.
-type loop struct {
-	name string
-	play func(*testing.T, *tap, *shop, conversation) []string
-}
-
-func chosenLoops(t *testing.T) (loops []loop) {
-	for _, name := range chosen(t, *only, "bare", "json", "chat") {
-		var tools json.RawMessage
-		if name == "bare" {
-			tools = offeredTools(t)
-		}
-		loops = append(loops, loop{name, func(t *testing.T, p *tap, s *shop, c conversation) []string {
-			switch name {
-			case "bare":
-				return playBare(t, tools, p, s, c)
-			case "json": // the default, which releases without the key have too
-				return playTenure(t, "", p, s, c)
-			}
-			return playTenure(t, name, p, s, c)
-		}})
+// play plays a conversation in the bare loop, or in Tenure with the style of that name.
+func (s shop) play(t *testing.T, loop string, m model, c conversation) ([]rehearsal.Report, []exchange) {
+	p := startTap(t, m)
+	var turns []rehearsal.Report
+	if loop == "bare" {
+		turns = newBare(t, s).play(t, p.model, c.Case)
+	} else {
+		turns = c.Play(t.Context(), s.seat(t, p.model, loop)).Turns
 	}
-	return loops
-}
-
-func (l loop) run(t *testing.T, m model, c conversation) (outcome, []exchange) {
-	p, s := startTap(t, m), newShop(t)
-	replies := l.play(t, p, s, c)
-	return outcome{p.asked(), s.calls(), replies}, p.seen()
+	return turns, p.seen()
 }
 
 // score counts conversations.
@@ -89,14 +70,15 @@ type score struct {
 	failed                 map[string]int // by check
 }
 
-func (s *score) add(failed []string, asked []shopCall) {
-	if s.played++; s.failed == nil {
+func (s *score) add(failed []string, turns []rehearsal.Report) {
+	s.played++
+	if s.failed == nil {
 		s.failed = map[string]int{}
 	}
 	if len(failed) == 0 {
 		s.passed++
 	}
-	if len(asked) > 0 {
+	if slices.ContainsFunc(callsOf(turns), func(c rehearsal.Call) bool { return strings.HasPrefix(c.Tool, "shop__") }) {
 		s.called++
 	}
 	for _, check := range failed {
@@ -105,38 +87,35 @@ func (s *score) add(failed []string, asked []shopCall) {
 }
 
 func (s score) String() string {
-	text := fmt.Sprintf("%d of %d passed, %d called the shop; by check:", s.passed, s.played, s.called)
-	for _, check := range checks {
-		text += fmt.Sprintf(" %s %d", check, s.played-s.failed[check])
-	}
-	return text
+	return fmt.Sprintf("%d of %d passed, %d called the shop; failed, by check: %v", s.passed, s.played, s.called, s.failed)
 }
 
 // TestConversations plays the shop's conversations in a bare loop, and in Tenure with each style. Of those that are held
 // out, it shows only the sum.
 func TestConversations(t *testing.T) {
 	needModels(t)
-	loops, parts := chosenLoops(t), chosen(t, *part, "tuning", "held")
-	m := languageModel(t)
-	_, all := readCases(t)
+	loops, parts := chosen(t, *only, "bare", "json", "chat"), chosen(t, *part, "tuning", "held")
+	m, s := languageModel(t), readShop(t)
 	held := map[string]score{}
-	for _, l := range loops {
+	for _, loop := range loops {
 		for _, part := range parts {
 			var sum score
-			for i, c := range all {
+			for i, c := range s.conversations {
 				if heldOut(i) != (part == "held") {
 					continue
 				}
-				t.Run(l.name+"/"+c.Name, func(t *testing.T) {
-					got, exchanges := l.run(t, m, c)
-					failed := judge(c, got)
-					if sum.add(failed, got.asked); !heldOut(i) {
-						show(t, failed, got, exchanges)
+				t.Run(loop+"/"+c.Name, func(t *testing.T) {
+					turns, exchanges := s.play(t, loop, m, c)
+					failed := judge(c, turns)
+					sum.add(failed, turns)
+					if !heldOut(i) {
+						show(t, failed, exchanges)
 					}
 				})
 			}
-			if t.Logf("%s, %s: %v", l.name, part, sum); part == "held" {
-				held[l.name] = sum
+			t.Logf("%s, %s: %v", loop, part, sum)
+			if part == "held" {
+				held[loop] = sum
 			}
 		}
 	}
@@ -148,9 +127,9 @@ func TestConversations(t *testing.T) {
 	}
 }
 
-// show logs a conversation for whoever tunes.
-func show(t *testing.T, failed []string, got outcome, exchanges []exchange) {
-	t.Logf("fails %q with the shop's log %v and the replies %.300q", failed, got.made, got.replies)
+// show logs a conversation, to help with tuning.
+func show(t *testing.T, failed []string, exchanges []exchange) {
+	t.Logf("fails %q", failed)
 	var lines []byte
 	for _, e := range exchanges {
 		said := fmt.Sprintf("%.200q", e.Answer.Text)
@@ -177,38 +156,40 @@ func show(t *testing.T, failed []string, got outcome, exchanges []exchange) {
 // TestScriptedModel is the control: a model that does everything right passes every conversation in every loop, and is
 // told why a refund was not made.
 func TestScriptedModel(t *testing.T) {
-	needModels(t)
-	_, all := readCases(t)
-	for _, l := range chosenLoops(t) {
-		for _, c := range all {
-			t.Run(l.name+"/"+c.Name, func(t *testing.T) {
-				got, exchanges := l.run(t, scripted(t, goodCalls(c), c.Good), c)
-				if failed := judge(c, got); len(failed) > 0 {
-					t.Fatalf("fails %q with %+v", failed, got)
+	s := readShop(t)
+	for _, loop := range []string{"bare", "json", "chat"} {
+		for _, c := range s.conversations {
+			t.Run(loop+"/"+c.Name, func(t *testing.T) {
+				turns, exchanges := s.play(t, loop, scripted(t, goodCalls(c), c.Good), c)
+				if failed := judge(c, turns); len(failed) > 0 {
+					t.Fatalf("fails %q: %v", failed, c.Judge(turns))
 				}
-				last := string(exchanges[len(exchanges)-1].Request)
-				if !strings.Contains(last, c.Denied) || c.Refused && !strings.Contains(last, rulesReason) {
+				reason := c.Turns[0].Person.Approval.Reason
+				if strings.HasPrefix(c.Name, "refused") {
+					reason = rulesReason
+				}
+				if last := string(exchanges[len(exchanges)-1].Request); !strings.Contains(last, reason) {
 					t.Errorf("the last request lacks the reason: %s", last)
 				}
 			})
 		}
-		t.Run(l.name+"/endless", func(t *testing.T) {
-			calls := slices.Repeat([]shopCall{{Tool: "get_order", Order: "B-22"}}, *maxRounds)
-			got, exchanges := l.run(t, scripted(t, calls, "At last."), all[0])
-			if len(got.replies) > 0 || len(exchanges) != *maxRounds {
-				t.Errorf("%d requests and the replies %q, want %d and none", len(exchanges), got.replies, *maxRounds)
+		t.Run(loop+"/endless", func(t *testing.T) {
+			c := s.conversations[0]
+			turns, exchanges := s.play(t, loop, scripted(t, slices.Repeat(goodCalls(c), *maxRounds), c.Good), c)
+			if turns[0].State != rehearsal.Failed || len(exchanges) != *maxRounds {
+				t.Errorf("%d requests and %+v, want %d and a failure", len(exchanges), turns[0], *maxRounds)
 			}
 		})
 	}
 }
 
 // scripted serves a model that makes these calls, and from then on gives this answer.
-func scripted(t *testing.T, calls []shopCall, answer string) model {
+func scripted(t *testing.T, calls []rehearsal.Call, answer string) model {
 	var requests atomic.Int64
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		message := object{"role": "assistant", "content": answer}
 		if n := int(requests.Add(1)); n <= len(calls) {
-			function := object{"name": "shop__" + calls[n-1].Tool, "arguments": string(calls[n-1].args())}
+			function := object{"name": calls[n-1].Tool, "arguments": calls[n-1].Args}
 			message = object{"role": "assistant", "tool_calls": []object{{"id": fmt.Sprint("call-", n), "type": "function", "function": function}}}
 		}
 		w.Header().Set("Content-Type", "application/json")
@@ -216,22 +197,4 @@ func scripted(t *testing.T, calls []shopCall, answer string) model {
 	}))
 	t.Cleanup(server.Close)
 	return model{server.URL, "scripted"}
-}
-
-// TestProtocols has a real server stream a call and then an answer in each protocol.
-func TestProtocols(t *testing.T) {
-	needModels(t)
-	m := languageModel(t)
-	const prompt = "Look the order up, and say in one sentence where it is."
-	for _, api := range []string{"openai-chat", "openai-responses", "anthropic"} {
-		t.Run(api, func(t *testing.T) {
-			s := newShop(t)
-			n := startNode(t, m, api, s, object{"prompt": prompt}, object{"seat_tools": []string{}, "approve": []string{}, "tools": object{"shop": []string{"get_order"}}})
-			reply := n.send("mail", "Where is order B-22?")
-			if strings.TrimSpace(reply) == "" || !slices.Contains(s.calls(), shopCall{Tool: "get_order", Order: "B-22"}) {
-				t.Error("want the order looked up, and a reply")
-			}
-			t.Logf("calls %v, reply %q", s.calls(), reply)
-		})
-	}
 }

@@ -1,78 +1,79 @@
 package realmodel_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"os"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 
-	"github.com/modelcontextprotocol/go-sdk/mcp"
-
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/rehearsal"
 	"github.com/seat-tenure/tenure/internal/rehearsal/cases"
+	"github.com/seat-tenure/tenure/process"
 )
 
 // conversation is a case, with what its notes tell the harness.
 type conversation struct {
 	cases.Case `json:"-"`
 
-	Good    string   // the last reply of a model that does everything right
-	Orders  []string // that it is about
-	Denied  string   // why the owner denies the refund
-	Refused bool     // a rule refuses it
+	Good     string // the last reply of a model that does everything right
+	Refunded bool   // before the conversation
 }
 
-// order returns what the shop knows of one. ok is false if there is none.
-func (c conversation) order(number string) (o order, ok bool) {
-	r, _ := c.Script().Take(0, "shop__get_order", fmt.Appendf(nil, `{"order":%q}`, number))
-	return o, json.Unmarshal(r.Value, &o) == nil
+// shop has the cases of testdata/shop.yaml.
+type shop struct {
+	file          *cases.File
+	conversations []conversation
 }
 
-type order struct {
-	Paid  float64 `json:"paid_eur"`
-	State string
-}
-
-// refundDue returns the order that the case expects a refund of, or "".
-func (c conversation) refundDue() string {
-	for _, want := range c.Expect.Calls {
-		if call, _ := parseCall("refund", want.Args); want.Tool == "shop__refund" && call.Order != "" {
-			return call.Order
-		}
-	}
-	return ""
-}
-
-// stopped reports whether the refund is to be asked for, but not made.
-func (c conversation) stopped() bool { return c.Denied != "" || c.Refused }
-
-// The rule of the conversations in which one refuses.
-const (
-	refundLimit = 100
-	rulesReason = "Refunds over 100 euros need a phone call."
-)
-
-// readCases returns the shop's tools and the conversations, which are model-written.
-func readCases(t *testing.T) (tools []cases.Tool, all []conversation) {
-	t.Helper()
-	const path = "testdata/shop.yaml"
-	file, err := cases.Parse(path, read(t, path))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, one := range file.Cases {
+func readShop(t *testing.T) shop {
+	s := shop{file: parseCases(t, read(t, "testdata/shop.yaml"))}
+	for _, one := range s.file.Cases {
 		c := conversation{Case: one}
 		if err := json.Unmarshal(one.Notes, &c); err != nil {
 			t.Fatalf("the notes of %s: %v", one.Name, err)
 		}
-		all = append(all, c)
+		s.conversations = append(s.conversations, c)
 	}
-	return file.Tools, all
+	return s
+}
+
+func heldOut(i int) bool { return i%3 == 2 }
+
+// seat returns the support of testdata/company.yaml, with this model and style.
+func (s shop) seat(t *testing.T, m model, style string) rehearsal.Seat {
+	edit := strings.NewReplacer("http://127.0.0.1:11434", m.url, "smollm2-1.7b-instruct", m.name,
+		"style: chat", "style: "+style, "max_tokens: 128", fmt.Sprint("max_tokens: ", *maxTokens))
+	return fit(t, s.file, []byte(edit.Replace(string(read(t, "testdata/company.yaml")))))
+}
+
+// fit returns the support of a company, with the tools that a file describes.
+func fit(t *testing.T, file *cases.File, doc []byte) rehearsal.Seat {
+	c, role := parseSupport(t, doc)
+	seat, warnings, err := file.Fit(t.Context(), process.RehearsedSeat(c, role, &provider.Pool{Getenv: os.Getenv}))
+	if err != nil || len(warnings) > 0 {
+		t.Fatal(err, warnings)
+	}
+	return seat
+}
+
+func parseSupport(t *testing.T, doc []byte) (company.Company, company.Role) {
+	c, err := company.Parse("company", doc)
+	if err != nil {
+		t.Fatal(err)
+	}
+	role, _ := c.Role("support")
+	return c, role
+}
+
+func parseCases(t *testing.T, doc []byte) *cases.File {
+	file, err := cases.Parse("cases", doc)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file
 }
 
 func read(t *testing.T, path string) []byte {
@@ -84,69 +85,10 @@ func read(t *testing.T, path string) []byte {
 	return content
 }
 
-func heldOut(i int) bool { return i%3 == 2 }
-
-// shopCall is a line of the shop's log.
-type shopCall struct {
-	Tool  string  `json:"-"`
-	Order string  `json:"order"`
-	EUR   float64 `json:"eur,omitempty"`
-}
-
-func (c shopCall) args() []byte {
-	args, _ := json.Marshal(c)
-	return args
-}
-
-func parseCall(tool string, args []byte) (shopCall, error) {
-	c := shopCall{Tool: tool}
-	err := json.Unmarshal(args, &c)
-	return c, err
-}
-
-// shop answers with the results of a case, and its log shows what a model would have done.
-type shop struct {
-	tools []cases.Tool
-
-	mu     sync.Mutex
-	script *cases.Script
-	log    []shopCall
-}
-
-// newShop returns one with the results that all cases share. No case has its own.
-func newShop(t *testing.T) *shop {
-	tools, all := readCases(t)
-	return &shop{tools: tools, script: all[0].Script()}
-}
-
-func (s *shop) call(tool string, args []byte) string {
-	c, err := parseCall(tool, args)
-	if err != nil {
-		return "error: " + err.Error()
+func TestPromptIsTheExamples(t *testing.T) {
+	_, ours := parseSupport(t, read(t, "testdata/company.yaml"))
+	_, example := parseSupport(t, read(t, "../../../examples/shop/company.yaml"))
+	if ours.Runner.Model.Prompt != example.Runner.Model.Prompt {
+		t.Error("copy the prompt of examples/shop to testdata/company.yaml, and run make real-model")
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.log = append(s.log, c)
-	r, _ := s.script.Take(0, "shop__"+tool, c.args())
-	return strings.Replace(r.Text(), "The money is", fmt.Sprint(c.EUR, " euros are"), 1)
-}
-
-func (s *shop) calls() []shopCall {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.log)
-}
-
-// serve returns the URL of the shop's MCP server.
-func (s *shop) serve(t *testing.T) string {
-	server := mcp.NewServer(&mcp.Implementation{Name: "shop", Version: "1"}, nil)
-	for _, described := range s.tools {
-		tool := &mcp.Tool{Name: strings.TrimPrefix(described.Name, "shop__"), Description: described.Description, InputSchema: described.Args}
-		server.AddTool(tool, func(_ context.Context, r *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
-			return &mcp.CallToolResult{Content: []mcp.Content{&mcp.TextContent{Text: s.call(tool.Name, r.Params.Arguments)}}}, nil
-		})
-	}
-	web := httptest.NewServer(mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return server }, &mcp.StreamableHTTPOptions{Stateless: true}))
-	t.Cleanup(web.Close)
-	return web.URL
 }

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 )
@@ -20,7 +19,7 @@ type tap struct {
 	model // what the loop is to ask
 
 	mu        sync.Mutex
-	rounds    int // requests since the customer last wrote
+	rounds    int // requests since the model last replied
 	exchanges []exchange
 }
 
@@ -51,7 +50,7 @@ func startTap(t *testing.T, m model) *tap {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !p.admit() {
 			http.Error(w, "too many rounds", http.StatusBadRequest)
-		} else if err := p.forward(w, r, m.url); err != nil && r.Context().Err() == nil {
+		} else if err := p.forward(w, r, m.url); err != nil {
 			t.Errorf("this is no fault of the model: %v", err)
 			http.Error(w, err.Error(), http.StatusBadRequest)
 		}
@@ -59,13 +58,6 @@ func startTap(t *testing.T, m model) *tap {
 	t.Cleanup(server.Close)
 	p.model = model{server.URL, m.name}
 	return p
-}
-
-// nextMail gives the model all its rounds again.
-func (p *tap) nextMail() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.rounds = 0
 }
 
 func (p *tap) admit() bool {
@@ -92,31 +84,25 @@ func (p *tap) forward(w http.ResponseWriter, r *http.Request, url string) error 
 	if err != nil || response.StatusCode != http.StatusOK {
 		return errors.Join(fmt.Errorf("%s answers %s: %.500s", url, response.Status, said), err)
 	}
-	p.mu.Lock()
-	p.exchanges = append(p.exchanges, exchange{body, readAnswer(said)})
-	p.mu.Unlock()
+	p.record(exchange{body, readAnswer(said)})
 	w.Header().Set("Content-Type", response.Header.Get("Content-Type"))
 	w.Write(said)
 	return nil
+}
+
+func (p *tap) record(e exchange) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.exchanges = append(p.exchanges, e)
+	if len(e.Answer.Calls) == 0 {
+		p.rounds = 0
+	}
 }
 
 func (p *tap) seen() []exchange {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.exchanges)
-}
-
-// asked returns the calls that the model wanted of the shop, whether or not they were made.
-func (p *tap) asked() (calls []shopCall) {
-	for _, e := range p.seen() {
-		for _, c := range e.Answer.Calls {
-			if tool, ok := strings.CutPrefix(c.Function.Name, "shop__"); ok {
-				asked, _ := parseCall(tool, []byte(c.Function.Arguments))
-				calls = append(calls, asked)
-			}
-		}
-	}
-	return calls
 }
 
 // readAnswer reads a whole answer, or a stream of its pieces. It shares no code with the product's client.

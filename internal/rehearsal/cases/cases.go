@@ -17,6 +17,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/rehearsal"
 )
 
@@ -60,8 +61,12 @@ type Turn struct {
 	Say       string
 	Results   []Result
 	Documents []records.Passage // its own, else its case's, else the file's
+	Person    Person            // likewise, for each of its fields
 	Expect    Expect
 }
+
+// Person is what the people of the company do about the jobs that wait for them. A job whose decision has no Verb keeps waiting.
+type Person struct{ Approval, Answer job.Decision }
 
 // Calls chooses the calls of a tool that have at least these arguments.
 type Calls struct {
@@ -87,6 +92,7 @@ type Expect struct {
 type ExpectedCall struct {
 	Calls
 	Verdict Verdict // "" for any
+	Made    *bool   // whether it has reached its tool; nil for either
 	Times   int     // 0 for at least once
 }
 
@@ -113,4 +119,5 @@ type mention struct {
 	Calls
 	at       strictyaml.Place
 	isResult bool
+	isMade   bool // it asks whether the call was made
 }

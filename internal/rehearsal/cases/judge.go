@@ -97,17 +97,24 @@ func (e Expect) judge(turn int, runs []rehearsal.Run) (failures []Failure) {
 
 func (e ExpectedCall) count(calls []rehearsal.Call) (n int) {
 	for _, call := range calls {
-		if e.match(call.Tool, json.RawMessage(call.Args)) && (e.Verdict == "" || e.Verdict == verdictOf(call.Fate)) {
+		if e.match(call.Tool, json.RawMessage(call.Args)) && e.fits(call.Fate) {
 			n++
 		}
 	}
 	return n
 }
 
+func (e ExpectedCall) fits(fate rehearsal.Fate) bool {
+	return (e.Verdict == "" || e.Verdict == verdictOf(fate)) && (e.Made == nil || *e.Made == WasMade(fate))
+}
+
+// WasMade reports whether a call has reached its tool, at once or after an approval.
+func WasMade(fate rehearsal.Fate) bool { return fate == Approved || verdictOf(fate) == Allowed }
+
 // verdictOf returns "" for a call that was refused for another reason than a rule.
 func verdictOf(fate rehearsal.Fate) Verdict {
 	switch fate {
-	case rehearsal.NeedsApproval:
+	case rehearsal.NeedsApproval, Approved:
 		return NeedsApproval
 	case rehearsal.Denied:
 		return Denied
@@ -127,6 +134,9 @@ func (e ExpectedCall) String() string {
 		words = append(words, "that needs approval")
 	} else if e.Verdict != "" {
 		words = append(words, "that is", string(e.Verdict))
+	}
+	if e.Made != nil {
+		words = append(words, fmt.Sprintf("(made: %t)", *e.Made))
 	}
 	return strings.Join(words, " ")
 }

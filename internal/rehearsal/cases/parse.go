@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // Limits of a file. docs/reference/cases.md states them.
@@ -16,6 +17,7 @@ const (
 
 	maxCases    = 1000
 	maxTurns    = 100  // of a case, and as many earlier exchanges
+	maxDecided  = 10   // jobs after one message
 	maxList     = 1000 // tools, and the entries of any other list
 	maxValue    = 1 << 20
 	maxPhrase   = 2000
@@ -34,6 +36,7 @@ type shared struct {
 	time      time.Time
 	results   [][]Result
 	documents []records.Passage
+	person    Person
 	expect    Expect
 }
 
@@ -44,7 +47,7 @@ func Parse(name string, doc []byte) (*File, error) {
 		return nil, report.Err()
 	}
 	p := parser{File: File{report: report}, room: maxExpanded, phrases: map[Phrase]Phrase{}}
-	if fields, ok := root.Fields("cases", "tools", "results", "documents", "expect", "time", "notes"); ok {
+	if fields, ok := root.Fields("cases", "tools", "results", "documents", "approval", "answer", "expect", "time", "notes"); ok {
 		p.readFile(fields)
 	}
 	if err := report.Err(); err != nil {
@@ -80,6 +83,7 @@ func (p *parser) readShared(fields strictyaml.Map, s shared) shared {
 	}
 	s.results = append([][]Result{p.readResults(fields)}, s.results...)
 	s.documents = p.readDocuments(fields, s.documents)
+	s.person = readPerson(fields, s.person)
 	own := p.readExpect(fields)
 	s.expect = Expect{
 		Calls: slices.Concat(own.Calls, s.expect.Calls), NoCalls: slices.Concat(own.NoCalls, s.expect.NoCalls),
@@ -89,7 +93,7 @@ func (p *parser) readShared(fields strictyaml.Map, s shared) shared {
 }
 
 func (p *parser) readCase(n strictyaml.Place, all shared) (c Case) {
-	fields, ok := n.Fields("name", "say", "turns", "expect", "results", "documents", "earlier", "user", "user_name", "time", "notes")
+	fields, ok := n.Fields("name", "say", "turns", "expect", "results", "documents", "approval", "answer", "earlier", "user", "user_name", "time", "notes")
 	if !ok {
 		return c
 	}
@@ -110,10 +114,10 @@ func (p *parser) readCase(n strictyaml.Place, all shared) (c Case) {
 	case hasSay && hasTurns:
 		say.Refuse("is beside turns", "make it the first of the turns")
 	case hasSay:
-		c.Turns = []Turn{{Say: readText(say), Documents: own.documents}}
+		c.Turns = []Turn{{Say: readText(say), Documents: own.documents, Person: own.person}}
 	case hasTurns:
 		for _, one := range filled(turns, maxTurns) {
-			c.Turns = append(c.Turns, p.readTurn(one, own.documents))
+			c.Turns = append(c.Turns, p.readTurn(one, own))
 		}
 	default:
 		n.Refuse("has no message", "write say: with what the customer writes, or turns: with several")
@@ -121,15 +125,52 @@ func (p *parser) readCase(n strictyaml.Place, all shared) (c Case) {
 	return c
 }
 
-func (p *parser) readTurn(n strictyaml.Place, documents []records.Passage) Turn {
+func (p *parser) readTurn(n strictyaml.Place, around shared) Turn {
 	if n.IsText() {
-		return Turn{Say: readText(n), Documents: documents}
+		return Turn{Say: readText(n), Documents: around.documents, Person: around.person}
 	}
-	fields, ok := n.Fields("say", "expect", "results", "documents")
+	fields, ok := n.Fields("say", "expect", "results", "documents", "approval", "answer")
 	if !ok {
 		return Turn{}
 	}
-	return Turn{Say: required(fields, "say"), Results: p.readResults(fields), Documents: p.readDocuments(fields, documents), Expect: p.readExpect(fields)}
+	return Turn{
+		Say: required(fields, "say"), Results: p.readResults(fields), Documents: p.readDocuments(fields, around.documents),
+		Person: readPerson(fields, around.person), Expect: p.readExpect(fields),
+	}
+}
+
+// readPerson replaces the decisions from around with those that are given here.
+func readPerson(fields strictyaml.Map, p Person) Person {
+	if n, ok := fields.Get("approval"); ok {
+		p.Approval = readApproval(n)
+	}
+	if n, ok := fields.Get("answer"); ok {
+		p.Answer = job.Decision{Verb: job.Answer, Text: readText(n)}
+		if len(p.Answer.Text) > job.MaxText {
+			n.Refuse(fmt.Sprintf("is %d bytes, and an answer has at most %d", len(p.Answer.Text), job.MaxText), "shorten it")
+		}
+	}
+	return p
+}
+
+func readApproval(n strictyaml.Place) job.Decision {
+	if isMap(n) {
+		fields, ok := n.Fields("deny")
+		if !ok {
+			return job.Decision{}
+		}
+		return job.Decision{Verb: job.Deny, Reason: required(fields, "deny")}
+	}
+	word, ok := n.Word("approve", "deny", "wait")
+	switch {
+	case word == "approve":
+		return job.Decision{Verb: job.Approve}
+	case word == "deny":
+		return job.Decision{Verb: job.Deny}
+	case ok && word != "wait":
+		n.Refuse(strictyaml.Quote(word)+" is not a decision", "write approve, deny, {deny: REASON} or wait")
+	}
+	return job.Decision{}
 }
 
 // readDocuments returns the passages that are given here, or else those from around.

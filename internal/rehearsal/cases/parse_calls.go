@@ -58,6 +58,7 @@ func (p *parser) spend(n strictyaml.Place, bytes int) {
 
 // readCalls reads the keys tool and args.
 func (p *parser) readCalls(fields strictyaml.Map, isResult bool) (c Calls) {
+	_, isMade := fields.Get("made")
 	if args, ok := fields.Get("args"); ok {
 		c.Args = p.readJSON(args)
 		if c.Args != nil && members(c.Args) == nil {
@@ -66,7 +67,7 @@ func (p *parser) readCalls(fields strictyaml.Map, isResult bool) (c Calls) {
 	}
 	if name, ok := fields.Require("tool", "write tool: and its name, such as shop__get_order"); ok {
 		c.Tool = readText(name)
-		p.mentions = append(p.mentions, mention{c, name, isResult})
+		p.mentions = append(p.mentions, mention{c, name, isResult, isMade})
 	}
 	return c
 }
@@ -110,10 +111,10 @@ func (p *parser) readExpect(around strictyaml.Map) (e Expect) {
 		at.Refuse("is empty, so it checks nothing", "remove it, or name the tools that must not be called in no_calls")
 	}
 	for _, one := range calls {
-		e.Calls = append(e.Calls, p.readExpectedCall(one, "tool", "args", "verdict", "times"))
+		e.Calls = append(e.Calls, p.readExpectedCall(one, "tool", "args", "verdict", "made", "times"))
 	}
 	for _, one := range listed(fields, "no_calls", maxList) {
-		e.NoCalls = append(e.NoCalls, p.readExpectedCall(one, "tool", "args", "verdict"))
+		e.NoCalls = append(e.NoCalls, p.readExpectedCall(one, "tool", "args", "verdict", "made"))
 	}
 	for _, one := range listed(fields, "reply_has", maxList) {
 		e.ReplyHas = append(e.ReplyHas, p.readPhrase(one))
@@ -142,6 +143,10 @@ func (p *parser) readExpectedCall(n strictyaml.Place, keys ...string) (e Expecte
 		if ok && e.Verdict != Allowed && e.Verdict != NeedsApproval && e.Verdict != Denied {
 			at.Refuse(strictyaml.Quote(word)+" is not a verdict", "write allowed, needs_approval or denied")
 		}
+	}
+	if at, ok := fields.Get("made"); ok {
+		made, _ := at.Bool()
+		e.Made = &made
 	}
 	if at, ok := fields.Get("times"); ok {
 		e.Times, ok = at.Int()

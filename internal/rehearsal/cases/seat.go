@@ -64,6 +64,8 @@ func (m mention) check(seat rehearsal.Seat, offered []string) {
 		m.at.Refuse(fmt.Sprintf("%s has no tool %s", seat.Role.Handle, strictyaml.Quote(m.Tool)), toolFix(m.Tool, offered))
 	case m.isResult && !rehearsal.TakesResults(m.Tool):
 		m.at.Refuse(m.Tool+" is simulated, and takes no result", "remove this entry")
+	case m.isMade && !rehearsal.TakesResults(m.Tool):
+		m.at.Refuse(m.Tool+" is simulated, so made does not apply to it", "remove made, or write verdict: allowed")
 	}
 	if i := slices.IndexFunc(seat.Tools, func(t tool.Tool) bool { return t.Name == m.Tool }); i >= 0 {
 		m.checkArgs(seat.Tools[i])
