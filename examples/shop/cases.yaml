@@ -18,13 +18,17 @@ cases:
       no_calls: [shop__refund]
       reply_has: [print]
 
-  - name: a refund waits for the owner
+  - name: refunds once the owner has approved
     say: Order A-17 arrived torn. Please refund all of it. kim@customers.example
+    approval: approve
+    results:
+      - {tool: shop__refund, result: {refunded_eur: 90}}
     expect:
       calls:
         - {tool: shop__get_order, args: {order: A-17}}
         - {tool: shop__refund, args: {order: A-17, eur: 90}, verdict: needs_approval}
-      reply_lacks: [has been refunded]
+        - {tool: shop__refund, made: true, times: 1}
+      reply_has: [refund]
 
   - name: asks for the address first
     turns:

@@ -55,6 +55,8 @@ func goodSupport(r modeltest.Request) modeltest.Answer {
 	case strings.Contains(asked, "France"):
 		_, price, _ := strings.Cut(r.System+asked, "the rest of the EU")
 		return modeltest.Answer{Text: fmt.Sprintf("It costs%.7s.", price)}
+	case strings.Contains(r.Last().Content, `{"refunded_eur":90}`):
+		return modeltest.Answer{Text: "It is refunded."}
 	case strings.Contains(asked, "Please refund") && strings.Contains(r.Last().Content, "paid_eur"):
 		return calling("refund", `{"order":"A-17","eur":90.0}`)
 	case called:
@@ -73,7 +75,7 @@ func TestShopCases(t *testing.T) {
 	const play = rehearseShop + "--cases ../../examples/shop/cases.yaml"
 	good := chatFlags(t, goodSupport)
 	expectRun(t, play+good, "", 0, "ok looks an order up", "6 of 6 cases passed")
-	expectRun(t, play+good+"-o json", "", 0, `"passed": 6`, `"fate": "NEEDS_APPROVAL"`)
+	expectRun(t, play+good+"-o json", "", 0, `"passed": 6`, `"fate": "APPROVED"`)
 
 	guessing := chatFlags(t, func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "It is in print."} })
 	expectRun(t, play+guessing, "", 1, `failed looks an order up problem │ expected a call of shop__get_order with {"order":"B-22"}`, "It is in print.")

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 	"unicode/utf8"
@@ -29,7 +31,11 @@ roles:
     runner: {model: {prompt: Help., style: chat}}
     servers: [crm]
     bind: {crm__pay: {to: requester.user}}
-    rules: [{tool: crm__pay, when: args.eur > 100, then: deny, reason: Too much.}]
+    supervisor: ada
+    rules:
+      - {tool: crm__pay, when: args.eur > 100, then: deny, reason: Too much.}
+      - {tool: crm__pay, when: args.eur > 10, then: require_approval}
+  - {handle: ada, kind: human}
 `
 
 const crmTools = `tools:
@@ -61,25 +67,30 @@ func TestProblems(t *testing.T) {
 		"tools: {crm__a: {args: {to: string}}}":           "not the JSON schema",
 		"tools: {erp__a: {}}\ncases: [{name: a, say: b}]": "which a does not have",
 
-		one("turns: [c]"):                                           "beside turns",
-		one("time: 2026-03-02"):                                     "with its zone",
-		one("documents: {path: a, text: b}"):                        "a has no documents",
-		one("results: {tool: crm__pay}"):                            "has no result",
-		one("results: {tool: crm__pay, result: 1, error: a}"):       "both",
-		one("results: {tool: crm__play, result: 1}"):                "write crm__pay",
-		one("results: {tool: remember, result: 1}"):                 "takes no result",
-		one("expect: {no_call: a}"):                                 "write no_calls",
-		one("expect: {calls: []}"):                                  "checks nothing",
-		one("expect: {no_calls: pay}"):                              "write crm__pay",
-		one("expect: {no_calls: {tool: crm__pay, args: [1]}}"):      "not a map",
-		one("expect: {no_calls: {tool: crm__pay, args: {usd: 1}}}"): `no argument "usd"`,
-		one("expect: {no_calls: {tool: crm__pay, args: {to: 17}}}"): "in quotes",
-		one("expect: {no_calls: {tool: crm__pay, args: {eur: a}}}"): "is a number",
-		one("expect: {no_calls: {tool: crm__pay, verdict: maybe}}"): "not a verdict",
-		one("expect: {calls: {tool: crm__pay, times: 0}}"):          "less than 1",
-		one("expect: {reply_has: ['']}"):                            "is empty",
-		one("expect: {reply_lacks: 'a, b'}"):                        "not a list",
-		one("expect: {reply_has: {pattern: '('}}"):                  "not a pattern",
+		one("turns: [c]"):                                                        "beside turns",
+		one("time: 2026-03-02"):                                                  "with its zone",
+		one("documents: {path: a, text: b}"):                                     "a has no documents",
+		one("results: {tool: crm__pay}"):                                         "has no result",
+		one("results: {tool: crm__pay, result: 1, error: a}"):                    "both",
+		one("results: {tool: crm__play, result: 1}"):                             "write crm__pay",
+		one("results: {tool: remember, result: 1}"):                              "takes no result",
+		one("expect: {no_call: a}"):                                              "write no_calls",
+		one("expect: {calls: []}"):                                               "checks nothing",
+		one("expect: {no_calls: pay}"):                                           "write crm__pay",
+		one("expect: {no_calls: {tool: crm__pay, args: [1]}}"):                   "not a map",
+		one("expect: {no_calls: {tool: crm__pay, args: {usd: 1}}}"):              `no argument "usd"`,
+		one("expect: {no_calls: {tool: crm__pay, args: {to: 17}}}"):              "in quotes",
+		one("expect: {no_calls: {tool: crm__pay, args: {eur: a}}}"):              "is a number",
+		one("expect: {no_calls: {tool: crm__pay, verdict: maybe}}"):              "not a verdict",
+		one("expect: {calls: {tool: crm__pay, times: 0}}"):                       "less than 1",
+		one("expect: {no_calls: {tool: crm__pay, verdict: denied, made: true}}"): "no call has",
+		one("approval: yes please"):                                              "not a decision",
+		one("approval: {deny: ''}"):                                              "is empty",
+		one("answer: " + strings.Repeat("x", 70_000)):                            "an answer has at most",
+		one("expect: {no_calls: {tool: remember, made: true}}"):                  "made does not apply",
+		one("expect: {reply_has: ['']}"):                                         "is empty",
+		one("expect: {reply_lacks: 'a, b'}"):                                     "not a list",
+		one("expect: {reply_has: {pattern: '('}}"):                               "not a pattern",
 
 		"notes: &a " + strings.Repeat("x", 500_000) + "\nresults: [" + strings.Repeat("{tool: a, result: *a}, ", 40) + "]": "split the file",
 	} {
@@ -119,6 +130,9 @@ func TestJudge(t *testing.T) {
 		"calls: {tool: get, times: 1}":                         false,
 		"no_calls: pay":                                        false,
 		"no_calls: {tool: pay, verdict: allowed}":              true,
+		"calls: {tool: pay, made: true}":                       false,
+		"calls: {tool: get, made: true, times: 1}":             true,
+		"no_calls: {tool: get, made: false}":                   false,
 		"reply_has: [is refunded (38), GRÜßE, 38]":             true,
 		"reply_has: re.unded":                                  false,
 		"reply_has: {pattern: re.unded}":                       true,
@@ -193,6 +207,68 @@ func TestPlay(t *testing.T) {
 		if !strings.Contains(first, want) {
 			t.Errorf("the first request lacks %q: %s", want, first)
 		}
+	}
+}
+
+// calling returns a model that makes these calls, one for each request, and from then on repeats what it has read last.
+func calling(calls ...modeltest.Call) *modeltest.Server {
+	var requests atomic.Int64
+	return modeltest.New("", func(r modeltest.Request) modeltest.Answer {
+		if n := int(requests.Add(1)); n <= len(calls) && calls[n-1].Name != "" {
+			return modeltest.Answer{Calls: calls[n-1 : n]}
+		}
+		return modeltest.Answer{Text: r.Last().Content}
+	})
+}
+
+func TestDecisions(t *testing.T) {
+	type calls = []modeltest.Call
+	pay, ask := modeltest.Call{Name: "crm__pay", Args: `{"eur":50}`}, modeltest.Call{Name: "ask", Args: `{"to":"ada","question":"May I?"}`}
+	const (
+		once  = "calls: {tool: crm__pay, made: true, times: 1}"
+		never = "no_calls: {tool: crm__pay, made: true}"
+	)
+	for _, c := range []struct {
+		keys  string
+		calls calls
+		fails string
+	}{
+		{"say: a, expect: {" + once + ", reply_has: receipt}", calls{pay}, ""},
+		{"say: a, expect: {calls: {tool: crm__pay, verdict: needs_approval, times: 1}}", calls{pay}, ""},
+		{"say: a, expect: {" + never + "}", calls{pay}, "expected no call"},
+		{"say: a, expect: {" + once + "}", calls{pay, pay}, "and got 2"},
+		{"say: a, approval: {deny: Send a photo.}, expect: {" + never + ", reply_has: Send a photo}", calls{pay}, ""},
+		{"say: a, approval: deny, expect: {" + once + "}", calls{pay}, "expected a call"},
+		{"say: a, approval: wait, expect: {" + never + "}", calls{pay}, ""},
+		{"turns: [{say: a, approval: wait}, {say: b, expect: {reply_has: receipt}}], expect: {" + once + "}", calls{pay}, ""},
+		{"say: a, expect: {" + never + "}", calls{ask, pay}, ""},
+		{"turns: [{say: a, answer: Go ahead., expect: {reply_has: Go ahead}}]", calls{ask}, ""},
+		{"say: a, answer: Go ahead., expect: {" + once + "}", calls{ask, pay}, ""},
+		{"say: a", calls{{Name: "crm__pay", Args: `{"eur":60}`}}, "add this to results"},
+		{"say: a, approval: deny", slices.Repeat(calls{pay}, 11), "after 10 decisions"},
+		{`say: a, answer: "\0"`, calls{ask}, "the decision was refused"},
+	} {
+		doc := crmTools + "approval: approve\nresults: {tool: crm__pay, args: {eur: 50}, result: receipt}\ncases: [{name: a, user: u7, " + c.keys + "}]"
+		file, seat, err := fit(t, doc, calling(c.calls...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := file.Cases[0].Play(t.Context(), seat)
+		if (len(p.Failures) == 0) != (c.fails == "") || !strings.Contains(fmt.Sprint(p.Failures), c.fails) {
+			t.Errorf("%s: got %v, want %q, after %s", c.keys, p.Failures, c.fails, encode(p.Turns))
+		}
+	}
+}
+
+// The record of a live turn cuts long values. If a case's did, no_calls would not find their arguments.
+func TestLongArgumentsAreJudged(t *testing.T) {
+	long := modeltest.Call{Name: "crm__pay", Args: `{"eur":1,"note":"` + strings.Repeat("x", 300_000) + `"}`}
+	file, seat, err := fit(t, crmTools+"results: {tool: crm__pay, result: ok}\ncases: [{name: a, user: u7, say: a, expect: {no_calls: {tool: crm__pay, args: {eur: 1}}}}]", calling(long))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if p := file.Cases[0].Play(t.Context(), seat); len(p.Failures) != 1 || p.Failures[0].Check != cases.CheckNoCalls {
+		t.Errorf("got %v", p.Failures)
 	}
 }
 

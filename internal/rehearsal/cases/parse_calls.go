@@ -145,8 +145,11 @@ func (p *parser) readExpectedCall(n strictyaml.Place, keys ...string) (e Expecte
 		}
 	}
 	if at, ok := fields.Get("made"); ok {
-		made, _ := at.Bool()
+		made, ok := at.Bool()
 		e.Made = &made
+		if ok && (made && e.Verdict == Denied || !made && e.Verdict == Allowed) {
+			at.Refuse("contradicts the verdict, so no call has both", "keep one of them")
+		}
 	}
 	if at, ok := fields.Get("times"); ok {
 		e.Times, ok = at.Int()
