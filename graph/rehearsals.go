@@ -128,10 +128,13 @@ func (q queryResolver) RehearsalPlan(ctx context.Context, handle string, draft *
 func (q queryResolver) chooseTurns(ctx context.Context, f projections.TurnFilter, last int, flagged bool) ([]rehearsal.Chosen, error) {
 	if flagged {
 		mail, err := q.flaggedMail(ctx, f.Handle)
+		if err == nil {
+			mail, err = q.withTheirBeginnings(ctx, f.Handle, mail)
+		}
 		if err != nil {
 			return nil, err
 		}
-		return rehearsal.OnMail(ctx, q.deps.Records, f.Handle, f.Conversation, last, q.withTheirBeginnings(ctx, f.Handle, mail))
+		return rehearsal.OnMail(ctx, q.deps.Records, f.Handle, f.Conversation, last, mail)
 	}
 	// The completions come first: a model's record is stored before its completion, so none seems to lack one by mistake.
 	var completed projections.Page[projections.Completion]
@@ -146,22 +149,27 @@ func (q queryResolver) chooseTurns(ctx context.Context, f projections.TurnFilter
 
 // withTheirBeginnings adds to the result of each job the mail whose turn asked for that job, since a reply after an approval is
 // mostly bad because of the call. A job that is no longer kept adds nothing.
-func (q queryResolver) withTheirBeginnings(ctx context.Context, handle string, flagged []string) (all []string) {
+func (q queryResolver) withTheirBeginnings(ctx context.Context, handle string, flagged []string) (all []string, _ error) {
+	const maxJobs = 8 // of one piece of work
 	for _, id := range flagged {
-		for len(all) < rehearsal.MaxTurns {
-			all = append(all, id)
+		all = append(all, id)
+		for range maxJobs {
 			resumed := outcome.JobResumedBy(id)
 			if resumed == "" || q.deps.Jobs == nil {
 				break
 			}
 			j, err := q.deps.Jobs.Get(ctx, handle, resumed)
-			if err != nil || len(j.Mail) == 0 || len(j.Mail[0].EventIDs) == 0 {
+			if err != nil && !refusal.Is(err, refusal.UnknownJob) {
+				return nil, err
+			}
+			if len(j.Mail) == 0 || len(j.Mail[0].EventIDs) == 0 {
 				break
 			}
 			id = j.Mail[0].EventIDs[0]
+			all = append(all, id)
 		}
 	}
-	return all
+	return all, nil
 }
 
 // RehearseTurn runs a past turn under a draft.

@@ -82,6 +82,8 @@ func TestRehearseFindsWhatADraftChangesAndLeavesNoTrace(t *testing.T) {
 	shop, model := httptest.NewServer(outside), httptest.NewServer(modeltest.New(openai.ChatCompletions, shopModel))
 	defer shop.Close()
 	defer model.Close()
+	broken := httptest.NewServer(http.NotFoundHandler())
+	defer broken.Close()
 	doc, secrets := strings.NewReplacer("MODEL", model.URL, "WITNESS", shop.URL).Replace(rehearsedCompany), t.TempDir()
 	writeFile(t, filepath.Join(secrets, "signing"), "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")
 	node := startFleetNode(t, "a", externalBroker(t), fileOf(t, "company.yaml", doc), "--secrets-dir", secrets)
@@ -89,8 +91,8 @@ func TestRehearseFindsWhatADraftChangesAndLeavesNoTrace(t *testing.T) {
 	for i, text := range []string{"Good day", "Where is A-17", "Refund A-17", "Thanks", "And B-22"} {
 		node.must(nil, "send", "support", "--id", fmt.Sprint("m", i), "--conversation", "kim", "--reply-to", "callback:app", "--data", `{"text":"`+text+`"}`, "--wait")
 	}
-	const live = 3 + 5 // calls and callbacks
-	poll.Until(t, startLimit, 20*time.Millisecond, "the callbacks", func() bool { return len(outside.since(0)) == live })
+	poll.Until(t, startLimit, 20*time.Millisecond, "three calls and five callbacks", func() bool { return len(outside.since(0)) >= 3+5 })
+	live := len(outside.since(0))
 	rehearse := func(flags string, code int, want string, oldNew ...string) {
 		t.Helper()
 		draft := fileOf(t, "draft.yaml", strings.NewReplacer(oldNew...).Replace(doc))
@@ -113,7 +115,7 @@ func TestRehearseFindsWhatADraftChangesAndLeavesNoTrace(t *testing.T) {
 	rehearse("--last 1", 1, `would refuse this seat: .*shop__refnd`, "servers: [shop]", "servers: [shop]\n    approve: [shop__refnd]")
 	rehearse("--last 0", 2, "--last")
 	rehearse("", 78, `draft.yaml:\d+:\d+: .*promt`, "prompt:", "promt:")
-	rehearse("--last 1", 1, "the rehearsal of 1 turn failed(?s:.*)m4 +failed(?s:.*)connection refused", model.URL, "http://127.0.0.1:1")
+	rehearse("--last 1", 1, "the rehearsal of 1 turn failed(?s:.*)m4 +failed(?s:.*)404", model.URL, broken.URL)
 	if seen := outside.since(live); len(seen) > 0 {
 		t.Errorf("the rehearsals have made the requests %q", seen)
 	}

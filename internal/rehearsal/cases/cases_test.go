@@ -25,6 +25,7 @@ import (
 )
 
 const shop = `company: {name: Shop}
+estate: {}
 servers: {crm: {url: "https://crm.example/mcp"}}
 roles:
   - handle: a
@@ -32,10 +33,12 @@ roles:
     servers: [crm]
     bind: {crm__pay: {to: requester.user}}
     supervisor: ada
+    approve: [send]
     rules:
       - {tool: crm__pay, when: args.eur > 100, then: deny, reason: Too much.}
       - {tool: crm__pay, when: args.eur > 10, then: require_approval}
   - {handle: ada, kind: human}
+  - {handle: b, runner: {echo: {}}}
 `
 
 const crmTools = `tools:
@@ -245,6 +248,7 @@ func TestDecisions(t *testing.T) {
 		{"turns: [{say: a, answer: Go ahead., expect: {reply_has: Go ahead}}]", calls{ask}, ""},
 		{"say: a, answer: Go ahead., expect: {" + once + "}", calls{ask, pay}, ""},
 		{"say: a", calls{{Name: "crm__pay", Args: `{"eur":60}`}}, "add this to results"},
+		{"say: a, expect: {calls: {tool: add_task, verdict: needs_approval}}", calls{{Name: "add_task", Args: `{"title":"x","owner":"b"}`}}, ""},
 		{"say: a, approval: deny", slices.Repeat(calls{pay}, 11), "after 10 decisions"},
 		{`say: a, answer: "\0"`, calls{ask}, "the decision was refused"},
 	} {
