@@ -16,7 +16,8 @@ import (
 	"github.com/seat-tenure/tenure/plain"
 )
 
-const formatCase outputFormat = "case"
+// formatCase is not one of the typed formats, since only turn show takes it.
+const formatCase = "case"
 
 // formatOrCase is the flag --output of the one command that can write a cases file.
 type formatOrCase struct{ *outputFormat }

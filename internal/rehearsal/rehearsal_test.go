@@ -180,7 +180,7 @@ func TestRecordsThatCannotBeRehearsed(t *testing.T) {
 	} {
 		mail, err := rehearsal.RecordedMail(a)
 		if !errors.Is(err, want) || err == nil && string(mail[0].Data) != `"<\\u003c"` {
-			t.Errorf("got %v with %s, want %v", err, mail, want)
+			t.Errorf("got %v with %v, want %v", err, mail, want)
 		}
 	}
 }

@@ -159,7 +159,7 @@ func (s *Service) Ask(_ context.Context, q Request) (Report, error) {
 	if q.Work == nil {
 		return Report{State: NotBegun}, nil
 	}
-	return s.begin(q)
+	return s.begin(q) //nolint:contextcheck // a rehearsal outlives the question that begins it
 }
 
 func (s *Service) begin(q Request) (Report, error) {
