@@ -51,6 +51,8 @@ func rehearsalCosts(c *generated.ComplexityRoot) {
 func (r *resolver) draftFor(ctx context.Context, action, handle string, draft *model.Draft) (d rehearsal.Draft, _ error) {
 	who := callerOf(ctx)
 	switch {
+	case r.deps.Rehearsals == nil:
+		return d, model.Unavailablef("only running nodes can rehearse")
 	case draft != nil && (draft.Company == nil) == (draft.Prompt == nil): // @oneOf is not checked in variables
 		return d, model.Badf("draft", "write either company or prompt")
 	case draft != nil && draft.Company != nil:
@@ -69,11 +71,8 @@ func (r *resolver) draftFor(ctx context.Context, action, handle string, draft *m
 			d.Prompt = *draft.Prompt
 		}
 	}
-	switch {
-	case draft != nil && strings.TrimSpace(d.Company+d.Prompt) == "":
+	if draft != nil && strings.TrimSpace(d.Company+d.Prompt) == "" {
 		return d, model.Badf("draft", "it is empty; leave it out to rehearse the company in force")
-	case r.deps.Rehearsals == nil:
-		return d, model.Unavailablef("only running nodes can rehearse")
 	}
 	_, err := encodeWork(rehearsal.Work{Draft: d})
 	return d, cmp.Or(err, r.addressed(ctx, handle))
@@ -104,7 +103,7 @@ func (q queryResolver) RehearsalPlan(ctx context.Context, handle string, draft *
 	inForce, _ := q.deps.Company.Company()
 	live, err := rehearsal.ModelRole(inForce, handle)
 	if err != nil {
-		return nil, model.Badf("handle", "%v", err)
+		return nil, refusal.New(refusal.BadArguments, "%v", err)
 	}
 	plan := &model.RehearsalPlan{Problems: []*model.Problem{}, Turns: []*model.PlannedTurn{}, Estimate: &model.StepUsage{}, Parallel: 1}
 	_, role, err := d.Apply(inForce, handle)

@@ -25,6 +25,15 @@ func rehearseAs(t *testing.T, role, arguments string, states ...rehearsal.State)
 	return answer, asked
 }
 
+// withoutHolder returns an API that can plan rehearsals, and runs none.
+func withoutHolder(t *testing.T, role string) graph.Deps {
+	_, deps := withRevisions(t, role)
+	deps.Rehearsals = func(context.Context, string) (func(context.Context, rehearsal.Request) (rehearsal.Report, error), error) {
+		return nil, context.Canceled
+	}
+	return deps
+}
+
 func TestWhoMayRehearseWhichDraft(t *testing.T) {
 	drafts := map[string]string{"none": "", "prompt": `draft: {prompt: "new"}`, "company": `draft: {company: "roles: []"}`}
 	for role, allowed := range map[string]string{
@@ -41,7 +50,7 @@ func TestWhoMayRehearseWhichDraft(t *testing.T) {
 
 func TestOnlyEditorsRehearseAnotherSeatsPrompt(t *testing.T) {
 	for _, role := range []string{"operate", "decide"} {
-		_, deps := withRevisions(t, role)
+		deps := withoutHolder(t, role)
 		got := post(graph.New(deps), request(`{rehearsalPlan(handle: "hidden" draft: {prompt: "new"}) {parallel}}`, nil)).Raw
 		if !strings.Contains(got, "FORBIDDEN") {
 			t.Errorf("%s: %s", role, got)
@@ -59,7 +68,7 @@ func TestLiveReadsNeedAnOperator(t *testing.T) {
 
 func TestADraftInAVariableHasExactlyOneKey(t *testing.T) {
 	for _, draft := range []map[string]any{{}, {"prompt": nil}, {"company": nil}, {"prompt": "a", "company": "b"}} {
-		_, deps := withRevisions(t, "admin")
+		deps := withoutHolder(t, "admin")
 		query := request(`query($d: Draft) {rehearsalPlan(handle: "support" draft: $d) {parallel}}`, map[string]any{"d": draft})
 		if got := post(graph.New(deps), query).Raw; !strings.Contains(got, "BAD_REQUEST") {
 			t.Errorf("%v: %s", draft, got)

@@ -161,7 +161,7 @@ func (f *markedFleet) learnValues() {
 	ids := func(query string) []string { return quoted(f.await(f.node, 1, query, `"id":"([^"]+)"`)...) }
 	jobs := ids(`{ jobs { edges { node { id } } } }`)
 	f.values = map[string][]string{
-		"handle": quoted("desk", "clerk"), "eventId": quoted(f.mail...), "id": quoted("up"), "path": quoted("p"), "decided": {"true"}, "tool": quoted("send"), "arguments": quoted("{}"),
+		"handle": quoted("desk", "clerk"), "eventId": quoted(f.mail...), "id": quoted("up"), "path": quoted("p"), "decided": {"true"}, "flaggedConversations.kinds": {"[GOOD, BAD, NOTED]"}, "tool": quoted("send"), "arguments": quoted("{}"),
 		"position": quoted("1", "2", "3", "4"), "query": quoted("note"), "search": quoted(erasedMark), "conversation": quoted("note by " + erasedMark),
 		"at": {fmt.Sprintf("{time: %q}", time.Now().Format(time.RFC3339Nano))}, "usage.at": nil, "topUsage.at": nil, "job.id": jobs, "jobLog.id": jobs,
 		"memoryRow.id": ids(`{ a: memory(handle: "desk") { edges { node { id } } } b: memory(handle: "clerk") { edges { node { id } } } }`),
