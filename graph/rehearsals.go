@@ -127,6 +127,9 @@ func (q queryResolver) RehearsalPlan(ctx context.Context, handle string, draft *
 func (q queryResolver) chooseTurns(ctx context.Context, f projections.TurnFilter, last int, flagged bool) ([]rehearsal.Chosen, error) {
 	if flagged {
 		mail, err := q.flaggedMail(ctx, f.Handle)
+		if f.Conversation == "" { // each of them is a turn, so no more are needed
+			mail = mail[:min(len(mail), rehearsal.MaxTurns)]
+		}
 		if err == nil {
 			mail, err = q.withTheirBeginnings(ctx, f.Handle, mail)
 		}

@@ -107,7 +107,7 @@ func (p Person) about(kind events.JobKind) job.Decision {
 // markApproved changes the fate of the newest such call that waits. The turn that makes an approved call does not list it.
 func (p *player) markApproved(name string, args json.RawMessage, hasResult bool) {
 	fate := Approved
-	if !hasResult && strings.Contains(name, "__") { // a built-in tool that writes needs none
+	if !hasResult && ofServer(name) { // a built-in tool that writes needs none
 		fate = rehearsal.NoResult
 	}
 	made := tool.SameCall(name, argsOf(args))
