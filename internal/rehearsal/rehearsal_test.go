@@ -116,7 +116,8 @@ func TestAConversationKeepsItsMemoryTotalsAndJobs(t *testing.T) {
 	var fates []rehearsal.Fate
 	for _, text := range []string{`remember {"text":"Frames are A2."}`, "shop__refund", "shop__refund", `recall {"query":"frames"}`} {
 		r := c.Say(t.Context(), rehearsal.Message{Text: text, Results: done})
-		if fates = append(fates, r.After.Calls[0].Fate); r.State != rehearsal.Done {
+		fates = append(fates, r.After.Calls[0].Fate)
+		if r.State != rehearsal.Done {
 			t.Fatalf("%s: %+v", text, r)
 		}
 	}
