@@ -2,7 +2,9 @@ package sim_test
 
 import (
 	"context"
+	"slices"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -14,7 +16,7 @@ import (
 // its turn was admitted, nor when what it sends goes out.
 type writes struct {
 	mu       sync.Mutex
-	attempts map[tenureOf]map[uint64]int // on the seat's open mail, as the tenure wrote it last; guarded by mu
+	attempts map[tenureOf]map[uint64]int // on the mail that the tenure runs, as it wrote that last; guarded by mu
 	admitted map[admission]uint64        // where the mail of the newest attempt is in MAIL; guarded by mu
 }
 
@@ -104,12 +106,17 @@ func (w *writes) cursor(e events.CursorEvent, mailAt func(uint64) storedMail) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	// A tenure's first writes may have had no answer. Then what others tried before would look new.
+	// A write whose answer was lost is not seen here. It may have been the tenure's first, or have refunded an attempt of
+	// the tenure before. So only the attempts that this tenure runs are compared.
 	of := tenureOf{handle, now.Epoch}
 	inBox := tenureOf{handle + " " + string(box), now.Epoch}
 	before, attempts := w.attempts[inBox], map[uint64]int{}
 	for _, o := range now.Open {
-		if attempts[o.Seq] = o.Attempts; o.Attempts > before[o.Seq] && o.Running && o.RanAt == now.Epoch {
+		if !o.Running || o.RanAt != now.Epoch {
+			continue
+		}
+		attempts[o.Seq] = o.Attempts
+		if o.Attempts > before[o.Seq] {
 			m := mailAt(o.Seq)
 			w.admitted[admission{of, m.ID, m.Conversation}] = o.Seq
 		}
@@ -130,4 +137,25 @@ func (w *writes) on(req turn.Request) (seqs []uint64) {
 		}
 	}
 	return seqs
+}
+
+// A new holder refunds the attempt that the fence ended, and then makes its own, which has the same number. If the answer to
+// the refund is lost, the simulator sees no count rise.
+func TestAnAttemptIsSeenAfterARefundWithoutAnAnswer(t *testing.T) {
+	w := writes{attempts: map[tenureOf]map[uint64]int{}, admitted: map[admission]uint64{}}
+	firstAttemptOf := func(epoch uint64) {
+		cursor := events.CursorSnapshot{Epoch: 4, Open: []events.OpenMail{{Seq: 7, Attempts: 1, Running: true, RanAt: epoch}}}
+		w.cursor(events.CursorAttempted{CursorBody: events.CursorBody{Handle: "dev", Mailbox: events.Inbox, CursorSnapshot: cursor}},
+			func(uint64) storedMail { return storedMail{Mail: events.Mail{ID: "m1"}} })
+	}
+	req := turn.Request{Seat: "dev", Epoch: 4, Events: []turn.Event{{ID: "m1"}}}
+
+	firstAttemptOf(3)
+	if got := w.on(req); len(got) > 0 {
+		t.Errorf("the attempt of the tenure before counts as this one's: %v", got)
+	}
+	firstAttemptOf(4)
+	if got := w.on(req); !slices.Equal(got, []uint64{7}) {
+		t.Errorf("the turn began on %v, want [7]", got)
+	}
 }
