@@ -43,7 +43,7 @@ func Rewind(rows []Row, m When, earlier func(seq uint64) (events.Recorded, error
 		known := true
 		var err error
 		if r.Kind() != events.KindVector { // a vector counts only for the version of a row that it was made from
-			r, known, err = r.asOf(m, earlier)
+			r, known, err = r.asOf(m, sinceForgotten(earlier))
 		}
 		switch {
 		case errors.As(err, new(*BeforeHistoryError)), err == nil && known && r.Forgotten():
@@ -56,4 +56,18 @@ func Rewind(rows []Row, m When, earlier func(seq uint64) (events.Recorded, error
 		}
 	}
 	return then, complete, nil
+}
+
+// sinceForgotten returns earlier for the versions of one row, which ends at its newest tombstone. The row may have been
+// learned anew, and the log has the versions before the tombstone until they are erased.
+func sinceForgotten(earlier func(seq uint64) (events.Recorded, error)) func(seq uint64) (events.Recorded, error) {
+	forgotten := false
+	return func(seq uint64) (events.Recorded, error) {
+		if forgotten {
+			return events.Recorded{}, events.ErrNotFound
+		}
+		r, err := earlier(seq)
+		_, forgotten = r.Event.(events.RowForgotten)
+		return r, err
+	}
 }
