@@ -99,6 +99,9 @@ func (r *Rehearsal) withdraw(_ context.Context, _ tool.Call, args withdrawArgs) 
 	if err != nil {
 		return nil, err
 	}
+	if _, _, err := job.Withdraw(*j, args.Why, r.Turn.Baggage.ReplyTo, r.Turn.Began); err != nil {
+		return nil, err
+	}
 	r.Jobs = slices.DeleteFunc(slices.Clone(r.Jobs), func(other *job.Record) bool { return other == j })
 	return withdrawn(args), nil
 }
