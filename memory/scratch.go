@@ -101,7 +101,7 @@ func (c *Scratch) Record(_ context.Context, _ commands.Tenure, t turn.Turn, done
 	e.Origin.Scope, e.Ended = c.m.turnScope(t.Caller()).Name, c.m.at
 	c.s.ask(func(k *knowledge.Seat) {
 		c.store(e)
-		if r := c.s.runs.of(t.Run); r != nil && r.told != nil {
+		if r := c.s.runs.of(t.Run); r != nil && r.told != nil && done.Outcome == events.OutcomeDone {
 			introduced, _ := k.Introduce(t.Seat, *r.told, events.Origin{By: events.ByTurn, WorkKey: t.WorkKey, Trust: events.TrustOwn})
 			c.store(introduced.Event)
 		}
