@@ -44,6 +44,7 @@ type link struct {
 type limit struct {
 	slots *slots
 	n     int
+	whose string // for ErrBusy
 }
 
 func (l link) String() string { return strings.TrimPrefix(l.provider+"/"+l.model, "/") }
@@ -239,7 +240,8 @@ func (l link) acquire(ctx context.Context) (release func(), err error) {
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
-		return nil, &openai.LaterError{Limited: true, Err: fmt.Errorf("provider %s is %w with the %d requests that its concurrency allows this node", l.provider, ErrBusy, limit.n)}
+		busy := fmt.Errorf("provider %s is %w with the %d requests that its concurrency allows %s", l.provider, ErrBusy, limit.n, limit.whose)
+		return nil, &openai.LaterError{Limited: true, Err: busy}
 	}
 	return func() { releaseAll(l.limits) }, nil
 }

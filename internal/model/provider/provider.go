@@ -55,10 +55,13 @@ func LimitAside(draft company.Provider, inForce company.Company) int {
 func (p *Pool) limitsOf(to company.Provider) []limit {
 	own := loadOrNew[slots](&p.slots, to.Name)
 	if p.live == nil {
-		return []limit{{own, to.Concurrency}}
+		return []limit{{own, to.Concurrency, "this node"}}
 	}
 	c := p.inForce()
-	return []limit{{own, LimitAside(to, c)}, {loadOrNew[slots](&p.live.slots, to.Name), c.Providers[to.Name].Concurrency}}
+	return []limit{
+		{own, LimitAside(to, c), "the rehearsals on this node, which get half of it"},
+		{loadOrNew[slots](&p.live.slots, to.Name), c.Providers[to.Name].Concurrency, "this node"},
+	}
 }
 
 // breakerKey tells models apart, since most limits are those of one model. A revision that corrects an address or a key
