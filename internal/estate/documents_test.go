@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/estate/records"
@@ -71,6 +72,20 @@ func TestPassagesComeFromTheSeatsDocuments(t *testing.T) {
 		if string(got) != c[2] || err != nil {
 			t.Errorf("%s gets %.50s: got %s and %v", c[0], c[1], got, err)
 		}
+	}
+	draft, _ := s.Company().Role("support")
+	draft.Documents = []string{"helpdesk/"}
+	got, err := s.PassagesFor(t.Context(), draft, []json.RawMessage{[]byte(`{"text":"Refund"}`)})
+	if want := `[{"path":"helpdesk/keys.md","version":1,"text":"Refunds need the key 1234."}]`; string(got) != want {
+		t.Errorf("a draft with other documents: got %s and %v", got, err)
+	}
+}
+
+func TestDescribedHasToolsOnlyWithAnEstate(t *testing.T) {
+	t.Parallel()
+	with, without := estate.Described(company.Company{Estate: &company.EstateSpec{}}), estate.Described(company.Company{})
+	if len(with) == 0 || len(without) > 0 {
+		t.Errorf("%d tools with an estate, and %d without", len(with), len(without))
 	}
 }
 

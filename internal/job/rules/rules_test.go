@@ -299,3 +299,18 @@ func BenchmarkCheck(b *testing.B) {
 		})
 	}
 }
+
+func TestOnlyARuleWithATotalCountsItsTool(t *testing.T) {
+	with, without := deskWith(t, daily).c.Roles[0], deskWith(t, tiers).c.Roles[0]
+	if !rules.HasTotal(with, refund) || rules.HasTotal(with, "shop__search") || rules.HasTotal(without, refund) {
+		t.Error("HasTotal is not true for just the refunds under a total")
+	}
+}
+
+func TestAFullTotalStopsEvenACallThatCountsNothing(t *testing.T) {
+	d := deskWith(t, daily)
+	d.call.Total = rules.Full
+	if got := d.refunds(0, 1); got != "ww" {
+		t.Errorf("got %s", got)
+	}
+}

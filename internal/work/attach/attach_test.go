@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
 	"time"
 	"unicode"
 	"unicode/utf8"
@@ -165,5 +166,24 @@ func TestText(t *testing.T) {
 	}
 	if got, ok := attach.Text(append(bytes.Repeat([]byte("a"), 600), "PK\x03\x04\x00"...)); ok {
 		t.Errorf("an archive is read as %q", got)
+	}
+}
+
+func TestOnlyReadDelaysAFilesExpiry(t *testing.T) {
+	for name, c := range map[string]struct {
+		read    func(*attach.Store, context.Context, string, events.Attachment) ([]byte, error)
+		expired int
+	}{"Read": {(*attach.Store).Read, 0}, "Peek": {(*attach.Store).Peek, 1}} {
+		synctest.Test(t, func(t *testing.T) {
+			s, mail := newStore(t, level.Max), newMail("m")
+			add(t, s, &mail, "a.txt", "", strings.NewReader("a"))
+			<-time.After(2 * time.Hour)
+			if data, err := c.read(s, t.Context(), "desk", delivered(t, mail).Attachments[0]); string(data) != "a" {
+				t.Fatalf("%s: %q, %v", name, data, err)
+			}
+			if n, err := s.Blobs.Expire(t.Context(), blob.Attachments, time.Hour, nil); n != c.expired || err != nil {
+				t.Errorf("after %s, %d files expired: %v", name, n, err)
+			}
+		})
 	}
 }

@@ -420,3 +420,21 @@ func FuzzEntry(f *testing.F) {
 		}
 	})
 }
+
+func TestAmongListsOnlyTheConversationsOfASet(t *testing.T) {
+	d := newDesk(t)
+	d.talk("shop", in("done", "chat:mia"), "Hello", "Hi")
+	for i := range 110 { // more than one page reads
+		d.talk("shop", in(fmt.Sprint("later", i), "chat:tom"), "Hello", "Hi")
+	}
+	d.mail("open", "a", outcome.Queued, 0)
+	d.mail("other", "b", outcome.Queued, 0)
+	among := conversation.Set{}
+	d.want(conversation.Query{Among: among}, name, "")
+	among.Add(conversation.ID{Handle: "shop", Key: "done"})
+	among.Add(conversation.ID{Handle: "shop", Key: "open"})
+	found, err := d.index.Find(t.Context(), d.views, d.open, conversation.Query{Among: among, Limit: 3, Seats: func(string) bool { return true }})
+	if err != nil || len(found.Items) != 2 || found.Items[0].Key != "open" || found.Items[1].Key != "done" || found.Next != "" {
+		t.Errorf("the first page is %+v, %v", found, err)
+	}
+}

@@ -68,3 +68,23 @@ func TestResume(t *testing.T) {
 		t.Errorf("the node that made a local call took %d steps", len(p.Steps))
 	}
 }
+
+func TestRoundsAreWholeAndKeepWhatAResumeWouldNotTake(t *testing.T) {
+	var got []string
+	for _, s := range steps.Rounds(attemptsOf("answer:1 call:redacted | resumed:0/2 answer:1 call:final answer:2 call")) {
+		got = append(got, s.Text)
+	}
+	if want := "0.1 0.2 1.2 1.3"; strings.Join(got, " ") != want {
+		t.Errorf("took %v, want %s", got, want)
+	}
+}
+
+func TestCollectHandsOnStepsAndWaitsForNothing(t *testing.T) {
+	var got []events.TurnStep
+	r := steps.Collect(func(s events.TurnStep) { got = append(got, s) })
+	r.Add(events.TurnStep{Text: "one"})
+	r.Sync(t.Context())
+	if len(got) != 1 || got[0].Text != "one" {
+		t.Errorf("got %v", got)
+	}
+}
