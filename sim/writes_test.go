@@ -148,7 +148,7 @@ func TestAnAttemptIsSeenAfterARefundWithoutAnAnswer(t *testing.T) {
 		w.cursor(events.CursorAttempted{CursorBody: events.CursorBody{Handle: "dev", Mailbox: events.Inbox, CursorSnapshot: cursor}},
 			func(uint64) storedMail { return storedMail{Mail: events.Mail{ID: "m1"}} })
 	}
-	req := turn.Request{Seat: "dev", Epoch: 4, Events: []turn.Event{{ID: "m1"}}}
+	req := turn.Request{Seat: "dev", Epoch: 4, Events: []turn.TriggerEvent{{ID: "m1"}}}
 
 	firstAttemptOf(3)
 	if got := w.on(req); len(got) > 0 {
