@@ -30,6 +30,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel/email"
 	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
 	"github.com/seat-tenure/tenure/process"
+	"github.com/seat-tenure/tenure/process/fleettest"
 	"github.com/seat-tenure/tenure/seat/seattest"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -223,11 +224,7 @@ func (s *publicShop) flood(random *mathrand.Rand, ip string, kinds []string, n i
 
 func TestOnePartyCannotStopASeat(t *testing.T) {
 	const greedyIP = "198.51.100.7"
-	seeds := 3
-	if testing.Short() {
-		seeds = 1
-	}
-	for seed := range seeds {
+	for seed := range fleettest.Depth(1, 2, 6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {

@@ -46,7 +46,7 @@ var situations = []struct {
 		s.will(refundA17, "Not yet.", "Sorry, we need a photo first.", "Goodbye.")
 		s.chat(kim, "Order A-17 arrived torn")
 		s.chat(kim, "Any news")
-		s.Advance(2 * time.Hour)
+		s.closeFor(2 * time.Hour)
 		s.settle(`denyJob(id: %q, reason: "No photo.")`)
 		s.chat(kim, "I will send one")
 	}},
@@ -57,10 +57,11 @@ var situations = []struct {
 			if _, err := s.Op.Send(s.t.Context(), m); err != nil {
 				s.t.Fatal(err)
 			}
-			s.Advance(24 * time.Hour)
+			s.Advance(5 * time.Second)
 		}
 		s.will(`remember {"text":"Kim's frames are A2."}`, "Noted.", "A2, as your frames.")
 		write("1", "Hello,\n\nmy frames are A2.\n\nKim")
+		s.closeFor(24 * time.Hour)
 		write("2", "Which size do I need?")
 	}},
 	{"slack-thread", "[]", modelAPIs[:1], func(s *posterShop) {

@@ -81,6 +81,14 @@ func (s *posterShop) start(doc []byte) {
 	s.Until(func() bool { return s.node.held() == 2 })
 }
 
+// closeFor lets time pass without a node, and then starts another. A node's renewals make a virtual day take many seconds.
+func (s *posterShop) closeFor(d time.Duration) {
+	s.Advance(5 * time.Second)
+	s.node.twin.Kill()
+	s.Advance(d)
+	s.start(nil)
+}
+
 func posterTool(name, does, result string) tool.Tool {
 	schema := json.RawMessage(`{"type":"object","properties":{"order":{"type":"string"}},"required":["order"]}`)
 	t := tool.Tool{Name: "shop__" + name, Does: does, Args: schema, Hints: []byte(`{}`), Outside: name == "refund"}

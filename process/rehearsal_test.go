@@ -156,6 +156,7 @@ func pastSituations() map[string]func(*posterShop) {
 		},
 		"two-customers-in-a-turn": func(s *posterShop) {
 			s.graphql(`mutation {pauseSeat(handle: "support", reason: "r") {__typename}}`, "Accepted")
+			s.Advance(time.Second) // the holder learns of the pause
 			for _, who := range []string{"kim", "lee"} {
 				s.graphql(`mutation {sendMessage(handle: "support", type: "external_notification", conversation: "c", data: {text: "Hi"}, sender: {platform: "shop", id: "`+who+`"}) {id}}`, "id")
 			}
@@ -173,7 +174,6 @@ func pastSituations() map[string]func(*posterShop) {
 	for _, c := range situations {
 		all[c.name] = c.play
 	}
-	delete(all, "email-and-memory") // its two days take long, and memory-changes-later covers it
 	return all
 }
 

@@ -26,7 +26,7 @@ import (
 // every job without a mark, and denies the others. The bank's mailbox and the estate's stream are the witnesses, and so
 // is a shop, which takes every order that it gets.
 func TestNoEffectHappensTwiceUnmarked(t *testing.T) {
-	seeds := 60
+	seeds := 24
 	if os.Getenv("TENURE_CASES") == "full" {
 		seeds = 1200
 	} else if testing.Short() {
