@@ -1,6 +1,6 @@
 # Everything that is built, tested or released goes through here; CI runs
 # `make ci` and nothing else. Needs Go and gcc (for the race detector); the
-# other tools are pinned, here or in tools/go.mod, and built once into .cache/bin.
+# other tools are pinned, here or in tools/, and installed once into .cache/bin.
 
 .DEFAULT_GOAL := help
 SHELL := /bin/bash
@@ -114,22 +114,21 @@ test: ## every package, with long tests in their short forms; in CI, NO_CONFINE=
 	@echo 'test: compiling and testing; with a cold cache the first result takes minutes'
 	@CGO_ENABLED=0 go test -toolexec=nice -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
-# By default, each program would sleep for a second before it ends, and every pointer conversion would be
-# checked. Those checks are slow, and the product does not use package unsafe.
-RACE := -shuffle=on -gcflags=all=-d=checkptr=0 -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)
+# By default, each program would sleep for a second before it ends.
+RACE := -shuffle=on -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)
 test-race sim-race interop-race: export GORACE := atexit_sleep_ms=50
 test-race sim-race interop-race: export GOGC := 200
 
 # What `make ci` leaves out of test-race, to stay within its time on a slow machine. The simulator's tests need ten minutes
 # with the detector: CI runs sim-race instead, and `make interop` all of them. Compiling PDFium, in documents, needs a minute.
-# The other packages start no goroutine.
-CI_RACE_EXCEPT := sim|documents|archtest|aggregates|audit|company|knowledge|learning|placement|projections|recall|sagas
+# The other packages are slow with the detector, and their tests share nothing between goroutines.
+CI_RACE_EXCEPT := sim|documents|archtest|companyschema|proof|recall
 
 .PHONY: test-race
-test-race: ## every package at its default depth, with the race detector (gcc); NO_CONFINE as for test
+test-race: ## every package that has concurrency, at its default depth, with the race detector (gcc); NO_CONFINE as for test
 	$(if $(NO_CONFINE),@echo 'test-race: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test-race: compiling and testing with the race detector; with a cold cache the first result takes minutes'
-	@CGO_ENABLED=1 tools/race '-toolexec=nice -race $(RACE)' $$(go list $(LONGEST) ./... | grep -vE '/($(RACE_EXCEPT))$$')
+	@CGO_ENABLED=1 tools/race '-toolexec=nice -race $(RACE)' $$(tools/concurrent $(LONGEST) ./... | grep -vE '/($(RACE_EXCEPT))$$')
 
 .PHONY: sim-race
 sim-race: ## a few seeds of the simulator, with the race detector
@@ -431,8 +430,8 @@ ci-programs:
 clean: ## remove what was built, tools and lint cache too; ./data stays
 	rm -rf bin dist .cache
 
-$(LINT): $(TOOLMOD)
-	cd tools && CGO_ENABLED=0 GOBIN=$(BIN) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+$(LINT): tools/linter
+	tools/linter $(BIN)
 	@touch $@
 
 $(GQLGEN): $(TOOLMOD)

@@ -24,7 +24,7 @@ func recipe(t *testing.T, target string) []string {
 
 // TestMakeSelectsEveryTest proves that the three depths run every package and choose no
 // tests by name, so that a new test cannot be forgotten, and that CI runs the first two.
-// CI leaves the packages of CI_RACE_EXCEPT out of the second.
+// The second leaves out packages without concurrency, and in CI those of CI_RACE_EXCEPT.
 func TestMakeSelectsEveryTest(t *testing.T) {
 	for target, c := range map[string]struct{ has, lacks []string }{
 		"test":      {[]string{"./...", "-short"}, []string{"-run", "-skip", "-race"}},
