@@ -3,7 +3,9 @@ package promptpatch_test
 import (
 	"encoding/json"
 	"errors"
+	"hash/crc32"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -40,24 +42,25 @@ func inJSON(prompt string) string {
 func fromWindows(doc string) string { return "\ufeff" + strings.ReplaceAll(doc, "\n", "\r\n") }
 
 var patches = map[string]struct{ before, prompt, after string }{
-	"plain":            {inBlocks("prompt: Be brief. # why"), "new", inBlocks(`prompt: "new" # why`)},
-	"plain to block":   {inBlocks("prompt: Be brief. # why"), "a\n\n# b\n---\n", inBlocks("prompt: | # why\n          a\n\n          # b\n          ---")},
-	"plain, two lines": {inBlocks("prompt: Be\n          brief."), "new", inBlocks(`prompt: "new"`)},
-	"on the next line": {inBlocks("prompt: # why\n          old"), "a\nb", inBlocks("prompt: # why\n          \"a\\nb\"")},
-	"single quotes":    {inBlocks("'prompt': 'it''s\n          # old'"), "new", inBlocks(`'prompt': "new"`)},
-	"double quotes":    {inBlocks(`prompt: "a \" \\"`), "\x00\u2028é", inBlocks(`prompt: "\u0000\u2028é"`)},
-	"literal":          {inBlocks("prompt: | # why\n            prompt: a\n\n            # b\n"), "new", inBlocks("prompt: |- # why\n            new\n")},
-	"folded":           {inBlocks("prompt: >-\n          a\n          b\n        # stays"), "c\nd", inBlocks("prompt: |-\n          c\n          d\n        # stays")},
-	"indicators":       {inBlocks("prompt: |2+\n            a\n          b\n"), " c\n\n", inBlocks(`prompt: " c\n\n"` + "\n")},
-	"a comment below":  {inBlocks("prompt: old\n          # stays"), "a\nb", inBlocks("prompt: \"a\\nb\"\n          # stays")},
-	"an alias":         {inBlocks("prompt: *prompt"), "new", inBlocks(`prompt: "new"`)},
-	"an unused anchor": {inBlocks("prompt: &own old"), "new", inBlocks(`prompt: &own "new"`)},
-	"beside a merge":   {inBlocks("<<: *base\n        prompt: old"), "new", inBlocks("<<: *base\n        prompt: \"new\"")},
-	"a secret is text": {inBlocks("prompt: old"), "${secret:key}", inBlocks(`prompt: "${secret:key}"`)},
-	"the same prompt":  {inBlocks("prompt: old"), "old", inBlocks("prompt: old")},
-	"braces":           {inBraces("Be brief"), "a\nb}", inBraces(`"a\nb}"`)},
-	"JSON":             {inJSON(`"old"`), "a\n\t<b>", inJSON(`"a\n\t<b>"`)},
-	"Windows":          {fromWindows(inBlocks("prompt: |\n          a\n          b")), "c\nd\n", fromWindows(inBlocks("prompt: |\n          c\n          d"))},
+	"plain":             {inBlocks("prompt: Be brief. # why"), "new", inBlocks(`prompt: "new" # why`)},
+	"plain to block":    {inBlocks("prompt: Be brief. # why"), "a\n\n# b\n---\n", inBlocks("prompt: | # why\n          a\n\n          # b\n          ---")},
+	"plain, two lines":  {inBlocks("prompt: Be\n          brief."), "new", inBlocks(`prompt: "new"`)},
+	"on the next line":  {inBlocks("prompt: # why\n          old"), "a\nb", inBlocks("prompt: # why\n          \"a\\nb\"")},
+	"single quotes":     {inBlocks("'prompt': 'it''s\n          # old'"), "new", inBlocks(`'prompt': "new"`)},
+	"double quotes":     {inBlocks(`prompt: "a \" \\"`), "\x00\u2028é", inBlocks(`prompt: "\u0000\u2028é"`)},
+	"literal":           {inBlocks("prompt: | # why\n            prompt: a\n\n            # b\n"), "new", inBlocks("prompt: |- # why\n            new\n")},
+	"folded":            {inBlocks("prompt: >-\n          a\n          b\n        # stays"), "c\nd", inBlocks("prompt: |-\n          c\n          d\n        # stays")},
+	"indicators":        {inBlocks("prompt: |2+\n            a\n          b\n"), " c\n\n", inBlocks(`prompt: " c\n\n"` + "\n")},
+	"a comment below":   {inBlocks("prompt: old\n          # stays"), "a\nb", inBlocks("prompt: \"a\\nb\"\n          # stays")},
+	"an invisible sign": {inBlocks("prompt: old"), "a\nb\ufeffc", inBlocks(`prompt: "a\nb\ufeffc"`)},
+	"an alias":          {inBlocks("prompt: *prompt"), "new", inBlocks(`prompt: "new"`)},
+	"an unused anchor":  {inBlocks("prompt: &own old"), "new", inBlocks(`prompt: &own "new"`)},
+	"beside a merge":    {inBlocks("<<: *base\n        prompt: old"), "new", inBlocks("<<: *base\n        prompt: \"new\"")},
+	"a secret is text":  {inBlocks("prompt: old"), "${secret:key}", inBlocks(`prompt: "${secret:key}"`)},
+	"the same prompt":   {inBlocks("prompt: old"), "old", inBlocks("prompt: old")},
+	"braces":            {inBraces("Be brief"), "a\nb}", inBraces(`"a\nb}"`)},
+	"JSON":              {inJSON(`"old"`), "a\n\t<b>", inJSON(`"a\n\t<b>"`)},
+	"Windows":           {fromWindows(inBlocks("prompt: |\n          a\n          b")), "c\nd\n", fromWindows(inBlocks("prompt: |\n          c\n          d"))},
 }
 
 func TestPatchChangesOnlyThePrompt(t *testing.T) {
@@ -88,7 +91,7 @@ func TestPatchRefuses(t *testing.T) {
 			t.Errorf("%s: got %q and %v, want a problem with %q", name, got, err, tt.want)
 		}
 	}
-	if _, err := promptpatch.Patch([]byte("hidden: 1"), "support", "new"); err == nil || strings.Contains(err.Error(), "hidden") {
+	if _, err := promptpatch.Patch([]byte("hidden: 1"), "support", "new"); err == nil || err.Error() != "patch a prompt: the company document has problems" {
 		t.Errorf("got %v, want an error that does not quote the document", err)
 	}
 }
@@ -119,9 +122,13 @@ func TestAnyTextIsTaken(t *testing.T) {
 		"a", "word", " ", "  ", "\n", "\n", "\n", "\t", "\r", "\r\n", "---", "...", "#", " # ", ": ", "- ", "prompt: ", `"`, "'", `\`, `\n`, "|", ">",
 		"{", "}", ",", "&a", "*a", "%", "é", "😀", "\x00", "\x1b", "\x7f", "\u0085", "\u00a0", "\u2028", "\ufeff", "\ufffd", "${secret:a}",
 	}
+	rounds := 4
+	if os.Getenv("TENURE_CASES") == "full" {
+		rounds = 100
+	}
 	for name, tt := range patches {
-		random, doc := rand.New(rand.NewPCG(65, uint64(len(name)))), []byte(tt.before)
-		for range 100 {
+		random, doc := rand.New(rand.NewPCG(65, uint64(crc32.ChecksumIEEE([]byte(name))))), []byte(tt.before)
+		for range rounds {
 			prompt := ""
 			for n := random.IntN(8); n > 0 || strings.TrimSpace(prompt) == ""; n-- {
 				prompt += pieces[random.IntN(len(pieces))]
