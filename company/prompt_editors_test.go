@@ -40,6 +40,7 @@ func TestBadPromptEditors(t *testing.T) {
 		{"[ada, bob, ada]", "[adda]", "write ada"},
 		{"[ada, bob, ada]", "[sales]", "no human role"},
 		{"[ada, bob, ada]", "{ada: true}", "not a list"},
+		{"[ada, bob, ada]", "[" + strings.Repeat("ada, ", 101) + "]", "100"},
 		{"seats: [support]", "seats: [sales]", "add support to that role's seats"},
 		{"{model: {prompt: p, style: json}}", "{agent: codex, prompt: p}", "only for a seat with a model runner"},
 		{"access: operate", "prompt_editors: [ada]", "a human has no prompt"},
@@ -55,5 +56,11 @@ func TestAnEditorWhoCannotEditAfterSigningInIsWarnedOf(t *testing.T) {
 		if got := company.Warnings("", editorsWith("access: operate", with)).Error(); !strings.Contains(got, want) {
 			t.Errorf("with %q: got %q, want %q", with, got, want)
 		}
+	}
+}
+
+func TestAnEditorThatIsNotATextIsReportedOnce(t *testing.T) {
+	if _, err := company.Parse("", editorsWith("[ada, bob, ada]", "[[ada]]")); err == nil || strings.Contains(err.Error(), "no human role") {
+		t.Errorf("got %v, want only that it is not a text", err)
 	}
 }

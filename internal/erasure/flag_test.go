@@ -2,6 +2,8 @@ package erasure_test
 
 import (
 	"encoding/json"
+	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
@@ -34,5 +36,33 @@ func TestAFlagIsFoundByItself(t *testing.T) {
 		if _, found := search.Take(); found.Counts[streams.Flags] != c.want {
 			t.Errorf("the erasure of %s finds %v, want %d flags", c.name, found.Counts, c.want)
 		}
+	}
+}
+
+func (s *store) flag(whose, conversation, mail string, senders ...string) {
+	data, err := json.Marshal(flags.Flag{Reply: flags.Reply{Seat: "desk", Conversation: conversation, Mail: mail}, Kind: flags.Noted, Senders: senders})
+	s.put(whose, streams.Chats, events.Write{Subject: "acme.chats.desk.flag.a.b.note", Data: data}, err)
+}
+
+func TestAFlagThatDoesNotNameHerIsFoundThroughHerTurn(t *testing.T) {
+	const kim, lee = "slack:U1", "slack:U2"
+	s := newStore()
+	s.turn(kim, "desk", "k", kim, "c", "", "hers")
+	s.flag(kim, "", "k")
+	s.flag(kim, "", "k", lee) // a turn on the mail of both
+	s.flag(kim, "c", "expired")
+	s.flag(lee, "d", "l", lee)
+	s.flag(lee, "", "l", lee)
+	_, found, _ := s.search(t, rand.New(rand.NewPCG(1, 1)), nil, events.EraseSender, kim)
+	s.expect(t, found, kim)
+}
+
+func TestOfTheChatsOnlyFlagsAreRead(t *testing.T) {
+	if got := erasure.Filter(searchSubjects, streams.Chats); !slices.Equal(got, []string{"acme.chats.*.flag.>"}) {
+		t.Errorf("the filter is %q", got)
+	}
+	junk := events.Message{Stream: streams.Chats, Subject: "acme.chats.desk.flag.a.b.note", Data: []byte("junk")}
+	if _, err := erasure.NewSet(searchKey, nil).TraceOf(searchSubjects, junk); err == nil {
+		t.Error("a flag that cannot be read is passed over")
 	}
 }

@@ -4,16 +4,19 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/work/flags"
 )
 
@@ -72,6 +75,7 @@ func TestAVisitorMarksOnlyTheAgentsRepliesToHer(t *testing.T) {
 		r.expect(lee.mark(first, "bad"), "404", "no reply with that id")
 		r.expect(browser{node: n, seat: "support", from: "192.0.2.3"}.mark(first, "bad"), "401")
 		r.expect(kim.mark(first, "noted"), "400")
+		r.expect(kim.call("POST /feedback", fmt.Appendf(nil, `{"id":%q,%2000s"mark":"bad"}`, first, "")), "400")
 		r.expect(kim.call("POST /feedback", []byte(`{"id":"`+first+`"}`)), "400")
 
 		r.expect(kim.say(first, "her own entry with the id of a reply"), "202")
@@ -119,6 +123,96 @@ func TestABlockedVisitorsMarkIsDropped(t *testing.T) {
 		blocked = true
 		r.expect(kim.mark(id, "bad"), "204")
 		r.same(kim.marks(), "first:")
+	})
+}
+
+// hangingStore does not answer the reads of subjects that have part in them.
+type hangingStore struct {
+	broker.Store
+	part string
+}
+
+func (s hangingStore) Stream(name events.Stream) broker.Stream {
+	return hangingStream{s.Store.Stream(name), s.part}
+}
+
+type hangingStream struct {
+	broker.Stream
+	part string
+}
+
+func (s hangingStream) Next(ctx context.Context, subject string, from uint64) (events.Message, error) {
+	if strings.Contains(subject, s.part) {
+		<-ctx.Done()
+		return events.Message{}, ctx.Err()
+	}
+	return s.Stream.Next(ctx, subject, from)
+}
+
+func TestAMarkThatCannotBeStoredIsRefused(t *testing.T) {
+	for name, fail := range map[string]func(n *node){
+		"the transcript is not read": func(n *node) { n.chats.Broker = hangingStore{n.conn, ".log."} },
+		"the marks are not read":     func(n *node) { n.flags.Broker = hangingStore{n.conn, ".flag."} },
+		"it is not counted":          func(n *node) { n.conn.Faults.DropWrite(streams.Chats, "acme.chats.support.count.*", 10_000) },
+		"it is not written":          func(n *node) { n.conn.Faults.DropWrite(streams.Chats, "acme.chats.support.flag.>", 10_000) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withRig(t, "", func(r *rig) {
+				r.level = level.Four
+				kim := r.boot().visit("192.0.2.1")
+				id := kim.answer("first", channel.KindReply)
+				fail(kim.node)
+				began := time.Now()
+				if got := kim.mark(id, "bad"); !strings.HasPrefix(got, "503") || time.Since(began) > time.Minute {
+					r.t.Errorf("got %s after %s, want 503 within a minute", got, time.Since(began))
+				}
+				r.same(kim.on(r.boot()).marks(), "first:")
+			})
+		})
+	}
+}
+
+func TestNoMarkIsTakenWhileBlocksAreUnknown(t *testing.T) {
+	withRig(t, "", func(r *rig) {
+		var failure error
+		r.level, r.blocked = level.Four, func(context.Context, string) (bool, error) { return false, failure }
+		kim := r.boot().visit("192.0.2.1")
+		id := kim.answer("first", channel.KindReply)
+		failure = events.ErrUnavailable
+		r.expect(kim.mark(id, "bad"), "503")
+	})
+}
+
+// Otherwise the visitor would see her marks as gone, and taking one back would seem to work.
+func TestUnreadMarksAreNotTakenAsNone(t *testing.T) {
+	withRig(t, "", func(r *rig) {
+		r.level = level.Four
+		n := r.boot()
+		kim := n.visit("192.0.2.1")
+		id := kim.answer("first", channel.KindReply)
+		r.expect(kim.mark(id, "bad"), "204")
+		n.flags.Broker = hangingStore{n.conn, ".flag."}
+		r.expect(kim.mark(id, ""), "503")
+		began := time.Now()
+		if got := kim.call("POST /events", nil); strings.Contains(got, "event:") || time.Since(began) > time.Minute {
+			r.t.Errorf("got %q after %s, want the stream to end without events", got, time.Since(began))
+		}
+	})
+}
+
+func TestAMarkDoesNotOutliveAnErasureThatOvertakesIt(t *testing.T) {
+	withRig(t, "", func(r *rig) {
+		r.level = level.Four
+		n := r.boot()
+		kim := n.visit("192.0.2.1")
+		id := kim.answer("first", channel.KindReply)
+		n.flags.Gate = func(ctx context.Context, write func() error) error {
+			return errors.Join(n.conn.Stream(streams.Chats).Purge(ctx, "acme.chats.support.log.*", 1<<30), write())
+		}
+		r.expect(kim.mark(id, "bad"), "404", "no reply with that id")
+		if left := must(n.flags.OfSeat(n.ctx, "support", flags.Bad)); len(left) > 0 {
+			r.t.Errorf("%v is left", left)
+		}
 	})
 }
 

@@ -99,3 +99,26 @@ func TestRecordsLeaveOutWhatMayBeAnotherCustomers(t *testing.T) {
 		}
 	}
 }
+
+func TestAFlagIsExported(t *testing.T) {
+	flag := events.Message{Stream: streams.Chats, Seq: 1, Data: []byte(`{"note":"rude"}`)}
+	found := erasure.Findings{Own: []erasure.Trace{{Ref: erasure.Ref{Stream: flag.Stream, Seq: flag.Seq}, Seat: "desk"}}}
+	var out bytes.Buffer
+	err := dossier.Write(t.Context(), &out, dossier.Stores{
+		Messages: func(context.Context, events.Stream, []uint64) ([]events.Message, error) {
+			return []events.Message{flag}, nil
+		},
+		Chat: func(context.Context, string, func(string, time.Time, any) error) error { return nil },
+	}, found, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	archive, err := zip.NewReader(bytes.NewReader(out.Bytes()), int64(out.Len()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	records, err := fs.ReadFile(archive, "records.json")
+	if text := string(records); err != nil || !strings.Contains(text, `"type":"flag"`) || !strings.Contains(text, `{"note":"rude"}`) {
+		t.Errorf("got %s, %v", records, err)
+	}
+}

@@ -88,6 +88,7 @@ func TestAReplyHasOneMarkAndOneNote(t *testing.T) {
 		r.set(flag("c", "m1", flags.Noted), flag("c", "m1", flags.Good), flag("c", "m2", flags.Good), flag("c", "m1", flags.Bad))
 		r.set(flag("", "c", flags.Noted))
 		r.expectStored(4)
+		r.expect()(r.OfConversation(ctx, "desk", "", "another"))
 		r.expect("m1 noted", "m2 good", "m1 bad")(r.OfConversation(ctx, "desk", "c", ""))
 		r.expect("c noted")(r.OfConversation(ctx, "desk", "", "c"))
 		r.expect("m1 noted", "m1 bad", "c noted")(r.OfSeat(ctx, flags.AllSeats, flags.Bad, flags.Noted))
@@ -138,10 +139,79 @@ func TestOnlyTheNewestOwnMessageCounts(t *testing.T) {
 	})
 }
 
+func (r rig) faults() *broker.Faults { return r.Broker.(*broker.Memory).Faults }
+
+func TestAFlagIsRemovedEvenIfItsCallerHasLeft(t *testing.T) {
+	withStore(t, level.Four, func(r rig) {
+		ctx, leave := context.WithCancel(r.t.Context())
+		defer leave()
+		err := r.Set(ctx, flag("c", "m", flags.Noted), func(context.Context) (bool, error) {
+			leave()
+			return false, nil
+		})
+		if !errors.Is(err, flags.ErrNoReply) {
+			r.t.Errorf("got %v, want ErrNoReply", err)
+		}
+		r.expectStored(0)
+	})
+}
+
+func TestOfTwoWritersAtOnceOneFlagIsLeft(t *testing.T) {
+	withStore(t, level.Four, func(r rig) {
+		r.faults().Slow(streams.Chats, ">", 1, time.Second)
+		slow := make(chan error)
+		go func() { slow <- r.Set(r.t.Context(), flag("c", "m", flags.Bad), exists) }()
+		synctest.Wait()
+		r.set(flag("c", "m", flags.Good))
+		if err := <-slow; err != nil {
+			r.t.Error(err)
+		}
+		r.expect("m bad")(r.OfConversation(r.t.Context(), "desk", "c", ""))
+		r.expectStored(1)
+	})
+}
+
+func TestAWriteWaitsAtTheGateForALimitedTime(t *testing.T) {
+	withStore(t, level.Four, func(r rig) {
+		r.Gate = func(ctx context.Context, _ func() error) error {
+			<-ctx.Done()
+			return ctx.Err()
+		}
+		began := time.Now()
+		if err := r.Set(r.t.Context(), flag("c", "m", flags.Bad), exists); err == nil || time.Since(began) > time.Minute {
+			r.t.Errorf("got %v after %s, want a timeout", err, time.Since(began))
+		}
+		r.expectStored(0)
+	})
+}
+
+func TestTheBrokersFailuresAreReported(t *testing.T) {
+	withStore(t, level.Four, func(r rig) {
+		ctx := r.t.Context()
+		ofSet := r.Set(ctx, flag("c", "m", flags.Noted), func(context.Context) (bool, error) {
+			r.faults().CutOff(true)
+			return false, nil
+		})
+		_, ofRemoval := r.RemoveNote(ctx, "desk", "m")
+		_, ofRead := r.OfConversation(ctx, "desk", "c", "")
+		for what, err := range map[string]error{"Set": ofSet, "RemoveNote": ofRemoval, "OfConversation": ofRead} {
+			if !errors.Is(err, events.ErrUnavailable) {
+				r.t.Errorf("%s got %v, want ErrUnavailable", what, err)
+			}
+		}
+	})
+}
+
 func TestBelowLevelFourThereAreNoFlags(t *testing.T) {
 	withStore(t, level.Two, func(r rig) {
 		if err := r.Set(r.t.Context(), flag("c", "m", flags.Bad), exists); !errors.As(err, new(*level.Error)) {
 			r.t.Errorf("got %v, want a refusal for the level", err)
+		}
+		_, ofNote := r.RemoveNote(r.t.Context(), "desk", "m")
+		for _, err := range []error{ofNote, r.RemoveMark(r.t.Context(), flag("c", "m", "").Reply)} {
+			if !errors.As(err, new(*level.Error)) {
+				r.t.Errorf("a removal got %v, want a refusal for the level", err)
+			}
 		}
 		r.expect()(r.OfConversation(r.t.Context(), "desk", "c", ""))
 		r.expect()(r.OfSeat(r.t.Context(), "desk", flags.Bad))
