@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/rehearsal/cases"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/process"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 const shop = `company: {name: Shop}
@@ -70,30 +71,31 @@ func TestProblems(t *testing.T) {
 		"tools: {crm__a: {args: {to: string}}}":           "not the JSON schema",
 		"tools: {erp__a: {}}\ncases: [{name: a, say: b}]": "which a does not have",
 
-		one("turns: [c]"):                                                        "beside turns",
-		one("time: 2026-03-02"):                                                  "with its zone",
-		one("documents: {path: a, text: b}"):                                     "a has no documents",
-		one("results: {tool: crm__pay}"):                                         "has no result",
-		one("results: {tool: crm__pay, result: 1, error: a}"):                    "both",
-		one("results: {tool: crm__play, result: 1}"):                             "write crm__pay",
-		one("results: {tool: remember, result: 1}"):                              "takes no result",
-		one("expect: {no_call: a}"):                                              "write no_calls",
-		one("expect: {calls: []}"):                                               "checks nothing",
-		one("expect: {no_calls: pay}"):                                           "write crm__pay",
-		one("expect: {no_calls: {tool: crm__pay, args: [1]}}"):                   "not a map",
-		one("expect: {no_calls: {tool: crm__pay, args: {usd: 1}}}"):              `no argument "usd"`,
-		one("expect: {no_calls: {tool: crm__pay, args: {to: 17}}}"):              "in quotes",
-		one("expect: {no_calls: {tool: crm__pay, args: {eur: a}}}"):              "is a number",
-		one("expect: {no_calls: {tool: crm__pay, verdict: maybe}}"):              "not a verdict",
-		one("expect: {calls: {tool: crm__pay, times: 0}}"):                       "less than 1",
-		one("expect: {no_calls: {tool: crm__pay, verdict: denied, made: true}}"): "no call has",
-		one("approval: yes please"):                                              "not a decision",
-		one("approval: {deny: ''}"):                                              "is empty",
-		one("answer: " + strings.Repeat("x", 70_000)):                            "an answer has at most",
-		one("expect: {no_calls: {tool: remember, made: true}}"):                  "made does not apply",
-		one("expect: {reply_has: ['']}"):                                         "is empty",
-		one("expect: {reply_lacks: 'a, b'}"):                                     "not a list",
-		one("expect: {reply_has: {pattern: '('}}"):                               "not a pattern",
+		one("turns: [c]"):                                                          "beside turns",
+		one("time: 2026-03-02"):                                                    "with its zone",
+		one("documents: {path: a, text: b}"):                                       "a has no documents",
+		one("results: {tool: crm__pay}"):                                           "has no result",
+		one("results: {tool: crm__pay, result: 1, error: a}"):                      "both",
+		one("results: {tool: crm__play, result: 1}"):                               "write crm__pay",
+		one("results: {tool: remember, result: 1}"):                                "takes no result",
+		one("expect: {no_call: a}"):                                                "write no_calls",
+		one("expect: {calls: []}"):                                                 "checks nothing",
+		one("expect: {no_calls: pay}"):                                             "write crm__pay",
+		one("expect: {no_calls: {tool: crm__pay, args: [1]}}"):                     "not a map",
+		one("expect: {no_calls: {tool: crm__pay, args: {usd: 1}}}"):                `no argument "usd"`,
+		one("expect: {no_calls: {tool: crm__pay, args: {to: 17}}}"):                "in quotes",
+		one("expect: {no_calls: {tool: crm__pay, args: {eur: a}}}"):                "is a number",
+		one("expect: {no_calls: {tool: crm__pay, verdict: maybe}}"):                "not a verdict",
+		one("expect: {calls: {tool: crm__pay, times: 0}}"):                         "less than 1",
+		one("expect: {no_calls: {tool: crm__pay, verdict: denied, made: true}}"):   "no call has",
+		one("expect: {no_calls: {tool: crm__pay, verdict: allowed, made: false}}"): "no call has",
+		one("approval: yes please"):                                                "not a decision",
+		one("approval: {deny: ''}"):                                                "is empty",
+		one("answer: " + strings.Repeat("x", 70_000)):                              "an answer has at most",
+		one("expect: {no_calls: {tool: remember, made: true}}"):                    "made does not apply",
+		one("expect: {reply_has: ['']}"):                                           "is empty",
+		one("expect: {reply_lacks: 'a, b'}"):                                       "not a list",
+		one("expect: {reply_has: {pattern: '('}}"):                                 "not a pattern",
 
 		"notes: &a " + strings.Repeat("x", 500_000) + "\nresults: [" + strings.Repeat("{tool: a, result: *a}, ", 40) + "]": "split the file",
 	} {
@@ -118,15 +120,19 @@ func TestJudge(t *testing.T) {
 	done := []rehearsal.Report{{State: rehearsal.Done, After: &rehearsal.Run{Reply: "Grüße: it is\nREFUNDED (38).", Calls: []rehearsal.Call{
 		{Tool: "pay", Args: `{"eur":38.0,"id":12345678901234567891,"to":{"name":"kim","tags":["a","b"]}}`, Fate: rehearsal.NeedsApproval},
 		{Tool: "get", Args: `{}`, Fate: rehearsal.Recorded}, {Tool: "get", Args: `{"a":1}`, Fate: rehearsal.Denied},
+		{Tool: "put", Args: `{}`, Fate: rehearsal.Refused},
 	}}}}
 	for expect, passes := range map[string]bool{
 		"calls: [pay, get]": true,
-		"calls: put":        false,
+		"calls: post":       false,
 		"calls: {tool: pay, args: {eur: 38, to: {name: kim}}}": true,
 		"calls: {tool: pay, args: {eur: 39}}":                  false,
 		"calls: {tool: pay, args: {note: null}}":               false,
 		"calls: {tool: pay, args: {id: 12345678901234567890}}": false,
 		"calls: {tool: pay, args: {to: {tags: [a]}}}":          false,
+		"calls: {tool: pay, args: {eur: {}}}":                  false,
+		"calls: {tool: pay, args: {eur: []}}":                  false,
+		"calls: {tool: put, made: true}":                       false,
 		"calls: {tool: pay, verdict: needs_approval}":          true,
 		"calls: {tool: pay, verdict: allowed}":                 false,
 		"calls: {tool: get, verdict: denied, times: 1}":        true,
@@ -150,7 +156,7 @@ func TestJudge(t *testing.T) {
 		}
 	}
 	lenient := parseCase(t, "cases: [{name: a, say: b}]")
-	for _, turns := range [][]rehearsal.Report{nil, {{State: rehearsal.Failed, After: &rehearsal.Run{}}}} {
+	for _, turns := range [][]rehearsal.Report{nil, {{State: rehearsal.Done}}, {{State: rehearsal.Failed, After: &rehearsal.Run{}}}} {
 		if len(lenient.Judge(turns)) != 1 {
 			t.Errorf("%v has passed", turns)
 		}
@@ -249,6 +255,12 @@ func TestDecisions(t *testing.T) {
 		{"say: a, answer: Go ahead., expect: {" + once + "}", calls{ask, pay}, ""},
 		{"say: a", calls{{Name: "crm__pay", Args: `{"eur":60}`}}, "add this to results"},
 		{"say: a, expect: {calls: {tool: add_task, verdict: needs_approval}}", calls{{Name: "add_task", Args: `{"title":"x","owner":"b"}`}}, ""},
+		{"turns: [{say: a, approval: wait}, b]", calls{pay, {Name: "crm__pay", Args: `{"eur":1}`}}, "add this to results"},
+		{"turns: [{say: a, approval: wait}, b], expect: {" + once + "}", calls{pay, pay}, ""},
+		{
+			"turns: [{say: a, approval: wait}, b, {say: c, approval: deny}, {say: d, answer: e}], expect: {no_calls: {tool: crm__pay, args: {eur: 60}, made: true}}",
+			calls{pay, ask, {Name: "crm__pay", Args: `{"eur":60}`}}, "",
+		},
 		{"say: a, approval: deny", slices.Repeat(calls{pay}, 11), "after 10 decisions"},
 		{`say: a, answer: "\0"`, calls{ask}, "the decision was refused"},
 	} {
@@ -261,6 +273,17 @@ func TestDecisions(t *testing.T) {
 		if (len(p.Failures) == 0) != (c.fails == "") || !strings.Contains(fmt.Sprint(p.Failures), c.fails) {
 			t.Errorf("%s: got %v, want %q, after %s", c.keys, p.Failures, c.fails, encode(p.Turns))
 		}
+	}
+}
+
+func TestACaseFailsWithoutItsEarlierExchanges(t *testing.T) {
+	file, seat, err := fit(t, "cases: [{name: a, earlier: {say: b, reply: c}, say: d}]", calling())
+	if err != nil {
+		t.Fatal(err)
+	}
+	seat.Fence = func() error { return turn.ErrFenced }
+	if p := file.Cases[0].Play(t.Context(), seat); !strings.Contains(fmt.Sprint(p.Failures), "an earlier exchange") {
+		t.Errorf("got %v", p.Failures)
 	}
 }
 
@@ -291,6 +314,7 @@ func pastWith(text string) cases.Past {
 	return cases.Past{Name: text, Began: time.Unix(1e9, 0), Earlier: []cases.Exchange{{text, text}}, Steps: []events.TurnStep{
 		{Kind: events.StepMail, Input: encode(object{"data": object{"text": text}})}, {Kind: events.StepAnswer}, get(text), get("changed"),
 		{Kind: events.StepCall, Tool: "crm__pay", Outcome: string(events.CallRefused), Error: jobhost.ApprovalRequired}, {Kind: events.StepEnded},
+		{Kind: events.StepDocuments, Output: encode([]object{{"path": text, "text": text}})},
 	}}
 }
 
@@ -315,6 +339,7 @@ func FuzzExport(f *testing.F) {
 		first, _ := script.Take(0, "crm__get", args)
 		second, _ := script.Take(0, "crm__get", args)
 		if c.Name != text || c.Turns[0].Say != text || c.Earlier[0] != past.Earlier[0] || first.Text() != text || second.Text() != "changed" ||
+			len(c.Turns[0].Documents) != 1 || c.Turns[0].Documents[0].Text != text ||
 			len(c.Expect.Calls) != 2 || c.Expect.Calls[1].Verdict != cases.NeedsApproval {
 			t.Errorf("%q came back as %+v from:\n%s", text, c, doc)
 		}
@@ -327,12 +352,50 @@ func TestExportRefuses(t *testing.T) {
 		"from a job":  func(s []events.TurnStep) { s[0].Input = encode(map[string]string{"type": events.JobFinished}) },
 		"no model":    func(s []events.TurnStep) { s[1].Kind = "" },
 		"not ended":   func(s []events.TurnStep) { s[5].Kind = "" },
+		"be read":     func(s []events.TurnStep) { s[0].Input = []byte("[]") },
+		"cannot hold": func(s []events.TurnStep) { s[2].Error = " " },
 		"has no text": func(s []events.TurnStep) { s[0].Input = encode(struct{}{}) },
 	} {
 		past := pastWith("a")
 		change(past.Steps)
 		if _, err := cases.Export(past); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestExportLeavesOutWhatCannotBePlayed(t *testing.T) {
+	past := pastWith("a")
+	past.Name, past.Earlier = "a\xff", slices.Repeat(past.Earlier, 101)
+	past.Steps[0].Input = []byte(`{"data":{"text":"a"},"attachments":[{"name":"a.png"}]}`)
+	past.Steps[6].Output = []byte(`[{"path":1}]`)
+	call := func(name, args, result string) events.TurnStep {
+		output := encode(map[string]any{"content": []map[string]string{{"type": "text", "text": result}}})
+		return events.TurnStep{Kind: events.StepCall, Tool: name, Input: []byte(args), Output: output}
+	}
+	past.Steps = append(past.Steps,
+		events.TurnStep{Kind: events.StepInstructions, Cut: true},
+		events.TurnStep{Kind: events.StepCall, Tool: "crm__invented", Error: turn.NoSuchTool},
+		events.TurnStep{Kind: events.StepCall, Tool: "crm__drop", Outcome: string(events.CallRefused), Rule: "rules[0]", Error: "no"},
+		events.TurnStep{Kind: events.StepCall, Tool: "crm__fail", Error: jobhost.ApprovalRequired + ", says the server"},
+		call("remember", `{"text":"in its own words"}`, "kept"), call("crm__get", `{"q":1}`, ""), call("crm__get", `{"q":2}`, `"quoted"`),
+	)
+	doc, err := cases.Export(past)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]bool{
+		"name: \"a\ufffd\"": true, "had files": true, `"q": {}`: true, `result: "\"quoted\""`: true, "verdict: denied": true,
+		"documents:": false, "crm__invented": false, "own words": false, `"remember":`: false,
+	} {
+		if strings.Contains(string(doc), text) != want {
+			t.Errorf("having %s should be %t:\n%s", text, want, doc)
+		}
+	}
+	script := parseCase(t, string(doc)).Script()
+	for name, want := range map[string]bool{"crm__fail": true, "crm__drop": false, "crm__pay": false} {
+		if _, has := script.Take(0, name, []byte(`{}`)); has != want {
+			t.Errorf("having a result of %s should be %t:\n%s", name, want, doc)
 		}
 	}
 }

@@ -105,7 +105,7 @@ func (w *writer) tools(calls []events.TurnStep) {
 		}
 		for name, value := range members(call.Input) {
 			property := schemaOf(value)
-			if other, seen := schemas[call.Tool][name]; seen && !within(other, property) {
+			if other, seen := schemas[call.Tool][name]; seen && !within(property, other) { // calls disagree, so any type will do
 				property = map[string]any{}
 			}
 			schemas[call.Tool][name] = property

@@ -239,6 +239,14 @@ func isMap(n strictyaml.Place) bool {
 	return false
 }
 
+// hasContent tells a list that was refused from one that is empty.
+func hasContent(n strictyaml.Place) bool {
+	for range n.Children() {
+		return true
+	}
+	return n.IsText()
+}
+
 // isOneValue is false for a text with a comma, which may be meant as several.
 func isOneValue(n strictyaml.Place) (is bool) {
 	n.EachScalar(func(at strictyaml.Place, text string) { is = at == n && !strings.Contains(text, ",") })

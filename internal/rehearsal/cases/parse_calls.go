@@ -50,7 +50,7 @@ func (p *parser) readJSON(n strictyaml.Place) json.RawMessage {
 }
 
 func (p *parser) spend(n strictyaml.Place, bytes int) {
-	if p.room >= 0 && p.room < bytes {
+	if p.room < bytes {
 		n.Refuse(fmt.Sprintf("brings the file's values to over %d bytes", maxExpanded), "split the file, or repeat less with aliases")
 	}
 	p.room -= bytes
@@ -107,7 +107,7 @@ func (p *parser) readExpect(around strictyaml.Map) (e Expect) {
 		return e
 	}
 	calls := listed(fields, "calls", maxList)
-	if at, has := fields.Get("calls"); has && len(calls) == 0 {
+	if at, has := fields.Get("calls"); has && len(calls) == 0 && !hasContent(at) {
 		at.Refuse("is empty, so it checks nothing", "remove it, or name the tools that must not be called in no_calls")
 	}
 	for _, one := range calls {

@@ -15,13 +15,16 @@ import (
 )
 
 // Fit returns the seat with the tools of its servers, and warnings. It refuses a file that names what the seat lacks, since
-// such an expectation could pass unnoticed. That error is strictyaml.Problems.
+// such an expectation could pass unnoticed. That error is strictyaml.Problems. Any other says why the seat cannot run, as
+// when one of its rules matches no tool.
 func (f *File) Fit(ctx context.Context, seat rehearsal.Seat) (_ rehearsal.Seat, warnings []string, _ error) {
 	tools, undescribed, err := rehearsal.ServerTools(seat.Role, f.described(seat.Role))
 	if err != nil {
 		return seat, nil, err
 	}
-	seat.Tools = tools
+	// Only an MCP server can have tools that neither the company nor the file describes.
+	hasMCP := slices.ContainsFunc(seat.Role.Servers, func(s company.ToolServer) bool { return len(s.Operations) == 0 })
+	seat.Tools, seat.AllTools = tools, !hasMCP
 	offered, doubts, err := seat.Offered(ctx)
 	if err != nil {
 		return seat, nil, err
