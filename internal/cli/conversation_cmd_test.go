@@ -14,7 +14,7 @@ func TestConversationCommands(t *testing.T) {
 		accepted  = `{"data":{"done":{"__typename":"Accepted","position":"1","underWay":[{"kind":"CALL","text":"refund runs"}]}}}`
 		refused   = `{"data":{"done":{"__typename":"Refused","code":"NO_REPLY_ADDRESS","message":"no reply address"}}}`
 		lost      = `{"data":`
-		flags     = `"flags":[{"eventId":"m","kind":"BAD"},{"eventId":"m","kind":"NOTED","by":"ada","note":"\u001b"}]`
+		flags     = `"flags":[{"eventId":"other","kind":"GOOD"},{"eventId":"m","kind":"BAD"},{"eventId":"m","kind":"NOTED","by":"ada","note":"\u001b"}]`
 		withFlags = `{"data":{"conversation":{` + flags + `,"messages":[{"author":"AGENT","eventId":"m","text":"no"}]}}}`
 		nothing   = `{"data":{"conversation":null}}`
 		empty     = `{"data":{"findConversations":{"edges":[],"openKnown":true,"pageInfo":{"hasNextPage":true,"endCursor":"next"}}}}`
@@ -34,32 +34,37 @@ func TestConversationCommands(t *testing.T) {
 		want    string // in the output
 		asked   string // in the last request
 	}{
-		"take":          {"take desk k --for ada --yes", []string{accepted}, exit.Fine, "under way  refund runs", `"for":"ada"`},
-		"for nobody":    {"take desk k --for=", nil, exit.Usage, "--for", ""},
-		"dry run":       {"return desk k --dry-run", []string{`{"data":{"done":{"__typename":"Accepted","dryRun":{"would":"return it"}}}}`}, exit.Fine, "return it", `"dryRun":true`},
-		"delivered":     {"reply desk k --text -", []string{accepted, shown("hi", "SENDING"), shown("hi", "DELIVERED")}, exit.Fine, " delivered\n", ""},
-		"sending":       {"reply desk k --text hi --wait 1ns", append([]string{accepted}, slices.Repeat([]string{shown("hi", "SENDING")}, 50)...), exit.Fine, "still being sent", ""},
-		"given up":      {"reply desk k --text hi", []string{accepted, shown("hi", "FAILED")}, exit.Failed, "the reply was not delivered", ""},
-		"another reply": {"reply desk k --text hi", []string{accepted, shown("earlier", "DELIVERED")}, exit.Fine, "delivery not known", ""},
-		"refused":       {"reply desk k --text hi --id r1", []string{refused}, exit.Failed, "no reply address", `"id":"r1"`},
-		"a lost answer": {"reply desk k --text hi --id r1", []string{lost, refused}, exit.Failed, "no reply address", `"id":"r1"`},
-		"no text":       {"reply desk k", nil, exit.Usage, "--text is missing", ""},
-		"loose text":    {"reply desk k hi", nil, exit.Usage, "goes into --text", ""},
-		"an empty page": {"ls desk --channel web", []string{empty, listed}, exit.Fine, "desk  web:k  WAITING  ada", `"after":"next"`},
-		"done":          {"ls", done(`"DELIVERED"`), exit.Fine, "web:k  DONE", ""},
-		"not done":      {"ls", done(`"FAILED"`), exit.Fine, "web:k  not delivered", ""},
-		"maybe done":    {"ls", done(`"UNKNOWN"`), exit.Fine, "web:k  delivery not known", ""},
-		"escapes":       {"show desk k", []string{shown(`a\n\u001b[2J`, "UNKNOWN")}, exit.Fine, "delivery not known\n    a\n    \"\\x1b[2J\"", ""},
-		"unknown":       {"show desk k", []string{nothing, nothing, `{"data":{"message":{}}}`}, exit.Failed, "has no conversation", ""},
-		"an older node": {"show desk k", []string{`{"data":{"conversation":{}}}`, nothing, `{"data":{"message":null}}`}, exit.Failed, "too old", ""},
-		"flag":          {"flag desk m --note rude", []string{`{"data":{"flagReply":{"kind":"NOTED"}}}`}, exit.Fine, "flagged  the reply of seat desk to m", `"note":"rude"`},
-		"no note":       {"flag desk m", nil, exit.Usage, "--note is missing", ""},
-		"unflag":        {"unflag desk m", []string{`{"data":{"unflagReply":false}}`}, exit.Fine, "has no note", `"eventId":"m"`},
-		"flagged":       {"ls --flagged desk", done(`null,` + flags), exit.Fine, "1 bad, 1 noted", `"kinds":["BAD","NOTED"]`},
-		"liked":         {"ls --flagged=good", []string{listed}, exit.Fine, "FLAGS", `"kinds":["GOOD"]`},
-		"an odd kind":   {"ls --flagged=ugly", nil, exit.Usage, "write good, bad or noted", ""},
-		"with flags":    {"show desk k", []string{withFlags}, exit.Fine, "answers: m\n  marked bad by the visitor\n  note by ada: \"\\x1b\"\n", ""},
-		"no schema":     {"show desk k", []string{nothing, nothing, `{"errors":[{"message":"no"}]}`}, exit.Failed, "has no conversation", ""},
+		"take":           {"take desk k --for ada --yes", []string{accepted}, exit.Fine, "under way  refund runs", `"for":"ada"`},
+		"for nobody":     {"take desk k --for=", nil, exit.Usage, "--for", ""},
+		"dry run":        {"return desk k --dry-run", []string{`{"data":{"done":{"__typename":"Accepted","dryRun":{"would":"return it"}}}}`}, exit.Fine, "return it", `"dryRun":true`},
+		"delivered":      {"reply desk k --text -", []string{accepted, shown("hi", "SENDING"), shown("hi", "DELIVERED")}, exit.Fine, " delivered\n", ""},
+		"sending":        {"reply desk k --text hi --wait 1ns", append([]string{accepted}, slices.Repeat([]string{shown("hi", "SENDING")}, 50)...), exit.Fine, "still being sent", ""},
+		"given up":       {"reply desk k --text hi", []string{accepted, shown("hi", "FAILED")}, exit.Failed, "the reply was not delivered", ""},
+		"another reply":  {"reply desk k --text hi", []string{accepted, shown("earlier", "DELIVERED")}, exit.Fine, "delivery not known", ""},
+		"refused":        {"reply desk k --text hi --id r1", []string{refused}, exit.Failed, "no reply address", `"id":"r1"`},
+		"a lost answer":  {"reply desk k --text hi --id r1", []string{lost, refused}, exit.Failed, "no reply address", `"id":"r1"`},
+		"no text":        {"reply desk k", nil, exit.Usage, "--text is missing", ""},
+		"loose text":     {"reply desk k hi", nil, exit.Usage, "goes into --text", ""},
+		"an empty page":  {"ls desk --channel web", []string{empty, listed}, exit.Fine, "desk  web:k  WAITING  ada", `"after":"next"`},
+		"done":           {"ls", done(`"DELIVERED"`), exit.Fine, "web:k  DONE", ""},
+		"not done":       {"ls", done(`"FAILED"`), exit.Fine, "web:k  not delivered", ""},
+		"maybe done":     {"ls", done(`"UNKNOWN"`), exit.Fine, "web:k  delivery not known", ""},
+		"escapes":        {"show desk k", []string{shown(`a\n\u001b[2J`, "UNKNOWN")}, exit.Fine, "delivery not known\n    a\n    \"\\x1b[2J\"", ""},
+		"unknown":        {"show desk k", []string{nothing, nothing, `{"data":{"message":{}}}`}, exit.Failed, "has no conversation", ""},
+		"an older node":  {"show desk k", []string{`{"data":{"conversation":{}}}`, nothing, `{"data":{"message":null}}`}, exit.Failed, "too old", ""},
+		"flag":           {"flag desk m --note rude", []string{`{"data":{"flagReply":{"kind":"NOTED"}}}`}, exit.Fine, "flagged  the reply of seat desk to m", `"note":"rude"`},
+		"no note":        {"flag desk m", nil, exit.Usage, "--note is missing", ""},
+		"no mail":        {"unflag desk", nil, exit.Usage, "got 1 argument", ""},
+		"a bad seat":     {"unflag a.b m", nil, exit.Usage, "a.b", ""},
+		"no kind":        {"ls --flagged=", nil, exit.Usage, "write good, bad or noted", ""},
+		"flag refused":   {"flag desk m --note rude", []string{`{"errors":[{"message":"no reply"}]}`}, exit.Failed, "no reply", ""},
+		"unflag refused": {"unflag desk m", []string{`{"errors":[{"message":"no seat"}]}`}, exit.Failed, "no seat", ""},
+		"unflag":         {"unflag desk m", []string{`{"data":{"unflagReply":false}}`}, exit.Fine, "has no note", `"eventId":"m"`},
+		"flagged":        {"ls --flagged desk", done(`null,` + flags), exit.Fine, "1 bad, 1 noted", `"kinds":["BAD","NOTED"]`},
+		"liked":          {"ls --flagged=good", []string{listed}, exit.Fine, "FLAGS", `"kinds":["GOOD"]`},
+		"an odd kind":    {"ls --flagged=ugly", nil, exit.Usage, "write good, bad or noted", ""},
+		"with flags":     {"show desk k", []string{withFlags}, exit.Fine, "answers: m\n  marked bad by the visitor\n  note by ada: \"\\x1b\"\n", ""},
+		"no schema":      {"show desk k", []string{nothing, nothing, `{"errors":[{"message":"no"}]}`}, exit.Failed, "has no conversation", ""},
 	} {
 		node := newRecordedNode(t)
 		for _, body := range tc.replies {
@@ -72,6 +77,18 @@ func TestConversationCommands(t *testing.T) {
 		} else if tc.asked != "" && !strings.Contains(node.asked[len(node.asked)-1], tc.asked) {
 			t.Errorf("%s: the requests are %s", name, node.asked)
 		}
+	}
+}
+
+func TestAnEmptyMailIsNotFlagged(t *testing.T) {
+	if err := seatAndReply(nil, []string{"desk", ""}); exit.CodeOf(err) != exit.Usage {
+		t.Errorf("got %v, want wrong usage", err)
+	}
+}
+
+func TestFlagsThatWereNotAskedForAreLeftOut(t *testing.T) {
+	if got, err := (listedConversation{}).MarshalJSON(); err != nil || bytes.Contains(got, []byte("flags")) {
+		t.Errorf("got %s, %v", got, err)
 	}
 }
 

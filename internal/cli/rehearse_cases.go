@@ -61,7 +61,7 @@ func (p *playing) chosen(flags *pflag.FlagSet) (is bool, err error) {
 		switch {
 		case is && slices.Contains(pastTurnFlags, f.Name):
 			err = exit.Usagef("--%s is for past turns on a fleet, and --cases uses none; leave one of them out", f.Name)
-		case !is && f.Name != "company" && p.flags.Lookup(f.Name) != nil:
+		case !is && p.flags.Lookup(f.Name) != nil:
 			err = exit.Usagef("--%s works only with --cases FILE", f.Name)
 		}
 	})
@@ -93,10 +93,11 @@ func (p *playing) run(c *cli, cmd *cobra.Command, r rehearsing) error {
 	for _, warning := range warnings {
 		warn(cmd, plain.Text(warning))
 	}
-	if errors.As(err, new(strictyaml.Problems)) {
+	switch {
+	case errors.As(err, new(strictyaml.Problems)):
 		return badDocument(name, problemsOf(err))
-	} else if err != nil {
-		return err
+	case err != nil && cmd.Context().Err() == nil: // an interruption is reported below
+		return &exit.Error{Code: exit.BadConfig, Err: err}
 	}
 	plays := p.playAll(cmd, seat, file.Cases)
 	if err := context.Cause(cmd.Context()); err != nil {

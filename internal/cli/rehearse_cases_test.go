@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -83,6 +84,7 @@ func TestShopCases(t *testing.T) {
 
 func TestCasesCommand(t *testing.T) {
 	const hello = "cases: [{name: a, say: Hello, expect: {reply_lacks: sorry}}]"
+	t.Setenv(addrVariable, newRecordedNode(t).server.URL)
 	var answers atomic.Int64
 	moody := chatFlags(t, func(modeltest.Request) modeltest.Answer {
 		return modeltest.Answer{Text: []string{"Hello.", "Sorry."}[answers.Add(1)%2]}
@@ -98,6 +100,46 @@ func TestCasesCommand(t *testing.T) {
 	expectRun(t, rehearseShop+"--repeat 2", "", 2, "--repeat works only with --cases")
 	expectRun(t, rehearseShop+"--chat-model m", "", 2, "--chat-model works only with --cases")
 	expectRun(t, "turn ls -o case", "", 2, "write text, json or jsonl")
+}
+
+func TestCasesRefuseBadInput(t *testing.T) {
+	const hello = "cases: [{name: a, say: Hello}]"
+	chat := chatFlags(t, func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "Hello."} })
+	play := func(seat, role string) string {
+		doc := "company: {name: Shop}\nservers: {crm: {url: 'https://crm.example/mcp'}}\nroles: [{handle: ada, kind: human}, {handle: a, supervisor: ada, " + role + "}]"
+		return "rehearse " + seat + chat + "--company " + fileOf(t, "company.yaml", doc) + " --cases "
+	}
+	const runner = "runner: {model: {prompt: Help., style: chat}}"
+	good := play("a", runner)
+	expectRun(t, good+"- --repeat 101", hello, 2, "between 1 and 100")
+	expectRun(t, good+"- --cases=", hello, 2, "name a file")
+	expectRun(t, good+"- --company -", hello, 2, "only one of")
+	expectRun(t, good+"missing.yaml", "", 1, "cases file missing.yaml")
+	expectRun(t, good+"- --company missing.yaml", hello, 1, "missing.yaml")
+	expectRun(t, good+"-", "cases: []", 78, "stdin:1:8:")
+	expectRun(t, good+"- --chat-url :", hello, 78, "chat")
+	expectRun(t, play("ada", runner)+"-", hello, 2, "only model seats")
+	expectRun(t, play("a", "runer: {}")+"-", hello, 78, "runer")
+	expectRun(t, play("a", runner+", approve: [crm__pay]")+"-", hello, 78, `"crm__pay" matches no tool`)
+	expectRun(t, play("a", runner+", servers: [crm]")+"-", `cases: [{name: "a\e", say: b}]`, 0, "no tool of the server crm", `ok "a\x1b"`)
+}
+
+func TestInterruptedCasesAreNotJudged(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	var asked atomic.Int64
+	chat := chatFlags(t, func(modeltest.Request) modeltest.Answer {
+		if asked.Add(1) == casesAtOnce {
+			interrupt()
+		}
+		<-ctx.Done()
+		return modeltest.Answer{Text: "Hello."}
+	})
+	var out bytes.Buffer
+	code := program().run(ctx, strings.Fields(rehearseShop+"--cases - --repeat 100"+chat), strings.NewReader("cases: [{name: a, say: b}]"), &out, &out)
+	if code == 0 || !strings.Contains(out.String(), "not finished") || asked.Load() != casesAtOnce {
+		t.Errorf("exit code %d after %d requests:\n%s", code, asked.Load(), &out)
+	}
 }
 
 // A turn of a real node becomes a case, and the model reads in it what it read then.

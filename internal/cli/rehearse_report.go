@@ -63,8 +63,10 @@ func (r rehearsalReport) count(state model.RehearsalState) (n int) {
 func (r rehearsalReport) forecast() string {
 	n, estimate := r.count(notRun), model.StepUsage(r.Estimate)
 	switch {
-	case n == 0:
+	case len(r.Turns) == 0:
 		return "there is no such turn on record; tenure turn ls lists a seat's turns"
+	case n == 0:
+		return "none of the turns can be rehearsed; the report says why"
 	case estimate.InputTokens == 0:
 		return fmt.Sprintf("%s to rehearse; the cost is unknown, because the model has reported no usage", plain.Count(n, "turn"))
 	case estimate.Usd == nil:
