@@ -43,8 +43,8 @@ func (c caller) notAnEditor(action string) *model.Error {
 	}
 }
 
-// mayEditPrompt refuses an action unless the caller is an admin, or an editor of that seat's prompt. It goes by the
-// revision that this node works by.
+// mayEditPrompt refuses an action unless the caller is an admin, or an editor of that seat's prompt. It checks
+// this node's copy of the company, which may be older than the newest revision.
 func (r *resolver) mayEditPrompt(ctx context.Context, action, handle string) error {
 	c, _ := r.deps.Company.Company()
 	return callerOf(ctx).checkEditor(action, c, handle)
@@ -59,7 +59,7 @@ func (c caller) checkEditor(action string, of company.Company, handle string) er
 	return nil
 }
 
-// EditablePrompts lists the prompts that the caller may change, by the revision that this node works by.
+// EditablePrompts lists the prompts that the caller may change, from this node's copy of the company.
 func (q queryResolver) EditablePrompts(ctx context.Context) ([]*model.EditablePrompt, error) {
 	c, _ := q.deps.Company.Company()
 	who, prompts := callerOf(ctx), []*model.EditablePrompt{}

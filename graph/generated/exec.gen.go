@@ -12201,7 +12201,7 @@ type RetainedLog {
 type Flag {
   "The mail that the reply answers, as ConversationMessage.eventId names it."
   eventId: ID!
-  "What it says of the reply."
+  "Whether this is a visitor's good or bad mark, or an operator's note."
   kind: FlagKind!
   "The operator's note; null for a visitor's mark."
   note: String

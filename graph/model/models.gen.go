@@ -662,7 +662,7 @@ type EventFilter struct {
 type Flag struct {
 	// The mail that the reply answers, as ConversationMessage.eventId names it.
 	EventID string `json:"eventId"`
-	// What it says of the reply.
+	// Whether this is a visitor's good or bad mark, or an operator's note.
 	Kind FlagKind `json:"kind"`
 	// The operator's note; null for a visitor's mark.
 	Note *string `json:"note,omitempty"`
