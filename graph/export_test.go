@@ -5,6 +5,8 @@ import (
 	"net/http"
 
 	"github.com/99designs/gqlgen/graphql"
+
+	"github.com/seat-tenure/tenure/graph/model"
 )
 
 // NewKeeping is New with another bound to the bytes of requests under way, and to those of large answers that callers
@@ -31,8 +33,16 @@ func NewSpooling(deps Deps, most int64) http.Handler {
 
 // FlaggedMail returns the mail whose turns a rehearsal of a seat's flagged replies runs.
 func FlaggedMail(ctx context.Context, deps Deps, handle string) ([]string, error) {
-	return newAPI(deps).resolver.flaggedMail(ctx, handle)
+	return newAPI(deps).resolver.flaggedMail(ctx, handle, "")
 }
+
+// FlagsOf returns the flags of a conversation, whatever its mailbox is called.
+func FlagsOf(ctx context.Context, deps Deps, handle, key string) ([]*model.Flag, error) {
+	return conversationResolver{newAPI(deps).resolver}.Flags(ctx, &model.ConversationStatus{Handle: handle, Conversation: &key})
+}
+
+// ApplyError is what the caller of a failed apply is told.
+var ApplyError = applyError
 
 // EventCursor is the cursor of the event at a position.
 func EventCursor(position uint64) string { return eventCursor(position) }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
@@ -71,11 +70,9 @@ func flagOf(f flags.Flag) *model.Flag {
 	return &model.Flag{EventID: f.Mail, Kind: upperCase[model.FlagKind](f.Kind), Note: text(f.Note), By: text(f.By), At: f.At}
 }
 
-// flaggedMail returns the ids of the mail whose replies a seat's flags call bad or have a note, newest flag first.
-func (r *resolver) flaggedMail(ctx context.Context, handle string) ([]string, error) {
-	if err := token("handle", handle); err != nil {
-		return nil, err
-	}
+// flaggedMail returns the ids of the mail whose replies a seat's flags call bad or have a note, newest flag first. If key is
+// not empty, only the flags of that conversation count.
+func (r *resolver) flaggedMail(ctx context.Context, handle, key string) ([]string, error) {
 	if r.deps.Flags == nil {
 		return nil, errNoFlags
 	}
@@ -83,7 +80,7 @@ func (r *resolver) flaggedMail(ctx context.Context, handle string) ([]string, er
 	var ids []string
 	listed := map[string]bool{}
 	for _, f := range slices.Backward(all) {
-		if !listed[f.Mail] {
+		if !listed[f.Mail] && (key == "" || f.Conversation == key) {
 			ids, listed[f.Mail] = append(ids, f.Mail), true
 		}
 	}
@@ -157,8 +154,6 @@ func checkFlagNote(note string) error {
 		return model.Badf("note", "it is empty; write what is wrong with the reply")
 	case len(note) > maxFlagNote:
 		return model.Badf("note", "it has %d bytes; write at most %d", len(note), maxFlagNote)
-	case !utf8.ValidString(note):
-		return model.Badf("note", "it is not valid UTF-8")
 	}
 	return nil
 }

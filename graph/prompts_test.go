@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/company"
@@ -137,6 +138,58 @@ func TestOnlyAdminsReadOfTheRestOfTheDocument(t *testing.T) {
 		got := applyPrompt(deps, editSupport)
 		if strings.Contains(got, "about another seat") != shown || strings.Contains(got, "bob") != shown || strings.Contains(got, `"problems":[]`) {
 			t.Errorf("%s: got %s, want a problem, and shown to be %v", role, got, shown)
+		}
+	}
+}
+
+func TestARefusedPromptReadsNoDocument(t *testing.T) {
+	for _, c := range []struct{ role, arguments, want string }{
+		{"operate", `handle: "hidden" reason: "r"`, "FORBIDDEN"},
+		{"admin", `handle: "support" reason: ""`, "reason: 0 bytes"},
+		{"admin", `handle: "nobody" reason: "r"`, "has no seat"},
+	} {
+		_, deps := withRevisions(t, c.role)
+		deps.NewestCompany = func(context.Context) (events.Recorded, bool, error) {
+			t.Errorf("%s with %s has the company read", c.role, c.arguments)
+			return events.Recorded{}, false, nil
+		}
+		got := post(graph.New(deps), request(`mutation {applyPrompt(prompt: "new" `+c.arguments+`) {revision}}`, nil)).Raw
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%s with %s: %s", c.role, c.arguments, got)
+		}
+	}
+}
+
+func TestAPromptThatCannotBeAppliedNow(t *testing.T) {
+	want := func(got, want string) {
+		t.Helper()
+		if !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+	r, deps := withRevisions(t, "admin")
+	deps.Operator, r.applyErr = r.world, events.ErrUnknown
+	want(applyPrompt(deps, editSupport), `"outcome":"unknown"`)
+	deps.NewestCompany = func(context.Context) (events.Recorded, bool, error) { return events.Recorded{}, false, nil }
+	want(applyPrompt(deps, editSupport), "no company yet")
+	deps.NewestCompany = nil
+	want(applyPrompt(deps, editSupport), "no node runs here")
+	synctest.Test(t, func(t *testing.T) {
+		r, deps := withRevisions(t, "admin")
+		busy, _ := graph.NewBusy(deps)
+		got := post(busy, request(`mutation {applyPrompt(reason: "r" `+editSupport+`) {revision}}`, nil))
+		if got.code() != "UNAVAILABLE" || r.actor != "" {
+			t.Errorf("while as many costly operations run as may: %s", got.Raw)
+		}
+	})
+}
+
+func TestAnApplyThatRanOutOfTimeMayHaveBeenMade(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for err, unknown := range map[error]bool{context.Canceled: true, events.ErrUnavailable: false, events.ErrBusy: false} {
+		if got := graph.ApplyError(ctx, err); strings.Contains(got.Error(), "may have been applied") != unknown {
+			t.Errorf("%v: %v", err, got)
 		}
 	}
 }

@@ -56,11 +56,8 @@ func (r *resolver) draftFor(ctx context.Context, action, handle string, draft *m
 	case draft != nil && (draft.Company == nil) == (draft.Prompt == nil): // @oneOf is not checked in variables
 		return d, model.Badf("draft", "write either company or prompt")
 	case draft != nil && draft.Company != nil:
-		if forbidden := who.lacks(action+" with a draft of the company", RoleAdmin); forbidden != nil {
+		if forbidden := who.lacks(action+" with a draft of the company", RoleAdmin); forbidden != nil { // an admin has all seats
 			return d, forbidden
-		}
-		if who.seats.Limited() {
-			return d, who.tooNarrow(action + " with a draft of the company")
 		}
 		d.Company = *draft.Company
 	case draft != nil || who.role < RoleOperate:
@@ -126,17 +123,16 @@ func (q queryResolver) RehearsalPlan(ctx context.Context, handle string, draft *
 
 func (q queryResolver) chooseTurns(ctx context.Context, f projections.TurnFilter, last int, flagged bool) ([]rehearsal.Chosen, error) {
 	if flagged {
-		mail, err := q.flaggedMail(ctx, f.Handle)
-		if f.Conversation == "" { // each of them is a turn, so no more are needed
-			mail = mail[:min(len(mail), rehearsal.MaxTurns)]
-		}
-		if err == nil {
-			mail, err = q.withTheirBeginnings(ctx, f.Handle, mail)
-		}
+		mail, err := q.flaggedMail(ctx, f.Handle, f.Conversation)
 		if err != nil {
 			return nil, err
 		}
-		return rehearsal.OnMail(ctx, q.deps.Records, f.Handle, f.Conversation, last, mail)
+		// Each flagged mail is a turn of its own, so the jobs of the others need not be read.
+		mail, err = q.withTheirBeginnings(ctx, f.Handle, mail[:min(len(mail), last)])
+		if err != nil {
+			return nil, err
+		}
+		return rehearsal.OnMail(ctx, q.deps.Records, f.Handle, last, mail)
 	}
 	// The completions come first: a model's record is stored before its completion, so none seems to lack one by mistake.
 	var completed projections.Page[projections.Completion]

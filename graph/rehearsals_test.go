@@ -8,8 +8,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/rehearsal"
+	"github.com/seat-tenure/tenure/internal/work/flags"
 )
 
 // rehearseAs sends a mutation to an API whose holder answers with these states in turn, and returns what that was asked.
@@ -58,6 +63,30 @@ func TestOnlyEditorsRehearseAnotherSeatsPrompt(t *testing.T) {
 	}
 }
 
+func TestWhoRehearsesASeatThatSheDoesNotEdit(t *testing.T) {
+	const (
+		plan    = `{rehearsalPlan(handle: "hidden") {parallel}}`
+		turn    = `mutation {rehearseTurn(handle: "hidden" eventId: "m" id: "x") {state}}`
+		message = `mutation {rehearseMessage(handle: "hidden" text: "Hi" id: "x") {state}}`
+		apply   = `mutation {applyPrompt(handle: "hidden" prompt: "new" reason: "r") {revision}}`
+	)
+	for _, c := range []struct {
+		role, want string
+		queries    []string
+	}{
+		{"decide", "prompt_editors", []string{plan, turn, message}},
+		{"read", "prompt_editors", []string{plan}},
+		{"read", "needs a token with the role", []string{turn, message, apply}},
+		{"operate seats=support", "is limited to the seats", []string{plan, turn, message, apply}},
+	} {
+		for _, query := range c.queries {
+			if got := post(graph.New(withoutHolder(t, c.role)), request(query, nil)); got.code() != "FORBIDDEN" || !strings.Contains(got.Raw, c.want) {
+				t.Errorf("%s asks %s: %s", c.role, query, got.Raw)
+			}
+		}
+	}
+}
+
 func TestLiveReadsNeedAnOperator(t *testing.T) {
 	for role, want := range map[string]string{"decide": "FORBIDDEN", "operate": "DONE"} {
 		if got, _ := rehearseAs(t, role, "liveReads: true", rehearsal.Done); !strings.Contains(got, want) {
@@ -83,8 +112,10 @@ func TestOnlyTheFirstQuestionToTheHolderHasTheDraft(t *testing.T) {
 			t.Errorf("%s after %+v", got, asked)
 		}
 		for _, state := range []rehearsal.State{rehearsal.Running, rehearsal.NotBegun} {
-			if got, _ := rehearseAs(t, "admin", "", state); !strings.Contains(got, "RUNNING") {
-				t.Errorf("while the holder says %q: %s", state, got)
+			began := time.Now()
+			got, asked := rehearseAs(t, "admin", "", state)
+			if took := time.Since(began); !strings.Contains(got, "RUNNING") || took < 100*time.Millisecond || len(asked) > 30 {
+				t.Errorf("while the holder says %q: %s after %v and %d questions", state, got, took, len(asked))
 			}
 		}
 	})
@@ -113,4 +144,161 @@ func TestASilentHolderIsReportedBeforeAClientGivesUp(t *testing.T) {
 			t.Errorf("after %v: %s", time.Since(began), got)
 		}
 	})
+}
+
+// atModelDesk is atDesk with a model on the seat ada, whose holder ends each rehearsal at once and names its key.
+func atModelDesk(t *testing.T, name string, test func(*desk)) {
+	atDesk(t, name, "admin", func(d *desk) {
+		c, err := company.Parse("", []byte("company: {name: Acme}\nroles: [{handle: ada, runner: {model: {prompt: Help.}}}, {handle: bob, runner: {echo: {}}}]"))
+		if err != nil {
+			d.t.Fatal(err)
+		}
+		d.w.company = &c
+		d.deps.Rehearsals = func(context.Context, string) (func(context.Context, rehearsal.Request) (rehearsal.Report, error), error) {
+			return func(_ context.Context, q rehearsal.Request) (rehearsal.Report, error) {
+				return rehearsal.Report{State: rehearsal.Done, Why: q.Key}, nil
+			}, nil
+		}
+		test(d)
+	})
+}
+
+func planOf(arguments string) string {
+	return `{rehearsalPlan(handle: "ada" ` + arguments + `) {problems {message} turns {eventId}}}`
+}
+
+func TestBadRehearsalsAreRefused(t *testing.T) {
+	message := func(text string, earlier ...string) string {
+		return fmt.Sprintf(`mutation {rehearseMessage(handle: "ada" id: "x" text: %q earlier: [%s]) {state}}`, text, strings.Join(earlier, " "))
+	}
+	turn := func(handle, mail, id string) string {
+		return fmt.Sprintf(`mutation {rehearseTurn(handle: %q eventId: %q id: %q) {state}}`, handle, mail, id)
+	}
+	const exchange = `{text: "a" reply: "b"} `
+	long := strings.Repeat("<", 50<<10) // six times that as JSON
+	atModelDesk(t, "arguments", func(d *desk) {
+		for query, want := range map[string]string{
+			message(" "):                                "write a message of 1 to 65536 bytes",
+			message(strings.Repeat("x", 64<<10+1)):      "write a message of 1 to 65536 bytes",
+			message("Hi", strings.Repeat(exchange, 50)): "DONE",
+			message("Hi", strings.Repeat(exchange, 51)): "at most 50 exchanges",
+			message(long):                               "the limit is 245760",
+			turn("ada", "", "x"):                        "eventId: 0 bytes",
+			turn("ada", "m", strings.Repeat("x", 257)):  "id: 257 bytes",
+			turn("nobody", "m", "x"):                    "has no seat",
+			planOf(`draft: {prompt: "` + long + `"}`):   "the limit is 245760",
+			planOf("last: 0"):                           "from 1 to 1000",
+			planOf("last: 1001"):                        "from 1 to 1000",
+			planOf(`conversation: " c"`):                "remove the spaces",
+			planOf(`draft: {company: "roles: 1"}`):      `"problems":\[{"message".*"turns":\[\]`,
+			planOf("flagged: true"):                     "does not have the flags",
+			`{rehearsalPlan(handle: "bob") {parallel}}`: `"errors".*not a model`,
+		} {
+			d.want(query, want)
+		}
+	})
+	atModelDesk(t, "a replay", func(d *desk) {
+		d.deps.Records = nil
+		d.want(planOf(""), "UNAVAILABLE")
+		d.deps.Rehearsals = nil
+		d.want(turn("ada", "m", "x"), "only running nodes")
+	})
+}
+
+func TestNobodyFetchesTheReportOfAnotherRehearsal(t *testing.T) {
+	atModelDesk(t, "keys", func(d *desk) {
+		keys := map[string]bool{}
+		for _, c := range [][4]string{{"ann", "ada", "m", "x"}, {"uma", "ada", "m", "x"}, {"ann", "bob", "m", "x"}, {"ann", "ada", "n", "x"}, {"ann", "ada", "m", "y"}} {
+			d.deps.Tokens = tokens(d.t, c[0]+":"+annsToken+" admin")
+			key := d.want(fmt.Sprintf(`mutation {rehearseTurn(handle: %q eventId: %q id: %q) {why}}`, c[1], c[2], c[3]), `"why":"(.+)"`)
+			if keys[key] {
+				d.t.Errorf("%q has the key of another", c)
+			}
+			keys[key] = true
+		}
+	})
+}
+
+// countedJobs counts the jobs that are read.
+type countedJobs struct {
+	*deskJobs
+	reads int
+}
+
+func (c *countedJobs) Get(ctx context.Context, handle, id string) (job.Record, error) {
+	c.reads++
+	return c.deskJobs.Get(ctx, handle, id)
+}
+
+// flagResult adds a job that the turn on a mail has asked for, and a bad mark on the reply to its result.
+func (d *desk) flagResult(key, asking string) (_ *job.Record, result string) {
+	j := &job.Record{Key: events.RowKey(asking), Mail: []events.JobMail{{EventIDs: []string{asking}}}}
+	d.jobs.all = append(d.jobs.all, j)
+	mark := flags.Flag{Reply: flags.Reply{Seat: "ada", Conversation: key, Mail: job.FinishedID(j.ID())}, Kind: flags.Bad, At: start}
+	if err := d.deps.Flags.Set(d.t.Context(), mark, func(context.Context) (bool, error) { return true, nil }); err != nil {
+		d.t.Fatal(err)
+	}
+	return j, mark.Mail
+}
+
+func TestAPlanOfFlaggedTurns(t *testing.T) {
+	turns := func(ids ...string) string {
+		return `"turns":\[{"eventId":"` + strings.Join(ids, `"},{"eventId":"`) + `"}\]`
+	}
+	atModelDesk(t, "the turn that asked for the job", func(d *desk) {
+		d.keepFlags(level.Four)
+		j, result := d.flagResult("c", "asks")
+		plan := planOf("flagged: true")
+		d.want(plan, turns(result, "asks"))
+		j.Mail[0].EventIDs = nil
+		d.want(plan, turns(result))
+		d.jobs.gone = j.ID()
+		d.want(plan, turns(result))
+		d.jobs.getErr = events.ErrUnavailable
+		d.want(plan, "UNAVAILABLE")
+		d.deps.Jobs = nil
+		d.want(plan, turns(result))
+		d.records.err = events.ErrUnavailable
+		d.want(plan, "UNAVAILABLE")
+	})
+	atModelDesk(t, "few jobs are read", func(d *desk) {
+		d.keepFlags(level.Four)
+		_, ofC := d.flagResult("c", "in-c")
+		d.flagResult("d", "in-d")
+		j, newest := d.flagResult("e", "in-e")
+		for arguments, want := range map[string]string{"last: 1": turns(newest), `conversation: "c"`: turns(ofC, "in-c")} {
+			jobs := &countedJobs{deskJobs: d.jobs}
+			d.deps.Jobs = jobs
+			d.want(planOf("flagged: true "+arguments), want)
+			if jobs.reads != 1 {
+				d.t.Errorf("%s: %d jobs were read", arguments, jobs.reads)
+			}
+		}
+		jobs := &countedJobs{deskJobs: d.jobs}
+		d.deps.Jobs, j.Mail[0].EventIDs = jobs, []string{newest} // a chain without an end
+		d.want(planOf("flagged: true last: 1"), turns(newest))
+		if jobs.reads != 8 {
+			d.t.Errorf("%d jobs of one piece of work were read", jobs.reads)
+		}
+	})
+}
+
+func TestWhatRehearsalsPromptsAndFlagsCost(t *testing.T) {
+	for _, c := range []struct {
+		operation, field string
+		times            int
+	}{
+		{"query", `rehearsalPlan(handle: "ada") {parallel}`, 6},
+		{"query", `editablePrompts {handle}`, 21},
+		{"query", `editablePrompts {prompt}`, 6},
+		{"query", `flaggedConversations(first: 1) {edges {cursor}}`, 3},
+		{"query", `findConversations(first: 100) {edges {node {` + repeated("f%d: flags {kind} ", 100) + `}}}`, 1},
+		{"mutation", `applyPrompt(handle: "ada" prompt: "p" reason: "r") {revision}`, 6},
+		{"mutation", `rehearseTurn(handle: "ada" eventId: "m" id: "x") {state}`, 100},
+		{"mutation", `rehearseMessage(handle: "ada" text: "Hi" id: "x") {state}`, 100},
+	} {
+		if got := ask(t, newWorld(), c.operation+" {"+repeated("a%d: "+c.field+" ", c.times)+"}", nil); !strings.Contains(got.Raw, "points") {
+			t.Errorf("%d times %.60s: %.200s", c.times, c.field, got.Raw)
+		}
+	}
 }

@@ -12,6 +12,12 @@ const (
 	ErrGaps    = errGaps
 	ErrNoModel = errNoModel
 	ErrUnended = errUnended
+	ErrErased  = errErased
+
+	DoubtContinued = doubtContinued
+	MaxHeld        = maxHeld
+	MaxPauses      = maxPauses
+	MaxAskersRead  = maxAskersRead
 )
 
 var (
@@ -27,3 +33,6 @@ func RecordedMail(a steps.Attempt) ([]turn.TriggerEvent, error) {
 func RecordedResults(a steps.Attempt) Results { return record{Attempt: a}.results() }
 
 func HavingUsed(u events.Usage) Chosen { return Chosen{usage: u} }
+
+// Rewinding is held by the rehearsal that copies a memory.
+func (s *Service) Rewinding() chan struct{} { return s.deps.rewinding }

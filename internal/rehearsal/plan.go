@@ -3,6 +3,7 @@ package rehearsal
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -92,25 +93,26 @@ func Newest(ctx context.Context, records Records, handle, conversation string, l
 	return newestOf(turns, len(turns)), nil
 }
 
-// OnMail is Newest for the turns on certain mail, of which the first that belong to the conversation are taken.
-func OnMail(ctx context.Context, records Records, handle, conversation string, last int, mail []string) ([]Chosen, error) {
+// OnMail is Newest for the turns on certain mail, of which the first are taken.
+func OnMail(ctx context.Context, records Records, handle string, last int, mail []string) ([]Chosen, error) {
 	var turns []Chosen
 	for _, id := range mail {
 		if len(turns) == last {
 			break
 		}
+		c := Chosen{EventID: id, Skipped: errGone.Error()}
 		attempts, err := records.Mail(ctx, handle, id)
-		if err != nil {
+		if errors.Is(err, steps.ErrTooLarge) {
+			c.Skipped, attempts = errCut.Error(), nil
+		} else if err != nil {
 			return nil, err
 		}
-		c := Chosen{EventID: id, Skipped: errGone.Error()}
 		for _, a := range attempts {
 			if one, over := chosen(a); over {
 				c = one
 			}
 		}
-		again := slices.ContainsFunc(turns, func(other Chosen) bool { return other.EventID == c.EventID })
-		if !again && (conversation == "" || c.Conversation == conversation) {
+		if !slices.ContainsFunc(turns, func(other Chosen) bool { return other.EventID == c.EventID }) {
 			turns = append(turns, c)
 		}
 	}

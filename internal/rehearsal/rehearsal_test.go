@@ -147,6 +147,7 @@ func TestAFenceEndsARehearsalBeforeItsNextRequest(t *testing.T) {
 func TestADraftsServerIsCallableOnlyIfItIsUnchanged(t *testing.T) {
 	_, live := shopRole(t)
 	listed, _, _ := rehearsal.ServerTools(live, nil)
+	listed = append(listed, tool.Tool{Name: "dropped__read"})
 	for change, want := range map[string]int{"/refund": 2, "/elsewhere": 0} {
 		_, draft := shopRole(t, "/refund", change)
 		if tools, callable, _, err := rehearsal.ToolsUnder(draft, live, listed); err != nil || len(tools) != 2 || len(callable) != want {
@@ -184,6 +185,14 @@ func TestRecordsThatCannotBeRehearsed(t *testing.T) {
 			t.Errorf("got %v with %v, want %v", err, mail, want)
 		}
 	}
+	for want, a := range map[error]steps.Attempt{
+		rehearsal.ErrCut:  attemptOf(events.TurnStep{Kind: events.StepMail, Input: []byte(`"no mail"`)}, answerStep, endStep),
+		rehearsal.ErrGaps: attemptOf(answerStep, endStep),
+	} {
+		if _, err := rehearsal.RecordedMail(a); !errors.Is(err, want) {
+			t.Errorf("without a mail: got %v, want %v", err, want)
+		}
+	}
 }
 
 func TestCallsGetTheResultsOfTheRecordInOrder(t *testing.T) {
@@ -194,7 +203,9 @@ func TestCallsGetTheResultsOfTheRecordInOrder(t *testing.T) {
 	approved.Approved = true
 	denied.Outcome, denied.Refusal, denied.Error = "refused", "DENIED", "no"
 	unknown.Outcome, unknown.Refusal, unknown.Error = "refused", "BAD_ARGUMENTS", turn.NoSuchTool+"new"
-	results := rehearsal.RecordedResults(attemptOf(approved, denied, unknown, call("order", `{"a":1,"b":2}`, `"paid"`), call("order", `{"a":1,"b":2}`, `"refunded"`)))
+	refused := call("order", `{"a":"x"}`, ``)
+	refused.Outcome, refused.Refusal, refused.Error = "refused", "BAD_ARGUMENTS", "a is a number"
+	results := rehearsal.RecordedResults(attemptOf(approved, denied, unknown, refused, call("order", `{"a":1,"b":2}`, `"paid"`), call("order", `{"a":1,"b":2}`, `"refunded"`)))
 	var got []string
 	for _, c := range []string{`order {"b":2, "a":1}`, `order {}`, `order {"a":1,"b":2}`, `order {"a":1,"b":2}`, `refund {}`, `cancel {}`, `new {}`} {
 		name, args, _ := strings.Cut(c, " ")
@@ -209,7 +220,7 @@ func TestCallsGetTheResultsOfTheRecordInOrder(t *testing.T) {
 
 func TestTheLargestReportFitsTheBus(t *testing.T) {
 	long := strings.Repeat("<", 1<<20)
-	run := &rehearsal.Run{Reply: long, Calls: slices.Repeat([]rehearsal.Call{{Tool: long, Args: long, Rule: long[:320]}}, 100)}
+	run := &rehearsal.Run{Reply: long, Calls: slices.Repeat([]rehearsal.Call{{Tool: long, Args: long, Rule: long[:320]}}, 1000)}
 	encoded, _ := json.Marshal(rehearsal.Shortened(rehearsal.Report{Why: long, Message: long, Before: run, After: run}))
 	if len(encoded) > broker.MaxReply {
 		t.Errorf("it has %d bytes", len(encoded))
@@ -230,6 +241,10 @@ func TestEstimateAndParallel(t *testing.T) {
 	if n := rehearsal.Parallel(unlimited, c); n != 4 {
 		t.Errorf("%d of 9 requests at once", n)
 	}
+	wide, role := shopRole(t, "concurrency: 9", "concurrency: 200")
+	if n := rehearsal.Parallel(role, wide); n != 50 {
+		t.Errorf("%d of 200 requests at once", n)
+	}
 }
 
 func TestADecidedJobGoesOnAsALiveOneDoes(t *testing.T) {
@@ -241,6 +256,9 @@ func TestADecidedJobGoesOnAsALiveOneDoes(t *testing.T) {
 			return rehearsal.Result{Value: []byte(`"done"`), Fate: rehearsal.Recorded}, true
 		}}
 		c := seat.Converse(rehearsal.Customer{})
+		if _, err := c.Decide(t.Context(), job.Decision{Verb: verb}, m); err == nil {
+			t.Fatal("a job is decided before there is one")
+		}
 		c.Say(t.Context(), m)
 		if _, err := c.Decide(t.Context(), job.Decision{Verb: job.Answer, Text: "yes"}, m); err == nil || c.Waiting() != events.JobApproval {
 			t.Fatalf("an approval is answered with %v, and %q waits", err, c.Waiting())
@@ -250,6 +268,56 @@ func TestADecidedJobGoesOnAsALiveOneDoes(t *testing.T) {
 		if err != nil || r.State != rehearsal.Done || c.Waiting() != "" || (calls == 1) != (verb == job.Approve) ||
 			!regexp.MustCompile(want).MatchString(resumed.Last().Content) || len(resumed.Messages[1].Calls) != 1 {
 			t.Errorf("%s: %+v, %v after %d calls and %v", verb, r, err, calls, resumed.Messages)
+		}
+	}
+}
+
+func TestOnlyAModelSeatIsRehearsed(t *testing.T) {
+	c, _ := shopRole(t, "  - handle: support", "  - {handle: echo, runner: {echo: {}}}\n  - handle: support")
+	for handle, want := range map[string]string{"nobody": "has no seat", "ada": "not a model", "echo": "not a model"} {
+		if _, _, err := (rehearsal.Draft{Prompt: "New."}).Apply(c, handle); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v", handle, err)
+		}
+	}
+}
+
+func TestATurnGetsTheToolsAndRefusalsOfALiveOne(t *testing.T) {
+	seat, _ := obedient(t, "rules: []", "seat_tools: [send]\n    rules: [{tool: shop__order, then: deny}]\n  - {handle: store, runner: {echo: {}}}")
+	names, _, err := seat.Offered(t.Context())
+	if err != nil || !slices.Equal(names, []string{"send", "shop__order", "shop__refund"}) {
+		t.Errorf("it is offered %q, %v", names, err)
+	}
+	for _, to := range []string{"nobody", "ada"} {
+		r := seat.Converse(rehearsal.Customer{}).Say(t.Context(), rehearsal.Message{Text: `send {"to":"` + to + `"}`})
+		if !strings.Contains(r.After.Reply, "no agent on seat") {
+			t.Errorf("mail to %s: %+v", to, r.After)
+		}
+	}
+	seat.Tools, seat.AllTools = nil, true // its rule names none of the rest
+	if _, _, err := seat.Offered(t.Context()); err == nil {
+		t.Error("a seat that cannot begin a turn offers tools")
+	}
+}
+
+func TestWhenAResultOfTheRecordIsReplaced(t *testing.T) {
+	failed := errors.New("it failed then")
+	for _, c := range []struct {
+		call   string
+		result rehearsal.Result
+		want   string
+	}{
+		{"shop__order", rehearsal.Result{Value: []byte(`"then"`), Fate: rehearsal.Recorded}, "then"},
+		{"shop__order", rehearsal.Result{Value: []byte(`"then"`), Fate: rehearsal.OtherArguments}, "live"},
+		{`add_task {"title":"x"}`, rehearsal.Result{Err: failed, Fate: rehearsal.Recorded}, failed.Error()},
+		{`add_task {"title":"x"}`, rehearsal.Result{Err: failed, Fate: rehearsal.OtherArguments}, `"ok":true`},
+	} {
+		seat, _ := obedient(t)
+		seat.Live = func(name string) (tool.Tool, bool) {
+			return tool.OfServer(tool.Tool{Name: name}, func(context.Context, json.RawMessage) (json.RawMessage, error) { return []byte(`"live"`), nil }), true
+		}
+		results := func(string, json.RawMessage) (rehearsal.Result, bool) { return c.result, true }
+		if r := seat.Converse(rehearsal.Customer{}).Say(t.Context(), rehearsal.Message{Text: c.call, Results: results}); !strings.Contains(r.After.Reply, c.want) {
+			t.Errorf("%s with a result that is %s: %+v", c.call, c.result.Fate, r.After)
 		}
 	}
 }
