@@ -123,7 +123,7 @@ func (b *rebuilder) scene(ctx context.Context, r record, pauses int) (_ scene, s
 		b.doubts.note("the draft divides the memory differently, and the turn keeps the scope that it had")
 	}
 	sc := scene{turn: t, memory: memory.NewScratch(b.seat.Role, b.seat.Place), documents: b.documents(r), files: b.file}
-	at := knowledge.When{Position: max(episode.Knew, 1)} // 0 would mean no position, and no row precedes a seat's first tenure
+	at := knowledge.When{Position: episode.Knew} // 0 stands for the zero time, which also precedes every row
 	if !remembered {
 		at = knowledge.When{Time: r.Began.Add(-time.Nanosecond)}
 	}

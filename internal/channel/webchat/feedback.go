@@ -35,7 +35,7 @@ func parseFeedback(body io.Reader) (feedback, bool) {
 	return feedback{asked.ID, *asked.Mark}, idPattern.MatchString(asked.ID) && slices.Contains([]flags.Kind{flags.Good, flags.Bad, ""}, *asked.Mark)
 }
 
-func (s *Server) takesMarks() bool { return s.deps.Flags != nil && s.deps.Flags.Enabled() }
+func (s *Server) takesMarks() bool { return s.deps.Flags.Enabled() }
 
 func notMarkable() *refusal {
 	return misused(http.StatusNotFound, "This conversation has no reply with that id that can be marked.")

@@ -47,6 +47,7 @@ const (
 type Deps struct {
 	Store     *Store
 	Files     *attach.Store
+	Flags     *flags.Store // keeps the visitors' marks on replies
 	Company   func() (company.Company, bool)
 	Secret    func(ctx context.Context, name string) (string, error)
 	Intake    MailIntake
@@ -56,8 +57,6 @@ type Deps struct {
 	Proxies   []netip.Prefix
 	Count     func(label string, status int)
 	Log       *slog.Logger
-	// Flags, if not nil, keeps the visitors' marks on replies.
-	Flags *flags.Store
 	// Blocked, if not nil, reports whether a sender's mail is to be dropped.
 	Blocked func(ctx context.Context, sender string) (bool, error)
 	// Taken, if not nil, reports whether a person has a conversation.
