@@ -118,6 +118,7 @@ func TestCasesRefuseBadInput(t *testing.T) {
 	expectRun(t, good+"- --company missing.yaml", hello, 1, "missing.yaml")
 	expectRun(t, good+"-", "cases: []", 78, "stdin:1:8:")
 	expectRun(t, good+"- --chat-url :", hello, 78, "chat")
+	expectRun(t, good+"- --chat-key-file "+fileOf(t, "key", "two words"), hello, 78, "write the key alone")
 	expectRun(t, play("ada", runner)+"-", hello, 2, "only model seats")
 	expectRun(t, play("a", "runer: {}")+"-", hello, 78, "runer")
 	expectRun(t, play("a", runner+", approve: [crm__pay]")+"-", hello, 78, `"crm__pay" matches no tool`)
@@ -128,11 +129,16 @@ func TestInterruptedCasesAreNotJudged(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	var asked atomic.Int64
+	interrupted := make(chan struct{}) // ctx is done before the contexts that are derived from it
 	chat := chatFlags(t, func(modeltest.Request) modeltest.Answer {
 		if asked.Add(1) == casesAtOnce {
 			interrupt()
+			close(interrupted)
 		}
-		<-ctx.Done()
+		select {
+		case <-interrupted:
+		case <-t.Context().Done():
+		}
 		return modeltest.Answer{Text: "Hello."}
 	})
 	var out bytes.Buffer

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 	"unicode/utf8"
 
@@ -38,6 +39,7 @@ roles:
     rules:
       - {tool: crm__pay, when: args.eur > 100, then: deny, reason: Too much.}
       - {tool: crm__pay, when: args.eur > 10, then: require_approval}
+      - {tool: crm__pay, when: args.eur == 7, total: {of: args.eur, per: seat, day: 7}, then: require_approval}
   - {handle: ada, kind: human}
   - {handle: b, runner: {echo: {}}}
 `
@@ -274,6 +276,48 @@ func TestDecisions(t *testing.T) {
 			t.Errorf("%s: got %v, want %q, after %s", c.keys, p.Failures, c.fails, encode(p.Turns))
 		}
 	}
+}
+
+// playPaying plays a case in which each payment has a result, and wants it to pass.
+func playPaying(t *testing.T, keys string, model *modeltest.Server) {
+	t.Helper()
+	file, seat, err := fit(t, crmTools+"results: {tool: crm__pay, result: paid}\ncases: [{name: a, user: u7, "+keys+"}]", model)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if p := file.Cases[0].Play(t.Context(), seat); len(p.Failures) > 0 {
+		t.Errorf("got %v after %s", p.Failures, encode(p.Turns))
+	}
+}
+
+func TestAnApprovalMarksTheCallThatWaitedAndNotItsRepeat(t *testing.T) {
+	pay := modeltest.Call{Name: "crm__pay", Args: `{"eur":50}`}
+	var asked atomic.Int64
+	model := modeltest.New("", func(modeltest.Request) modeltest.Answer {
+		if asked.Add(1) == 1 {
+			return modeltest.Answer{Calls: []modeltest.Call{pay, pay}}
+		}
+		return modeltest.Answer{Text: "Paid."}
+	})
+	playPaying(t, "say: a, approval: approve, expect: {no_calls: {tool: crm__pay, verdict: needs_approval, made: false}}", model)
+}
+
+// The second payment passes the day's total, and a person denies it. After midnight the same call needs no approval.
+func TestADeniedCallIsNotMarkedWhenItsRepeatIsAllowed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		<-time.After(24*time.Hour - time.Second)
+		var asked atomic.Int64
+		model := modeltest.New("", func(modeltest.Request) modeltest.Answer {
+			switch asked.Add(1) {
+			case 1, 2, 4:
+				return modeltest.Answer{Calls: []modeltest.Call{{Name: "crm__pay", Args: `{"eur":7}`}}}
+			case 3:
+				<-time.After(2 * time.Second)
+			}
+			return modeltest.Answer{Text: "Done."}
+		})
+		playPaying(t, "turns: [a, b], approval: deny, expect: {calls: {tool: crm__pay, made: true, times: 2}}", model)
+	})
 }
 
 func TestACaseFailsWithoutItsEarlierExchanges(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/agent/rest"
 	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/internal/rehearsal/cases"
 	"github.com/seat-tenure/tenure/process"
@@ -13,19 +14,19 @@ import (
 
 func TestFit(t *testing.T) {
 	const (
-		mcp  = `{url: "https://crm.example/mcp"}`
-		rest = `{url: "https://crm.example", operations: {pay: {method: POST, path: /pay}}}`
+		mcp = `{url: "https://crm.example/mcp"}`
+		api = `{url: "https://crm.example", operations: {pay: {method: POST, path: /pay}}}`
 	)
 	payingWith := func(schema string) string {
 		return "tools: {crm__pay: {args: {type: object, " + schema + "}}}\n" + oneCase("expect: {no_calls: {tool: crm__pay, args: {eur: a}}}")
 	}
 	for _, c := range []struct{ server, role, doc, warning, refusal string }{
-		{rest, "approve: [crm__pay]", oneCase(""), "", ""},
-		{rest, "approve: [crm__play]", oneCase(""), "", `"crm__play" matches no tool`},
-		{rest, "rules: [{tool: crm__play, then: deny}]", oneCase(""), "", `"crm__play" matches no tool`},
+		{api, "approve: [crm__pay]", oneCase(""), "", ""},
+		{api, "approve: [crm__play]", oneCase(""), "", `"crm__play" matches no tool`},
+		{api, "rules: [{tool: crm__play, then: deny}]", oneCase(""), "", `"crm__play" matches no tool`},
 		{mcp, "approve: [crm__play]", crmTools + oneCase(""), `"crm__play" matches no tool`, ""},
 		{mcp, "", oneCase(""), "gets no tool of the server crm", ""},
-		{rest, "", "cases:\n  - name: a\n    say: Where is order #17", "is a comment", ""},
+		{api, "", "cases:\n  - name: a\n    say: Where is order #17", "is a comment", ""},
 
 		{mcp, "", payingWith(""), "", ""},
 		{mcp, "", payingWith("properties: {usd: {}}, additionalProperties: true"), "", ""},
@@ -49,5 +50,16 @@ func TestFit(t *testing.T) {
 		if (len(warnings) == 0) != (c.warning == "") || !strings.Contains(fmt.Sprint(warnings), c.warning) {
 			t.Errorf("%+v: got the warnings %q", c, warnings)
 		}
+	}
+}
+
+func TestASeatWithABrokenOperationDoesNotFit(t *testing.T) {
+	file, seat, err := fit(t, oneCase(""), calling())
+	if err != nil {
+		t.Fatal(err)
+	}
+	seat.Role.Servers[0].Operations = []rest.Operation{{Name: "pay", Method: "POST", Path: "/pay", Args: []byte(`[`)}}
+	if _, _, err := file.Fit(t.Context(), seat); !strings.Contains(fmt.Sprint(err), "the operation pay") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -202,6 +202,29 @@ func TestTheBrokersFailuresAreReported(t *testing.T) {
 	})
 }
 
+// withoutLast is a broker that takes writes, but fails to read the last message of a subject.
+type withoutLast struct{ broker.Store }
+
+func (s withoutLast) Stream(name events.Stream) broker.Stream {
+	return streamWithoutLast{s.Store.Stream(name)}
+}
+
+type streamWithoutLast struct{ broker.Stream }
+
+func (streamWithoutLast) Last(context.Context, string) (events.Message, error) {
+	return events.Message{}, events.ErrUnavailable
+}
+
+func TestAnUnreadFlagIsNotTakenAsNone(t *testing.T) {
+	withStore(t, level.Four, func(r rig) {
+		r.Broker = withoutLast{r.Broker}
+		if err := r.Set(r.t.Context(), flag("c", "m", flags.Bad), exists); !errors.Is(err, events.ErrUnavailable) {
+			r.t.Errorf("got %v, want ErrUnavailable", err)
+		}
+		r.expectStored(0)
+	})
+}
+
 func TestBelowLevelFourThereAreNoFlags(t *testing.T) {
 	withStore(t, level.Two, func(r rig) {
 		if err := r.Set(r.t.Context(), flag("c", "m", flags.Bad), exists); !errors.As(err, new(*level.Error)) {
