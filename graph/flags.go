@@ -70,8 +70,8 @@ func flagOf(f flags.Flag) *model.Flag {
 	return &model.Flag{EventID: f.Mail, Kind: upperCase[model.FlagKind](f.Kind), Note: text(f.Note), By: text(f.By), At: f.At}
 }
 
-// flaggedMail returns the ids of the mail whose replies a seat's flags call bad or have a note, newest flag first. If key is
-// not empty, only the flags of that conversation count.
+// flaggedMail returns the ids of the mail whose replies a seat's flags call bad or have a note, in the order of
+// flags.ByPriority. If key is not empty, only the flags of that conversation count.
 func (r *resolver) flaggedMail(ctx context.Context, handle, key string) ([]string, error) {
 	if r.deps.Flags == nil {
 		return nil, errNoFlags
@@ -79,7 +79,7 @@ func (r *resolver) flaggedMail(ctx context.Context, handle, key string) ([]strin
 	all, err := r.deps.Flags.OfSeat(ctx, handle, flags.Bad, flags.Noted)
 	var ids []string
 	listed := map[string]bool{}
-	for _, f := range slices.Backward(all) {
+	for _, f := range flags.ByPriority(all) {
 		if !listed[f.Mail] && (key == "" || f.Conversation == key) {
 			ids, listed[f.Mail] = append(ids, f.Mail), true
 		}

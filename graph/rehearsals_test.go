@@ -261,6 +261,14 @@ func TestAPlanOfFlaggedTurns(t *testing.T) {
 		d.records.err = events.ErrUnavailable
 		d.want(plan, "UNAVAILABLE")
 	})
+	atModelDesk(t, "one visitor does not take every place", func(d *desk) {
+		d.keepFlags(level.Four)
+		_, ofKim := d.flagResult("kim", "k")
+		d.flagResult("greedy", "g1")
+		_, newest := d.flagResult("greedy", "g2")
+		d.deps.Jobs = nil
+		d.want(planOf("flagged: true last: 2"), turns(newest, ofKim))
+	})
 	atModelDesk(t, "few jobs are read", func(d *desk) {
 		d.keepFlags(level.Four)
 		_, ofC := d.flagResult("c", "in-c")

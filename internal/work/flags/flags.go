@@ -46,6 +46,26 @@ type Flag struct {
 	Senders []string `json:"senders,omitempty"`
 }
 
+// ByPriority orders flags, which are given oldest first, for a reader who takes only the first few. Notes come first.
+// Then the conversations take turns with their marks, so that one visitor does not push out the others. Newer flags
+// come before older ones of the same rank.
+func ByPriority(all []Flag) []Flag {
+	ranks := [][]Flag{nil} // the notes, each conversation's newest mark, its second newest, and so on
+	marks := map[string]int{}
+	for _, f := range slices.Backward(all) {
+		rank := 0
+		if f.Kind != Noted {
+			marks[f.Conversation]++
+			rank = marks[f.Conversation]
+		}
+		if rank == len(ranks) {
+			ranks = append(ranks, nil)
+		}
+		ranks[rank] = append(ranks[rank], f)
+	}
+	return slices.Concat(ranks...)
+}
+
 // The last token of a subject.
 const (
 	markSlot = "mark"

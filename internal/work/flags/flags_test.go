@@ -264,3 +264,19 @@ func FuzzStoredMark(f *testing.F) {
 		})
 	})
 }
+
+func TestOneVisitorsMarksDoNotPushOutTheOthers(t *testing.T) {
+	flag := func(kind flags.Kind, conversation, mail string) flags.Flag {
+		return flags.Flag{Reply: flags.Reply{Conversation: conversation, Mail: mail}, Kind: kind}
+	}
+	var got []string
+	for _, f := range flags.ByPriority([]flags.Flag{
+		flag(flags.Noted, "kim", "n1"), flag(flags.Bad, "kim", "k1"), flag(flags.Noted, "lee", "n2"),
+		flag(flags.Bad, "greedy", "g1"), flag(flags.Bad, "greedy", "g2"), flag(flags.Bad, "greedy", "g3"),
+	}) {
+		got = append(got, f.Mail)
+	}
+	if want := []string{"n2", "n1", "g3", "k1", "g2", "g1"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
