@@ -113,23 +113,62 @@ func (c *cli) exchangesBefore(cmd *cobra.Command, handle, conversation string, m
 	if own < 0 {
 		return nil, fmt.Errorf("its message is not among the newest %d", maxDialogue)
 	}
-	return exchangesOf(messages[:own]), nil
+	return exchangesOf(messagesBefore(messages, own)), nil
 }
+
+func (m chatMessage) isReply() bool {
+	return m.Author == model.MessageAuthorAgent || m.Author == model.MessageAuthorPerson
+}
+
+// messagesBefore returns the messages before the one at own, and the replies to them. Those may have come later, since a
+// customer can write while the seat is still at work.
+func messagesBefore(messages []chatMessage, own int) []chatMessage {
+	before := slices.Clone(messages[:own])
+	for _, m := range messages[own:] {
+		if m.isReply() && slices.ContainsFunc(messages[:own], m.hasSameMail) {
+			before = append(before, m)
+		}
+	}
+	return before
+}
+
+func (m chatMessage) hasSameMail(other chatMessage) bool { return m.EventID == other.EventID }
 
 // exchangesOf pairs what the customer wrote with the replies that followed. Messages without a reply are left out.
 func exchangesOf(messages []chatMessage) (all []cases.Exchange) {
-	var said []string
-	for _, m := range messages {
-		isReply := m.Author == model.MessageAuthorAgent || m.Author == model.MessageAuthorPerson
+	var open []chatMessage
+	for i, m := range messages {
 		switch {
 		case strings.TrimSpace(m.Text) == "":
 		case m.Author == model.MessageAuthorCustomer:
-			said = append(said, m.Text)
-		case isReply && len(said) > 0:
-			all, said = append(all, cases.Exchange{Say: strings.Join(said, "\n"), Reply: m.Text}), nil
-		case isReply && len(all) > 0:
-			all[len(all)-1].Reply += "\n\n" + m.Text
+			open = append(open, m)
+		case m.isReply():
+			n := answeredBy(m, open, messages[i+1:])
+			if n > 0 {
+				all, open = append(all, cases.Exchange{Say: joinedTexts(open[:n]), Reply: m.Text}), open[n:]
+			} else if len(all) > 0 {
+				all[len(all)-1].Reply += "\n\n" + m.Text
+			}
 		}
 	}
 	return all
+}
+
+// answeredBy returns how many of the open messages a reply answers. A reply names only one mail of its turn. So it answers
+// them all, unless a later reply names another of them.
+func answeredBy(reply chatMessage, open, later []chatMessage) int {
+	for _, m := range later {
+		if m.isReply() && !m.hasSameMail(reply) && slices.ContainsFunc(open, m.hasSameMail) {
+			return slices.IndexFunc(open, reply.hasSameMail) + 1
+		}
+	}
+	return len(open)
+}
+
+func joinedTexts(messages []chatMessage) string {
+	var texts []string
+	for _, m := range messages {
+		texts = append(texts, m.Text)
+	}
+	return strings.Join(texts, "\n")
 }

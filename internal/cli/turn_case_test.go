@@ -37,6 +37,17 @@ func TestACaseIsWrittenOnlyFromAWholeRecord(t *testing.T) {
 	expectAnswered(t, "turn show desk m -o yaml", nil, exit.Usage, "jsonl or case")
 }
 
+// The customer writes faster than the seat answers.
+func TestEarlierExchangesIncludeRepliesThatCameLater(t *testing.T) {
+	says := func(id string) chatMessage { return chatMessage{model.MessageAuthorCustomer, id, id} }
+	answers := func(id string) chatMessage { return chatMessage{model.MessageAuthorAgent, "re " + id, id} }
+	messages := []chatMessage{says("a"), says("b"), says("c"), answers("a"), says("own"), says("next"), answers("c"), answers("own"), answers("next")}
+	got := exchangesOf(messagesBefore(messages, 4))
+	if want := []cases.Exchange{{Say: "a", Reply: "re a"}, {Say: "b\nc", Reply: "re c"}}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestExchangesOf(t *testing.T) {
 	const customer, agent = model.MessageAuthorCustomer, model.MessageAuthorAgent
 	got := exchangesOf([]chatMessage{
