@@ -107,7 +107,11 @@ func (r *rehearsing) run(c *cli, cmd *cobra.Command) error {
 		return fmt.Errorf("no turn of the conversation %q is on record; tenure conversation ls lists the conversations", r.conversation)
 	}
 	report := newRehearsalReport(r.handle, plan.RehearsalPlan)
-	warn(cmd, report.forecast())
+	if len(plan.Turns) == 0 && r.flagged {
+		warn(cmd, "found no reply with a bad mark or a note; tenure conversation ls --flagged lists the conversations that have one")
+	} else {
+		warn(cmd, report.forecast())
+	}
 	var interrupted error
 	if !r.dryRun {
 		interrupted = r.rehearseAll(cmd, report.Turns, plan.Parallel)

@@ -69,7 +69,8 @@ func (b *rebuilder) rehearse(ctx context.Context, eventID string) (Report, error
 		report.SameCalls = new(report.State == Done && sameCalls(report.Before.Calls, report.After.Calls))
 	}
 	sameHistory := b.seat.Model.History == b.inForce.Runner.Model.HistoryTokens()
-	if sameHistory && !slices.Equal(shown, sc.turn.Shown) || recallsOther(r.conversed(), p.Steps) {
+	showsOther := report.State != Failed && !slices.Equal(shown, sc.turn.Shown) // one that failed may not have opened its memory
+	if sameHistory && showsOther || recallsOther(r.conversed(), p.Steps) {
 		b.doubts.note(doubtMemory)
 	}
 	if b.countsTotals(report.After.Calls) {

@@ -62,6 +62,7 @@ func (h *holder) ran(mail turn.TriggerEvent, rounds ...events.TurnStep) string {
 		}
 	}
 	h.deps.Memories.Open(&t)
+	t.Remembers()
 	h.must(h.deps.Memories.Record(h.t.Context(), h.tenure, t, events.TurnCompleted{EventIDs: []string{mail.ID}, Outcome: events.OutcomeDone, Reply: []byte(`"Old."`)}))
 	return key
 }
@@ -123,6 +124,17 @@ func TestAPastTurnKnowsNothingLater(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestATurnThatCannotBeginCastsNoDoubtOnItsMemory(t *testing.T) {
+	onHolder(t, func(h *holder) {
+		h.ran(saying("earlier"))
+		h.ran(saying("this"))
+		r := h.rehearse(rehearsal.Work{EventID: "this", Draft: draftOf("rules: []", "rules: [{tool: shop__refnd, then: deny}]")})
+		if r.State != rehearsal.Failed || strings.Contains(fmt.Sprint(r.Approximate), "its memory") {
+			h.t.Errorf("got %+v", r)
+		}
+	})
 }
 
 func TestATurnThatIsErasedOrForgottenIsNotShown(t *testing.T) {
