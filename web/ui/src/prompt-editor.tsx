@@ -68,7 +68,10 @@ function Editor({ handle, seen }: { handle: string; seen: string }): JSX.Element
   const changed = text !== inForce
   const [reason, setReason] = useState('') // it outlives the form, which begins anew after somebody else's change
   const status = useRef<HTMLParagraphElement>(null)
+  const typed = useRef(text) // done runs after the node's answer, when more may have been typed
+  typed.current = text
   const done = (): void => {
+    if (typed.current !== text) keep({ text: typed.current, from: text })
     setApplied(text)
     setReplaced(from)
     setReason('')
