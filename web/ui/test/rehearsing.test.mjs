@@ -126,6 +126,32 @@ const stub = (page, field, answer) => page.route('**/graphql', (route) => {
   return text.includes(field + '(') ? answer(route, variables) : route.fallback()
 })
 
+/** hold returns the requests that name a field, with their variables. They wait for the test's answer, however slow the machine is. */
+async function hold(page, field) {
+  const held = []
+  await page.evaluate(() => { AbortSignal.timeout = () => new AbortController().signal })
+  await stub(page, field, (route, variables) => void held.push({ route, ...variables }))
+  return held
+}
+
+/** nth waits for the request with that index. */
+const nth = (held, i) => until(() => held[i])
+
+const answer = ({ route }, state, more) => route.fulfill({ json: { data: { rehearsal: { state, why: null, message: 'Hello', sameCalls: null, approximate: [], before: null, after: null, ...more } } } })
+const refuse = ({ route }, code) => route.fulfill({ json: { data: null, errors: [{ message: `it says ${code}`, extensions: { code } }] } })
+const plannedTurns = (length) => Array.from({ length }, (_, i) => ({ eventId: `m${i}`, conversation: `c${i}`, at: new Date().toISOString(), skipped: null }))
+const estimate = { inputTokens: 900, cachedTokens: 0, outputTokens: 100, usd: null }
+const markup = '<i>so</i>'
+
+/** stopTimers keeps the page's later pauses from ending. */
+const stopTimers = (page) => page.evaluate(() => {
+  const set = window.setTimeout
+  window.setTimeout = (f, ms) => (ms >= 1000 ? 0 : set(f, ms))
+})
+
+/** settled waits for a request of its own, so that those which the page has sent before have arrived. */
+const settled = (page) => page.evaluate(async () => void await fetch('.'))
+
 async function tryIt(page) {
   await button(page, 'Try on past conversations').click()
   await button(page.getByRole('dialog'), 'Start').click()
@@ -157,6 +183,27 @@ test('an operator flags a reply, finds it by the filter, changes the note and re
   await button(dialog, 'Remove the flag').click()
   await reads(conversation.locator('.flag'), [])
   await see(page, 'No conversation matches')
+})
+
+test('a note is not blank, and stays as it is until it is saved', async (t) => {
+  const page = await signedIn(t, 'olga', 'conversations?handle=support&conversation=lena')
+  const [held, dialog] = [await hold(page, 'flagReply'), page.getByRole('dialog')]
+  const note = dialog.getByRole('textbox')
+  await button(page, 'Flag').click()
+  await note.fill(' ')
+  assert.ok(await button(dialog, 'Save').isDisabled())
+  await note.fill('Too short')
+  await button(dialog, 'Save').click()
+  const request = await nth(held, 0)
+  assert.ok(!await note.isEditable())
+  assert.ok(await button(dialog, 'Cancel').isDisabled())
+  await dialog.evaluate((box) => new Promise((closed) => { // as Escape does
+    box.addEventListener('close', () => closed())
+    box.close()
+  }))
+  await refuse(request, 'FORBIDDEN')
+  await see(dialog, 'Not saved')
+  assert.equal(await note.inputValue(), 'Too short')
 })
 
 test('flags that are not known are not shown as none', async (t) => {
@@ -205,14 +252,11 @@ test('a prompt is tried after its cost was shown, and the turn that it changes s
 
 test('a trial has four requests in flight, repeats each under its id, and starts no turn after a stop or a cancel', async (t) => {
   const page = await signedIn(t, 'root', 'seat?handle=support&part=prompt')
-  const turns = Array.from({ length: 10 }, (_, i) => ({ eventId: `m${i}`, conversation: `c${i}`, at: new Date().toISOString(), skipped: i === 0 ? 'its record was erased' : null }))
-  const estimate = { inputTokens: 900, cachedTokens: 0, outputTokens: 100, usd: null }
+  const turns = plannedTurns(10)
+  turns[0].skipped = 'its record was erased'
   await stub(page, 'rehearsalPlan', (route) => route.fulfill({ json: { data: { rehearsalPlan: { problems: [], turns, estimate, parallel: 16 } } } }))
-  await page.evaluate(() => { AbortSignal.timeout = () => new AbortController().signal }) // a slow machine holds the requests for long
-  const held = []
-  await stub(page, 'rehearseTurn', (route, variables) => void held.push({ route, ...variables }))
+  const held = await hold(page, 'rehearseTurn')
   const run = { reply: 'Yes.', calls: [], usage: null }
-  const answer = ({ route }, state, more) => route.fulfill({ json: { data: { rehearsal: { state, why: null, message: 'Hello', sameCalls: null, approximate: [], before: null, after: null, ...more } } } })
   const results = region(page, 'Results')
 
   await tryIt(page)
@@ -232,9 +276,125 @@ test('a trial has four requests in flight, repeats each under its id, and starts
   await tryIt(page)
   await reads(() => held.length, 11)
   assert.equal(new Set(held.map((r) => r.id)).size, 9)
+  await stopTimers(page) // a cancelled request is not a lost one, which would be repeated after a pause
   await button(results, 'Cancel').click()
   await see(results, 'you cancelled it')
   assert.equal(held.length, 11)
+})
+
+test('a trial needs a prompt and turns, runs alone, and begins as many turns as the node allows, from one to twenty', async (t) => {
+  const page = await signedIn(t, 'root', 'seat?handle=support&part=prompt')
+  const [field, tryButton, results] = [page.getByLabel('Prompt of support'), button(page, 'Try on past conversations'), region(page, 'Results')]
+  let plan = { turns: [], parallel: 1 }
+  await stub(page, 'rehearsalPlan', (route) => route.fulfill({ json: { data: { rehearsalPlan: { problems: [], estimate, ...plan } } } }))
+  await field.fill(' ')
+  assert.ok(await tryButton.isDisabled())
+  await field.fill(hasty)
+  await tryButton.click()
+  assert.ok(await button(page, 'Start').isDisabled())
+  await go(page, 'seat?part=prompt&handle=support')
+  await page.getByRole('dialog').waitFor({ state: 'detached' })
+
+  for (const [parallel, want] of [[0, 1], [2, 2], [64, 20]]) {
+    plan = { turns: plannedTurns(22), parallel }
+    const asked = []
+    let waiting = 0
+    await stub(page, 'rehearseTurn', (route, { eventId }) => { // each turn runs for two answers, and the third request waits
+      asked.push(eventId)
+      if (asked.filter((id) => id === eventId).length <= 2) return answer({ route }, 'RUNNING')
+      waiting++
+    })
+    await tryIt(page)
+    await until(() => waiting >= Math.min(want, 4))
+    assert.equal(new Set(asked).size, want)
+    assert.ok(await tryButton.isDisabled())
+    await button(results, 'Cancel').click()
+    await see(results, 'you cancelled it')
+  }
+
+  plan = { turns: plannedTurns(2), parallel: 1 }
+  const held = await hold(page, 'rehearseTurn')
+  await tryIt(page)
+  const calls = [{ tool: 'shop__get_order', argumentsText: JSON.stringify({ order: markup }), fate: 'DENIED', rule: null }]
+  await answer(await nth(held, 0), 'UNFINISHED', { why: markup, after: { reply: null, calls, usage: estimate } })
+  await answer(await nth(held, 1), 'DONE', { after: { reply: 'Yes.', calls: [], usage: { ...estimate, usd: 0.5 } } })
+  await see(results, 'Cost after: 2,000 tokens') // one price is not known
+  for (const place of ['.undelivered', '.fates']) await see(results.locator(place), markup)
+
+  await go(page, 'seat?handle=trade&part=prompt')
+  assert.equal(await page.getByLabel('Prompt of trade').inputValue(), prompt)
+  assert.equal(await results.count(), 0)
+})
+
+test('a rehearsal does not repeat a refused request, and waits for a seat with pauses and for two minutes', async (t) => {
+  const page = await signedIn(t, 'olga', 'seat?handle=support&part=chat&mode=rehearsal')
+  const held = await hold(page, 'rehearseMessage')
+  const ask = async (i) => {
+    await button(page, 'Rehearse').click()
+    return nth(held, i)
+  }
+  await page.getByRole('textbox').fill('Hello')
+  await refuse(await ask(0), 'BAD_REQUEST')
+  await see(page, 'It was not rehearsed: it says BAD_REQUEST')
+
+  const request = await ask(1)
+  await page.evaluate(() => {
+    const { now } = Date
+    Date.now = () => now() + 120_000
+  })
+  await refuse(request, 'NO_HOLDER')
+  await see(page, 'It was not rehearsed: it says NO_HOLDER')
+
+  await stopTimers(page)
+  await refuse(await ask(2), 'NO_HOLDER')
+  await settled(page)
+  await settled(page)
+  assert.equal(held.length, 3)
+})
+
+test('the chat’s rehearsal runs one message at a time, ends when it is left, and sends its seat’s last fifty answered messages', async (t) => {
+  const page = await signedIn(t, 'olga', 'seat?handle=support&part=chat&mode=rehearsal')
+  const [held, field] = [await hold(page, 'rehearseMessage'), page.getByRole('textbox')]
+  const say = async (text) => {
+    const i = held.length
+    await field.fill(text)
+    await field.press('Enter')
+    return nth(held, i)
+  }
+  await field.press('Enter')
+  await answer(await say(markup), 'FAILED')
+  await see(page.locator('.message.in'), markup)
+
+  assert.deepEqual((await say('Hello')).earlier, [])
+  await field.press('Enter')
+  assert.ok(!await field.isEditable())
+  assert.ok(await page.getByLabel('Really call tools that only read').isDisabled())
+  assert.equal(await button(page, 'Start over').count(), 0)
+  await button(page, 'Cancel').click()
+  await button(page, 'Start over').waitFor()
+  assert.equal(await page.locator('.composer .warn').count(), 0)
+  assert.deepEqual(held.map((r) => r.text), [markup, 'Hello'])
+
+  await page.evaluate(async () => { // in the page, since 51 messages through the driver take long
+    const [{ fetch }, box] = [window, document.querySelector('textarea')]
+    const rehearsal = { state: 'DONE', why: null, approximate: [], after: null }
+    const tick = () => new Promise((resolve) => setTimeout(resolve))
+    window.fetch = async (url, init) => (init.body.includes('rehearseMessage') ? Response.json({ data: { rehearsal } }) : fetch(url, init))
+    for (let i = 0; i <= 50; i++) {
+      box.value = `message ${i}`
+      box.dispatchEvent(new Event('input'))
+      await tick()
+      box.form.requestSubmit()
+      while (box.value) await tick()
+    }
+    window.fetch = fetch
+  })
+  const { earlier, route } = await say('And now?')
+  assert.deepEqual([earlier.length, earlier[0].text], [50, 'message 1'])
+
+  await Promise.all([page.waitForEvent('requestfailed', (r) => r === route.request()), go(page, 'seat?handle=trade&part=chat&mode=rehearsal')])
+  await page.getByLabel('Message to rehearse with trade').waitFor()
+  assert.equal(await page.locator('.turn').count(), 0)
 })
 
 test('a rehearsal waits for a seat that moves, and gives up if its answers keep getting lost', async (t) => {
@@ -317,6 +477,49 @@ test('an editor who may only decide tries and applies her prompt, and keeps her 
   await reads(() => promptOf('trade'), hasty)
 })
 
+test('an editor keeps what she types, and is told the prompt in force while the node’s answers lag', async (t) => {
+  const page = await signedIn(t, 'ada')
+  let shown = 'One'
+  await page.route('**/graphql', (route) => (route.request().postData().includes('handle prompt }') ? route.fulfill({ json: { data: { editablePrompts: [{ handle: 'trade', prompt: shown }] } } }) : route.fallback()))
+  const show = (text) => {
+    shown = text
+    return until(async () => {
+      await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange'))) // it asks at once
+      return (await page.locator('.overtaken').allTextContents()).join().includes(text)
+    })
+  }
+  const held = await hold(page, 'applyPrompt')
+  const applied = ({ route }, problems) => route.fulfill({ json: { data: { applyPrompt: { problems } } } })
+  await link(page, 'Prompts').click()
+  const [field, reason, apply] = [page.getByLabel('Prompt of trade'), page.getByLabel('Reason, which the log keeps'), button(page, 'Apply')]
+  await field.fill('Two')
+  await button(page, 'Discard').click() // the driver declines the question
+  assert.equal(await field.inputValue(), 'Two')
+  assert.ok(await reason.evaluate((e) => e.validity.valueMissing))
+  await reason.fill('shorter')
+  await apply.click()
+  await applied(await nth(held, 0), [{ message: 'it is too long', fix: null }])
+  await see(page, 'Not saved: it is too long')
+
+  await apply.click()
+  const request = await nth(held, 1)
+  await field.fill('Three')
+  await applied(request, [])
+  await reads(() => reason.inputValue(), '')
+  assert.equal(await field.inputValue(), 'Three')
+  assert.equal(await page.locator('.overtaken').count(), 0, 'her own change is shown as somebody else’s')
+  await reason.fill('longer')
+  await apply.click()
+  await refuse(await nth(held, 2), 'FORBIDDEN')
+  assert.deepEqual(held.map((r) => [r.expected, r.prompt]), [['One', 'Two'], ['One', 'Two'], ['Two', 'Three']])
+  await see(page, 'it says FORBIDDEN')
+
+  await show('Four')
+  await field.fill('Five')
+  assert.ok(await apply.isDisabled())
+  await show('One') // this time it is not an old answer
+})
+
 test('those who are not editors only read a prompt', async (t) => {
   for (const [name, shows] of [['olga', 'tea shop'], ['bob', 'Approvals']]) {
     const page = await open(t, 'about:blank')
@@ -357,4 +560,31 @@ test('a visitor marks a reply and takes that back, and the console shows it', as
   await press('Gute Antwort')
   await desk.getByLabel('Flags').selectOption('good')
   await see(desk.locator('.rows li'), 'Marked good')
+})
+
+test('a reply has one mark under way, the last choice wins, and a new connection brings the stored marks', async (t) => {
+  const page = await open(t, `http://${hooks}/chat/support`)
+  const [streams, held] = [[], []]
+  await page.route('**/events?*', (route) => void streams.push(route))
+  await page.route('**/messages?*', (route) => route.fulfill({ status: 202 }))
+  await page.route('**/feedback?*', (route) => void held.push(route))
+  await page.evaluate(() => { AbortSignal.timeout = () => new AbortController().signal })
+  const connect = async (i, mark) => {
+    const at = new Date().toISOString()
+    const entries = [{ id: 'a', from: 'agent', by: 'Ada', text: 'Hello.', at }, { id: 'b', from: 'agent', text: 'Yes.', at, markable: true, mark }]
+    const body = entries.map((e) => `event: message\ndata: ${JSON.stringify(e)}\n\n`).join('') + 'event: ready\ndata: {}\n\n'
+    await (await nth(streams, i)).fulfill({ contentType: 'text/event-stream', body })
+  }
+  await page.getByRole('textbox').fill('Hello')
+  await button(page, 'Send').click()
+  await connect(0)
+  await see(page, 'Yes.')
+  assert.equal(await button(page, 'Good reply').count(), 1)
+  await connect(1, 'good')
+  await page.getByRole('button', { name: 'Good reply', pressed: true }).waitFor()
+
+  for (const name of ['Bad reply', 'Bad reply', 'Good reply']) await button(page, name).click()
+  await (await nth(held, 0)).fulfill({ status: 204 })
+  await nth(held, 1)
+  assert.deepEqual(held.map((route) => route.request().postDataJSON().mark), ['bad', 'good'])
 })
