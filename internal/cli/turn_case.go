@@ -113,7 +113,7 @@ func (c *cli) exchangesBefore(cmd *cobra.Command, handle, conversation string, m
 	if own < 0 {
 		return nil, fmt.Errorf("its message is not among the newest %d", maxDialogue)
 	}
-	return exchangesOf(messagesBefore(messages, own)), nil
+	return exchangesOf(messagesBefore(messages, own, mail)), nil
 }
 
 func (m chatMessage) isReply() bool {
@@ -121,11 +121,14 @@ func (m chatMessage) isReply() bool {
 }
 
 // messagesBefore returns the messages before the one at own, and the replies to them. Those may have come later, since a
-// customer can write while the seat is still at work.
-func messagesBefore(messages []chatMessage, own int) []chatMessage {
-	before := slices.Clone(messages[:own])
-	for _, m := range messages[own:] {
-		if m.isReply() && slices.ContainsFunc(messages[:own], m.hasSameMail) {
+// customer can write while the seat is still at work. A person's reply, or one after an approval, names no message. It counts
+// if it came before the reply to the turn's own mail.
+func messagesBefore(messages []chatMessage, own int, mail []string) []chatMessage {
+	before, since := slices.Clone(messages[:own]), messages[own:]
+	ownReply := slices.IndexFunc(since, func(m chatMessage) bool { return m.isReply() && slices.Contains(mail, m.EventID) })
+	for i, m := range since {
+		cameFirst := i < ownReply && !slices.ContainsFunc(since[:i], m.hasSameMail)
+		if m.isReply() && (cameFirst || slices.ContainsFunc(messages[:own], m.hasSameMail)) {
 			before = append(before, m)
 		}
 	}
@@ -155,11 +158,16 @@ func exchangesOf(messages []chatMessage) (all []cases.Exchange) {
 }
 
 // answeredBy returns how many of the open messages a reply answers. A reply names only one mail of its turn. So it answers
-// them all, unless a later reply names another of them.
+// them all, unless a later reply names another of them. Then it answers up to the one that it names, or if it names none,
+// those before that other one.
 func answeredBy(reply chatMessage, open, later []chatMessage) int {
 	for _, m := range later {
-		if m.isReply() && !m.hasSameMail(reply) && slices.ContainsFunc(open, m.hasSameMail) {
-			return slices.IndexFunc(open, reply.hasSameMail) + 1
+		other := slices.IndexFunc(open, m.hasSameMail)
+		if m.isReply() && !m.hasSameMail(reply) && other >= 0 {
+			if named := slices.IndexFunc(open, reply.hasSameMail); named >= 0 {
+				return named + 1
+			}
+			return other
 		}
 	}
 	return len(open)

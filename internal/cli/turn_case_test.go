@@ -41,10 +41,36 @@ func TestACaseIsWrittenOnlyFromAWholeRecord(t *testing.T) {
 func TestEarlierExchangesIncludeRepliesThatCameLater(t *testing.T) {
 	says := func(id string) chatMessage { return chatMessage{model.MessageAuthorCustomer, id, id} }
 	answers := func(id string) chatMessage { return chatMessage{model.MessageAuthorAgent, "re " + id, id} }
-	messages := []chatMessage{says("a"), says("b"), says("c"), answers("a"), says("own"), says("next"), answers("c"), answers("own"), answers("next")}
-	got := exchangesOf(messagesBefore(messages, 4))
-	if want := []cases.Exchange{{Say: "a", Reply: "re a"}, {Say: "b\nc", Reply: "re c"}}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	own, approved := says("own"), answers("job") // the reply after an approval names a job's result, which is not a message
+	for name, c := range map[string]struct {
+		messages []chatMessage
+		want     []cases.Exchange
+	}{
+		"a turn on two mails": {
+			[]chatMessage{says("a"), says("b"), says("c"), answers("a"), own, says("next"), answers("c"), answers("own"), answers("next")},
+			[]cases.Exchange{{Say: "a", Reply: "re a"}, {Say: "b\nc", Reply: "re c"}},
+		},
+		"an approval between two turns": {
+			[]chatMessage{says("a"), says("b"), approved, answers("b"), own},
+			[]cases.Exchange{{Say: "a", Reply: "re job"}, {Say: "b", Reply: "re b"}},
+		},
+		"an approval just before the turn": {
+			[]chatMessage{says("a"), own, approved, answers("own")},
+			[]cases.Exchange{{Say: "a", Reply: "re job"}},
+		},
+		"the turn itself waits for an approval": {
+			[]chatMessage{says("a"), own, answers("a"), approved},
+			[]cases.Exchange{{Say: "a", Reply: "re a"}},
+		},
+		"a later message is answered first": {
+			[]chatMessage{says("a"), answers("a"), own, says("next"), answers("next"), answers("own")},
+			[]cases.Exchange{{Say: "a", Reply: "re a"}},
+		},
+	} {
+		got := exchangesOf(messagesBefore(c.messages, slices.Index(c.messages, own), []string{"own"}))
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
 	}
 }
 
