@@ -152,7 +152,6 @@ func (n *node) awaitWork() {
 // Three nodes go to this build one at a time under mail, back, and forward again. Then the level rises from 1.
 func TestRollingUpgradeUnderMail(t *testing.T) {
 	needBuilds(t)
-	t.Parallel()
 	c := relaySite(t, "").cluster(second)
 	finishMail := c.sendMail()
 	for _, b := range []build{current, second, current} {
