@@ -50,7 +50,7 @@ type holder struct {
 	called atomic.Int32 // tools that were really called
 }
 
-// erasedMail says of all mail or of none that it was erased.
+// erasedMail reports all mail as erased once all is set.
 type erasedMail struct {
 	turn.Erasures
 	all atomic.Bool
