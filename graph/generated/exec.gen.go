@@ -8548,7 +8548,7 @@ type Query {
     handle: ID!
     "What to try; the company in force if it is left out."
     draft: Draft
-    "How many turns, 1 to 1000. With flagged, those with a note are taken first. Without it, the newest are, and up to as many erased turns are listed besides."
+    "How many turns, 1 to 1000. With flagged, those with a note are taken first. Without flagged, the newest are, and up to as many erased turns are listed besides."
     last: Int = 20
     "Only turns of this conversation."
     conversation: String
