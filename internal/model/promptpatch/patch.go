@@ -44,13 +44,11 @@ func Patch(document []byte, handle, prompt string) ([]byte, error) {
 		return nil, refused
 	}
 	for _, patched := range at.spellings(prompt) {
-		got, err := company.ParseApplied("", []byte(patched))
-		seat, _ := got.Role(handle)
-		switch written := seat.Runner.Model.Prompt; {
-		case err != nil:
-		case reflect.DeepEqual(got, want):
+		got, _ := company.ParseApplied("", []byte(patched)) // empty if the document has problems
+		if reflect.DeepEqual(got, want) {
 			return []byte(patched), nil
-		case written == prompt:
+		}
+		if seat, _ := got.Role(handle); seat.Runner.Model.Prompt == prompt {
 			refused = problem("is shared with another part of the company file, through a YAML anchor",
 				"ask an admin to give this seat a prompt that nothing else refers to")
 		}

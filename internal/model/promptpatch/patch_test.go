@@ -85,6 +85,11 @@ func TestPatchRefuses(t *testing.T) {
 		"an alias's source":  {inBlocks("prompt: *prompt"), "other", "new", "is shared"},
 		"also the review":    {inBlocks("prompt: &own old\n        review: *own"), "support", "new", "is shared"},
 		"a key with escapes": {inBlocks(`"\u0070rompt": old`), "support", "new", "cannot be replaced"},
+		"also the style":     {inBlocks("prompt: &own chat\n        style: *own"), "support", "new", "cannot be replaced"},
+		// The parser drops this tab, so the end of the prompt is not found. A cut there would lose the comment.
+		"a tab in the last value": {
+			"company: {name: a}\nroles:\n- handle: support\n  runner:\n    model:\n      prompt: a\tb # stays", "support", "new", "cannot be replaced",
+		},
 	} {
 		got, err := promptpatch.Patch([]byte(tt.doc), tt.handle, tt.prompt)
 		if _, shown := errors.AsType[company.Problems](err); !shown || got != nil || !strings.Contains(err.Error(), tt.want) {
