@@ -183,6 +183,16 @@ cases:
 	}
 }
 
+func TestNumbersTooLargeForAFloatAreNotAllEqual(t *testing.T) {
+	huge := cases.Result{Calls: cases.Calls{Tool: "pay", Args: []byte(`{"eur":1e999}`)}}
+	script := cases.Case{Turns: []cases.Turn{{Results: []cases.Result{huge}}}}.Script()
+	for args, want := range map[string]bool{`{"eur":1e999}`: true, `{"eur":2e999}`: false} {
+		if _, got := script.Take(0, "pay", []byte(args)); got != want {
+			t.Errorf("%s has a result: %t", args, got)
+		}
+	}
+}
+
 func TestPlay(t *testing.T) {
 	model := modeltest.New("", func(r modeltest.Request) modeltest.Answer {
 		if r.Last().Role == openai.Tool {

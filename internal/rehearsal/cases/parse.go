@@ -155,10 +155,7 @@ func readPerson(fields strictyaml.Map, p Person) Person {
 
 func readApproval(n strictyaml.Place) job.Decision {
 	if isMap(n) {
-		fields, ok := n.Fields("deny")
-		if !ok {
-			return job.Decision{}
-		}
+		fields, _ := n.Fields("deny")
 		return job.Decision{Verb: job.Deny, Reason: required(fields, "deny")}
 	}
 	word, ok := n.Word("approve", "deny", "wait")

@@ -17,10 +17,7 @@ func (p *parser) readTools(n strictyaml.Place) {
 		if !serverTool.MatchString(names[i]) {
 			at.Refuse("is not the name of a server's tool", "write the server, two underscores and the tool, such as shop__get_order")
 		}
-		fields, ok := at.Fields("description", "args", "reads")
-		if !ok {
-			continue
-		}
+		fields, _ := at.Fields("description", "args", "reads") // no key is required
 		t := Tool{Name: names[i], Description: optional(fields, "description"), Args: json.RawMessage(`{"type":"object"}`), at: at}
 		if args, ok := fields.Get("args"); ok {
 			t.Args = p.readJSON(args)
@@ -102,10 +99,7 @@ func (p *parser) readExpect(around strictyaml.Map) (e Expect) {
 	if !ok {
 		return e
 	}
-	fields, ok := n.Fields("calls", "no_calls", "reply_has", "reply_lacks")
-	if !ok {
-		return e
-	}
+	fields, _ := n.Fields("calls", "no_calls", "reply_has", "reply_lacks") // no key is required
 	calls := listed(fields, "calls", maxList)
 	if at, has := fields.Get("calls"); has && len(calls) == 0 && !hasContent(at) {
 		at.Refuse("is empty, so it checks nothing", "remove it, or name the tools that must not be called in no_calls")
@@ -162,10 +156,11 @@ func (p *parser) readExpectedCall(n strictyaml.Place, keys ...string) (e Expecte
 
 // readPhrase reads a text, or {pattern: …}.
 func (p *parser) readPhrase(n strictyaml.Place) (phrase Phrase) {
-	if !isMap(n) {
-		phrase.Text = readText(n)
-	} else if fields, ok := n.Fields("pattern"); ok {
+	if isMap(n) {
+		fields, _ := n.Fields("pattern")
 		phrase = Phrase{Text: required(fields, "pattern"), IsPattern: true}
+	} else {
+		phrase.Text = readText(n)
 	}
 	if known, has := p.phrases[phrase]; has {
 		return known

@@ -38,6 +38,18 @@ func TestEachMistakeIsOneProblem(t *testing.T) {
 		oneCase("") + "\ntools: {a__b: 1}":           "not a map",
 		oneCase("") + "\ntools: {a__b: {args: 0x1}}": "not a JSON number",
 
+		"1":                             "not a map",
+		oneCase("earlier: [1]"):         "not a map",
+		oneCase("documents: [1]"):       "not a map",
+		oneCase("approval: 1"):          "not text",
+		oneCase("time: []"):             "not text",
+		oneCase("user: []"):             "not text",
+		oneCase("results: {result: 1}"): "has no tool",
+
+		oneCase("expect: {calls: {tool: a, verdict: 1}}"):                    "not text",
+		oneCase("expect: {calls: {tool: a, verdict: allowed, made: maybe}}"): "not true or false",
+		oneCase("expect: {calls: {tool: a, times: []}}"):                     "not a whole number",
+
 		strings.Repeat("#", cases.MaxFile+1):                 "bytes",
 		"cases: " + list(1001):                               "at most 1000 ",
 		"cases: [{name: a, turns: " + list(101) + "}]":       "at most 100 ",
@@ -72,6 +84,13 @@ func TestBadValuesAreNotReadWithoutEnd(t *testing.T) {
 	problems := problemsOf(oneCase("results: [" + strings.Repeat("{tool: a, result: 0x1}, ", 30) + "]"))
 	if len(problems) > 18 || strings.Count(problems.Error(), "split the file") != 1 {
 		t.Errorf("got %d problems, want the reading to stop after 17 values:\n%v", len(problems), problems)
+	}
+}
+
+func TestAToolReadsOnlyIfTheFileSaysSo(t *testing.T) {
+	file, err := cases.Parse("f", []byte("tools: {a__get: {reads: true}, a__pay: {}}\n"+oneCase("")))
+	if err != nil || !file.Tools[0].Reads || file.Tools[1].Reads {
+		t.Errorf("got %+v, %v", file, err)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 
@@ -115,7 +116,7 @@ func sameNumber(a, b json.Number) bool {
 	if a == b || !strings.ContainsAny(string(a+b), ".eE") {
 		return a == b
 	}
-	x, errA := a.Float64()
-	y, errB := b.Float64()
-	return errA == nil && errB == nil && x == y
+	x, _ := a.Float64() // infinite if it is too large
+	y, _ := b.Float64()
+	return x == y && !math.IsInf(x, 0)
 }
