@@ -96,7 +96,7 @@ func (p *playing) run(c *cli, cmd *cobra.Command, r rehearsing) error {
 	switch {
 	case errors.As(err, new(strictyaml.Problems)):
 		return badDocument(name, problemsOf(err))
-	case err != nil && cmd.Context().Err() == nil: // an interruption is reported below
+	case err != nil: // Fit waits for nothing, so an interruption does not make it fail
 		return &exit.Error{Code: exit.BadConfig, Err: err}
 	}
 	plays := p.playAll(cmd, seat, file.Cases)

@@ -14,7 +14,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
+	"github.com/seat-tenure/tenure/internal/rehearsal"
+	"github.com/seat-tenure/tenure/internal/rehearsal/cases"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
@@ -123,6 +127,9 @@ func TestCasesRefuseBadInput(t *testing.T) {
 	expectRun(t, play("a", "runer: {}")+"-", hello, 78, "runer")
 	expectRun(t, play("a", runner+", approve: [crm__pay]")+"-", hello, 78, `"crm__pay" matches no tool`)
 	expectRun(t, play("a", runner+", servers: [crm]")+"-", `cases: [{name: "a\e", say: b}]`, 0, "no tool of the server crm", `ok "a\x1b"`)
+	const hidden = `tools: {crm__a: {args: {type: object, properties: {"b\e": {}}}}}
+cases: [{name: a, say: b, expect: {calls: {tool: crm__a, args: {c: 1}}}}]`
+	expectRun(t, play("a", runner+", servers: [crm]")+"-", hidden, 78, `"write one of b\x1b"`)
 }
 
 func TestInterruptedCasesAreNotJudged(t *testing.T) {
@@ -145,6 +152,28 @@ func TestInterruptedCasesAreNotJudged(t *testing.T) {
 	code := program().run(ctx, strings.Fields(rehearseShop+"--cases - --repeat 100"+chat), strings.NewReader("cases: [{name: a, say: b}]"), &out, &out)
 	if code == 0 || !strings.Contains(out.String(), "not finished") || asked.Load() != casesAtOnce {
 		t.Errorf("exit code %d after %d requests:\n%s", code, asked.Load(), &out)
+	}
+}
+
+func TestAnEarlyInterruptionIsNotBadConfiguration(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	var out bytes.Buffer
+	args := rehearseShop + "--cases ../../examples/shop/cases.yaml" + chatFlags(t, goodSupport)
+	if code := program().run(ctx, strings.Fields(args), nil, &out, &out); code != 1 || !strings.Contains(out.String(), "not finished") {
+		t.Errorf("exit code %d:\n%s", code, &out)
+	}
+}
+
+// A run can have 100,000 plays, and an interruption must not wait for each of them to fail.
+func TestNoCaseBeginsAfterAnInterruption(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	cmd, p := &cobra.Command{}, playing{repeat: 1}
+	cmd.SetContext(ctx)
+	plays := p.playAll(cmd, rehearsal.Seat{}, []cases.Case{{Turns: []cases.Turn{{Say: "Hello."}}}})
+	if turns := plays[0][0].Turns; len(turns) > 0 {
+		t.Errorf("it has played %+v", turns)
 	}
 }
 
