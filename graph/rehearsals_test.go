@@ -87,6 +87,22 @@ func TestWhoRehearsesASeatThatSheDoesNotEdit(t *testing.T) {
 	}
 }
 
+// The resolver checks the seat too. Here it would only say that this API cannot rehearse, so each refusal is the rule's.
+func TestAPlanIsRefusedBeforeItsResolverRuns(t *testing.T) {
+	for _, c := range []struct{ role, handle, want string }{
+		{"decide seats=support", "support", "only running nodes"},
+		{"operate seats=support", "hidden", "is limited to the seats"},
+		{"operate seats=gone", "gone", "the company has no seat"},
+		{"send seats=support", "support", "FORBIDDEN"},
+	} {
+		_, deps := withRevisions(t, c.role)
+		got := post(graph.New(deps), request(`{rehearsalPlan(handle: "`+c.handle+`") {parallel}}`, nil)).Raw
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%s asks for %s: %s", c.role, c.handle, got)
+		}
+	}
+}
+
 func TestLiveReadsNeedAnOperator(t *testing.T) {
 	for role, want := range map[string]string{"decide": "FORBIDDEN", "operate": "DONE"} {
 		if got, _ := rehearseAs(t, role, "liveReads: true", rehearsal.Done); !strings.Contains(got, want) {

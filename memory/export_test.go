@@ -14,6 +14,12 @@ const DropsAtOnce = dropsAtOnce
 // Render is how episodes keep JSON.
 var Render = render
 
+// Submit hands the writer a change that is known already, as the code that does not go through seat.change would.
+func (c *Scratch) Submit() error {
+	_, err := c.s.submit(&change{decide: func(*knowledge.Seat) (knowledge.Change, bool, error) { return knowledge.Change{}, true, nil }})
+	return err
+}
+
 // DropMerged carries out, for the one seat, a plan that drops all merged episodes and then their summaries.
 func (m *Memories) DropMerged(ctx context.Context) error {
 	s, plan := m.all()[0], learning.Upkeep{Below: math.MaxInt64}

@@ -143,6 +143,13 @@ func TestEpisodeSaysThatATurnWasForgotten(t *testing.T) {
 	})
 }
 
+func TestScratchStartsNoWriter(t *testing.T) {
+	t.Parallel()
+	if err := rehearsedAt(t, time.Now()).Submit(); err == nil {
+		t.Error("it has queued a change for the event log")
+	}
+}
+
 func TestScratchKeepsATotal(t *testing.T) {
 	t.Parallel()
 	r := rehearsedAt(t, time.Now())

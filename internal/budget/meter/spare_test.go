@@ -137,6 +137,21 @@ func TestARepeatedStepOfARehearsalKeepsRoomOnce(t *testing.T) {
 	})
 }
 
+func TestARehearsalIsNotPartOfItsSeatsLoad(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := nodes(t, "{tokens: {day: 1000}}", "{exec: [sh]}")[0]
+		live, err := m.Start(t.Context(), "a", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer live.End(t.Context())
+		m.rehearse(t, 100).End(t.Context())
+		if live.Crowded() {
+			t.Error("the rehearsal counts as another turn of the seat")
+		}
+	})
+}
+
 func TestACapOnTurnsStopsNoRehearsal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := nodes(t, "{tokens: {day: 500}, turns: {day: 1}}", "{exec: [sh]}")[0]
