@@ -61,6 +61,14 @@ const quoteFix = `put the whole text in quotes, or write | after the key and the
 // needsQuotes matches a line whose unquoted value has a colon, or begins with a character that YAML reserves.
 var needsQuotes = regexp.MustCompile(`^[ -]*[\w-]+: +([^"'{\[&|>#\s][^#]*:(\s|$)|[@%*` + "`" + `]|(".*"|'.*'|\[[^\]]*\]) *\pL)`)
 
+// The scanner drops a tab between two unquoted words. After a tab within double quotes, it skips what follows the closing quote.
+var (
+	innerTab  = regexp.MustCompile(`\S *\t[ \t]*\S`)
+	quotedTab = regexp.MustCompile(`"[^"]*\t[^"]*"`)
+)
+
+const tabFix = `replace the tab with a space, or write \t for it within double quotes`
+
 // withBetterFix improves the fix of a syntax error if its line shows a common mistake.
 func withBetterFix(p Problem, doc string) Problem {
 	switch lines := strings.SplitN(doc, "\n", p.Line+1); {
@@ -69,6 +77,8 @@ func withBetterFix(p Problem, doc string) Problem {
 		p.Fix = "remove the lines of the Markdown code fence"
 	case needsQuotes.MatchString(lines[p.Line-1]):
 		p.Fix = quoteFix
+	case quotedTab.MatchString(lines[p.Line-1]):
+		p.Fix = tabFix
 	}
 	return p
 }
@@ -83,6 +93,9 @@ func warnOfPlainText(report *ProblemReport, tokens token.Tokens) {
 		last, _ := utf8.DecodeLastRuneInString(tk.Value)
 		if strings.ContainsRune("“„‘", first) && strings.ContainsRune("”“’", last) {
 			report.warn(problemAt(tk, "these curly quotes are part of the text", `write straight ones: "`))
+		}
+		if innerTab.MatchString(tk.Origin) {
+			report.warn(problemAt(tk, "a tab within this text is dropped", tabFix))
 		}
 		if c := tk.Next; tk.NextType() == token.CommentType && c.Position.Line == tk.Position.Line && strings.Contains(tk.Value, " ") && c.Value != "" && c.Value[0] != ' ' {
 			report.warn(problemAt(c, Quote("#"+c.Value)+" is a comment, and not part of the text before it", quoteFix))

@@ -1,0 +1,32 @@
+package strictyaml_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/company/strictyaml"
+)
+
+func TestATabIsKeptOrReported(t *testing.T) {
+	const dropped, refused = "a tab within this text is dropped", `write \t for it`
+	for doc, want := range map[string]string{
+		"a: b\tc":                dropped,
+		"a: b\n  c \t d":         dropped,
+		"a: [b\tc]":              dropped,
+		"{a: \"b\tc\"}":          refused,
+		"a: \"b\tc\"\nd: e":      refused,
+		"a:\tb c\t# a remark":    "",
+		"a: 'b\tc'\nd: e":        "",
+		"a: |\n  b\tc\nd: e":     "",
+		`{a: "b\tc", d: "e\tf"}`: "",
+	} {
+		_, report, _ := strictyaml.Parse("f", []byte(doc), 100)
+		got := report.Warnings().Error()
+		if err := report.Err(); err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%q: got %q, want %q", doc, got, want)
+		}
+	}
+}
