@@ -39,10 +39,10 @@ STORED        ?= $(if $(SHORT),300$(COMMA)600,3000$(COMMA)10000$(COMMA)100000)
 # use, the next ones have. They leave room for a busy machine with empty caches.
 CI_BUILD_LINT := 1200
 CI_TEST       := 1900
-CI_RACE       := 3450
-CI_SIM        := 3600
-CI_PROGRAMS   := 4000
-CI_COMPAT     := 4180
+CI_SIM        := 2100
+CI_PROGRAMS   := 3000
+CI_COMPAT     := 3500
+CI_RACE       := 4180
 
 # Seeds that `make sim` plays, and the first of them. The stage of `make ci` plays
 # for SIM_FOR, and fails if that is less than SIM_LEAST.
@@ -114,21 +114,35 @@ test: ## every package, with long tests in their short forms; in CI, NO_CONFINE=
 	@echo 'test: compiling and testing; with a cold cache the first result takes minutes'
 	@CGO_ENABLED=0 go test -toolexec=nice -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
+# CI runs the other tests only in their short forms. These have none, or one that leaves out their point.
+SLOW_TESTS := TestDocsAreTrue TestTutorial TestCase7ShortOfProcessors TestContract TestMailboxContract
+
+# One package at a time, since a test in internal/cli takes the processors from all others.
+.PHONY: test-slow
+test-slow: ## what `make test` skips: the commands in the manual, the contracts on three servers, a node short of processors
+	@CGO_ENABLED=0 go test -count=1 -v -p 1 -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) -run "^($$(tr ' ' '|' <<<'$(SLOW_TESTS)'))$$" \
+		./internal/cli ./broker ./turn | $(QUIET) | tools/expect $(foreach test,$(SLOW_TESTS),'^--- PASS: $(test) ')
+
 # By default, each program would sleep for a second before it ends.
 RACE := -shuffle=on -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)
-test-race sim-race interop-race: export GORACE := atexit_sleep_ms=50
-test-race sim-race interop-race: export GOGC := 200
+test-race sim-race: export GORACE := atexit_sleep_ms=50
+test-race sim-race race-cache: export GOGC := 200
 
-# What `make ci` leaves out of test-race, to stay within its time on a slow machine. The simulator's tests need ten minutes
-# with the detector: CI runs sim-race instead, and `make interop` all of them. Compiling PDFium, in documents, needs a minute.
-# The other packages are slow with the detector, and their tests share nothing between goroutines.
-CI_RACE_EXCEPT := sim|documents|archtest|companyschema|proof|recall
+# What `make ci` leaves out of test-race, to stay within its time on a slow machine; `make interop` leaves out nothing.
+# With the detector, sim and cli need ten minutes each. CI runs sim-race for the one, and process tests whole nodes for the other.
+# The remaining packages are slow with the detector too, and their tests share nothing between goroutines.
+CI_RACE_EXCEPT := sim|cli|documents|archtest|companyschema|proof|recall
 
 .PHONY: test-race
-test-race: ## every package that has concurrency, at its default depth, with the race detector (gcc); NO_CONFINE as for test
+test-race: ## every package that has concurrency, at its default depth, with the race detector (gcc); SHORT=1 for the short forms; NO_CONFINE as for test
 	$(if $(NO_CONFINE),@echo 'test-race: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test-race: compiling and testing with the race detector; with a cold cache the first result takes minutes'
-	@CGO_ENABLED=1 tools/race '-toolexec=nice -race $(RACE)' $$(tools/concurrent $(LONGEST) ./... | grep -vE '/($(RACE_EXCEPT))$$')
+	@CGO_ENABLED=1 tools/race '-toolexec=nice -race $(RACE) $(if $(SHORT),-short)' $$(tools/concurrent $(LONGEST) ./... | grep -vE '/($(RACE_EXCEPT))$$')
+
+# It runs no test. The tests of process import nearly all that the others do.
+.PHONY: race-cache
+race-cache:
+	@CGO_ENABLED=1 nice -n 19 tools/race '-race -run ^$$' ./process
 
 .PHONY: sim-race
 sim-race: ## a few seeds of the simulator, with the race detector
@@ -207,14 +221,11 @@ INTEROP := adapters agents frameworks acp webhooks openapi proxies howto portabl
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
 	@$(MAKE) --no-print-directory ONLY= $(addprefix interop-,$(or $(shell tr , ' ' <<<'$(ONLY)'),$(INTEROP)))
 
-.PHONY: interop-howto interop-portable interop-web
+.PHONY: interop-howto interop-portable interop-race interop-web
 interop-howto: agents
 interop-portable: portable
+interop-race: test-race
 interop-web: web-test
-
-.PHONY: interop-race
-interop-race:
-	@CGO_ENABLED=1 tools/race '-toolexec=nice -race $(RACE)' ./sim ./internal/estate/documents
 
 # It compiles every dependency again, in a module cache of its own.
 .PHONY: interop-install
@@ -416,15 +427,17 @@ ci: export CI_BEGAN := $(shell date +%s)
 ci: ## all that must pass before a change lands, in less than 70 minutes
 	@$(STAGE) build+lint $(CI_BUILD_LINT) $(MAKE) --no-print-directory build lint generate-check modules-check web-check web-lint
 	@$(STAGE) test $(CI_TEST) $(MAKE) --no-print-directory test
-	@$(STAGE) race $(CI_RACE) $(MAKE) --no-print-directory -j1 test-race sim-race RACE_EXCEPT='$(CI_RACE_EXCEPT)'
 	@$(STAGE) sim $(CI_SIM) $(MAKE) --no-print-directory sim-budget
-	@$(STAGE) programs $(CI_PROGRAMS) $(MAKE) --no-print-directory -j2 ci-programs releases
+	@$(STAGE) programs $(CI_PROGRAMS) $(MAKE) --no-print-directory -j2 ci-programs ci-builds
 	@$(STAGE) compat $(CI_COMPAT) $(MAKE) --no-print-directory compat
+	@$(STAGE) race $(CI_RACE) $(MAKE) --no-print-directory -j1 test-race sim-race SHORT=1 RACE_EXCEPT='$(CI_RACE_EXCEPT)'
 
-# These mostly wait for real processes, so CI builds the releases meanwhile.
-.PHONY: ci-programs
+# These mostly wait for real processes, so CI compiles for the later stages meanwhile, at the lowest priority.
+.PHONY: ci-programs ci-builds
 ci-programs:
-	@$(MAKE) --no-print-directory -j1 robust-budget sdk mail shop erasure
+	@$(MAKE) --no-print-directory -j1 robust-budget sdk mail shop erasure test-slow
+ci-builds:
+	@$(MAKE) --no-print-directory -j1 releases race-cache
 
 .PHONY: clean
 clean: ## remove what was built, tools and lint cache too; ./data stays

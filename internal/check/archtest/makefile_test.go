@@ -24,7 +24,8 @@ func recipe(t *testing.T, target string) []string {
 
 // TestMakeSelectsEveryTest proves that the three depths run every package and choose no
 // tests by name, so that a new test cannot be forgotten, and that CI runs the first two.
-// The second leaves out packages without concurrency, and in CI those of CI_RACE_EXCEPT.
+// The second leaves out packages without concurrency. In CI it also leaves out those of CI_RACE_EXCEPT,
+// and runs the short forms; `make interop` runs all of it.
 func TestMakeSelectsEveryTest(t *testing.T) {
 	for target, c := range map[string]struct{ has, lacks []string }{
 		"test":      {[]string{"./...", "-short"}, []string{"-run", "-skip", "-race"}},
