@@ -64,7 +64,7 @@ var needsQuotes = regexp.MustCompile(`^[ -]*[\w-]+: +([^"'{\[&|>#\s][^#]*:(\s|$)
 // The scanner drops a tab between two unquoted words. After a tab within double quotes, it skips what follows the closing quote.
 var (
 	innerTab  = regexp.MustCompile(`\S *\t[ \t]*\S`)
-	quotedTab = regexp.MustCompile(`"[^"]*\t[^"]*"`)
+	quotedTab = regexp.MustCompile(`^[^"]*("[^"]*"[^"]*)*"[^"]*\t[^"]*"`)
 )
 
 const tabFix = `replace the tab with a space, or write \t for it within double quotes`
@@ -86,7 +86,8 @@ func withBetterFix(p Problem, doc string) Problem {
 // warnOfPlainText warns of unquoted text that YAML reads otherwise than people do.
 func warnOfPlainText(report *ProblemReport, tokens token.Tokens) {
 	for _, tk := range tokens {
-		if tk.Type != token.StringType || tk.PreviousType() == token.LiteralType || tk.PreviousType() == token.FoldedType {
+		plain := tk.Type == token.StringType || tk.Type == token.IntegerType || tk.Type == token.FloatType // 1, a tab and 2 are read as 12
+		if !plain || tk.PreviousType() == token.LiteralType || tk.PreviousType() == token.FoldedType {
 			continue
 		}
 		first, _ := utf8.DecodeRuneInString(tk.Value)

@@ -12,6 +12,9 @@ func TestATabIsKeptOrReported(t *testing.T) {
 	for doc, want := range map[string]string{
 		"a: b\tc":                dropped,
 		"a: b\n  c \t d":         dropped,
+		"a: 1\t2":                dropped,
+		"a: 1.5\t2":              dropped,
+		"[\"b\"\t\"c\"":          "correct the YAML",
 		"a: [b\tc]":              dropped,
 		"{a: \"b\tc\"}":          refused,
 		"a: \"b\tc\"\nd: e":      refused,
