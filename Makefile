@@ -114,14 +114,16 @@ test: ## every package, with long tests in their short forms; in CI, NO_CONFINE=
 	@echo 'test: compiling and testing; with a cold cache the first result takes minutes'
 	@CGO_ENABLED=0 go test -toolexec=nice -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
-# CI runs the other tests only in their short forms. These have none, or one that leaves out their point.
-SLOW_TESTS := TestDocsAreTrue TestTutorial TestCase7ShortOfProcessors TestContract TestMailboxContract
+# Tests whose short form is skipped or misses their point, and their packages. CI runs them without -short.
+SLOW_TESTS    := TestDocsAreTrue TestTutorial TestCase7ShortOfProcessors TestBackupOntoOneServerAndThree TestContract \
+	TestMailboxContract TestAMessagePastALimitIsRefusedAndBlocksNothing TestFiles
+SLOW_PACKAGES := ./internal/cli ./broker ./turn ./internal/channel/email ./internal/agent/acp
 
 # One package at a time, since a test in internal/cli takes the processors from all others.
 .PHONY: test-slow
-test-slow: ## what `make test` skips: the commands in the manual, the contracts on three servers, a node short of processors
-	@CGO_ENABLED=0 go test -count=1 -v -p 1 -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) -run "^($$(tr ' ' '|' <<<'$(SLOW_TESTS)'))$$" \
-		./internal/cli ./broker ./turn | $(QUIET) | tools/expect $(foreach test,$(SLOW_TESTS),'^--- PASS: $(test) ')
+test-slow: ## slow tests without -short: the commands in the manual, contracts and restores on three servers, very large mail
+	@CGO_ENABLED=0 go test -count=1 -v -p 1 -parallel $(PARALLEL) -timeout 8m -run "^($$(tr ' ' '|' <<<'$(SLOW_TESTS)'))$$" \
+		$(SLOW_PACKAGES) | $(QUIET) | tools/expect $(foreach test,$(SLOW_TESTS),'^--- PASS: $(test) ')
 
 # By default, each program would sleep for a second before it ends.
 RACE := -shuffle=on -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)
@@ -129,7 +131,7 @@ test-race sim-race: export GORACE := atexit_sleep_ms=50
 test-race sim-race race-cache: export GOGC := 200
 
 # What `make ci` leaves out of test-race, to stay within its time on a slow machine; `make interop` leaves out nothing.
-# With the detector, sim and cli need ten minutes each. CI runs sim-race for the one, and process tests whole nodes for the other.
+# With the detector, sim and cli need ten minutes each. CI runs sim-race in place of sim, and ./process still runs whole nodes.
 # The remaining packages are slow with the detector too, and their tests share nothing between goroutines.
 CI_RACE_EXCEPT := sim|cli|documents|archtest|companyschema|proof|recall
 
@@ -430,7 +432,7 @@ ci: ## all that must pass before a change lands, in less than 70 minutes
 	@$(STAGE) sim $(CI_SIM) $(MAKE) --no-print-directory sim-budget
 	@$(STAGE) programs $(CI_PROGRAMS) $(MAKE) --no-print-directory -j2 ci-programs ci-builds
 	@$(STAGE) compat $(CI_COMPAT) $(MAKE) --no-print-directory compat
-	@$(STAGE) race $(CI_RACE) $(MAKE) --no-print-directory -j1 test-race sim-race SHORT=1 RACE_EXCEPT='$(CI_RACE_EXCEPT)'
+	@$(STAGE) race $(CI_RACE) $(MAKE) --no-print-directory -j1 test-race sim-race SHORT=1 RACE_TIMEOUT=$(TEST_TIMEOUT) RACE_EXCEPT='$(CI_RACE_EXCEPT)'
 
 # These mostly wait for real processes, so CI compiles for the later stages meanwhile, at the lowest priority.
 .PHONY: ci-programs ci-builds

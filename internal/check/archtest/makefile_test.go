@@ -25,13 +25,14 @@ func recipe(t *testing.T, target string) []string {
 // TestMakeSelectsEveryTest proves that the three depths run every package and choose no
 // tests by name, so that a new test cannot be forgotten, and that CI runs the first two.
 // The second leaves out packages without concurrency. In CI it also leaves out those of CI_RACE_EXCEPT,
-// and runs the short forms; `make interop` runs all of it.
+// and SHORT=1 adds -short, so CI must run test-slow too. `make interop` runs all of the second depth.
 func TestMakeSelectsEveryTest(t *testing.T) {
 	for target, c := range map[string]struct{ has, lacks []string }{
-		"test":      {[]string{"./...", "-short"}, []string{"-run", "-skip", "-race"}},
-		"test-race": {[]string{"./...", "-race"}, []string{"-run", "-skip", "-short"}},
-		"cases":     {[]string{"./...", "TENURE_CASES=full"}, []string{"-run", "-skip", "-short"}},
-		"ci":        {[]string{"test", "test-race"}, nil},
+		"test":        {[]string{"./...", "-short"}, []string{"-run", "-skip", "-race"}},
+		"test-race":   {[]string{"./...", "-race"}, []string{"-run", "-skip", "-short"}},
+		"cases":       {[]string{"./...", "TENURE_CASES=full"}, []string{"-run", "-skip", "-short"}},
+		"ci":          {[]string{"test", "test-race", "ci-programs"}, nil},
+		"ci-programs": {[]string{"test-slow"}, nil},
 	} {
 		words := recipe(t, target)
 		for _, word := range c.has {
