@@ -64,7 +64,7 @@ var needsQuotes = regexp.MustCompile(`^[ -]*[\w-]+: +([^"'{\[&|>#\s][^#]*:(\s|$)
 // The scanner drops a tab between two unquoted words. After a tab within double quotes, it skips what follows the closing quote.
 var (
 	innerTab  = regexp.MustCompile(`\S *\t[ \t]*\S`)
-	quotedTab = regexp.MustCompile(`^[^"]*("[^"]*"[^"]*)*"[^"]*\t[^"]*"`)
+	quotedTab = regexp.MustCompile(`^[^"]*("(\\.|[^"\\])*"[^"]*)*"(\\.|[^"\\])*\t.*"`)
 )
 
 const tabFix = `replace the tab with a space, or write \t for it within double quotes`
@@ -83,11 +83,15 @@ func withBetterFix(p Problem, doc string) Problem {
 	return p
 }
 
+// plainTypes has the numbers too, since 1, a tab and 2 are read as 12.
+var plainTypes = []token.Type{
+	token.StringType, token.IntegerType, token.FloatType, token.OctetIntegerType, token.HexIntegerType, token.BinaryIntegerType,
+}
+
 // warnOfPlainText warns of unquoted text that YAML reads otherwise than people do.
 func warnOfPlainText(report *ProblemReport, tokens token.Tokens) {
 	for _, tk := range tokens {
-		plain := tk.Type == token.StringType || tk.Type == token.IntegerType || tk.Type == token.FloatType // 1, a tab and 2 are read as 12
-		if !plain || tk.PreviousType() == token.LiteralType || tk.PreviousType() == token.FoldedType {
+		if !slices.Contains(plainTypes, tk.Type) || tk.PreviousType() == token.LiteralType || tk.PreviousType() == token.FoldedType {
 			continue
 		}
 		first, _ := utf8.DecodeRuneInString(tk.Value)
