@@ -25,7 +25,7 @@ const prompt = gql`query($handle: ID!) { seat(handle: $handle) { prompt } }`
 
 /** Chat has its mode in the address, so that a reload never turns a rehearsal into the live chat. The modes share no text field. */
 export function Chat({ handle }: { handle: string }): JSX.Element {
-  const rehearsing = param('mode') === 'rehearsal'
+  const rehearsing = param('mode') === 'rehearsal' && may('OPERATE') // the others cannot send here either
   // An admin may edit the prompts of all model seats. An operator sees only that a seat has a prompt, which agents have too.
   const prompted = !!useAnswer<{ seat: Pick<Seat, 'prompt'> | null }>(prompt, { handle }).got?.seat?.prompt
   const offered = editable.value.includes(handle) || (prompted && may('OPERATE') && !may('ADMIN'))

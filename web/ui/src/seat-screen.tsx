@@ -15,7 +15,7 @@ import { Parked } from './mail-screen'
 import { Memory } from './memory'
 import { link, place } from './place'
 import { PromptEditor } from './prompt-editor'
-import { editable, mayOpen, wholeCompany } from './rights'
+import { editable, may, mayOpen, wholeCompany } from './rights'
 import type { PlacementExplanation, Saga, Seat, WaitingMail } from './schema'
 import { Work } from './seat-work'
 import { clock, count, seconds, span, took } from './words'
@@ -48,7 +48,8 @@ export function SeatScreen({ now }: { now: number }) {
   const { seat } = got
   if (seat === undefined) return <Unseen why="the node does not know how the seat is" />
   if (!seat) return <p class="calm">The log has never named a seat “{handle}”.</p>
-  const chosen = (Object.keys(parts) as Part[]).find((id) => id === query.get('part')) ?? (query.has('conversation') ? 'chat' : 'work')
+  const allowed = (Object.keys(parts) as Part[]).filter((id) => id !== 'prompt' || may('OPERATE')) // Work shows the prompt to the others
+  const chosen = allowed.find((id) => id === query.get('part')) ?? (query.has('conversation') ? 'chat' : 'work')
   const offered = Object.entries(parts).filter(([id]) => id !== 'prompt' || editable.value.includes(handle))
   const on = { on: handle, args: { handle } }
   const pause: Act = seat.paused ? { ...on, name: 'Resume', mutation: 'resumeSeat' } : { ...on, name: 'Pause', mutation: 'pauseSeat', tick: { arg: 'stopTurn', label: 'End the turn that runs, too' } }
