@@ -149,6 +149,73 @@ const stopTimers = (page) => page.evaluate(() => {
   window.setTimeout = (f, ms) => (ms >= 1000 ? 0 : set(f, ms))
 })
 
+/** later moves the page's date on, and leaves its timers alone. */
+const later = (page, ms) => page.evaluate((by) => {
+  const { now } = Date
+  Date.now = () => now() + by
+}, ms)
+
+/** withClock is signedIn for a page whose clock the test can stop. */
+async function withClock(t, name, hash) {
+  const page = await open(t, 'about:blank')
+  await page.clock.install()
+  await page.goto(await as(name, 'open'))
+  await see(page, 'Live from')
+  await go(page, hash)
+  return page
+}
+
+const stopClock = (page) => page.clock.pauseAt(Date.now() + 3_600_000)
+
+/**
+ * spy takes the requests that have those words inside the page, so that no real time counts. It answers with data at once, and without
+ * data never. It returns a function that gives the times at which such a request began or, unanswered, was given up.
+ */
+async function spy(page, words, data) {
+  const times = await page.evaluateHandle(([words, data]) => {
+    const [{ fetch }, times] = [window, []]
+    const note = () => times.push(Date.now())
+    window.fetch = async (url, init) => {
+      if (!init?.body?.includes(words)) return fetch(url, init)
+      note()
+      if (data) return { text: async () => JSON.stringify({ data }) }
+      await new Promise((resolve) => init.signal.addEventListener('abort', resolve))
+      note()
+      throw init.signal.reason
+    }
+    return times
+  }, [words, data])
+  return () => times.jsonValue()
+}
+
+const gaps = (times) => times.slice(1).map((at, i) => Math.round(at - times[i]))
+
+/** interval runs the stopped clock until a spy has seen two requests, and returns the time between them. */
+async function interval(page, times) {
+  await until(async () => {
+    await page.clock.runFor(5000)
+    return (await times()).length >= 2
+  })
+  return gaps(await times()).at(-1)
+}
+
+/** alter shows the page a conversation as an admin gets it, after change has had it. */
+const alter = (page, change) => stub(page, 'conversation', async (route, variables) => {
+  const data = await query(route.request().postDataJSON().query, variables)
+  change(data.conversation)
+  await route.fulfill({ json: { data } })
+})
+
+const flagOf = (eventId, kind, note = null) => ({ eventId, kind, note, by: 'olga', at: new Date().toISOString() })
+const planIs = (page, plan) => stub(page, 'rehearsalPlan', (route) => route.fulfill({ json: { data: { rehearsalPlan: { problems: [], estimate, ...plan } } } }))
+
+/** typedInto returns how much of a long text a field takes. */
+async function typedInto(field) {
+  await field.clear()
+  await field.page().keyboard.insertText('x'.repeat(3000))
+  return (await field.inputValue()).length
+}
+
 /** settled waits for a request of its own, so that those which the page has sent before have arrived. */
 const settled = (page) => page.evaluate(async () => void await fetch('.'))
 
@@ -185,18 +252,21 @@ test('an operator flags a reply, finds it by the filter, changes the note and re
   await see(page, 'No conversation matches')
 })
 
-test('a note is not blank, and stays as it is until it is saved', async (t) => {
+test('a note is neither blank nor too long, and stays as it is until it is saved', async (t) => {
   const page = await signedIn(t, 'olga', 'conversations?handle=support&conversation=lena')
   const [held, dialog] = [await hold(page, 'flagReply'), page.getByRole('dialog')]
   const note = dialog.getByRole('textbox')
   await button(page, 'Flag').click()
   await note.fill(' ')
   assert.ok(await button(dialog, 'Save').isDisabled())
+  assert.equal(await button(dialog, 'Remove the flag').count(), 0)
+  assert.equal(await typedInto(note), 2000)
   await note.fill('Too short')
   await button(dialog, 'Save').click()
   const request = await nth(held, 0)
   assert.ok(!await note.isEditable())
-  assert.ok(await button(dialog, 'Cancel').isDisabled())
+  for (const name of ['Cancel', 'Save']) assert.ok(await button(dialog, name).isDisabled(), name)
+  await go(page, 'conversations?conversation=lena&handle=support')
   await dialog.evaluate((box) => new Promise((closed) => { // as Escape does
     box.addEventListener('close', () => closed())
     box.close()
@@ -204,6 +274,66 @@ test('a note is not blank, and stays as it is until it is saved', async (t) => {
   await refuse(request, 'FORBIDDEN')
   await see(dialog, 'Not saved')
   assert.equal(await note.inputValue(), 'Too short')
+  await go(page, 'conversations?handle=support&conversation=lena')
+  await dialog.waitFor({ state: 'detached' })
+})
+
+test('only a reply can be flagged, and every flag is shown once', async (t) => {
+  const page = await signedIn(t, 'olga')
+  const turns = { // by their mail
+    silent: { reply: null, replyBytes: 'null'.length },
+    long: { reply: null, replyBytes: 1 << 20 },
+    job: { next: 'job-1.finished' },
+    question: { next: 'question-1' },
+    noted: { reply: null, replyBytes: 0, eventIds: ['first', 'noted'] },
+  }
+  await alter(page, (c) => {
+    if (c.flags) c.flags = [flagOf('noted', 'NOTED', 'Too curt'), flagOf('old', 'NEW_KIND')]
+    if (!c.turns) return
+    const [{ node: turn }] = c.turns.edges
+    c.turns.edges = Object.entries(turns).map(([id, { next = null, ...completion }]) => (
+      { node: { ...turn, next, messages: [{ ...turn.messages[0], id, data: { text: `mail ${id}` } }], completion: { ...turn.completion, eventIds: [id], ...completion } } }))
+  })
+  const held = await hold(page, 'unflagReply')
+  await go(page, 'conversations?handle=support&conversation=lena')
+  const buttons = (id) => page.locator('.turn', { hasText: `mail ${id}` }).locator('.flag-it').allTextContents()
+  await reads(() => Promise.all(Object.keys(turns).map(buttons)), [[], ['Flag'], [], [], ['Change the flag']])
+  await page.getByText('1 flag on replies that are not on this page').click()
+  await see(page.locator('.flag'), 'new_kind')
+
+  await button(page, 'Change the flag').click()
+  await button(page, 'Remove the flag').click()
+  assert.equal((await nth(held, 0)).eventId, 'noted')
+  assert.ok(await button(page, 'Remove the flag').isDisabled())
+  await page.unrouteAll({ behavior: 'ignoreErrors' })
+})
+
+test('a person who may only decide sees a flag under its reply, and neither sets flags nor filters by them', async (t) => {
+  const page = await signedIn(t, 'bob')
+  const { eventId } = (await query('{ conversation(handle: "support", conversation: "lena") { messages(last: 1) { eventId } } }')).conversation.messages[0]
+  await alter(page, (c) => { if (c.flags) c.flags = [flagOf(eventId, 'NOTED', 'Too curt'), flagOf('old', 'BAD')] })
+  const listed = page.waitForRequest((r) => r.postData()?.includes('search: $search'))
+  await go(page, 'conversations?handle=support&conversation=lena&flags=flagged')
+  assert.doesNotMatch((await listed).postData(), /flag/)
+  await see(page.locator('.message', { hasText: 'We ship' }), 'Too curt')
+  assert.equal(await page.locator('.flag').count(), 1)
+  assert.equal(await page.getByRole('button', { name: /flag/i }).or(page.getByLabel('Flags')).count(), 0)
+  await page.unrouteAll({ behavior: 'ignoreErrors' })
+})
+
+test('only the filtered list has flags, and it is asked for less often', async (t) => {
+  const page = await withClock(t, 'olga', 'conversations')
+  await see(page, 'chat:lena')
+  await stopClock(page)
+  const node = { handle: 'support', conversation: 'lena', channel: 'api', state: 'DONE', at: new Date().toISOString(), summary: '', flags: [{ kind: 'GOOD' }, { kind: 'BAD' }] }
+  const list = (edges) => ({ findConversations: { edges, pageInfo: { hasNextPage: false } } })
+  assert.equal(await interval(page, await spy(page, 'search: $search', list([]))), 1500)
+  const flagged = await spy(page, 'flags { kind }', list([{ node }]))
+  await page.clock.runFor(5000)
+  assert.deepEqual(await flagged(), [])
+  await page.getByLabel('Flags').selectOption('flagged')
+  assert.equal(await interval(page, flagged), 5000)
+  await see(page.locator('.rows li'), 'Marked bad')
 })
 
 test('flags that are not known are not shown as none', async (t) => {
@@ -254,7 +384,7 @@ test('a trial has four requests in flight, repeats each under its id, and starts
   const page = await signedIn(t, 'root', 'seat?handle=support&part=prompt')
   const turns = plannedTurns(10)
   turns[0].skipped = 'its record was erased'
-  await stub(page, 'rehearsalPlan', (route) => route.fulfill({ json: { data: { rehearsalPlan: { problems: [], turns, estimate, parallel: 16 } } } }))
+  await planIs(page, { turns, parallel: 16 })
   const held = await hold(page, 'rehearseTurn')
   const run = { reply: 'Yes.', calls: [], usage: null }
   const results = region(page, 'Results')
@@ -265,7 +395,7 @@ test('a trial has four requests in flight, repeats each under its id, and starts
   await reads(() => held[4]?.eventId, 'm5')
   await held[4].route.abort()
   await reads(() => held[5]?.id, held[4].id)
-  await answer(held[5], 'STOPPED', { why: 'the seat has used 80 % of its dollars' })
+  await answer(held[5], 'STOPPED', { why: 'the seat has used 80 % of its dollars', after: run })
   await see(results, '80 % of its dollars')
   await reads(() => held[6]?.id, held[0].id) // it has begun, so it is waited for
   await looksRight(page, 'trial-running')
@@ -285,8 +415,7 @@ test('a trial has four requests in flight, repeats each under its id, and starts
 test('a trial needs a prompt and turns, runs alone, and begins as many turns as the node allows, from one to twenty', async (t) => {
   const page = await signedIn(t, 'root', 'seat?handle=support&part=prompt')
   const [field, tryButton, results] = [page.getByLabel('Prompt of support'), button(page, 'Try on past conversations'), region(page, 'Results')]
-  let plan = { turns: [], parallel: 1 }
-  await stub(page, 'rehearsalPlan', (route) => route.fulfill({ json: { data: { rehearsalPlan: { problems: [], estimate, ...plan } } } }))
+  await planIs(page, { turns: [], parallel: 1 })
   await field.fill(' ')
   assert.ok(await tryButton.isDisabled())
   await field.fill(hasty)
@@ -296,7 +425,7 @@ test('a trial needs a prompt and turns, runs alone, and begins as many turns as 
   await page.getByRole('dialog').waitFor({ state: 'detached' })
 
   for (const [parallel, want] of [[0, 1], [2, 2], [64, 20]]) {
-    plan = { turns: plannedTurns(22), parallel }
+    await planIs(page, { turns: plannedTurns(22), parallel })
     const asked = []
     let waiting = 0
     await stub(page, 'rehearseTurn', (route, { eventId }) => { // each turn runs for two answers, and the third request waits
@@ -312,7 +441,7 @@ test('a trial needs a prompt and turns, runs alone, and begins as many turns as 
     await see(results, 'you cancelled it')
   }
 
-  plan = { turns: plannedTurns(2), parallel: 1 }
+  await planIs(page, { turns: plannedTurns(2), parallel: 1 })
   const held = await hold(page, 'rehearseTurn')
   await tryIt(page)
   const calls = [{ tool: 'shop__get_order', argumentsText: JSON.stringify({ order: markup }), fate: 'DENIED', rule: null }]
@@ -324,6 +453,58 @@ test('a trial needs a prompt and turns, runs alone, and begins as many turns as 
   await go(page, 'seat?handle=trade&part=prompt')
   assert.equal(await page.getByLabel('Prompt of trade').inputValue(), prompt)
   assert.equal(await results.count(), 0)
+})
+
+test('a trial takes 1 to 1,000 turns, and asks for one plan at a time', async (t) => {
+  const page = await signedIn(t, 'root', 'seat?handle=support&part=prompt')
+  const [held, last, tryButton] = [await hold(page, 'rehearsalPlan'), page.getByLabel('Newest turns'), button(page, 'Try on past conversations')]
+  for (const [value, valid] of [['', false], ['0', false], ['1.5', false], ['1001', false], ['1', true], ['1000', true]]) {
+    await last.fill(value)
+    assert.equal(await last.evaluate((e) => e.validity.valid), valid, `“${value}” turns`)
+    if (!valid) await tryButton.click()
+  }
+  await tryButton.click()
+  const request = await nth(held, 0)
+  assert.equal(request.last, 1000)
+  assert.ok(await tryButton.isDisabled())
+  await request.route.fulfill({ json: { data: { rehearsalPlan: { problems: [{ message: 'it is too long', fix: null }], turns: [], estimate, parallel: 1 } } } })
+  await see(page.getByRole('dialog'), 'it is too long')
+  assert.equal(await page.getByText('No past turn matches').count(), 0)
+})
+
+test('a trial waits for a seat from each turn’s last answer, ends at a refusal, and says what it does not know', async (t) => {
+  const page = await signedIn(t, 'root', 'seat?handle=support&part=prompt')
+  const [held, results] = [await hold(page, 'rehearseTurn'), region(page, 'Results')]
+  await planIs(page, { turns: plannedTurns(3), parallel: 1 })
+  await button(page, 'Try on past conversations').click()
+  await see(page.getByRole('dialog'), 'for about 1,000 tokens. Their price is not known.')
+  await button(page, 'Start').click()
+  const first = await nth(held, 0)
+  await later(page, 120_000)
+  await answer(first, 'RUNNING')
+  await refuse(await nth(held, 1), 'NO_HOLDER')
+  await answer(await nth(held, 2), 'NEW_STATE', { after: { reply: null, calls: [{ tool: 'shop__get_order', argumentsText: '{}', fate: 'NEW_FATE' }], usage: null } })
+  await refuse(await nth(held, 3), 'NO_HOLDER')
+  await refuse(await nth(held, 4), 'FORBIDDEN')
+  for (const text of ['It ended early: it says FORBIDDEN', 'new_state', 'new_fate', 'calls not compared', 'cost not known', 'Nothing is known of this run']) await see(results, text)
+  assert.deepEqual(held.map((r) => r.eventId), ['m0', 'm0', 'm0', 'm1', 'm1'])
+  await link(results, 'c0').waitFor()
+})
+
+test('a plan and a rehearsal wait 20 seconds for an answer, and a rehearsal asks again after ever longer pauses', async (t) => {
+  for (const [part, field, name, want] of [
+    ['prompt', 'rehearsalPlan', 'Try on past conversations', [20_000]],
+    ['chat&mode=rehearsal', 'rehearseMessage', 'Rehearse', [20_000, 1000, 20_000, 2000, 20_000, 3000, 20_000]],
+  ]) {
+    const page = await withClock(t, 'root', `seat?handle=support&part=${part}`)
+    await page.locator('textarea').fill('Hello')
+    await stopClock(page)
+    const times = await spy(page, field)
+    await button(page, name).click()
+    await page.clock.runFor(want.reduce((sum, ms) => sum + ms, 5000))
+    assert.deepEqual(gaps(await times()), want)
+    await see(page, /It (cannot be tried|was not rehearsed): the node has not answered within 20 seconds/)
+  }
 })
 
 test('a rehearsal does not repeat a refused request, and waits for a seat with pauses and for two minutes', async (t) => {
@@ -338,10 +519,7 @@ test('a rehearsal does not repeat a refused request, and waits for a seat with p
   await see(page, 'It was not rehearsed: it says BAD_REQUEST')
 
   const request = await ask(1)
-  await page.evaluate(() => {
-    const { now } = Date
-    Date.now = () => now() + 120_000
-  })
+  await later(page, 120_000)
   await refuse(request, 'NO_HOLDER')
   await see(page, 'It was not rehearsed: it says NO_HOLDER')
 
@@ -362,13 +540,18 @@ test('the chat’s rehearsal runs one message at a time, ends when it is left, a
     return nth(held, i)
   }
   await field.press('Enter')
+  assert.ok(await button(page, 'Rehearse').isDisabled())
+  await field.fill('Not yet')
+  await field.press('Shift+Enter')
+  await field.evaluate((e) => e.dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter', isComposing: true })))
+  assert.ok(await field.isEditable())
   await answer(await say(markup), 'FAILED')
   await see(page.locator('.message.in'), markup)
 
   assert.deepEqual((await say('Hello')).earlier, [])
   await field.press('Enter')
   assert.ok(!await field.isEditable())
-  assert.ok(await page.getByLabel('Really call tools that only read').isDisabled())
+  for (const control of [button(page, 'Rehearse'), page.getByLabel('Really call tools that only read')]) assert.ok(await control.isDisabled())
   assert.equal(await button(page, 'Start over').count(), 0)
   await button(page, 'Cancel').click()
   await button(page, 'Start over').waitFor()
@@ -447,11 +630,13 @@ test('the chat’s rehearsal keeps its conversation on the page, and calls tools
 
 test('an editor who may only decide tries and applies her prompt, and keeps her text when another change came first', async (t) => {
   const page = await signedIn(t, 'ada')
-  await link(page, 'Prompts').click()
+  await link(page, 'Prompts').waitFor()
+  await go(page, 'prompts?handle=support') // which is not hers
   const field = page.getByLabel('Prompt of trade')
   await field.fill(hasty)
   await tryIt(page)
   await see(page, '2 of 2 turns tried')
+  assert.equal(await page.locator('.trial .card > .meta a').count(), 0, 'it links to conversations that she may not read')
   for (const place of ['.quoted', '.sides .message']) await see(page.locator(place), '-- hidden --')
   assert.equal(await page.locator('main :is(script, img, iframe, style, [onload])').count(), 0)
   assert.equal(await page.evaluate(() => window.ran), undefined)
@@ -496,6 +681,7 @@ test('an editor keeps what she types, and is told the prompt in force while the 
   await button(page, 'Discard').click() // the driver declines the question
   assert.equal(await field.inputValue(), 'Two')
   assert.ok(await reason.evaluate((e) => e.validity.valueMissing))
+  assert.equal(await typedInto(reason), 500)
   await reason.fill('shorter')
   await apply.click()
   await applied(await nth(held, 0), [{ message: 'it is too long', fix: null }])
@@ -503,6 +689,7 @@ test('an editor keeps what she types, and is told the prompt in force while the 
 
   await apply.click()
   const request = await nth(held, 1)
+  for (const name of ['Apply', 'Discard']) assert.ok(await button(page, name).isDisabled(), name)
   await field.fill('Three')
   await applied(request, [])
   await reads(() => reason.inputValue(), '')
@@ -530,6 +717,66 @@ test('those who are not editors only read a prompt', async (t) => {
     await see(page, shows)
     assert.equal(await page.getByRole('link', { name: /^(Prompts?|Change it)$/ }).count(), 0)
   }
+})
+
+test('an editor asks for its prompt every 5 seconds while it is open, and the page for the editable seats every 10', async (t) => {
+  const page = await withClock(t, 'root', 'seat?handle=support&part=prompt')
+  await page.getByLabel('Prompt of support').waitFor()
+  await stopClock(page)
+  const prompts = await spy(page, 'editablePrompts { handle prompt }', { editablePrompts: [] })
+  assert.equal(await interval(page, prompts), 5000)
+  await see(page, 'You may not change this prompt')
+
+  await link(page, 'Inbox').click()
+  await page.getByText('You may not change this prompt').waitFor({ state: 'detached' })
+  await page.clock.runFor(1000) // in which the editor's effects end
+  const asked = await prompts()
+  assert.equal(await interval(page, await spy(page, 'editablePrompts { handle }', { editablePrompts: [] })), 10_000)
+  assert.deepEqual(await prompts(), asked)
+  await link(page, 'Prompt').waitFor({ state: 'detached' })
+})
+
+test('the chat offers a rehearsal only to those who may run one for that seat', async (t) => {
+  for (const [name, handle, address] of [['rita', 'support', 'part=chat&mode=rehearsal'], ['root', 'books', 'part=chat']]) {
+    const page = await signedIn(t, name)
+    const prompted = await spy(page, 'seat(handle: $handle) { prompt }', { seat: { prompt } }) // as an agent that is not a model may have
+    await go(page, `seat?handle=${handle}&${address}`)
+    await until(async () => (await prompted()).length > 0)
+    assert.equal(await link(page, 'Rehearsal').or(button(page, 'Rehearse')).count(), 0, name)
+  }
+  const page = await signedIn(t, 'root', 'seat?handle=support&part=chat')
+  await link(page, 'Rehearsal').waitFor()
+  assert.equal(await link(page, 'Prompts').count(), 0)
+})
+
+test('a replay has no flags, no editor and no rehearsal, even at their addresses', async (t) => {
+  const replay = spawn(tenure, ['replay', new URL('../../../testdata/histories/shop.jsonl', import.meta.url).pathname], { stdio: ['ignore', 'pipe', 'ignore'] })
+  t.after(() => terminate(replay))
+  const [page, asked] = [await open(t, 'about:blank'), []]
+  page.on('request', (r) => asked.push(r.postData() ?? ''))
+  await page.clock.install()
+  await page.goto(await firstMatch(replay.stdout, /(http\S+)\n/))
+  await see(page, 'A replay of the history until')
+  await go(page, 'conversations?flags=flagged')
+  await page.locator('.rows li', { hasText: 'Order F-66 arrived broken.' }).click()
+  await region(page, 'Conversation').locator('.turn').first().waitFor()
+  assert.equal(await page.getByLabel('Flags').or(page.getByText(/flag/i)).count(), 0)
+
+  const handle = new URLSearchParams(page.url().split('?').at(-1)).get('handle')
+  const prompted = await spy(page, 'seat(handle: $handle) { prompt }', { seat: { prompt } })
+  await go(page, `seat?handle=${handle}&part=chat&mode=rehearsal`)
+  await until(async () => (await prompted()).length > 0)
+  assert.equal(await page.getByRole('link', { name: /^(Rehearsal|Prompts?)$/ }).or(page.locator('textarea')).count(), 0)
+  await go(page, `seat?handle=${handle}&part=prompt`)
+  await reads(page.locator('.parts [aria-current]'), ['Work'])
+  assert.deepEqual(asked.filter((body) => /editablePrompts|flaggedConversations/.test(body)), [])
+
+  await stopClock(page)
+  const lists = await spy(page, 'search: $search', { findConversations: { edges: [], pageInfo: { hasNextPage: false } } })
+  await link(page, 'Conversations').click()
+  await page.getByLabel('Search conversations').waitFor()
+  await page.clock.runFor(10_000)
+  assert.equal((await lists()).length, 1)
 })
 
 test('a visitor marks a reply and takes that back, and the console shows it', async (t) => {
@@ -569,9 +816,9 @@ test('a reply has one mark under way, the last choice wins, and a new connection
   await page.route('**/messages?*', (route) => route.fulfill({ status: 202 }))
   await page.route('**/feedback?*', (route) => void held.push(route))
   await page.evaluate(() => { AbortSignal.timeout = () => new AbortController().signal })
-  const connect = async (i, mark) => {
+  const connect = async (i, mark, markable = true) => {
     const at = new Date().toISOString()
-    const entries = [{ id: 'a', from: 'agent', by: 'Ada', text: 'Hello.', at }, { id: 'b', from: 'agent', text: 'Yes.', at, markable: true, mark }]
+    const entries = [{ id: 'a', from: 'agent', by: 'Ada', text: 'Hello.', at }, { id: 'b', from: 'agent', text: 'Yes.', at, markable, mark }]
     const body = entries.map((e) => `event: message\ndata: ${JSON.stringify(e)}\n\n`).join('') + 'event: ready\ndata: {}\n\n'
     await (await nth(streams, i)).fulfill({ contentType: 'text/event-stream', body })
   }
@@ -587,4 +834,6 @@ test('a reply has one mark under way, the last choice wins, and a new connection
   await (await nth(held, 0)).fulfill({ status: 204 })
   await nth(held, 1)
   assert.deepEqual(held.map((route) => route.request().postDataJSON().mark), ['bad', 'good'])
+  await connect(2, undefined, false)
+  await button(page, 'Good reply').waitFor({ state: 'detached' })
 })
