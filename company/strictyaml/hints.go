@@ -83,9 +83,10 @@ func withBetterFix(p Problem, doc string) Problem {
 	return p
 }
 
-// plainTypes has the numbers too, since 1, a tab and 2 are read as 12.
+// plainTypes are the types of unquoted scalars. Not only strings lose a tab: "1<TAB>2" is read as 12.
 var plainTypes = []token.Type{
 	token.StringType, token.IntegerType, token.FloatType, token.OctetIntegerType, token.HexIntegerType, token.BinaryIntegerType,
+	token.BoolType, token.NullType, token.InfinityType, token.NanType,
 }
 
 // warnOfPlainText warns of unquoted text that YAML reads otherwise than people do.
