@@ -1,6 +1,10 @@
-package promptpatch
+package promptpatch_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/seat-tenure/tenure/internal/model/promptpatch"
+)
 
 // Patch parses what it has written, which hides most wrong guesses from its own tests. The tests here see each guess.
 
@@ -14,8 +18,8 @@ func TestAPlaceIsNotGuessed(t *testing.T) {
 		"another text":       {model("prompt: a b"), "a c"},
 		"another block":      {model("prompt: |\n        a b"), "a c"},
 	} {
-		if at, found := findPrompt(tt.doc, 0, tt.old); found {
-			t.Errorf("%s: found %+v", name, at)
+		if got, found := promptpatch.Spellings(tt.doc, tt.old, "new"); found {
+			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }
@@ -27,8 +31,7 @@ func TestNoBlockIsTriedWhereNoneFits(t *testing.T) {
 		"a blank in front":   {inBlocks, " a\nb"},
 		"empty lines behind": {inBlocks, "a\n\n"},
 	} {
-		at, found := findPrompt(tt.doc, 0, "old")
-		if got := at.spellings(tt.prompt); !found || len(got) != 1 {
+		if got, found := promptpatch.Spellings(tt.doc, "old", tt.prompt); !found || len(got) != 1 {
 			t.Errorf("%s: got %q, want only the one in quotes", name, got)
 		}
 	}

@@ -48,7 +48,9 @@ func Patch(document []byte, handle, prompt string) ([]byte, error) {
 		if reflect.DeepEqual(got, want) {
 			return []byte(patched), nil
 		}
-		if seat, _ := got.Role(handle); seat.Runner.Model.Prompt == prompt {
+		seat, _ := got.Role(handle)
+		written := seat.Runner.Model.Prompt
+		if written == prompt {
 			refused = problem("is shared with another part of the company file, through a YAML anchor",
 				"ask an admin to give this seat a prompt that nothing else refers to")
 		}
