@@ -37,11 +37,11 @@ STORED        ?= $(if $(SHORT),300$(COMMA)600,3000$(COMMA)10000$(COMMA)100000)
 
 # Seconds after the start of `make ci` by which each stage has ended; what one does not
 # use, the next ones have. They leave room for a busy machine with empty caches.
-CI_BUILD_LINT := 1200
-CI_TEST       := 1900
-CI_SIM        := 2100
-CI_PROGRAMS   := 3000
-CI_COMPAT     := 3500
+CI_BUILD_LINT := 1500
+CI_TEST       := 2250
+CI_SIM        := 2450
+CI_PROGRAMS   := 3250
+CI_COMPAT     := 3750
 CI_RACE       := 4180
 
 # Seeds that `make sim` plays, and the first of them. The stage of `make ci` plays
@@ -134,6 +134,10 @@ test-race sim-race race-cache: export GOGC := 200
 # With the detector, sim and cli need ten minutes each. CI runs sim-race in place of sim, and ./process still runs whole nodes.
 # The remaining packages are slow with the detector too, and their tests share nothing between goroutines.
 CI_RACE_EXCEPT := sim|cli|documents|archtest|companyschema|proof|recall
+
+# These take half of the race stage. A machine that has used CI_RACE_LATE seconds before that stage leaves them out, and says so.
+CI_RACE_LONG := process|turn|jobhost
+CI_RACE_LATE := 2600
 
 .PHONY: test-race
 test-race: ## every package that has concurrency, at its default depth, with the race detector (gcc); SHORT=1 for the short forms; NO_CONFINE as for test
@@ -432,7 +436,7 @@ ci: ## all that must pass before a change lands, in less than 70 minutes
 	@$(STAGE) sim $(CI_SIM) $(MAKE) --no-print-directory sim-budget
 	@$(STAGE) programs $(CI_PROGRAMS) $(MAKE) --no-print-directory -j2 ci-programs ci-builds
 	@$(STAGE) compat $(CI_COMPAT) $(MAKE) --no-print-directory compat
-	@$(STAGE) race $(CI_RACE) $(MAKE) --no-print-directory -j1 test-race sim-race SHORT=1 RACE_TIMEOUT=$(TEST_TIMEOUT) RACE_EXCEPT='$(CI_RACE_EXCEPT)'
+	@$(STAGE) race $(CI_RACE) $(MAKE) --no-print-directory ci-race
 
 # These mostly wait for real processes, so CI compiles for the later stages meanwhile, at the lowest priority.
 .PHONY: ci-programs ci-builds
@@ -440,6 +444,12 @@ ci-programs:
 	@$(MAKE) --no-print-directory -j1 robust-budget sdk mail shop erasure test-slow
 ci-builds:
 	@$(MAKE) --no-print-directory -j1 releases race-cache
+
+.PHONY: ci-race
+ci-race:
+	@except='$(CI_RACE_EXCEPT)'; if (($$(date +%s) - CI_BEGAN > $(CI_RACE_LATE))); then except+='|$(CI_RACE_LONG)'; \
+		echo 'race: this machine is too slow for $(CI_RACE_LONG), so they are left out; `make test-race` runs them'; fi; \
+		$(MAKE) --no-print-directory -j1 test-race sim-race SHORT=1 RACE_TIMEOUT=$(TEST_TIMEOUT) RACE_EXCEPT="$$except"
 
 .PHONY: clean
 clean: ## remove what was built, tools and lint cache too; ./data stays

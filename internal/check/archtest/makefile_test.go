@@ -31,7 +31,8 @@ func TestMakeSelectsEveryTest(t *testing.T) {
 		"test":        {[]string{"./...", "-short"}, []string{"-run", "-skip", "-race"}},
 		"test-race":   {[]string{"./...", "-race"}, []string{"-run", "-skip", "-short"}},
 		"cases":       {[]string{"./...", "TENURE_CASES=full"}, []string{"-run", "-skip", "-short"}},
-		"ci":          {[]string{"test", "test-race", "ci-programs"}, nil},
+		"ci":          {[]string{"test", "ci-programs", "ci-race"}, nil},
+		"ci-race":     {[]string{"test-race"}, nil},
 		"ci-programs": {[]string{"test-slow"}, nil},
 	} {
 		words := recipe(t, target)
