@@ -131,7 +131,8 @@ test-race sim-race: export GORACE := atexit_sleep_ms=50
 test-race sim-race race-cache: export GOGC := 200
 
 # What `make ci` leaves out of test-race, to stay within its time on a slow machine; `make interop` leaves out nothing.
-# With the detector, sim and cli need ten minutes each. CI runs sim-race in place of sim, and ./process still runs whole nodes.
+# With the detector, sim and cli need ten minutes each. CI runs sim-race in place of sim, and ./process runs whole nodes
+# unless the machine is slow (below).
 # The remaining packages are slow with the detector too, and their tests share nothing between goroutines.
 CI_RACE_EXCEPT := sim|cli|documents|archtest|companyschema|proof|recall
 

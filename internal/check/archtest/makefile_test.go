@@ -24,8 +24,9 @@ func recipe(t *testing.T, target string) []string {
 
 // TestMakeSelectsEveryTest proves that the three depths run every package and choose no
 // tests by name, so that a new test cannot be forgotten, and that CI runs the first two.
-// The second leaves out packages without concurrency. In CI it also leaves out those of CI_RACE_EXCEPT,
-// and SHORT=1 adds -short, so CI must run test-slow too. `make interop` runs all of the second depth.
+// The second leaves out packages without concurrency. In CI it also leaves out those of CI_RACE_EXCEPT
+// (on a slow machine, CI_RACE_LONG too), and SHORT=1 adds -short, so CI must run test-slow too.
+// `make interop` runs all of the second depth.
 func TestMakeSelectsEveryTest(t *testing.T) {
 	for target, c := range map[string]struct{ has, lacks []string }{
 		"test":        {[]string{"./...", "-short"}, []string{"-run", "-skip", "-race"}},
