@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
 func separableWrites(subject string, n int) []events.Write {
@@ -103,9 +104,11 @@ func TestSeparateWritesReportWhatFails(t *testing.T) {
 	if _, err := s.Last(t.Context(), ws[1].Subject); !errors.Is(err, events.ErrNotFound) {
 		t.Errorf("that member: %v", err)
 	}
-	if _, err := s.Last(t.Context(), ws[0].Subject); err != nil {
-		t.Errorf("the one before it: %v", err)
-	}
+	// The server can refuse a member before the stream has stored the one before it.
+	poll.UntilNil(t, enough, 20*time.Millisecond, "the first member is stored", func() error {
+		_, err := s.Last(t.Context(), ws[0].Subject)
+		return err
+	})
 	last, err := s.AppendBatch(t.Context(), ws)
 	if info, _ := s.Info(t.Context()); err != nil || last != info.Last {
 		t.Errorf("the repeat ends at %d, and the stream at %d: %v", last, info.Last, err)
