@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/process/statedir"
 	"github.com/seat-tenure/tenure/reload"
+	"github.com/seat-tenure/tenure/secret"
 )
 
 const (
@@ -81,12 +82,12 @@ func (m *machine) secure() error {
 	if err != nil {
 		return err
 	}
-	secret, err := clientSecret(api.OIDC, m.readAgain)
+	oidcSecret, err := clientSecret(api.OIDC, m.readAgain)
 	if err != nil {
 		return err
 	}
-	if secret != nil {
-		m.API.ClientSecret, m.renew = secret.Get, append(m.renew, secret.Again)
+	if oidcSecret != nil {
+		m.API.ClientSecret, m.renew = oidcSecret.Get, append(m.renew, oidcSecret.Again)
 	}
 	if tokens == nil {
 		if err := m.ownToken(); err != nil {
@@ -94,7 +95,7 @@ func (m *machine) secure() error {
 		}
 	} else {
 		m.API.Tokens, m.renew = tokens.Get, append(m.renew, tokens.Again)
-		if info, err := os.Stat(api.Tokens); err == nil && info.Mode().Perm()&othersRead != 0 {
+		if info, err := os.Stat(api.Tokens); err == nil && !secret.Private(info) {
 			m.Log.Warn("api_tokens_readable", "file", api.Tokens, "mode", info.Mode().Perm().String(), "do", "chmod 600 it: anyone who reads it can do all that its tokens allow")
 		}
 	}

@@ -30,7 +30,7 @@ const (
 
 // Vault has the secrets of a node: a file for each in Dir, or what Command prints. The zero value has none.
 type Vault struct {
-	Dir     string   // a secret's file has its name, and only the node's user may read it
+	Dir     string   // a secret's file has its name, and must be Private
 	Command []string // is run with the secret's name as its last argument
 }
 
@@ -84,7 +84,7 @@ func (s Vault) read(name string) ([]byte, error) {
 		return nil, err
 	case !info.Mode().IsRegular():
 		return nil, fmt.Errorf("%s is not a file; write the value into a file", path)
-	case info.Mode().Perm()&0o077 != 0:
+	case !Private(info):
 		return nil, fmt.Errorf("other users can read or change %s; run chmod 600 on it, and renew the secret if they may have seen it", path)
 	}
 	return io.ReadAll(io.LimitReader(f, maxRead+1))
