@@ -9,7 +9,7 @@ import (
 
 // helpGroups are the headings of the program's help. A command that is in none is listed last.
 var helpGroups = []struct{ title, commands string }{
-	{"Setup", "dev init run open company rehearse config provider slack integration"},
+	{"Setup", "dev init run ready open company rehearse config provider slack integration"},
 	{"Work", "send conversation inbox job turn call schedule usage memory sender erase erasure"},
 	{"Shared Record", "task page file search estate retention"},
 	{"Fleet", "fleet node seat saga mailbox duty server"},

@@ -119,7 +119,7 @@ func (c *cli) rootCommand() *cobra.Command {
 		c.taskCommand(), c.pageCommand(), c.fileCommand(), c.searchCommand(), c.estateCommand(), c.retentionCommand(),
 		c.eventCommand(), c.auditCommand(), c.backupCommand(), c.replayCommand(), group(configCommand()), c.mcpCommand(), c.versionCommand(),
 	)
-	root.AddCommand(c.initCommand(), c.serverCommand(), c.providerCommand(), c.eraseCommand(), c.erasureCommand(), c.senderCommand(), c.conversationCommand(), c.rehearseCommand())
+	root.AddCommand(c.initCommand(), c.serverCommand(), c.providerCommand(), c.eraseCommand(), c.erasureCommand(), c.senderCommand(), c.conversationCommand(), c.rehearseCommand(), c.readyCommand())
 	root.AddCommand(demo.Commands()...)
 	arrangeHelp(root)
 	c.watch(root)
