@@ -29,7 +29,7 @@ type act struct {
 
 func (a *act) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&a.reason, "reason", "", "the reason; the log keeps it, and who asked")
+	flags.StringVar(&a.reason, "reason", "", "why you do this; the event log records it with your name")
 	flags.BoolVar(&a.dryRun, "dry-run", false, "say what would be done, and change nothing")
 	flags.BoolVar(&a.yes, "yes", false, "do not ask for confirmation; without a terminal on stdin the command never asks")
 }

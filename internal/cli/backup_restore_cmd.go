@@ -38,8 +38,9 @@ of a cluster. All exit when the restore has finished; then start the nodes as us
 command reads the node's configuration as "tenure run" does. It overwrites nothing but an
 unfinished restore, which no node serves.
 
-Mail accepted after the backup is lost, and work done after it may repeat. All new epochs
-are at or above the printed floor. Nothing stops a fleet that still runs elsewhere.
+Mail accepted after the backup is lost, and work done after it may repeat. The command
+prints a floor, and all new epochs are at or above it. A restore does not stop the old
+fleet, so make sure that it no longer runs anywhere.
 
 E-mail that arrived between the backup and the restore is parked, because the old fleet may
 have answered it. With --stopped-at, what arrived after that time is answered as usual.`,

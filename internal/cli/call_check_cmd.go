@@ -27,12 +27,12 @@ func (c *cli) callCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check HANDLE TOOL",
 		Short: "what a seat's rules would do with a call",
-		Long: `Says what the seat's rules, bind and approve would do now if its agent made this call: ALLOW,
-REQUIRE_APPROVAL, DENY or NOT_OFFERED. It makes no call, and counts for no total. The exit code
-is 0 whatever the verdict.
+		Long: `Says what the seat's rules, bind and approve would do now if its agent made this call:
+ALLOW, REQUIRE_APPROVAL, DENY or NOT_OFFERED. It makes no call, and adds nothing to the
+rules' totals. The exit code is 0 whatever the verdict.
 
-Only the seat's holder knows its totals and tools. If none answers, a verdict that depends on a
-total is UNKNOWN. Without --user, the requester is not verified.`,
+Only the seat's holder knows its totals and tools. If no holder answers, a verdict that
+depends on a total is UNKNOWN. Without --user, the requester is not verified.`,
 		Example: `  tenure call check support shop__refund --user 42
   tenure call check support shop__refund --args '{"amount":120}' --user 42
   tenure call check support shop__order --user 42 --issuer token:shop -o json | jq -r .verdict`,
@@ -47,9 +47,9 @@ total is UNKNOWN. Without --user, the requester is not verified.`,
 	arguments := flags.String("args", "{}", "the agent's arguments, as a JSON object")
 	who := map[string]*string{
 		"user":    flags.String("user", "", "the requester's verified id"),
-		"issuer":  flags.String("issuer", "", "who verified it: web:SEAT or token:NAME; by default the seat's own web chat"),
+		"issuer":  flags.String("issuer", "", "who verified the user's id: web:SEAT or token:NAME; by default the seat's own web chat"),
 		"sender":  flags.String("sender", "", "who the mail says it is from"),
-		"channel": flags.String("channel", "", "the way on which the mail came, such as web or email"),
+		"channel": flags.String("channel", "", "the channel through which the mail came, such as web or email"),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		requester := map[string]string{}

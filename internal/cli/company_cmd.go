@@ -210,9 +210,10 @@ func (c *cli) companyDiffCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "diff FILE",
 		Short: "what a company file would change",
-		Long: `Compares a company file (- is stdin) with the revision in force, and changes
-nothing. MOVED are seats whose placement changes. CHANGED are those whose title changes,
-or the way in which their turns run. A role that becomes a human's is REMOVED.`,
+		Long: `Compares a company file (- is stdin) with the revision in force, and changes nothing. MOVED
+lists the seats whose placement changes. CHANGED lists the seats that get a new title, or
+whose turns will run differently. A role that passes from an agent to a person is listed as
+REMOVED.`,
 		Example: "  tenure company diff company.yaml\n  tenure company diff company.yaml -o json | jq .removed",
 		Args:    oneArg("company file"),
 		RunE: func(cmd *cobra.Command, args []string) error {

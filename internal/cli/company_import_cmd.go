@@ -37,10 +37,10 @@ func (c *cli) companyImportCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import-openapi FILE",
 		Short: "write a REST server from an OpenAPI document",
-		Long: `Reads an OpenAPI 3.0 or 3.1 document, in JSON or YAML, and prints a block servers: for the
-company file. Each operation becomes a tool. If one that you have chosen cannot, the command
-says why and prints nothing. Without --operations it takes all that can. No node is asked,
-and nothing is fetched.`,
+		Long: `Reads an OpenAPI 3.0 or 3.1 document, in JSON or YAML, and prints a "servers:" block for the
+company file. Each operation becomes a tool. If an operation that you have chosen cannot
+become a tool, the command says why and prints nothing. Without --operations, it takes every
+operation that can. No node is asked, and nothing is fetched.`,
 		Example: "  tenure company import-openapi openapi.json --list\n" +
 			"  tenure company import-openapi openapi.json --server shop --operations get_order,refund",
 		Args: argCount(1, 1, "one OpenAPI document"),

@@ -116,9 +116,10 @@ func (c *cli) conversationListCommand() *cobra.Command {
 		Use:   "ls [SEAT]",
 		Short: "list or search conversations, open ones first",
 		Long: `Lists the conversations of a seat, or of all seats, each with the customer's newest message.
-WITH is the person who has the conversation, or the agent. --search finds those that have all
-the words in their messages, or in the customer's name or id. --flagged finds those with a reply
-that a visitor has marked as bad or that has a note; --flagged=good names other kinds.`,
+WITH is the person who has the conversation, or the agent. --search finds those that have
+all the words in their messages, or in the customer's name or id. --flagged finds those with
+a reply that a visitor has marked as bad or that has a note; to find other flags, name their
+kind, as in --flagged=good.`,
 		Example: "  tenure conversation ls\n  tenure conversation ls support --state waiting\n  tenure conversation ls --flagged\n  tenure conversation ls --search 'refund A-17' --channel email",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -209,10 +210,10 @@ func (c *cli) conversationShowCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show SEAT ID",
 		Short: "what was said in a conversation, and what was delivered",
-		Long: `Shows who has a conversation, and its newest messages, oldest first: the customer's, the agent's,
-people's replies and the fixed notices. Each that went out says whether it was delivered.
-A reply of the agent names the mail that it answers, and has its flags below it.
-Mail without a conversation is shown by its own id.`,
+		Long: `Shows who has a conversation, and its newest messages, oldest first: the customer's, the
+agent's, people's replies and the fixed notices. For each outgoing message, it says whether
+it was delivered. A reply of the agent names the mail that it answers, and has its flags
+below it. To see mail that has no conversation, give the mail's id as ID.`,
 		Example: "  tenure conversation show support order-17\n  tenure conversation show support order-17 --limit 200 -o json",
 		Args:    seatAndConversation,
 	}

@@ -15,8 +15,8 @@ func (c *cli) estateCommand() *cobra.Command {
 	return group(&cobra.Command{
 		Use:   "estate",
 		Short: "the nodes' copies of the shared tasks, pages and files",
-		Long: `Every node with the role data keeps a copy of the estate. A copy that is behind still serves.
-One that is wrong is out of service, and its node uses a peer's.`,
+		Long: `Every node with the role data keeps a copy of the estate. A copy that is behind is still
+used. A copy that is wrong is taken out of service, and its node uses another node's copy.`,
 		Example: "  tenure estate status",
 	}, &cobra.Command{
 		Use:     "status",
@@ -28,7 +28,8 @@ One that is wrong is out of service, and its node uses a peer's.`,
 	}, c.nodeVerb(nodeVerb{
 		verb: "evict", mutation: "evictNode", short: "take a node's copy out of service",
 		long: `Stops a data node from serving the estate, and lets retention purge what that node has not
-read. Evict a node that is gone for good. One that runs keeps its seats and uses a peer's copy.`,
+read. Evict a node that is gone for good. If you evict a node that is still running, it keeps
+its seats and uses another node's copy.`,
 		example: "  tenure estate evict node-3 --reason 'decommissioned'",
 	}), c.nodeVerb(nodeVerb{
 		verb: "readmit", mutation: "readmitNode", short: "let an evicted node serve again",
@@ -76,8 +77,9 @@ func (c *cli) retentionCommand() *cobra.Command {
 	}, &cobra.Command{
 		Use:   "status",
 		Short: "show the retention floor and what holds it",
-		Long: `Shows the position up to which history may be purged, and what holds it there: age, a node
-that has not read further, the newest backup, or the hold of a running rebuild or backup.`,
+		Long: `Shows the position up to which history may be purged, and why no more can be purged: the
+rest is too young, a node has not read further, the newest backup ends there, or a running
+rebuild or backup needs it.`,
 		Example: "  tenure retention status",
 		Args:    noArgs,
 		RunE:    c.retentionStatus,

@@ -53,13 +53,14 @@ asks for them.
 
 Without --stream it follows FLEET, or the stream that has the events of --type.
 
-Text has the position, when the broker stored it, the type, what it is about, and
-what it says. -o jsonl has each event whole, as exports have it.
+As text, each line has the event's position, the time when the broker stored it, its type,
+what it is about, and what it says. -o jsonl prints each whole event, as in an export.
 
-Charges are the exception: a busy seat stores several as one charges-grouped. Text prints
-each as a usage-charged, and so does -o jsonl with --type usage-charged. They share the
-group's position, and their ids are its id plus .1, .2 and so on. To resume within a
-group, give --after the position before it. --type charges-grouped keeps a group whole.`,
+Charges are the exception: a busy seat stores several of them in one charges-grouped event.
+As text, each charge is printed as a usage-charged event of its own. The same goes for
+-o jsonl with --type usage-charged. These events share the group's position, and their ids
+are the group's id plus .1, .2 and so on. To resume within a group, give --after the position
+before the group. --type charges-grouped prints a group as one event.`,
 		Example: `  tenure event tail
   tenure event tail --after 0 --seat writer
   tenure event tail --type turn-completed

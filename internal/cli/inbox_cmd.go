@@ -23,10 +23,9 @@ func (c *cli) inboxCommand() *cobra.Command {
 	return group(&cobra.Command{
 		Use:   "inbox",
 		Short: "waiting and parked mail",
-		Long: `A seat's mail waits in its inbox until a turn on it has completed. Mail is set
-aside (parked) if it cannot be read, if its type runs no turn, or after 25 turns on it
-have failed. Parked mail does not hold up other mail. It stays readable for 90 days, and
-you can replay or drop it.`,
+		Long: `A seat's mail waits in its inbox until a turn on it has completed. Mail is parked if it
+cannot be read, if its type runs no turn, or after 25 turns on it have failed. Parked mail
+does not hold up other mail. It stays readable for 90 days, and you can replay or drop it.`,
 		Example: "  tenure inbox ls writer\n  tenure inbox parked writer\n  tenure inbox replay writer --all --reason 'the provider is back'",
 	}, c.inboxListCommand(), c.inboxPeekCommand(), c.inboxParkedCommand(), c.inboxReplayCommand(), c.inboxDropCommand())
 }

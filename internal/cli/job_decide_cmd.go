@@ -29,8 +29,9 @@ func (c *cli) jobDecisionCommands() []*cobra.Command {
 	commands := []*cobra.Command{{
 		Use:   "answer ID TEXT",
 		Short: "answer a job's question",
-		Long: `Answers the question of an agent or of its sandbox. TEXT may have 64 KiB; - reads it from stdin.
-A job that is for a person needs a token of that name, or an admin token.`,
+		Long: `Answers the question of an agent or of its sandbox. TEXT may have 64 KiB; - reads it from
+stdin. If the job is for a person, you need a token with that person's name, or an admin
+token.`,
 		Example: "  tenure job answer ID 'Use the staging database.'\n  cat answer.txt | tenure job answer ID -",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {
@@ -41,11 +42,13 @@ A job that is for a person needs a token of that name, or an admin token.`,
 	}, {
 		Use:   "approve ID",
 		Short: "let a call be made",
-		Long: `Has the node make the call at most once, and resume the agent with its result. A job that is
-for a person needs a token of that name, or an admin token. The first decision wins.
+		Long: `Has the node make the call at most once, and resume the agent with its result. If the job is
+for a person, you need a token with that person's name, or an admin token. The first
+decision wins.
 
---set changes an argument first. The value of a string is taken as it is, and any other as JSON.
-If the seat's rules deny the changed call, the job still waits. The agent is told of the change.`,
+--set changes an argument first. If the argument is a string, VALUE is taken as it is.
+Otherwise VALUE is read as JSON. The agent is told of the change. If the seat's rules deny
+the changed call, the job keeps waiting.`,
 		Example: "  tenure job approve ID\n  tenure job approve ID --set amount=50\n  tenure job approve ID --dry-run",
 		Args:    oneArg("job id"),
 	}, {

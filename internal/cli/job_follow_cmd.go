@@ -91,8 +91,9 @@ func (c *cli) jobLogsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "logs ID",
 		Short: "show what a sandbox's command wrote to stderr",
-		Long: `Shows the last 16 KiB that the job's latest launch wrote to stderr, without secrets. With -f it
-goes on until the command exits, and may miss lines if that writes more than 16 KiB a second.`,
+		Long: `Shows the last 16 KiB that the job's latest launch wrote to stderr, without secrets. With -f
+it goes on until the command exits, and may miss lines if the job writes more than 16 KiB a
+second.`,
 		Example: "  tenure job logs ID\n  tenure job logs ID -f",
 		Args:    oneArg("job id"),
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) (err error) {

@@ -171,8 +171,8 @@ the grace is over; --now does not wait for that. The command is refused while th
 has the seat, while a node still holds it, and while a node with an older lease protocol is
 alive. The seat's memory stays. You cannot undo this.
 
-If the stream MAIL was swapped for another one, only --now retires the mailbox. It gives up
-what the lost stream had for the seat.`,
+If the stream MAIL was swapped for another one, you can retire the mailbox only with --now.
+That gives up any mail that the lost stream had for the seat.`,
 		Example: "  tenure mailbox retire writer --now --reason 'never to come back'\n  tenure mailbox retire writer --now --dry-run",
 		Args:    oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -34,11 +34,12 @@ func (c *cli) nodeDrainCommand() *cobra.Command {
 		Use:   "drain ID",
 		Short: "empty a node, and wait until it is empty",
 		Long: `Makes a node hand over all its seats, and take no new ones until "tenure node uncordon".
-Each seat works until another node is ready for it, finishes its running turn, and moves.
-If no other node has room for a seat, the node gives it back after its running turn, and it
-waits for a node. The command ends when the node has no seat left and no program of a seat
-runs there any more. The node itself stays up. A seat with lease_ttl waits at most that long
-for a model's turn, plus any outside call under way. The turn continues on the other node.
+Each seat works until another node is ready for it, finishes its running turn, and moves. If
+no other node has room for a seat, the node releases the seat after its running turn, and
+the seat waits for a node. The command ends when the node has no seat left and no program of
+a seat runs there any more. The node itself stays up. A seat with lease_ttl waits at most
+that long for a model's turn, plus any outside call under way. The turn continues on the
+other node.
 
 If that takes longer than --deadline, the command ends with exit code 4. The node then stays
 cordoned and keeps its remaining seats, and their turns go on. Ctrl-C ends the command, but

@@ -38,9 +38,10 @@ NAME chooses a provider, a role, or chat for the model of the node file. With --
 that model is asked, and no role needs to use it yet.
 
 The requests come from this machine, with the environment, the node file and the secrets
-that a node would have here, and count against no budget. The company is that of --company,
-else ` + usualCompany + ` if it is there and no --addr is given, else the one in force at the node.
-Exit code 1 if a model cannot hold a seat.`,
+that a node would have here, and count against no budget. The command reads the company
+from --company. Without that flag it reads ` + usualCompany + `, if that file exists and you give
+no --addr. Otherwise it asks the node for the company in force. The exit code is 1 if a
+model cannot hold a seat.`,
 		Example: example,
 		RunE: func(cmd *cobra.Command, names []string) error {
 			if i := slices.IndexFunc(names, isCompanyFile); i >= 0 && file == "" { // as company validate takes it

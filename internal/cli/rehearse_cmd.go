@@ -62,9 +62,10 @@ func (c *cli) rehearseCommand() *cobra.Command {
 		Use:   "rehearse SEAT",
 		Short: "try a change on past turns, or on a file of cases, and apply nothing",
 		Long: `Runs past turns of a model seat again under a draft of the company, and shows what would
-differ. Calls get the results that the turn recorded, so no tool is called and no customer
-hears of it. The model's tokens count against the seat's budget. It exits with 1 if a turn
-could not be rehearsed because of an error or a cap; turns that differ are not an error.
+differ. Calls get the results that the turn recorded, so no tool is called and nothing is
+sent to a customer. The model's tokens count against the seat's budget. It exits with 1 if a
+turn could not be rehearsed because of an error or a cap; turns that differ are not an
+error.
 
 With --cases it plays the conversations of a file instead. That needs no fleet, and exits
 with 1 if a case fails.`,

@@ -31,9 +31,9 @@ node, and nothing can be changed. The command prints an address that signs a bro
 and within a minute, and runs until you interrupt it.
 
 While it runs, other commands can ask it with --addr, and "tenure open" signs in again. It
-answers every read but those of what no export has: waiting mail, agents' output, the bytes
-of files and attachments, and the broker's servers. An export that was altered or is not
-whole is refused.`,
+answers every query, except for what an export does not contain: waiting mail, agents'
+output, the bytes of files and attachments, and the broker's servers. An export that was
+altered or is not whole is refused.`,
 		Example: `  tenure event export --file history.jsonl
   tenure replay history.jsonl
   zcat history.jsonl.gz | tenure replay -`,

@@ -31,13 +31,13 @@ func runCommand() *cobra.Command {
 			"immediately, and the seats lapse after one lease TTL.\n\n" +
 			"On SIGHUP, which a closing terminal sends too, the node reads the API's tokens and\n" +
 			"certificate again, opens the file of logging.file again, and goes on.\n\n" +
-			"With --company a document that the log has never had becomes the company's newest\n" +
-			"revision. An unchanged file is not applied again. An edited one replaces the revision\n" +
-			"in force, also if that has changes from \"tenure company apply\" or the console: the\n" +
-			"node then logs what was dropped, and how to go back. With --company-keep-applied it\n" +
-			"keeps that revision instead. A document with the name of another company than the\n" +
-			"one in force is refused with exit code 78.\n" +
-			"Without --company the node takes the revision that the log has.",
+			"With --company, the node applies that file as the company's newest revision, unless the\n" +
+			"same document has been applied before. So an unchanged file is not applied again. An\n" +
+			"edited file replaces the revision in force, even if that revision has changes from\n" +
+			"\"tenure company apply\" or the console. The node then logs what was dropped, and how to\n" +
+			"go back. With --company-keep-applied, it keeps that revision instead. If the file has a\n" +
+			"different company name than the revision in force, the node refuses it with exit code 78.\n" +
+			"Without --company, the node runs the newest revision in the event log.",
 		Example: "  tenure run --config node.yaml --company company.yaml\n" +
 			"  tenure run --node-id node-1 --stream-type external --stream-urls nats://127.0.0.1:4222 --coordination-type embedded-kv",
 		Args: noArgs,

@@ -26,20 +26,20 @@ type seatVerb struct {
 
 func (c *cli) seatReleaseCommand() *cobra.Command {
 	return c.seatCommandOf("release", "make the holder give a seat back",
-		`Makes the node that holds a seat give it back after the turn in flight. Any node with room
-takes it at its next pass, even the same one; until then no node runs it. To choose the
-node, and with only milliseconds of downtime, use "tenure seat move".`,
+		`Makes the node that holds a seat release it after the running turn. Any node with room takes
+it at its next sweep, even the same one; until then no node runs it. To choose the node, and
+with only milliseconds of downtime, use "tenure seat move".`,
 		"  tenure seat release writer --reason 'start it afresh'\n  tenure seat release writer --dry-run",
 		nil, nil)
 }
 
 func (c *cli) seatFenceCommand() *cobra.Command {
 	return c.seatCommandOf("fence", "end a holder's lease from outside",
-		`Ends the renewals of a seat's tenure in the log, whether or not its holder answers.
-A holder that is well stops at its next renewal and gives the seat back. Any node with
-room then claims it, even the same one, and runs the unfinished turns again. If the
-holder does not answer, the seat is unserved until its lease is over. If the holder is well,
-release or move is faster and gentler.`,
+		`Records in the event log that a seat's lease cannot be renewed, whether or not its holder
+answers. A healthy holder stops at its next renewal and releases the seat. Any node with
+room then claims it, even the same one, and runs the unfinished turns again. If the holder
+does not answer, the seat is unserved until its lease is over. If the holder is healthy,
+"tenure seat release" or "tenure seat move" is faster and gentler.`,
 		"  tenure seat fence writer --reason 'its node does not answer and does not die'",
 		nil, nil)
 }

@@ -40,15 +40,16 @@ func (c *cli) seatListCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls",
 		Short: "all seats, or those of a state, a node or a prefix",
-		Long: `Lists all seats by handle, also those that the company has removed. NODE and EPOCH are of
-the tenure in force by the log: a holder that died is listed until the seat is claimed
-again, and STATE tells the difference. A seat is working while a turn runs. LAST ERROR says
-why the newest turn failed, and when the seat tries that mail again, until a turn completes.
-"tenure seat show" has the whole error.
+		Long: `Lists all seats by handle, also those that the company has removed. NODE and EPOCH show the
+current tenure according to the event log. So a holder that died is listed until the seat is
+claimed again; look at STATE to see whether the seat is really held. A seat is working while
+a turn runs. LAST ERROR says why the newest turn failed, and when the seat tries that mail
+again. It is shown until a turn completes. "tenure seat show" has the whole error.
 
-TURNS are those that run, of how many may. WAITING counts the conversations whose mail is
-due and in which no turn runs, with the longest wait; a + means that there may be more. Both
-are unknown if the holder does not answer, or runs an older build.`,
+TURNS shows how many turns are running, and how many may run at once. WAITING counts the
+conversations that have mail due but no running turn, and shows the longest wait among them.
+A + means that there may be more such conversations. Both columns are unknown if the holder
+does not answer, or runs an older build.`,
 		Example: "  tenure seat ls\n  tenure seat ls --state UNOWNED\n  tenure seat ls --failing\n  tenure seat ls --node node-1 -o jsonl\n  tenure seat ls --prefix sales-",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -39,13 +39,12 @@ func (c *cli) seatExplainCommand() *cobra.Command {
 		Long: `Says which nodes may run a seat, which one holds it, and what will happen next. --without
 answers as if those nodes had left. The command changes nothing.
 
-The verdicts: placed; surplus (its holder has more than its share, and gives it
-back); leaving (its holder is cordoned, draining or withdrawn); misplaced (its
-holder does not match its placement); waiting (its holder is gone, its lease not
-yet over); unproven (its teardown keeps failing); free; unplaceable (no node may
-run it); removed (the company has no such seat); unknown. The turns of a seat that is
-placed may still fail: its last error says why. docs/conformance.md has the rules behind
-a verdict, by their ids.
+The verdicts: placed; surplus (its holder has more seats than its share, and releases this
+one); leaving (its holder is cordoned, draining or withdrawn); misplaced (its holder does
+not match its placement); waiting (its holder is gone, its lease not yet over); unproven
+(its teardown keeps failing); free; unplaceable (no node may run it); removed (the company
+has no such seat); unknown. The turns of a seat that is placed may still fail: its last
+error says why. docs/conformance.md has the rules behind a verdict, by their ids.
 
 If mail waits behind other conversations, "limited by" names the key that lets more turns run.
 It also says when a conversation waits for an outside call of the seat's former holder.`,

@@ -38,9 +38,9 @@ func (c *cli) seatShowCommand() *cobra.Command {
 of the last %d tenures ended. LAPSED means that the holder stopped renewing, and that
 another claim ended its tenure.
 
-The last error says why the newest turn failed, until a turn completes. If the error is
-long, only its beginning and end are kept. A tool is withheld from the agent if bind names an
-argument that it lacks.`, recentTenures),
+The last error says why the newest turn failed, and is shown until a turn completes. If the
+error is long, only its beginning and end are kept. A tool that is shown as withheld is not
+offered to the agent, because the role's bind names an argument that the tool does not have.`, recentTenures),
 		Example: "  tenure seat show writer\n  tenure seat show writer -o json | jq -r .seat.epoch",
 		Args:    oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {

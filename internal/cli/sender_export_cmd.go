@@ -22,8 +22,9 @@ func (c *cli) senderExportCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export ID",
 		Short: "write what is stored about a sender to a zip archive",
-		Long: `Writes what "tenure erase --sender" would find: records.json, her files, and summary.json.
-Records that she shares with another customer are only counted. It needs a token with the role admin.
+		Long: `Writes a zip file with all that "tenure erase --sender" would find about a sender:
+records.json, her files, and summary.json. Records that she shares with another customer are
+only counted. It needs a token with the role admin.
 
 The file is replaced only when the export is complete, and only its owner can read it. Read it
 before you pass it on: it has what agents and their tools said in her turns.`,

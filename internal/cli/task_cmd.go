@@ -124,8 +124,9 @@ func (c *cli) taskClaimCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "claim [ID]",
 		Short: "claim a task for a seat",
-		Long: `Makes a ready task doing, owned by the seat in --as. Without an id it takes the seat's own
-tasks first, then the highest priority, then the oldest. It succeeds even if none is ready.`,
+		Long: `Gives a ready task to the seat in --as, and sets its state to doing. Without an id, it
+chooses the seat's own tasks first, then the highest priority, then the oldest. The command
+succeeds even if no task is ready.`,
 		Example: "  tenure task claim --as ada\n  tenure task claim " + exampleTask + " --as ada",
 		Args:    argCount(0, 1, "at most one task id"),
 	}

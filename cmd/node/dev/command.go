@@ -135,7 +135,7 @@ func (f *options) add(cmd *cobra.Command) {
 	flags.StringVar(&f.listen, "listen", config.Default().API.Listen, "address of the API, of node 1's in a fleet; port 0 takes a free one")
 	flags.StringVar(&f.natsListen, "nats-listen", "", "also let NATS clients on this machine send mail, at host:port; one node only")
 	f.triggers.add(cmd)
-	flags.StringVar(&f.companyFile, "company", "", "company file instead of Acme, taken up as run does")
+	flags.StringVar(&f.companyFile, "company", "", "company file to use instead of Acme; it is applied in the same way as by tenure run")
 	flags.IntVar(&f.ttlSeconds, "lease-ttl-seconds", 0, fmt.Sprintf("lease TTL of a fleet that starts here (default %d, with --nodes %d)",
 		config.Default().Coordination.LeaseTTLSeconds, fleetTTLSeconds))
 }
