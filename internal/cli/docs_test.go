@@ -254,6 +254,10 @@ func TestDocsAreTrue(t *testing.T) {
 			t.Run(filepath.Base(page), func(t *testing.T) {
 				t.Parallel()
 				r := newDocsRun(t)
+				if page == goLivePage {
+					r.followGoLive()
+					return
+				}
 				r.addSDKs(blocks)
 				for _, b := range blocks {
 					switch b.language {

@@ -4,21 +4,27 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
-const tutorialPage = "../../docs/tutorial.md"
+const (
+	tutorialPage = "../../docs/tutorial.md"
+	goLivePage   = "../../docs/howto/go-live.md"
+)
 
 // TestTutorial follows the tutorial without a checkout, with a scripted model at Ollama's place. What the page quotes
 // is written into the chat.
@@ -81,6 +87,47 @@ func tutorialModel(r modeltest.Request) modeltest.Answer {
 		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__refund", Args: `{"order":"A-17"}`}}}
 	}
 	return modeltest.Answer{Text: "Posters."}
+}
+
+// followGoLive follows the page that comes after the tutorial, with a scripted model at Ollama's place and the shop's
+// API on a free port.
+func (r *docsRun) followGoLive() {
+	t := r.t
+	if exec.CommandContext(t.Context(), "python3", "-c", "int | None").Run() != nil {
+		t.Skip("needs Python 3.10")
+	}
+	ollama := httptest.NewServer(modeltest.New(openai.ChatCompletions, goLiveModel))
+	t.Cleanup(ollama.Close)
+	addrs, err := launcher.FreeAddrs(t.Context(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, port, _ := net.SplitHostPort(addrs[0])
+	page := strings.NewReplacer("http://127.0.0.1:11434", ollama.URL, "8500", port).Replace(read(t, goLivePage))
+
+	blocks, _ := docsBlocks(page)
+	for _, b := range blocks {
+		switch {
+		case b.language != "sh":
+		case strings.HasPrefix(b.text, "python3 "): // the API, which keeps its terminal
+			cmd := exec.Command("python3", strings.Fields(b.text)[1:]...)
+			cmd.Dir = r.dir
+			api := &running{Process: launcher.Run(t, cmd, launcher.WholeLog), t: t}
+			api.await(docsLimit, `^http://`)
+		default:
+			r.follow(b)
+		}
+		if strings.Contains(b.text, "tenure company apply") { // it returns before the node has read the revision
+			r.bash(b.line, "until tenure company show | cmp -s - company.yaml; do sleep 0.1; done")
+		}
+	}
+}
+
+func goLiveModel(r modeltest.Request) modeltest.Answer {
+	if strings.Contains(r.Last().Content, "Where is my order B-22?") && slices.Contains(r.Tools, "shop__get_order") {
+		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__get_order", Args: `{"order":"B-22"}`}}}
+	}
+	return modeltest.Answer{Text: "Glad to help."}
 }
 
 // tutorialChat is the reader's browser.
