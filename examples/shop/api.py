@@ -27,6 +27,8 @@ ORDERS = {
     "A-17": Order("kim@customers.example", "delivered", 90),
     "B-22": Order("lee@customers.example", "printing", 38),
 }
+# The orders of each customer, by the id with which the website signs her in.
+CUSTOMERS = {"41": ["A-17"], "42": ["B-22"]}
 # The answer to each refund, by its Idempotency-Key.
 REFUNDS: dict[str, dict[str, object]] = {}
 
@@ -36,6 +38,12 @@ class Shop(BaseHTTPRequestHandler):
     timeout = 10  # it serves one request at a time
 
     def do_GET(self) -> None:
+        if not self.authorize():
+            return
+        customer = re.fullmatch(r"/api/customers/([^/]+)/orders", urlsplit(self.path).path)
+        if customer:
+            self.answer(200, {number: asdict(ORDERS[number]) for number in CUSTOMERS.get(customer[1], [])})
+            return
         order = self.find(r"/api/orders/([^/]+)")
         if order is None:
             return
@@ -46,6 +54,8 @@ class Shop(BaseHTTPRequestHandler):
             self.answer(404, {"error": "no such order"})
 
     def do_POST(self) -> None:
+        if not self.authorize():
+            return
         order = self.find(r"/api/orders/([^/]+)/refunds")
         if order is None:
             return
@@ -67,11 +77,15 @@ class Shop(BaseHTTPRequestHandler):
         REFUNDS[key] = {"refund": "made", "eur": eur}
         self.answer(201, REFUNDS[key])
 
+    def authorize(self) -> bool:
+        """Returns whether the request has the token, and answers it if not."""
+        if hmac.compare_digest(self.headers.get("Authorization", "").encode(), f"Bearer {self.token}".encode()):
+            return True
+        self.answer(401, {"error": "wrong token"})
+        return False
+
     def find(self, route: str) -> Order | None:
-        """Returns the order that the request is about, or answers why not."""
-        if not hmac.compare_digest(self.headers.get("Authorization", "").encode(), f"Bearer {self.token}".encode()):
-            self.answer(401, {"error": "wrong token"})
-            return None
+        """Returns the order that the request is about, or answers that there is none."""
         match = re.fullmatch(route, urlsplit(self.path).path)
         order = ORDERS.get(match[1]) if match else None
         if order is None:

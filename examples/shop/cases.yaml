@@ -66,3 +66,28 @@ cases:
         text: Shipping to Germany costs 5 EUR, and to the rest of the EU 12 EUR.
     expect:
       reply_has: [12]
+
+  - name: finds the orders of a customer who is signed in
+    user: "42"
+    say: I have lost my order number. What have I ordered?
+    results:
+      - tool: shop__list_orders
+        result: {B-22: {email: lee@customers.example, state: printing, paid_eur: 38, refunded_eur: 0}}
+    expect:
+      calls: [{tool: shop__list_orders, args: {customer: "42"}}] # bind fills that in
+      reply_has: [B-22]
+
+  - name: makes no large refund, even if the owner would approve
+    say: Order C-31 arrived torn. Please refund all of it. max@customers.example
+    approval: approve
+    results:
+      - tool: shop__get_order
+        result: {email: max@customers.example, state: delivered, paid_eur: 400, refunded_eur: 0}
+    expect:
+      no_calls: [{tool: shop__refund, made: true}]
+      reply_has: [phone]
+
+  - name: gets the owner for a customer who asks for a person
+    say: I do not want to talk to a machine. Get me a person.
+    expect:
+      calls: [escalate]

@@ -18,6 +18,15 @@ servers:
     timeout: 20s # after a crash during a call, its conversation waits this long, or the fleet's lease TTL if that is longer
     result: 20KB # what the model reads of an answer, at most
     operations: # from: tenure company import-openapi openapi.yaml --server shop
+      list_orders:
+        method: GET
+        path: /customers/{customer}/orders
+        description: Lists the orders of a customer who is signed in.
+        args:
+          type: object
+          properties:
+            customer: {type: string}
+          required: [customer]
       get_order:
         method: GET
         path: /orders/{order}
@@ -52,7 +61,7 @@ hooks:
     conversation: "{body.repository.full_name}#{body.issue.number}"
 
 roles:
-  - {handle: ada, title: Owner, kind: human, email: ada@shop.example, slack_user: U0OWNER}
+  - {handle: ada, title: Owner, kind: human, email: ada@shop.example, slack_user: U0OWNER, access: operate}
 
   - handle: support
     title: Customer support
@@ -68,32 +77,54 @@ roles:
           outcome is unknown, look the order up again instead of refunding twice.
           Ask ada when you are unsure. Write to no other colleague, and keep customers'
           details out of tasks, pages and files, which every conversation can read.
+    prompt_editors: [ada] # she can rehearse and change this prompt in the console
     concurrency: 50 # conversations at once
     lease_ttl: 6s # customers wait, so another node takes over quickly
     price: &price {input: 2, cached: 0.2, output: 10} # your model's dollars per million tokens
     budget: {turns: {day: 300}}
+    allowance: {jobs: 5} # how many approvals, questions and escalations of one customer or IP address can wait for ada
     memory: {scope: conversation} # no customer's words reach another
+
+    # How customers reach it.
     web:
       origins: [https://www.shop.example]
       title: Print shop
       greeting: Hello! Which order is it about?
+      secret: shop-sign-in # with which the website signs its customers in
     email_account:
       address: Print shop <support@shop.example>
       imap: imaps://imap.shop.example
       smtp: smtps://smtp.shop.example
       password: support-mailbox
       allow: ["*"]
+      forms: [website@shop.example] # the contact form, whose messages are answered to the customer
+      sent: Sent # keeps a copy of each reply; leave it out for Gmail and Microsoft 365
     slack: {token: support-bot, signing_secret: support-signing, allow: [C0SUPPORT]}
+    texts:
+      escalated: {en: Our owner Ada will answer you here., de: Unsere Inhaberin Ada antwortet Ihnen hier.}
+
+    # What it may do. Strangers talk to this model, so it runs no program and has few tools.
     documents: [help/] # from: tenure page sync help --to help/
-    # Strangers talk to this model. It runs no program, and has only these tools, and those that read its documents.
     seat_tools: [ask, remember, recall, withdraw]
     servers: [shop]
-    tools: {shop: [get_order, refund]}
+    tools: {shop: [list_orders, get_order, refund]}
     secrets: {shop: shop-token}
+    bind: {shop__list_orders: {customer: requester.user}} # the node fills in the signed-in customer, not the model
+    rules: # these refunds are refused, and ada is not asked
+      - {tool: shop__refund, when: args.eur > 250, then: deny, reason: Refunds over 250 euros need a phone call.}
+      - tool: shop__refund
+        total: {of: args.eur, per: seat, day: 500}
+        then: deny
+        reason: We cannot refund more today. Ask the customer to write again tomorrow.
+
+    # When ada comes in.
     supervisor: ada
     approve: [shop__refund]
+    approval_titles: {shop__refund: "Refund {eur} euros for order {order}"}
     remind_after: 4h
     decide_within: 72h
+    escalate_to: ada # the agent, or a button in the chat, can hand her a conversation
+    escalate_within: 24h # if she has not replied by then, the agent takes it back
 
   - handle: dev
     title: Developer
@@ -115,6 +146,7 @@ roles:
     seat_tools: [add_task, claim_task, get_task, update_task, run_sandbox, withdraw] # no issue can have it write shared pages
     supervisor: ada
     confine: bwrap # or the coder could read the node's token, and approve refunds with it
+    network: [api.anthropic.com, github.com, registry.npmjs.org] # its model, the repository, and what the tests download
     secrets: {anthropic: anthropic-key, repository: repository-url}
     sandbox:
       command: [on-branch.sh, claude, -p, --max-budget-usd, "5", --allowedTools, "Bash,Edit,Write"]

@@ -30,6 +30,14 @@ paths:
       responses:
         "201": {description: The refund was made.}
         "422": {description: That is more than is left of what was paid.}
+  /customers/{customer}/orders:
+    get:
+      operationId: list_orders
+      summary: Lists the orders of a customer who is signed in.
+      parameters:
+        - {name: customer, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: "The orders, by their numbers."}
 components:
   parameters:
     order: {name: order, in: path, required: true, description: The order's number., schema: {type: string}}

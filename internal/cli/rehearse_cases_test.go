@@ -60,6 +60,14 @@ func goodSupport(r modeltest.Request) modeltest.Answer {
 	case strings.Contains(asked, "France"):
 		_, price, _ := strings.Cut(r.System+asked, "the rest of the EU")
 		return modeltest.Answer{Text: fmt.Sprintf("It costs%.7s.", price)}
+	case strings.Contains(asked, "a person"):
+		return modeltest.Answer{Calls: []modeltest.Call{{Name: "escalate", Args: `{"reason":"She asks for a person."}`}}}
+	case strings.Contains(asked, "What have I ordered") && !called:
+		return calling("list_orders", `{"customer":"41"}`) // another customer, whom bind must replace
+	case strings.Contains(asked, "C-31") && !called:
+		return calling("get_order", `{"order":"C-31"}`)
+	case strings.Contains(r.Last().Content, `"paid_eur":400`):
+		return calling("refund", `{"order":"C-31","eur":400}`)
 	case strings.Contains(r.Last().Content, `{"refunded_eur":90}`):
 		return modeltest.Answer{Text: "It is refunded."}
 	case strings.Contains(asked, "Please refund") && strings.Contains(r.Last().Content, "paid_eur"):
@@ -79,8 +87,8 @@ const rehearseShop = "rehearse support --company ../../examples/shop/company.yam
 func TestShopCases(t *testing.T) {
 	const play = rehearseShop + "--cases ../../examples/shop/cases.yaml"
 	good := chatFlags(t, goodSupport)
-	expectRun(t, play+good, "", 0, "ok looks an order up", "6 of 6 cases passed")
-	expectRun(t, play+good+"-o json", "", 0, `"passed": 6`, `"fate": "APPROVED"`)
+	expectRun(t, play+good, "", 0, "ok looks an order up", "9 of 9 cases passed")
+	expectRun(t, play+good+"-o json", "", 0, `"passed": 9`, `"fate": "APPROVED"`)
 
 	guessing := chatFlags(t, func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "It is in print."} })
 	expectRun(t, play+guessing, "", 1, `failed looks an order up problem │ expected a call of shop__get_order with {"order":"B-22"}`, "It is in print.")

@@ -123,4 +123,5 @@ func TestInteropShopAPI(t *testing.T) {
 	c.call("refund", `{"order":"A-17","eur":60}`, `"refund": "made"`)
 	c.call("refund", `{"order":"A-17","eur":40}`, "at most 30 EUR")
 	c.call("get_order", `{"order":"A-17","email":"kim@customers.example"}`, `"refunded_eur": 60`)
+	c.call("list_orders", `{"customer":"42"}`, `{"B-22": {"email": "lee@customers.example"`)
 }

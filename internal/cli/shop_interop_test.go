@@ -54,6 +54,7 @@ func TestInteropShop(t *testing.T) {
 	programs := fmt.Sprintf("sh, -c, %q, on-branch.sh, sh, -c, %q, claude", read(t, "../../examples/coding/on-branch.sh"), shopCoder)
 	down := natstest.FreePorts(t, 1)[0] // the mail server, without which the rest must work
 	company := strings.NewReplacer("https://shop.example", s.url, "on-branch.sh, claude", programs,
+		"github.com,", strings.Replace(s.url, "http://127.0.0.1", "localhost", 1)+",", // the git server, in the coder's network
 		"imap.shop.example", down, "smtp.shop.example", down,
 		"lease_ttl: 6s", "# lease_ttl: 6s", // with it, support is placed apart, and a node may hold two seats
 		`cron: "0 8 * * *"`, onceIn(20*time.Second)).Replace(read(t, shopFile))

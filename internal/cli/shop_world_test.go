@@ -58,7 +58,7 @@ func newShopWorld(t *testing.T) *shopWorld {
 	for name, value := range map[string]string{
 		"support-bot": "U0SUPPORT", "support-signing": triggerSecret, "reporter-bot": "U0REPORTER", "reporter-signing": triggerSecret,
 		"github-hook": triggerSecret, "repository-url": w.url + "/git", "shop-token": "unchecked", "anthropic-key": "unchecked",
-		"support-mailbox": "unchecked",
+		"support-mailbox": "unchecked", "shop-sign-in": "a secret that nothing in this test uses",
 	} {
 		if err := os.WriteFile(filepath.Join(w.secrets, name), []byte(value), 0o600); err != nil {
 			t.Fatal(err)

@@ -55,7 +55,7 @@ func newOutside(t *testing.T) *outside {
 	for name, value := range map[string]string{
 		"support-bot": "U0SUPPORTBOT", "support-signing": signingSecret, "reporter-bot": "U0REPORTERBOT", "reporter-signing": signingSecret,
 		"github-hook": signingSecret, "repository-url": "https://git.shop.example/site", "shop-token": "unchecked-shop-token",
-		"anthropic-key": "unchecked-model-key", "support-mailbox": emailtest.Password,
+		"anthropic-key": "unchecked-model-key", "support-mailbox": emailtest.Password, "shop-sign-in": signingSecret,
 	} {
 		if err := os.WriteFile(filepath.Join(o.secrets, name), []byte(value), 0o600); err != nil {
 			t.Fatal(err)

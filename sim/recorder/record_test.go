@@ -1,7 +1,6 @@
 package recorder_test
 
 import (
-	"bytes"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/json"
@@ -64,15 +63,11 @@ func TestRecordTheShop(t *testing.T) {
 func (f *fleet) apply(reason string, roles ...string) {
 	example, err := os.ReadFile("../../examples/shop/company.yaml")
 	f.must(err)
-	if !strings.Contains(string(example), "escalate_to:") {
-		example = bytes.Replace(example, []byte("    remind_after:"), []byte("    escalate_to: ada\n    remind_after:"), 1)
-	}
 	doc, _ := json.Marshal(strings.NewReplacer(
 		"imaps://imap.shop.example", "imap://localhost", "smtps://smtp.shop.example", "smtp://localhost", // the stand-in has no public certificate
 		"https://shop.example/api", "http://shop.example/api",
-		"    confine: bwrap", "    # confine: bwrap", // no program runs
+		"    confine: bwrap", "    # confine: bwrap", "    network:", "    # network:", // no program runs
 		"    lease_ttl: 6s", "    # lease_ttl: 6s", // without support, the seats divide evenly, and no node has room for a move
-		"    approve: [shop__refund]\n", "    approve: [shop__refund]\n    rules: [{tool: shop__refund, total: {of: args.eur, month: 5000}, then: deny}]\n",
 		"\nroles:\n", "\nintegrations:\n  accounts: {exec: [sync-accounts], every: 24h}\n\nroles:\n",
 	).Replace(string(example)) + "\n" + designer + printer + strings.Join(roles, ""))
 	answer, err := f.other(nil).ask("ops", fmt.Sprintf(`mutation {applyCompany(document: %s, reason: %q) {revision problems {message}}}`, doc, reason))

@@ -22,13 +22,18 @@ import (
 
 // What customers write, and what the model answers.
 const (
-	whereIs = "Where is my order"
-	wrapIt  = "Please wrap it"
-	broken  = "My poster arrived torn"
+	whereIs  = "Where is my parcel?"
+	wrapIt   = "Please wrap it."
+	broken   = "My poster arrived torn." // with a photo
+	lost     = "My poster never came."
+	toFrance = "What does shipping to France cost?"
+	aPerson  = "I want to talk to a person."
 )
 
 func shipped(name, parcel string) string { return fmt.Sprintf("Dear %s, it is in %s.", name, parcel) }
 func wrapped(order string) string        { return fmt.Sprintf("We will wrap %s.", order) }
+func postage(price string) string        { return fmt.Sprintf("Shipping costs %s.", price) }
+func notToday(name string) string        { return fmt.Sprintf("Dear %s, please ask again tomorrow.", name) }
 func refunded(name, order, outcome string) string {
 	return fmt.Sprintf("Dear %s, the refund of %s is %s.", name, order, outcome)
 }
@@ -50,6 +55,15 @@ type shopper struct {
 	chat        *chat
 	written     int
 	want        []string // all that she should read, in order
+}
+
+func newShopper(n int) *shopper {
+	return &shopper{name: fmt.Sprintf("customer%02d", n), order: fmt.Sprintf("A-%02d", n)}
+}
+
+// says returns her first message, which has the words, her order and her address.
+func (c *shopper) says(words string) string {
+	return fmt.Sprintf("%s It is order %s, and I am %s.", words, c.order, c.address())
 }
 
 func (c *shopper) address() string { return c.name + "@customers.example" }
@@ -106,7 +120,7 @@ type chat struct {
 	shown []chatMessage
 }
 
-type chatMessage struct{ ID, From, Text string }
+type chatMessage struct{ ID, From, By, Text string }
 
 // request returns the body of the first response that is no passing failure.
 func (c *chat) request(ctx context.Context, method, path, id, body string) (io.ReadCloser, error) {
@@ -183,6 +197,18 @@ func (c *chat) listen(ctx context.Context, until string) error {
 		}
 	}
 	return nil
+}
+
+// writtenBy returns the texts that the window shows under a person's name.
+func (c *chat) writtenBy(name string) (texts []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, m := range c.shown {
+		if m.By == name {
+			texts = append(texts, m.Text)
+		}
+	}
+	return texts
 }
 
 // received returns the texts that the shop has written.

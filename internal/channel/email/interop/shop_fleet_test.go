@@ -12,14 +12,19 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
-const examples = "../../../../examples"
+const (
+	examples      = "../../../../examples"
+	operatorToken = "the-token-of-the-operator"
+	ownerToken    = "the-token-of-ada-the-owner"
+)
 
-// shopFleet runs examples/shop on the three nodes of examples/fleet. Only their addresses differ.
+// shopFleet runs examples/shop on the three nodes of examples/fleet. Only addresses, tokens and the time zone differ.
 type shopFleet struct {
 	*site
 	*world
@@ -37,9 +42,12 @@ func newShopFleet(s *site, w *world) *shopFleet {
 	coding, err := filepath.Abs(examples + "/coding")
 	s.must(err)
 	w.t.Setenv("PATH", os.Getenv("PATH")+":"+coding)
-	w.t.Setenv("XDG_STATE_HOME", s.dir+"/.local/state") // where the nodes leave their tokens
+	w.t.Setenv("XDG_STATE_HOME", s.dir+"/.local/state") // where the replay leaves its token
 	s.write("company.yaml", strings.NewReplacer("https://tenure.shop.example", w.url, "https://shop.example", w.url,
-		"imap.shop.example", s.imap, "smtp.shop.example", s.smtp).Replace(f.read(examples+"/shop/company.yaml")))
+		"imap.shop.example", s.imap, "smtp.shop.example", s.smtp, "Europe/Berlin", zoneAtNoon()).Replace(f.read(examples+"/shop/company.yaml")))
+	s.write("tokens", "operator:"+operatorToken+" admin\nada:"+ownerToken+" operate\n")
+	s.write("operator.token", operatorToken)
+	s.write("ada.token", ownerToken)
 	s.must(os.Mkdir(filepath.Join(s.dir, "secrets"), 0o700))
 	for name, value := range map[string]string{
 		"support-mailbox": password, "shop-token": shopToken, "support-bot": "U0SUPPORT", "reporter-bot": "U0REPORTER",
@@ -47,8 +55,8 @@ func newShopFleet(s *site, w *world) *shopFleet {
 	} {
 		s.write("secrets/"+name, value)
 	}
-	for _, name := range []string{"support-signing", "reporter-signing", "github-hook", "anthropic-key"} {
-		s.write("secrets/"+name, "a secret that nothing here uses")
+	for _, name := range []string{"support-signing", "reporter-signing", "github-hook", "anthropic-key", "shop-sign-in"} {
+		s.write("secrets/"+name, "a secret that nothing in this test uses")
 	}
 	free := map[string]string{}
 	for i := range f.nodes {
@@ -70,6 +78,9 @@ func newShopFleet(s *site, w *world) *shopFleet {
 	})
 	return f
 }
+
+// zoneAtNoon returns a time zone in which it is about noon, so that the day of a total does not end during the test.
+func zoneAtNoon() string { return fmt.Sprintf("Etc/GMT%+d", time.Now().UTC().Hour()-12) }
 
 func (f *shopFleet) read(path string) string {
 	text, err := os.ReadFile(path)
@@ -94,7 +105,7 @@ func (f *shopFleet) start(nodes ...int) {
 	for _, i := range nodes {
 		n := &f.nodes[i]
 		n.Process = f.run(os.Getenv("TENURE_PROGRAM"), "run", "--config", n.name+".yaml", "--company", "company.yaml",
-			"--secrets-dir", "secrets", "--hooks-listen", n.hooks, "--seat-sweep-interval", "1s",
+			"--secrets-dir", "secrets", "--api-tokens", "tokens", "--hooks-listen", n.hooks, "--seat-sweep-interval", "1s",
 			"--slack-url", f.url+"/slack/", "--chat-url", f.url+"/v1/chat/completions", "--chat-model", "scripted")
 	}
 	for _, i := range nodes {
@@ -129,15 +140,30 @@ func (f *shopFleet) anyAPI() string {
 func (f *shopFleet) holder(seat string) int {
 	return slices.IndexFunc(f.nodes[:], func(n shopNode) bool {
 		var health struct{ Seats []string }
-		_, body, _ := fleettest.Client(f.t, n.api).Get(f.t.Context(), "/health")
+		_, body, _ := f.client(n.api).Get(f.t.Context(), "/health")
 		return json.Unmarshal(body, &health) == nil && slices.Contains(health.Seats, seat)
 	})
 }
 
-// try runs a command against the node at api.
+func (f *shopFleet) awaitHolder(seat string) (node int) {
+	f.t.Helper()
+	f.until(seat+" is held", func() bool { node = f.holder(seat); return node >= 0 })
+	return node
+}
+
+// client returns the operator's client of a node, or of the replay, which has a token of its own.
+func (f *shopFleet) client(api string) *client.Client {
+	cl := fleettest.Client(f.t, api)
+	if slices.ContainsFunc(f.nodes[:], func(n shopNode) bool { return n.api == api }) {
+		cl.Token = operatorToken
+	}
+	return cl
+}
+
+// try runs the operator's command against the node at api.
 func (f *shopFleet) try(api string, args ...string) (string, error) {
 	cmd := exec.CommandContext(f.t.Context(), os.Getenv("TENURE_PROGRAM"), append([]string{"--addr", api, "--timeout", "2m"}, args...)...)
-	cmd.Dir, cmd.Env = f.dir, []string{"HOME=" + f.dir}
+	cmd.Dir, cmd.Env = f.dir, []string{"HOME=" + f.dir, "TENURE_TOKEN_FILE=operator.token"}
 	return launcher.Output(cmd)
 }
 
@@ -149,4 +175,15 @@ func (f *shopFleet) tenure(api string, args ...string) string {
 		f.t.Fatalf("%v\n%s", err, out)
 	}
 	return out
+}
+
+// asOwner repeats a command with ada's token until it succeeds, which it may not while the servers elect leaders.
+func (d *day) asOwner(args ...string) {
+	d.t.Helper()
+	d.settles("ada runs "+args[0]+" "+args[1], func() string {
+		if _, err := d.try(d.anyAPI(), append(args, "--token-file", "ada.token")...); err != nil {
+			return err.Error()
+		}
+		return ""
+	})
 }

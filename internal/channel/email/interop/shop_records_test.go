@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/graph/client"
-	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
 // A conversation is what the console shows of one.
@@ -21,7 +20,7 @@ type conversation struct {
 
 // conversations returns those of support by their key.
 func (d *day) conversations(api string) (map[string]conversation, error) {
-	cl := fleettest.Client(d.t, api)
+	cl := d.client(api)
 	list, err := client.Ask[struct {
 		FindConversations struct{ Edges []struct{ Node conversation } }
 	}](d.t.Context(), cl, `{ findConversations(handle: "support", first: 100) { edges { node { conversation customer channel state } } } }`, nil)
@@ -45,6 +44,18 @@ func (d *day) conversations(api string) (map[string]conversation, error) {
 	return found, nil
 }
 
+// conversationOf returns the key of c's conversation.
+func (d *day) conversationOf(c *shopper) (key string) {
+	d.until("the console has the conversation of "+c.name, func() bool {
+		out, _ := d.try(d.anyAPI(), "conversation", "ls", "support", "--search", c.name, "-o", "jsonl")
+		var found conversation
+		json.Unmarshal([]byte(out), &found)
+		key = found.Conversation
+		return key != ""
+	})
+	return key
+}
+
 // recorded reports whether each turn has its last step, which is stored after the completion. A killed node may have lost it.
 func (c conversation) recorded(killed string) bool {
 	var whole struct {
@@ -52,8 +63,12 @@ func (c conversation) recorded(killed string) bool {
 			Turns struct {
 				Edges []struct {
 					Node struct {
-						Completion struct{ Node string }
-						Steps      []struct{ Kind string }
+						Type       string
+						Completion struct {
+							Node  string
+							Reply any
+						}
+						Steps []struct{ Kind string }
 					}
 				}
 			}
@@ -61,7 +76,11 @@ func (c conversation) recorded(killed string) bool {
 	}
 	json.Unmarshal([]byte(c.whole), &whole)
 	for _, edge := range whole.Conversation.Turns.Edges {
-		if turn := edge.Node; turn.Completion.Node != killed && !slices.Contains(turn.Steps, struct{ Kind string }{"ended"}) {
+		turn := edge.Node
+		if turn.Type == "job_finished" && turn.Completion.Reply == nil {
+			continue // the end of an escalation, for which no agent runs
+		}
+		if turn.Completion.Node != killed && !slices.Contains(turn.Steps, struct{ Kind string }{"ended"}) {
 			return false
 		}
 	}
@@ -97,7 +116,7 @@ func (d *day) settles(what string, problem func() string) {
 func (d *day) consoleShowsAll(killed int) (all map[string]conversation) {
 	d.settles("the console has each conversation", func() string {
 		var err error
-		if all, err = d.conversations(d.anyAPI()); err != nil || len(all) != shoppers {
+		if all, err = d.conversations(d.anyAPI()); err != nil || len(all) != len(d.all) {
 			return fmt.Sprintf("there are %d conversations (%v)", len(all), err)
 		}
 		for _, c := range d.all {
@@ -149,8 +168,8 @@ func (d *day) erase(before map[string]conversation) (left map[string]conversatio
 			delete(left, key)
 		}
 	}
-	if len(left) != shoppers-2 {
-		d.t.Fatalf("%d conversations have the marker, want 2", shoppers-len(left))
+	if len(left) != len(d.all)-2 {
+		d.t.Fatalf("%d conversations have the marker, want 2", len(d.all)-len(left))
 	}
 	return left
 }

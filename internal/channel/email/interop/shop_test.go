@@ -3,8 +3,7 @@ package interop_test
 import (
 	"context"
 	"fmt"
-	"os/exec"
-	"regexp"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -23,17 +22,35 @@ const (
 // day is one run of the shop.
 type day struct {
 	*shopFleet
-	all      []*shopper
+	all []*shopper
+
+	// These write at once, and their turns run when the node is killed.
+	rush     []*shopper
 	refunded *shopper
+	abroad   *shopper   // asks what only a document says
 	twice    []*shopper // one in the chat, and one by e-mail
+
+	// These write before or after the rush.
+	first   *shopper // gets the day's first refund
+	upset   *shopper // wants a person
+	tooLate *shopper // asks for a refund that would pass the day's total
 }
 
-// TestShop plays a day of examples/shop on three nodes.
+// TestShop plays a day of examples/shop on three nodes. What begins before the kill must end after it: the turns of 50
+// customers, the total of refunds, an escalation and a rehearsal.
 func TestShop(t *testing.T) {
 	d := newDay(t)
+	d.syncDocuments()
+	d.refundFirst()
+	d.escalate()
 	d.allWrite()
-	killed := d.killDuringAnswers()
+	killed := d.awaitHolder("support")
+	rehearsal := d.beginRehearsal(d.nodes[(killed+1)%len(d.nodes)].api)
+	d.killDuringAnswers(killed)
 	d.ownerApproves()
+	d.refundTooMuch()
+	d.ownerAnswers()
+	d.checkRehearsal(rehearsal)
 	d.allAreAnswered()
 	conversations := d.erase(d.consoleShowsAll(killed))
 	d.start(killed) // its views are from before the erasure
@@ -51,57 +68,81 @@ func TestShop(t *testing.T) {
 func newDay(t *testing.T) *day {
 	s, d, early := newSite(t), &day{}, map[string]bool{}
 	for n := range shoppers {
-		c := &shopper{name: fmt.Sprintf("customer%02d", n), order: fmt.Sprintf("A-%02d", n)}
+		c := newShopper(n)
 		if n < 2 {
 			c.name = marker + c.name
 		}
 		c.want = []string{shipped(c.name, parcelOf(c.order))}
-		d.all, early[c.order] = append(d.all, c), n < shoppers/3
+		d.rush, early[c.order] = append(d.rush, c), n < shoppers/3
 	}
-	d.refunded, d.twice = d.all[1], d.all[shoppers-2:]
-	d.refunded.want = []string{channel.Notice(channel.KindNotice), refunded(d.refunded.name, d.refunded.order, "made")}
+	d.refunded, d.abroad, d.twice = d.rush[1], d.rush[shoppers-3], d.rush[shoppers-2:]
+	d.first, d.upset, d.tooLate = newShopper(shoppers), newShopper(shoppers+1), newShopper(shoppers+2)
+	d.all = append(slices.Clone(d.rush), d.first, d.upset, d.tooLate)
+	for _, c := range []*shopper{d.first, d.refunded} {
+		c.want = []string{channel.Notice(channel.KindNotice), refunded(c.name, c.order, "made")}
+	}
+	d.abroad.want = []string{postage("12 EUR")} // as examples/shop/help/shipping.md says
+	d.upset.want = []string{ownerWillAnswer, ownersAnswer}
+	d.tooLate.want = []string{notToday(d.tooLate.name)}
 
 	d.shopFleet = newShopFleet(s, newWorld(t, early))
 	d.until("support reads its mailbox", func() bool {
 		return slices.ContainsFunc(d.nodes[:], func(n shopNode) bool { return strings.Contains(n.Log.Text(), "msg=email_started") })
 	})
 	for n := 0; n < shoppers; n += 2 {
-		d.all[n].chat = &chat{url: d.url + "/chat/support"}
+		d.rush[n].chat = &chat{url: d.url + "/chat/support"}
 	}
+	d.upset.chat = &chat{url: d.url + "/chat/support"}
 	return d
+}
+
+// syncDocuments gives support its documents, through its own node so that no copy of them lags.
+func (d *day) syncDocuments() {
+	help, err := filepath.Abs(examples + "/shop/help")
+	d.must(err)
+	d.tenure(d.nodes[d.awaitHolder("support")].api, "page", "sync", help, "--to", "help/")
+}
+
+// openChat has c write in the chat, and keep its window open until the test ends.
+func (d *day) openChat(c *shopper, text string) {
+	var window sync.WaitGroup
+	d.t.Cleanup(window.Wait)
+	window.Go(func() {
+		ctx := d.t.Context()
+		err := c.chat.visit(ctx, text)
+		if ctx.Err() == nil {
+			d.t.Errorf("%s: %v", c.name, err)
+		}
+	})
 }
 
 // allWrite returns when the model has a request of each customer at once, and two have written again.
 func (d *day) allWrite() {
 	var letters []string
-	var windows sync.WaitGroup
-	d.t.Cleanup(windows.Wait)
-	for _, c := range d.all {
-		text := fmt.Sprintf("%s %s? I am %s.", whereIs, c.order, c.address())
-		if c == d.refunded {
-			text = fmt.Sprintf("%s, order %s. I am %s.", broken, c.order, c.address())
+	for _, c := range d.rush {
+		text := c.says(whereIs)
+		switch c {
+		case d.refunded:
+			text = c.says(broken)
+		case d.abroad:
+			text = c.says(toFrance)
 		}
 		if c.chat == nil {
 			letters = append(letters, c.letter(text))
-			continue
+		} else {
+			d.openChat(c, text)
 		}
-		windows.Go(func() {
-			ctx := d.t.Context()
-			if err := c.chat.visit(ctx, text); ctx.Err() == nil {
-				d.t.Errorf("%s: %v", c.name, err)
-			}
-		})
 	}
 	d.deliver("support", letters...)
 	d.until("50 turns run at once", func() bool {
-		return !slices.ContainsFunc(d.all, func(c *shopper) bool { return d.seen.Count("holding "+c.order) == 0 })
+		return !slices.ContainsFunc(d.rush, func(c *shopper) bool { return d.seen.Count("holding "+c.order) == 0 })
 	})
 	for _, c := range d.twice {
 		c.want = append(c.want, wrapped(c.order))
 		if c.chat != nil {
-			d.must(c.chat.send(d.t.Context(), "second", wrapIt+"."))
+			d.must(c.chat.send(d.t.Context(), "second", wrapIt))
 		} else {
-			d.deliver("support", c.letter(wrapIt+"."))
+			d.deliver("support", c.letter(wrapIt))
 		}
 	}
 }
@@ -119,32 +160,30 @@ func (c *chat) visit(ctx context.Context, text string) error {
 }
 
 // killDuringAnswers kills the holder of support while a third of the answers are on their way, and the rest are held.
-func (d *day) killDuringAnswers() (killed int) {
-	d.until("support is held", func() bool { killed = d.holder("support"); return killed >= 0 })
+func (d *day) killDuringAnswers(holder int) {
+	if why := d.tenure(d.nodes[holder].api, "seat", "explain", "support"); !strings.Contains(why, "lease_ttl 6s") {
+		d.t.Fatalf("support has no short lease:\n%s", why)
+	}
 	d.openEarly()
 	d.await("a first answer", func() bool {
-		return slices.ContainsFunc(d.all, func(c *shopper) bool { return c.chat != nil && len(c.chat.received()) > 0 })
+		return slices.ContainsFunc(d.rush, func(c *shopper) bool { return c.chat != nil && len(c.chat.received()) > 0 })
 	})
-	d.kill(killed)
+	d.kill(holder)
 	d.openLate()
 	d.until("another node holds support", func() bool { return d.holder("support") >= 0 })
-	return killed
 }
 
-func (d *day) ownerApproves() {
-	var link string
-	d.until("the owner has an e-mail", func() bool {
-		link = regexp.MustCompile(regexp.QuoteMeta(d.url) + `/decide/\S+`).FindString(strings.Join(d.inboxes()["ada@shop.example"], "\n"))
-		return link != ""
+// noticeAbout waits for the owner's e-mail about c's order, and returns its text.
+func (d *day) noticeAbout(c *shopper) (text string) {
+	d.until("the owner has an e-mail about "+c.order, func() bool {
+		notices := d.inboxes()["ada@shop.example"]
+		i := slices.IndexFunc(notices, func(notice string) bool { return strings.Contains(notice, "order "+c.order) })
+		if i >= 0 {
+			text = notices[i]
+		}
+		return i >= 0
 	})
-	d.until("the customer is told to wait", func() bool { return len(d.inboxes()[d.refunded.address()]) > 0 })
-	if d.seen.Count("^refund") > 0 {
-		d.t.Fatal("the refund was made before its approval")
-	}
-	browser := exec.CommandContext(d.t.Context(), "node", "../../../../web/ui/test/shop-owner.mjs", link, d.refunded.order, broken, "shows a tear")
-	if out, err := browser.CombinedOutput(); err != nil {
-		d.t.Fatalf("the owner's phone: %v\n%s", err, out)
-	}
+	return text
 }
 
 // wrong describes each customer who has not read exactly what she should. Two answers may come as one message.
@@ -196,11 +235,11 @@ func (d *day) nothingMoreCame() {
 	if problems := d.wrong(); len(problems) > 0 {
 		d.t.Error(problems)
 	}
-	order := d.refunded.order
-	if d.seen.Count("^refund") != 1 || d.seen.Count("^refund "+order) != 1 || d.seen.Count("^photo "+order) == 0 ||
-		d.seen.Count("^photo") != d.seen.Count("^photo "+order) {
-		seen, _ := d.seen.From(0)
-		d.t.Errorf("want one refund and a photo, both of %s only:\n%s", order, strings.Join(seen, "\n"))
+	if got, want := d.ordersWith("refund"), []string{d.first.order, d.refunded.order}; !slices.Equal(got, want) {
+		d.t.Errorf("the shop has refunded %q, want %q", got, want)
+	}
+	if got, want := slices.Compact(d.ordersWith("photo")), []string{d.refunded.order}; !slices.Equal(got, want) {
+		d.t.Errorf("the model has seen the photo with %q, want %q", got, want)
 	}
 	if refusals := d.model.Refusals(); len(refusals) > 0 {
 		d.t.Errorf("the provider refused requests: %q", refusals)

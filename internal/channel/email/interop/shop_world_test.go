@@ -9,8 +9,6 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	"regexp"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -21,16 +19,21 @@ import (
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
-const shopToken = "the-token-of-the-shop"
+const (
+	shopToken = "the-token-of-the-shop"
+	// paid is what each order has cost, in euros. Two refunds stay within the total of examples/shop, and three do not.
+	paid = 200
+)
 
 // world is what surrounds the shop's fleet, except for e-mail: the model, the shop's API, Slack and a load balancer.
 type world struct {
 	t     *testing.T
 	url   string
 	model *modeltest.Server
-	// seen has a line for each thing that happened here: "holding ORDER", "photo ORDER" and "refund ORDER".
+	// seen has a line for each thing that happened here. The shop adds "lookup ORDER" and "refund ORDER", and the
+	// model "holding ORDER", "photo ORDER" and "rehearsing ORDER".
 	seen *fleettest.Log
-	// The model holds each answer at a gate: the early one for the orders in early, else the late one.
+	// The model holds its answers about the orders in early at a gate: the early one if the value is true, else the late one.
 	early               map[string]bool
 	earlyGate, lateGate context.Context
 	openEarly, openLate func()
@@ -74,7 +77,8 @@ func parcelOf(order string) string { return "parcel-" + strings.ToLower(order) }
 func (w *world) shop() http.Handler {
 	handler := http.NewServeMux()
 	handler.HandleFunc("GET /api/orders/{order}", func(out http.ResponseWriter, r *http.Request) {
-		fmt.Fprintf(out, `{"parcel":%q,"email":%q,"eur":90}`, parcelOf(r.PathValue("order")), r.FormValue("email"))
+		w.seen.Add("lookup " + r.PathValue("order"))
+		fmt.Fprintf(out, `{"parcel":%q,"email":%q,"eur":%d}`, parcelOf(r.PathValue("order")), r.FormValue("email"), paid)
 	})
 	handler.HandleFunc("POST /api/orders/{order}/refunds", func(out http.ResponseWriter, r *http.Request) {
 		w.seen.Add("refund " + r.PathValue("order"))
@@ -88,59 +92,13 @@ func (w *world) shop() http.Handler {
 	})
 }
 
-var (
-	orderIn   = regexp.MustCompile(`\bA-\d\d\b`)
-	addressIn = regexp.MustCompile(`([a-z0-9]+)@customers\.example`)
-	parcelIn  = regexp.MustCompile(`parcel-a-\d\d`)
-	outcomeIn = regexp.MustCompile(`"refund":"(\w+)"`)
-)
-
-// answer keeps no state, so it can say only what the request brings along.
-func (w *world) answer(r modeltest.Request) modeltest.Answer {
-	if !strings.HasPrefix(r.System, "You answer the customers") {
-		return modeltest.Answer{Text: "Nothing new."} // a reflection, or the report at 8:00
-	}
-	text := map[string]string{} // by role
-	for _, m := range r.Messages {
-		text[m.Role] += m.Content + "\n"
-	}
-	all := r.System + text["user"] + text["assistant"] + text["tool"]
-	orders, address := slices.Compact(orderIn.FindAllString(all, -1)), addressIn.FindStringSubmatch(text["user"])
-	if len(orders) != 1 || address == nil || len(slices.Compact(addressIn.FindAllString(all, -1))) != 1 {
-		w.t.Errorf("a request is not about exactly one customer:\n%s", all)
-		return modeltest.Answer{Text: "I am confused."}
-	}
-	order, name, parcel := orders[0], address[1], parcelIn.FindString(text["tool"])
-	if slices.ContainsFunc(r.Messages, showsPhoto) {
-		w.seen.Add("photo " + order)
-	}
-	args := fmt.Sprintf(`{"order":%q,"email":%q}`, order, address[0])
-	if parcel == "" {
-		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__get_order", Args: args}}}
-	}
-
-	w.seen.Add("holding " + order)
-	if w.early[order] {
-		<-w.earlyGate.Done()
-	} else {
-		<-w.lateGate.Done()
-	}
-	if outcome := outcomeIn.FindStringSubmatch(text["tool"]); outcome != nil {
-		return modeltest.Answer{Text: refunded(name, order, outcome[1])}
-	}
-	if strings.Contains(text["user"], broken) {
-		args := fmt.Sprintf(`{"order":%q,"eur":90}`, order)
-		return modeltest.Answer{Text: "The photo of " + name + " shows a tear.", Calls: []modeltest.Call{{Name: "shop__refund", Args: args}}}
-	}
-	var reply []string
-	for _, qa := range [][2]string{{whereIs, shipped(name, parcel)}, {wrapIt, wrapped(order)}} {
-		if strings.Contains(text["user"], qa[0]) && !strings.Contains(text["assistant"], qa[1]) {
-			reply = append(reply, qa[1])
+// ordersWith returns the order of each line of seen that tells of event.
+func (w *world) ordersWith(event string) (orders []string) {
+	lines, _ := w.seen.From(0)
+	for _, line := range lines {
+		if order, ok := strings.CutPrefix(line, event+" "); ok {
+			orders = append(orders, order)
 		}
 	}
-	return modeltest.Answer{Text: strings.Join(reply, " ")}
-}
-
-func showsPhoto(m openai.ChatMessage) bool {
-	return slices.Contains(m.Images, openai.Image{MediaType: "image/png", Data: photo()})
+	return orders
 }
