@@ -200,6 +200,31 @@ func TestARecordThatCannotBeRead(t *testing.T) {
 	})
 }
 
+// electingTurns does not answer until an election is over.
+type electingTurns struct {
+	steps.Stream
+	over time.Time
+}
+
+func (e electingTurns) Subjects(ctx context.Context, filter string) (map[string]uint64, error) {
+	if time.Now().Before(e.over) {
+		return nil, events.ErrUnavailable
+	}
+	return e.Stream.Subjects(ctx, filter)
+}
+
+// A seat with a short lease can have its next holder before the stream of records has a leader again.
+func TestARehearsalOutlastsAnElection(t *testing.T) {
+	onHolder(t, func(h *holder) {
+		h.ran(saying("m"))
+		h.deps.Records.Stream = electingTurns{h.deps.Records.Stream, time.Now().Add(9 * time.Second)}
+		h.start()
+		if r := h.rehearse(rehearsal.Work{EventID: "m"}); r.State != rehearsal.Done || len(h.model.Requests()) != 1 {
+			h.t.Errorf("%+v after %d requests", r, len(h.model.Requests()))
+		}
+	})
+}
+
 func TestContinuedWorkIsRebuiltWithoutTheModel(t *testing.T) {
 	after := func(h *holder, pauses int, rounds ...events.TurnStep) turn.TriggerEvent {
 		mail := saying("m")

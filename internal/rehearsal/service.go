@@ -13,7 +13,9 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/memory"
@@ -89,6 +91,9 @@ const (
 	maxHeld      = 256         // that run, or wait to be fetched
 	abandonAfter = time.Minute // without a question
 )
+
+// brokerAwaited is for how long a turn's rehearsal waits for a broker that does not answer. An election takes less.
+const brokerAwaited = 30 * time.Second
 
 // Service runs the rehearsals of the seats that this node holds. It keeps a report only until that is fetched.
 type Service struct {
@@ -250,7 +255,7 @@ func (s *Service) rehearse(ctx context.Context, seat Seat, live company.Role, w 
 	if w.EventID == "" {
 		report, err = d.answer(ctx, seat, w)
 	} else {
-		report, err = (&rebuilder{Deps: d, seat: seat, inForce: live}).rehearse(ctx, w.EventID)
+		report, err = d.rehearsePast(ctx, seat, live, w.EventID)
 	}
 	if skip, is := errors.AsType[skipError](err); is {
 		return Report{State: Skipped, Why: skip.Error()}
@@ -260,6 +265,18 @@ func (s *Service) rehearse(ctx context.Context, seat Seat, live company.Role, w 
 	}
 	report.note(doubts...)
 	return report
+}
+
+// rehearsePast rehearses a past turn. It retries while the broker does not answer, because a seat's next holder may
+// begin before the servers have elected leaders. Those reads come before the model is asked, so a retry costs nothing.
+func (d *Deps) rehearsePast(ctx context.Context, seat Seat, live company.Role, eventID string) (Report, error) {
+	deadline := time.Now().Add(brokerAwaited)
+	for {
+		report, err := (&rebuilder{Deps: d, seat: seat, inForce: live}).rehearse(ctx, eventID)
+		if !errors.Is(err, events.ErrUnavailable) || time.Now().After(deadline) || !retry.Sleep(ctx, time.Second) {
+			return report, err
+		}
+	}
 }
 
 func finder(tools []tool.Tool) func(name string) (tool.Tool, bool) {
