@@ -14,7 +14,7 @@ const maxCaps = 500
 
 var (
 	usedRatio = prometheus.NewDesc("tenure_budget_used_ratio",
-		"The part of a cap that is used in its current window; from 1 on, mail waits. seat is empty for the company. Every node reports the whole fleet's: the company's caps, and the 500 fullest of seats.",
+		"The fraction of a cap that is used in its current window. At 1 or more, mail waits. The label seat is empty for the company's caps. Every node reports the usage of the whole fleet, for the company's caps and the 500 fullest caps of seats.",
 		[]string{"seat", "unit", "window"}, nil)
 	usedToday = prometheus.NewDesc("tenure_usage_today", "What the whole company has used since midnight in its time zone.", []string{"unit"}, nil)
 	mailLoops = prometheus.NewDesc("tenure_mail_loops", "Chains of mail that the loop guard stopped in the last 24 hours, in the whole fleet.", nil, nil)

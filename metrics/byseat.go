@@ -39,7 +39,7 @@ func newBySeat() *bySeat {
 		took: prometheus.NewDesc("tenure_seat_turn_seconds",
 			"How long attempts at turns of the seat took on this node.", label, nil),
 		waited: prometheus.NewDesc("tenure_seat_mailbox_wait_seconds",
-			"How long after its event a turn of the seat began for the first time.", label, nil),
+			"How long the seat's mail waited until the first attempt at its turn began.", label, nil),
 		of: map[string]seatRecord{},
 	}
 }

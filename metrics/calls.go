@@ -25,7 +25,7 @@ func newCalls(r prometheus.Registerer) *calls {
 	c := &calls{
 		ended: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "tenure_tool_calls_total",
-			Help: "Calls of tools by agents, by the MCP server that has the tool, and by how they ended. (own) are the tools of every seat.",
+			Help: "Calls of tools by agents, by the MCP server that has the tool, and by how they ended. The server (own) stands for the built-in tools that every seat has.",
 		}, []string{"server", "outcome"}),
 		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "tenure_tool_call_seconds", Help: "How long a call of a tool took, by the MCP server that has the tool.", Buckets: slow,

@@ -24,7 +24,7 @@ func newCounts() *counts {
 	label := []string{"group"}
 	return &counts{
 		size: prometheus.NewDesc("tenure_group_seats",
-			"Seats of a placement group in the whole company, by a node that has a part in it.", label, nil),
+			"How many seats a placement group has in the whole company. Only nodes that take part in the group report it.", label, nil),
 		held: prometheus.NewDesc("tenure_seats_held",
 			"Seats of a placement group that this node runs, as of its last pass.", label, nil),
 		wanted: prometheus.NewDesc("tenure_seats_wanted",

@@ -9,7 +9,7 @@ import (
 func newHookRequests(r prometheus.Registerer) *prometheus.CounterVec {
 	requests := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "tenure_hook_requests_total",
-		Help: "Requests to the hooks listener, by hook and HTTP status. A seat's Slack app is slack:HANDLE, and any other path is (unknown).",
+		Help: "Requests to the hooks listener, by hook and HTTP status. The hook is slack:HANDLE for a seat's Slack app, chat:HANDLE for its web chat, and (unknown) for an unknown path.",
 	}, []string{"hook", "status"})
 	r.MustRegister(requests)
 	requests.WithLabelValues("(unknown)", "404")

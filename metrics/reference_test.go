@@ -153,8 +153,8 @@ const reference = "../docs/reference/metrics.md"
 const referenceHead = `# Metrics
 
 ` + "`GET /metrics`" + ` on the API's listener serves these in the Prometheus text format, with the Go runtime's and the process's.
-[Alarms](../howto/alarms.md#from-prometheus) says how to scrape them. A node has series by seat for 50 seats at most: those
-whose turns failed last, then those that worked longest. ` + "`make golden`" + ` generates this page.
+[Alarms](../howto/alarms.md#from-prometheus) says how to scrape them. Metrics with the label seat cover at most 50 seats of a
+node: first those whose turns failed most recently, then those that worked longest. The table notes the exceptions. ` + "`make golden`" + ` generates this page.
 
 | name | type | labels | |
 |---|---|---|---|

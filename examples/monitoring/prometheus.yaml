@@ -1,5 +1,5 @@
 # Prometheus for a fleet: it reads the metrics of each node and raises the alarms
-# of alerts.yaml. The token's role should be `read`: docs/reference/node-file.md.
+# of alerts.yaml. The token's role should be `read`: docs/howto/narrow-rights.md.
 
 global:
   scrape_interval: 15s
