@@ -1,19 +1,30 @@
-# The context is a directory with a static Linux binary:
+# In a checkout, with docker or podman; docs/howto/containers.md says how to run the image:
 #
-#   make build && docker build -f Containerfile -t tenure bin
-FROM debian:bookworm-slim
+#   docker build -f Containerfile -t tenure .
+FROM docker.io/library/golang:1.26-bookworm AS build
+# An image with an older patch release fetches the one that go.mod names.
+ENV CGO_ENABLED=0 GOTOOLCHAIN=auto
+WORKDIR /src
+COPY go.mod go.sum ./
+RUN go mod download
+COPY . .
+ARG VERSION=unversioned
+RUN go build -buildvcs=false -trimpath -ldflags "-X main.version=$VERSION" -o /tenure ./cmd/tenure
 
+FROM docker.io/library/debian:bookworm-slim
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates tini tzdata \
+    && apt-get install -y --no-install-recommends bubblewrap ca-certificates tini tzdata \
     && rm -rf /var/lib/apt/lists/* \
-    && useradd --uid 10001 --user-group --home-dir /var/lib/tenure --shell /usr/sbin/nologin tenure \
+    && groupadd --gid 10001 tenure \
+    && useradd --uid 10001 --gid tenure --home-dir /var/lib/tenure --shell /usr/sbin/nologin tenure \
     && install -d -o tenure -g tenure -m 700 /var/lib/tenure
-COPY tenure /usr/bin/tenure
+COPY --from=build /tenure /usr/bin/tenure
 
 USER 10001
 VOLUME /var/lib/tenure
 WORKDIR /var/lib/tenure
-EXPOSE 8420 8421 8422
+EXPOSE 8420 8421 8422 8430
+HEALTHCHECK --interval=10s --timeout=6s --start-period=2m CMD ["tenure", "ready", "--timeout", "5s"]
 # tini reaps orphans, and passes signals to the node alone.
 ENTRYPOINT ["tini", "--", "tenure"]
 CMD ["run", "--config", "node.yaml", "--company", "company.yaml"]

@@ -1,0 +1,10 @@
+# A seat that echoes its web chat, to see that everything works. Replace this file with your own company.
+company:
+  name: Acme
+
+roles:
+  - handle: support
+    runner: {echo: {}}
+    memory: {scope: conversation}
+    budget: {turns: {day: 500}}
+    web: {origins: [https://www.shop.example]}

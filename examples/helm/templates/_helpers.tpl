@@ -1,0 +1,49 @@
+{{/* The release's name begins each node.id and host name, so it is refused rather than cut if it does not fit. */}}
+{{- define "tenure.name" -}}
+{{- if not (regexMatch "^[a-z]([a-z0-9-]{0,42}[a-z0-9])?$" .Release.Name) -}}
+{{- fail "name the release with up to 44 of a-z, 0-9 and -, beginning with a letter" -}}
+{{- end -}}
+{{- .Release.Name -}}
+{{- end -}}
+
+{{- define "tenure.selector" -}}
+app.kubernetes.io/name: tenure
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "tenure.labels" -}}
+{{ include "tenure.selector" . }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
+{{- end -}}
+
+{{/* The URLs of all servers, given a scheme and a port. Kubernetes fills in the secret, so no manifest contains it. */}}
+{{- define "tenure.urls" -}}
+{{- $name := include "tenure.name" .root -}}
+{{- range $i := until (int .root.Values.servers.count) -}}
+{{- if $i }},{{ end -}}
+{{ $.scheme }}://node:$(TENURE_CLUSTER_SECRET)@{{ $name }}-server-{{ $i }}.{{ $name }}-server:{{ $.port }}
+{{- end -}}
+{{- end -}}
+
+{{/* The node file of a kind of pod: "server" or "node". A pod's id, and the URLs with the secret, are in its environment. */}}
+{{- define "tenure.nodeFile" -}}
+{{- $values := .root.Values -}}
+{{- $stream := dict "type" "external" -}}
+{{- if eq .kind "server" -}}
+{{- $cluster := dict "name" "tenure" "listen" "0.0.0.0:8422" -}}
+{{- $stream = dict "type" "embedded" "listen" "0.0.0.0:8421" "require_secret" true "cluster" $cluster -}}
+{{- end -}}
+{{- $file := dict
+  "node" (dict "labels" .pods.labels)
+  "data_dir" "/var/lib/tenure/data"
+  "company" (dict "keep_applied" true)
+  "stream" (set $stream "replicas" $values.servers.count)
+  "coordination" (dict "type" "embedded-kv")
+  "api" (dict "listen" "0.0.0.0:8420" "tokens" "/run/tenure/fleet/tokens")
+  "hooks" (dict "listen" "0.0.0.0:8430")
+  "web" (dict "proxies" $values.proxies)
+  "secrets" (dict "dir" "/run/tenure/seats")
+-}}
+{{- mustMergeOverwrite (deepCopy $file) (deepCopy $values.config) | toYaml -}}
+{{- end -}}

@@ -1,0 +1,3 @@
+{{- if .Values.nodes.count }}
+{{ include "tenure.pods" (dict "root" . "kind" "node" "pods" .Values.nodes) }}
+{{- end }}

@@ -1,0 +1,1 @@
+{{ include "tenure.pods" (dict "root" . "kind" "server" "pods" .Values.servers) }}

@@ -1,0 +1,11 @@
+# Any node that is ready serves the API, the console and the public paths for all seats.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "tenure.name" . | quote }}
+  labels: {{- include "tenure.labels" . | nindent 4 }}
+spec:
+  selector: {{- include "tenure.selector" . | nindent 4 }}
+  ports:
+    - {name: api, port: 8420, targetPort: api}
+    - {name: hooks, port: 8430, targetPort: hooks}
