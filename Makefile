@@ -222,7 +222,7 @@ erasure: ## erasures with a node killed after each of their writes, and under se
 	@CGO_ENABLED=0 TENURE_CASES=full go test -count=1 -v -run '^TestErasure(SurvivesAKillAtEachStep|sUnderFaults)$$' ./process | $(QUIET) | tools/expect '^--- PASS: TestErasureSurvives'
 
 # Each part is a target interop-NAME. They take too long for CI.
-INTEROP := adapters agents frameworks acp webhooks openapi proxies howto portable web install race
+INTEROP := adapters agents frameworks acp webhooks openapi proxies containers howto portable web install race
 
 .PHONY: interop
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
@@ -258,6 +258,10 @@ interop-openapi:
 .PHONY: interop-proxies
 interop-proxies: build web/ui/node_modules
 	@tools/proxies
+
+.PHONY: interop-containers
+interop-containers:
+	@tools/containers/run $(CURDIR)/.cache/containers $(ARGS)
 
 .PHONY: interop-agents
 interop-agents:
