@@ -89,10 +89,11 @@ func tutorialModel(r modeltest.Request) modeltest.Answer {
 	return modeltest.Answer{Text: "Posters."}
 }
 
-// followGoLive follows the page that comes after the tutorial, with a scripted model at Ollama's place and the shop's
+// followGoLive follows the page that comes after the tutorial, with a scripted model in place of Ollama and the shop's
 // API on a free port.
 func (r *docsRun) followGoLive() {
 	t := r.t
+	// The shop's API needs Python 3.10, the first version that can evaluate "int | None".
 	if exec.CommandContext(t.Context(), "python3", "-c", "int | None").Run() != nil {
 		t.Skip("needs Python 3.10")
 	}
@@ -109,7 +110,7 @@ func (r *docsRun) followGoLive() {
 	for _, b := range blocks {
 		switch {
 		case b.language != "sh":
-		case strings.HasPrefix(b.text, "python3 "): // the API, which keeps its terminal
+		case strings.HasPrefix(b.text, "python3 "): // the shop's API, which runs until the test ends
 			cmd := exec.Command("python3", strings.Fields(b.text)[1:]...)
 			cmd.Dir = r.dir
 			api := &running{Process: launcher.Run(t, cmd, launcher.WholeLog), t: t}
@@ -117,12 +118,13 @@ func (r *docsRun) followGoLive() {
 		default:
 			r.follow(b)
 		}
-		if strings.Contains(b.text, "tenure company apply") { // it returns before the node has read the revision
+		if strings.Contains(b.text, "tenure company apply") { // the command returns before the node has read the revision
 			r.bash(b.line, "until tenure company show | cmp -s - company.yaml; do sleep 0.1; done")
 		}
 	}
 }
 
+// goLiveModel looks up the order that the page asks about, and answers everything else without a call.
 func goLiveModel(r modeltest.Request) modeltest.Answer {
 	if strings.Contains(r.Last().Content, "Where is my order B-22?") && slices.Contains(r.Tools, "shop__get_order") {
 		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__get_order", Args: `{"order":"B-22"}`}}}
