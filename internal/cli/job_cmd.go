@@ -109,7 +109,7 @@ func (c *cli) jobListCommand() *cobra.Command {
 		Use:   "ls",
 		Short: "list open jobs, newest first",
 		Long: `Lists the jobs that have not ended. With --all, it also lists each seat's newest 100 ended
-jobs of the last seven days. FOR is the person who decides. If it is empty, any operator may
+jobs of the last seven days. FOR is the person who decides. If it shows -, any operator may
 decide. ABOUT begins with the job's marks, such as [SAME_CALL_WAITS]; "tenure job show"
 explains them.`,
 		Example: "  tenure job ls\n  tenure job ls --for ada --state waiting\n  tenure job ls --seat dev --all -o json",
