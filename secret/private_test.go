@@ -1,8 +1,10 @@
-package secret
+package secret_test
 
 import (
 	"io/fs"
 	"testing"
+
+	"github.com/seat-tenure/tenure/secret"
 )
 
 func TestPrivate(t *testing.T) {
@@ -21,7 +23,7 @@ func TestPrivate(t *testing.T) {
 		{"a user lets a group read", 0o640, false, false, false},
 		{"a group reads what a root node needs", 0o640, true, true, false},
 	} {
-		if got := private(tt.mode, tt.ownedByRoot, tt.nodeIsRoot); got != tt.want {
+		if got := secret.PrivateMode(tt.mode, tt.ownedByRoot, tt.nodeIsRoot); got != tt.want {
 			t.Errorf("%s (%v): got %v, want %v", tt.name, tt.mode, got, tt.want)
 		}
 	}

@@ -265,13 +265,14 @@ var folders = map[string]folderRule{
 	"process": {[]string{"internal/rehearsal", "internal/work/flags", "internal/work/conversation", "internal/erasure/erased", "internal/erasure/blocklist", "internal/erasure/dossier", "internal/job/rules", "internal/work/jobinfo", "internal/work/outcome", "internal/support/identity", "internal/budget/parties", "internal/erasure/eraser", "internal/erasure", "internal/notify/alert", "internal/notify", "internal/api/signin", "internal/job/links", "internal/fleet/fleetstate", "internal/channel/email", "internal/channel/webchat", "internal/agent/session", "internal/fleet/blob", "internal/work/attach", "internal/model/provider", "internal/backup", "internal/estate", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/job/jobhost", "internal/budget/meter", "internal/fleet/posture", "internal/channel/integration", "internal/fleet/upgrade", "internal/job/sandbox", "internal/channel/hook", "internal/channel/schedule", "internal/channel/slack", "internal/channel", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore", "internal/channel/callback",
 		"internal/model/chatstyle", "internal/agent/isolation", "internal/fleet/restart", "internal/job/asktimeout", "internal/fleet/borrow", "internal/agent/preflight", "internal/fleet/replicas", "internal/support/coalesce", "internal/fleet/peer", "lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir", "internal/work/intake", "internal/work/live"},
 		"a node runs without a command line, and asks no other through its API"},
-	"bench":                   {[]string{everything}, "measures whatever there is"},
-	"sim":                     {[]string{everything}, "drives whatever there is"},
-	"internal/check/compat":   {nil, "runs released builds beside this one; it has only tests"},
-	"internal/check/launcher": {[]string{"internal/check/poll"}, "runs any build of the program from outside, for tests and benchmarks"},
-	"internal/check/poll":     {nil, "the tests of every package use it"},
-	"internal/check/proof":    {nil, "puts faults into the source and runs what must notice; it knows files, not packages"},
-	"internal/check/robust":   {[]string{everything}, "breaks whatever there is"},
+	"bench":                     {[]string{everything}, "measures whatever there is"},
+	"sim":                       {[]string{everything}, "drives whatever there is"},
+	"internal/check/compat":     {nil, "runs released builds beside this one; it has only tests"},
+	"internal/check/containers": {nil, "tries the image, Compose and the chart from outside; it has only tests"},
+	"internal/check/launcher":   {[]string{"internal/check/poll"}, "runs any build of the program from outside, for tests and benchmarks"},
+	"internal/check/poll":       {nil, "the tests of every package use it"},
+	"internal/check/proof":      {nil, "puts faults into the source and runs what must notice; it knows files, not packages"},
+	"internal/check/robust":     {[]string{everything}, "breaks whatever there is"},
 }
 
 // commandLine are the folders of the program, which may import each other.
