@@ -19,7 +19,8 @@ type rehearsal struct {
 	report  string // set when the command has ended
 }
 
-// beginRehearsal tries a new prompt on the two turns of the first refund, and returns when the model holds both.
+// beginRehearsal tries a new prompt on the two turns of the first refund, and returns when the model holds one.
+// It may never hold both: under a cap, a rehearsal's first request runs alone, until its cost is known.
 // The node at api must survive the command.
 func (d *day) beginRehearsal(api string) *rehearsal {
 	const before = "Ask ada when you are unsure."
@@ -39,7 +40,7 @@ func (d *day) beginRehearsal(api string) *rehearsal {
 			d.t.Errorf("%v\n%s", err, r.report)
 		}
 	})
-	d.until("the model holds both rehearsed turns", func() bool { return d.seen.Count("^rehearsing") >= 2 })
+	d.until("the model holds a rehearsed turn", func() bool { return d.seen.Count("^rehearsing") > 0 })
 	return r
 }
 
@@ -61,8 +62,8 @@ func (d *day) checkRehearsal(r *rehearsal) {
 	if !asking.SameCalls || !answering.SameCalls || answering.Before.Reply != reply || answering.After.Reply != reply+signature {
 		d.t.Errorf("want the same calls, and the reply with a signature:\n%s", r.report)
 	}
-	if n := d.seen.Count("^rehearsing " + d.first.order); n < 4 {
-		d.t.Errorf("the model was sent the draft's turns %d times, want each before the kill and after it", n)
+	if n := d.seen.Count("^rehearsing " + d.first.order); n < 3 {
+		d.t.Errorf("the model was sent the draft's turns %d times, want one before the kill and both after it", n)
 	}
 	if n := d.seen.Count("^lookup " + d.first.order); n != r.lookups {
 		d.t.Errorf("the rehearsal has called the shop %d times", n-r.lookups)
