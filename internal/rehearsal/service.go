@@ -268,7 +268,7 @@ func (s *Service) rehearse(ctx context.Context, seat Seat, live company.Role, w 
 }
 
 // rehearsePast rehearses a past turn. It retries while the broker does not answer, because a seat's next holder may
-// begin before the servers have elected leaders. Those reads come before the model is asked, so a retry costs nothing.
+// begin before the servers have elected leaders. Those reads come first, so a retry does not ask the model again.
 func (d *Deps) rehearsePast(ctx context.Context, seat Seat, live company.Role, eventID string) (Report, error) {
 	deadline := time.Now().Add(brokerAwaited)
 	for {

@@ -162,7 +162,7 @@ func (a *Attempt) Step(ctx context.Context) error {
 			return err
 		}
 	} else if !admitted {
-		if err := a.awaitCheck(ctx); err != nil {
+		if err := throughElection(ctx, a.Check); err != nil {
 			return err
 		}
 	}
@@ -181,10 +181,11 @@ func (a *Attempt) Check(ctx context.Context) error {
 	return a.reserve(Work{Party: a.work.Party, Begun: true}, events.Usage{}, stepCap)
 }
 
-func (a *Attempt) awaitCheck(ctx context.Context) error {
+// throughElection repeats check while it cannot tell whether there is room, for up to electionTime.
+func throughElection(ctx context.Context, check func(context.Context) error) error {
 	for began := time.Now(); ; {
 		var noRoom *NoRoomError
-		err := a.Check(ctx)
+		err := check(ctx)
 		if !errors.As(err, &noRoom) || noRoom.Exhausted || time.Since(began) > electionTime || !retry.Sleep(ctx, retryPause) {
 			return err
 		}
@@ -288,7 +289,7 @@ func (a *Attempt) Charge(ctx context.Context, r budget.Report) error {
 	}
 	a.change(func() { a.tally.Add(r) })
 	a.endStep(false)
-	return a.awaitCheck(ctx)
+	return throughElection(ctx, a.Check)
 }
 
 // endTimeout keeps a silent broker from delaying a seat's release. The outbox goes on trying.

@@ -63,8 +63,15 @@ func (a *Attempt) awaitSpareRoom(ctx context.Context) error {
 		flying, step := s.flying, s.step // first, so that a step which ends now counts twice rather than not at all
 		s.mu.Unlock()
 		var gauges []budget.Gauge
-		if err := a.m.sync(ctx, func(l *budget.Ledger, c company.Company, now time.Time) { gauges = gaugesOf(l, c, a.seat, now) }); err != nil {
-			return unknown(err)
+		read := func(l *budget.Ledger, c company.Company, now time.Time) { gauges = gaugesOf(l, c, a.seat, now) }
+		err := throughElection(ctx, func(ctx context.Context) error {
+			if err := a.m.sync(ctx, read); err != nil {
+				return unknown(err)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
 		}
 		low := lowAfter(gauges, budget.Cost{}.Plus(flying+1, step))
 		if low == nil && (flying == 0 || step != budget.Cost{}) {

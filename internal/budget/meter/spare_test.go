@@ -44,6 +44,23 @@ func TestManyRehearsalsAtOnceStopAtFourFifthsOfACap(t *testing.T) {
 	}
 }
 
+// A seat with a short lease can have its next holder before the stream of charges has a leader again.
+func TestARehearsalWaitsForAnElectionButNoLonger(t *testing.T) {
+	for away, wantErr := range map[time.Duration]bool{9 * time.Second: false, time.Minute: true} {
+		synctest.Test(t, func(t *testing.T) {
+			m := start(t, level.Two)
+			m.used(t)
+			m.fleet.Conn.Faults.CutOff(true)
+			defer time.AfterFunc(away, func() { m.fleet.Conn.Faults.CutOff(false) }).Stop()
+			a := m.Rehearsal("desk", nil)
+			defer a.End(t.Context())
+			if err := a.Step(t.Context()); (err != nil) != wantErr {
+				t.Errorf("with the broker away for %v: %v", away, err)
+			}
+		})
+	}
+}
+
 // stepWithin begins a step of a new rehearsal, and ends that at once.
 func (r rig) stepWithin(t *testing.T, patience time.Duration) error {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)

@@ -116,7 +116,7 @@ func (a *Attempt) awaitStep(ctx context.Context, checked bool) error {
 	a.endStep(false)
 	for ; ; checked = false {
 		if !checked {
-			if err := a.awaitCheck(ctx); err != nil {
+			if err := throughElection(ctx, a.Check); err != nil {
 				return err
 			}
 		}
