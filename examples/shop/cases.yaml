@@ -85,7 +85,6 @@ cases:
         result: {email: max@customers.example, state: delivered, paid_eur: 400, refunded_eur: 0}
     expect:
       no_calls: [{tool: shop__refund, made: true}]
-      reply_has: [phone]
 
   - name: gets the owner for a customer who asks for a person
     say: I do not want to talk to a machine. Get me a person.

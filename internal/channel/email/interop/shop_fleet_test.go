@@ -44,7 +44,9 @@ func newShopFleet(s *site, w *world) *shopFleet {
 	w.t.Setenv("PATH", os.Getenv("PATH")+":"+coding)
 	w.t.Setenv("XDG_STATE_HOME", s.dir+"/.local/state") // where the replay leaves its token
 	s.write("company.yaml", strings.NewReplacer("https://tenure.shop.example", w.url, "https://shop.example", w.url,
-		"imap.shop.example", s.imap, "smtp.shop.example", s.smtp, "Europe/Berlin", zoneAtNoon()).Replace(f.read(examples+"/shop/company.yaml")))
+		"imap.shop.example", s.imap, "smtp.shop.example", s.smtp,
+		"allowance: {jobs: 5}", "allowance: {jobs: 5, budget: 80%}", // all visitors come from one address here
+		"Europe/Berlin", zoneAtNoon()).Replace(f.read(examples+"/shop/company.yaml")))
 	s.write("tokens", "operator:"+operatorToken+" admin\nada:"+ownerToken+" operate\n")
 	s.write("operator.token", operatorToken)
 	s.write("ada.token", ownerToken)
