@@ -85,7 +85,7 @@ func (s Vault) read(name string) ([]byte, error) {
 	case !info.Mode().IsRegular():
 		return nil, fmt.Errorf("%s is not a file; write the value into a file", path)
 	case !Private(info):
-		return nil, fmt.Errorf("other users can read or change %s; run chmod 600 on it, and renew the secret if they may have seen it", path)
+		return nil, fmt.Errorf("other users can read or change %s; run chmod 600 on it (in Kubernetes, mount it with defaultMode 0400), and renew the secret if they may have seen it", path)
 	}
 	return io.ReadAll(io.LimitReader(f, maxRead+1))
 }

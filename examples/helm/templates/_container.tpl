@@ -11,6 +11,8 @@ command: [tini, --, sleep, infinity]
 args: [run, --config, node.yaml{{ if $values.company }}, --company, company.yaml{{ end }}]
 readinessProbe:
   httpGet: {path: /ready, port: api}
+  # A pause for a server's replicas to catch up before an update stops the next. With Parallel, minReadySeconds may give none.
+  initialDelaySeconds: 15
   periodSeconds: 5
   timeoutSeconds: 3
 # /health also answers while a node starts or has lost the other servers, when a restart would not help.

@@ -29,6 +29,9 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{/* The node file of a kind of pod: "server" or "node". A pod's id, and the URLs with the secret, are in its environment. */}}
 {{- define "tenure.nodeFile" -}}
 {{- $values := .root.Values -}}
+{{- if dig "api" "tls" "cert" "" $values.config -}}
+{{- fail "config.api.tls: the probes and the Ingress speak plain HTTP to the API; let the Ingress do TLS" -}}
+{{- end -}}
 {{- $stream := dict "type" "external" -}}
 {{- if eq .kind "server" -}}
 {{- $cluster := dict "name" "tenure" "listen" "0.0.0.0:8422" -}}

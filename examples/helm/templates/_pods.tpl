@@ -41,13 +41,13 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "tenure.labels" .root | nindent 4 }}
+  annotations:
+    tenure/servers: {{ $values.servers.count | quote }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ .pods.count }}
-  # A new fleet needs all servers at once. Updates still replace one pod at a time.
+  # A new fleet needs all servers at once. An update still replaces one pod at a time, but begins even if another is down.
   podManagementPolicy: Parallel
-  # Time for a server's replicas to catch up before the next server stops.
-  minReadySeconds: 15
   selector:
     matchLabels: {{- $selector | nindent 6 }}
   template:

@@ -29,6 +29,7 @@ func TestChartRefusesBadValues(t *testing.T) {
 		"servers.count=2":                             "/servers/count",
 		"servers.cuont=3":                             "cuont",
 		"nodes.storage=20":                            "/nodes/storage",
+		"config.api.tls.cert=a.pem":                   "let the Ingress do TLS",
 		"proxies={nginx}":                             "/proxies/0",
 		"ingress.enabled=true,proxies={10.0.0.1}":     "set ingress.host",
 		"ingress.enabled=true,ingress.host=a.example": "all visitors share",
@@ -81,6 +82,10 @@ func TestChartInACluster(t *testing.T) {
 	checkOwnLimits(t, bot, ann)
 	if log := run(t, "kubectl", "logs", "tenure-server-0"); strings.Contains(log, "_readable") || strings.Contains(log, "web_proxy_unknown") {
 		t.Errorf("the node warns:\n%s", log)
+	}
+
+	if _, err := try(t, "helm", "upgrade", "tenure", chart, "--reuse-values", "--set", "servers.count=5"); err == nil || !strings.Contains(err.Error(), "cannot change") {
+		t.Fatalf("the number of servers may change: %v", err)
 	}
 
 	t.Log("the seat's holder is lost under mail, and comes back at another address")

@@ -88,20 +88,23 @@ func TestImage(t *testing.T) {
 // TestImageIsolation checks the manual's table of what isolates agents in a container.
 func TestImageIsolation(t *testing.T) {
 	dir := workDir(t)
-	// The agent fails its turns unless the node's token is hidden from it.
-	agent := fmt.Sprintf("runner: {exec: [sh, -c, %q]}", `read -r turn; test -s /var/lib/tenure/data/token || echo '{"type":"done","reply":"hidden"}'`)
+	// The agent says whether it can see the node's token, and the container's network.
+	const script = `read -r turn; test -s /var/lib/tenure/data/token && t=token; grep -q eth0 /proc/net/dev && n=network; ` +
+		`echo '{"type":"done","reply":"sees ['$t,$n']"}'`
+	agent := fmt.Sprintf("runner: {exec: [sh, -c, %q]}", script)
 	for _, tt := range []struct {
-		name, keys string
-		flags      []string
+		name, keys, want string
+		flags            []string
 	}{
-		{"confine and network", "confine: bwrap, network: none", []string{"--security-opt", "unmask=ALL"}},
-		{"user", `user: "20000"`, []string{"--user", "0"}},
+		{"nothing", "title: Developer", "[token,network]", nil},
+		{"confine", "confine: bwrap, network: none", "[,]", []string{"--security-opt", "unmask=ALL"}},
+		{"user", `user: "20000"`, "[,network]", []string{"--user", "0"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			company := write(t, filepath.Join(dir, tt.name, "company.yaml"), "company: {name: Acme}\nroles: [{handle: dev, "+agent+", "+tt.keys+"}]\n", 0o644)
 			id := startContainer(t, slices.Concat(tt.flags, []string{"--volume", company + ":/etc/company.yaml", "tenure", "run", "--company", "/etc/company.yaml"})...)
 			run(t, "podman", "exec", id, "chmod", "711", "/var/lib/tenure")
-			expect(t, `"hidden"`, "podman", "exec", id, "tenure", "send", "dev", "--data", `{"text":"hello"}`, "--wait=30s")
+			expect(t, tt.want, "podman", "exec", id, "tenure", "send", "dev", "--data", `{"text":"hello"}`, "--wait=30s")
 		})
 	}
 	abilities := run(t, "podman", "run", "--rm", "tenure", "config", "check")
@@ -151,16 +154,20 @@ func TestCompose(t *testing.T) {
 
 	up()
 	ann.chat(t, "where is my order?")
+	_, code, _ := strings.Cut(run(t, "docker-compose", "exec", "-T", "tenure", "tenure", "open"), "#")
+	if _, err := ann.call(t, "POST", "/session", fmt.Sprintf(`{"code":%q}`, code)); err != nil {
+		t.Errorf("signing in through Caddy: %v", err)
+	}
 	checkOwnLimits(t, bot, ann)
 	run(t, "docker-compose", "down")
 	up()
 	ann.read(t, "where is my order?")
 
 	run(t, "docker-compose", "exec", "-T", "tenure", "tenure", "backup", "create", "--file", "/var/lib/tenure/fleet.backup")
-	run(t, "docker-compose", "cp", "tenure:/var/lib/tenure/fleet.backup", ".")
+	run(t, "docker-compose", "cp", "tenure:/var/lib/tenure/fleet.backup", "private/")
 	run(t, "docker-compose", "down", "--volumes")
-	run(t, "chown", "10001", "fleet.backup")
-	run(t, "docker-compose", "run", "--rm", "-T", "tenure", "backup", "restore", "--file", "fleet.backup", "--reason", "test", "--yes")
+	run(t, "chown", "10001", "private/fleet.backup")
+	run(t, "docker-compose", "run", "--rm", "-T", "tenure", "backup", "restore", "--file", "private/fleet.backup", "--reason", "test", "--yes")
 	up()
 	ann.read(t, "where is my order?")
 	expect(t, "the history is legal", "docker-compose", "exec", "-T", "tenure", "tenure", "audit")
