@@ -88,8 +88,8 @@ func TestImage(t *testing.T) {
 // TestImageIsolation checks the manual's table of what isolates agents in a container.
 func TestImageIsolation(t *testing.T) {
 	dir := workDir(t)
-	// The agent says whether it can see the node's token, and the container's network.
-	const script = `read -r turn; test -s /var/lib/tenure/data/token && t=token; grep -q eth0 /proc/net/dev && n=network; ` +
+	// The agent says whether it can read the node's token, and see the container's network.
+	const script = `read -r turn; test -r /var/lib/tenure/data/token && t=token; grep -q eth0 /proc/net/dev && n=network; ` +
 		`echo '{"type":"done","reply":"sees ['$t,$n']"}'`
 	agent := fmt.Sprintf("runner: {exec: [sh, -c, %q]}", script)
 	for _, tt := range []struct {

@@ -153,7 +153,7 @@ func TestChartInACluster(t *testing.T) {
 	expect(t, "the history is legal", "tenure", "audit")
 }
 
-// startCluster starts Kubernetes. It runs until all tests have ended.
+// startCluster starts Kubernetes. It keeps port 443 until all tests have ended, so this file's name sorts last.
 func startCluster(t *testing.T, dir string) {
 	t.Helper()
 	cmd := exec.Command("../../../tools/containers/cluster", dir+"/cluster")
