@@ -11,7 +11,8 @@ command: [tini, --, sleep, infinity]
 args: [run, --config, node.yaml{{ if $values.company }}, --company, company.yaml{{ end }}]
 readinessProbe:
   httpGet: {path: /ready, port: api}
-  # A pause for a server's replicas to catch up before an update stops the next. With Parallel, minReadySeconds may give none.
+  # A pause for a server's replicas to catch up before an update stops the next. It is only a delay from the container's
+  # start, and proves nothing. With Parallel, minReadySeconds may give no pause at all.
   initialDelaySeconds: 15
   periodSeconds: 5
   timeoutSeconds: 3
