@@ -299,7 +299,7 @@ func (n *node) compare(release build, calls []string) {
 }
 
 // offline are the commands that ask no node, and that some release lacks.
-var offline = []string{"company import-openapi", "company schema", "provider check", "schedule next", "slack manifest", "backup verify", "backup restore"}
+var offline = []string{"company import-openapi", "company schema", "provider check", "schedule next", "slack manifest", "backup verify", "backup restore", "ready"}
 
 // Each command that is newer than the node works, or says that the node is too old. It is called as in its
 // first plain example.
