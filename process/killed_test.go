@@ -217,7 +217,6 @@ func TestOlderBuildIsWaitedFor(t *testing.T) {
 		b := boot(t, f, "b", fleettest.Echoes(3, ""), nil)
 		f.Until(func() bool { return b.logs.Count(`msg=seat_claims_blocked_by_older_protocol .*owner=a:`) > 0 })
 		f.Advance(3 * f.TTL)
-		synctest.Wait() // a heartbeat and a sweep fall on this instant
 		if held, claimed := len(a.Host.Held()), b.logs.Count(`msg=seat_claimed`); held != 3 || claimed > 0 {
 			t.Errorf("the older node holds %d seats, and the newer one has claimed %d; want 3 and 0", held, claimed)
 		}
