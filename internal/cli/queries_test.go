@@ -43,7 +43,7 @@ var otherQueries = []string{
 // noQueries are the commands that send no GraphQL of their own.
 var noQueries = []string{
 	"audit", "backup create", "backup restore", "backup verify", "company import-openapi", "company schema", "company validate", "config check", "config print", "dev",
-	"event export", "event tail", "file put", "init", "mcp", "open", "replay", "run", "schedule next", "seat logs", "sender export", "slack manifest", "version",
+	"event export", "event tail", "file put", "init", "mcp", "open", "ready", "replay", "run", "schedule next", "seat logs", "sender export", "slack manifest", "version",
 }
 
 // queryLines returns a command line for each query of the program.
