@@ -221,10 +221,19 @@ func TestOlderBuildIsWaitedFor(t *testing.T) {
 			t.Errorf("the older node holds %d seats, and the newer one has claimed %d; want 3 and 0", held, claimed)
 		}
 		a.Stop()
-		if b.logs.Count(`msg=seat_claimed`) > 0 {
-			t.Error("the newer node was handed a seat by the older one")
-		}
 		f.Until(func() bool { return b.held() == 3 })
+		// The newer node may claim in the very moment that the older one ends, so only the log has the order.
+		taken := false
+		for _, r := range f.History(events.StreamFleet) {
+			switch e := r.Event.(type) {
+			case events.LeaseClaimed:
+				taken = taken || e.Lease.Kind == events.KindSeat && e.Owner != a.Self
+			case events.LeaseReleased:
+				if taken && e.Owner == a.Self {
+					t.Errorf("the newer node claimed a seat while the older one had %s", e.Lease)
+				}
+			}
+		}
 		fleettest.Audit(t, b.client(t))
 	})
 }

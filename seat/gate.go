@@ -3,6 +3,7 @@ package seat
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -99,4 +100,22 @@ func (h *Host) gateClaim(ctx context.Context, position uint64) error {
 		return fmt.Errorf("judge the protocol gate at position %d: %w", position, err)
 	}
 	return h.gate.Judge(ctx, seen)
+}
+
+// gateOffer declines a seat while the view has an older lease that is not known to be over. An offer can come
+// before any pass has judged that lease. If it were accepted, the source would release a seat that this node
+// must not run, and that no node may have room for.
+func (h *Host) gateOffer(offer Offer) events.DeclineReason {
+	ctx, cancel := context.WithTimeout(context.Background(), gateTimeout)
+	defer cancel()
+	nodes, err := h.deps.Fleet.OlderNodes(ctx, 0)
+	if err != nil {
+		return events.DeclineBehind
+	}
+	for _, o := range slices.Concat(nodes, offer.Older) {
+		if _, over := h.gate.over.Load(o); !over {
+			return events.DeclineGated
+		}
+	}
+	return ""
 }

@@ -111,5 +111,5 @@ func (h ends) Unfit(handle string) events.DeclineReason {
 	case !offer.Listed || !offer.Seat.Fits(h.ownNode()):
 		return events.DeclineReplaced
 	}
-	return ""
+	return h.gateOffer(offer)
 }
