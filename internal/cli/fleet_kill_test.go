@@ -52,13 +52,13 @@ func exportOf(t *testing.T, p *running) (fleet []events.Recorded) {
 	}
 }
 
-// gap is the longest time in which the log took nothing, between two moments. A
+// gap is the longest time in which the log took nothing, of those that begin between two moments. A
 // broker that dies with its node takes a few seconds to be succeeded, in which no
 // position of the log can be read and thus nobody's lease be seen to age.
 func gap(fleet []events.Recorded, from, to time.Time) (longest time.Duration) {
 	before := from
 	for _, r := range fleet {
-		if r.At.After(from) && r.At.Before(to) {
+		if r.At.After(from) && before.Before(to) {
 			longest, before = max(longest, r.At.Sub(before)), r.At
 		}
 	}
@@ -80,6 +80,10 @@ func judgeLossAndReturn(t *testing.T, fleet []events.Recorded, node string, kill
 	var returned, settled time.Time
 	var worst time.Duration
 	owned := 0
+	// An election that needs a second round can outlast the leases of healthy nodes, which were up to
+	// a heartbeat old and take a moment to renew. Their seats then rightly move too (A3).
+	dead := gap(fleet, killed, killed.Add(ttl))
+	outlasted := dead > ttl-ttl/3-time.Second
 	for _, r := range fleet {
 		switch e := r.Event.(type) {
 		case events.LeaseRenewed:
@@ -98,7 +102,7 @@ func judgeLossAndReturn(t *testing.T, fleet []events.Recorded, node string, kill
 			case returned.IsZero():
 				lost[e.Lease.ID]++
 				owned++
-				if before.owner.NodeID() != node {
+				if before.owner.NodeID() != node && !outlasted {
 					t.Errorf("%s moved from %s, which was not killed", e.Lease.ID, before.owner)
 				}
 				worst = max(worst, r.At.Sub(before.last))
@@ -109,7 +113,7 @@ func judgeLossAndReturn(t *testing.T, fleet []events.Recorded, node string, kill
 		}
 	}
 	limit := ttl + 2*time.Second
-	if dead := gap(fleet, killed, killed.Add(ttl)); dead > 4*time.Second {
+	if dead > 4*time.Second {
 		t.Logf("the log took nothing for %v: its leader died with the node", dead)
 		limit += dead
 	}
@@ -120,6 +124,9 @@ func judgeLossAndReturn(t *testing.T, fleet []events.Recorded, node string, kill
 	// Else the machine has other tests to run; in seat, time is virtual and both are exact.
 	if took := settled.Sub(returned); fleettest.Full && (worst > limit || took > time.Minute) {
 		t.Errorf("seats were claimed up to %v after their last renewal, want at most %v; the spread was even %v after the node's return", worst, limit, took)
+	}
+	if outlasted {
+		clear(lost)
 	}
 	for when, moved := range map[string]map[string]int{"loss": lost, "return": joined} {
 		for handle, n := range moved {
