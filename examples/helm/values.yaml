@@ -1,8 +1,8 @@
 # docs/howto/kubernetes.md says how to install this chart.
 
 image:
-  repository: tenure # where you have pushed the image
-  tag: latest
+  repository: tenure # where you have pushed the image, without its tag
+  tag: latest # quote one that looks like a number, as in "1.10"; for a digest, write TAG@sha256:…
   pullPolicy: IfNotPresent
   pullSecrets: [] # names of Secrets
 

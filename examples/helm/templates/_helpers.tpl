@@ -26,10 +26,28 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end -}}
 {{- end -}}
 
+{{/*
+Prepares a map of values for the node file, in place. A key without a value means "not set" to Helm, but a node refuses
+it. A node also refuses 1e-05, which is how toYaml writes a small number.
+*/}}
+{{- define "tenure.tidy" -}}
+{{- range $key, $value := . -}}
+{{- if kindIs "invalid" $value -}}
+{{- $_ := unset $ $key -}}
+{{- else if kindIs "map" $value -}}
+{{- include "tenure.tidy" $value -}}
+{{- else if and (kindIs "float64" $value) (contains "e-" (toString $value)) -}}
+{{- $_ := set $ $key (printf "%.15f" $value) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The node file of a kind of pod: "server" or "node". A pod's id, and the URLs with the secret, are in its environment. */}}
 {{- define "tenure.nodeFile" -}}
 {{- $values := .root.Values -}}
-{{- if dig "api" "tls" "cert" "" $values.config -}}
+{{- $config := deepCopy ($values.config | default dict) -}}
+{{- include "tenure.tidy" $config -}}
+{{- if dig "api" "tls" "cert" "" $config -}}
 {{- fail "config.api.tls: the probes and the Ingress speak plain HTTP to the API; let the Ingress do TLS" -}}
 {{- end -}}
 {{- $stream := dict "type" "external" -}}
@@ -38,15 +56,15 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- $stream = dict "type" "embedded" "listen" "0.0.0.0:8421" "require_secret" true "cluster" $cluster -}}
 {{- end -}}
 {{- $file := dict
-  "node" (dict "labels" .pods.labels)
+  "node" (dict "labels" (.pods.labels | default dict))
   "data_dir" "/var/lib/tenure/data"
   "company" (dict "keep_applied" true)
   "stream" (set $stream "replicas" $values.servers.count)
   "coordination" (dict "type" "embedded-kv")
   "api" (dict "listen" "0.0.0.0:8420" "tokens" "/run/tenure/fleet/tokens")
   "hooks" (dict "listen" "0.0.0.0:8430")
-  "web" (dict "proxies" $values.proxies)
+  "web" (dict "proxies" ($values.proxies | default list))
   "secrets" (dict "dir" "/run/tenure/seats")
 -}}
-{{- mustMergeOverwrite (deepCopy $file) (deepCopy $values.config) | toYaml -}}
+{{- mustMergeOverwrite (deepCopy $file) $config | toYaml -}}
 {{- end -}}

@@ -60,7 +60,7 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      terminationGracePeriodSeconds: {{ $values.terminationGracePeriodSeconds }}
+      terminationGracePeriodSeconds: {{ int $values.terminationGracePeriodSeconds }}
       automountServiceAccountToken: false # agents could read it
       enableServiceLinks: false
       securityContext: {{- toYaml $values.podSecurityContext | nindent 8 }}

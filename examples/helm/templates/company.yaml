@@ -1,4 +1,11 @@
 {{- with .Values.company }}
+{{- /* The pattern also matches each byte that is not UTF-8, which quote would turn into another character. */}}
+{{- if ne . (regexReplaceAll `\x{FFFD}` . "\uFFFD") }}
+{{- fail "company: is not UTF-8 text; save the file as UTF-8" }}
+{{- end }}
+{{- if not (regexMatch `company["']?\s*:` .) }}
+{{- fail "company: is not the text of a company file; to name a file, write --set-file company=company.yaml" }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

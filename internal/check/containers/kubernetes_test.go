@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/goccy/go-yaml"
+
 	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/internal/check/poll"
 )
@@ -23,13 +25,18 @@ const (
 )
 
 func TestChartRefusesBadValues(t *testing.T) {
-	workDir(t)
+	dir := workDir(t)
 	run(t, "helm", "lint", "--strict", chart)
 	for values, want := range map[string]string{
 		"servers.count=2":                             "/servers/count",
 		"servers.cuont=3":                             "cuont",
 		"nodes.storage=20":                            "/nodes/storage",
 		"config.api.tls.cert=a.pem":                   "let the Ingress do TLS",
+		"company=company.yaml":                        "--set-file",
+		"image.repository=a.example/tenure:1":         "/image/repository",
+		"image.tag=sha256:0a":                         "/image/tag",
+		"config.node.labels.rack=10":                  "/config/node/labels/rack", // Helm reads 010 as 8
+		"env[0].name=A,env[0].value=1":                "/env/0/value",
 		"proxies={nginx}":                             "/proxies/0",
 		"ingress.enabled=true,proxies={10.0.0.1}":     "set ingress.host",
 		"ingress.enabled=true,ingress.host=a.example": "all visitors share",
@@ -41,6 +48,112 @@ func TestChartRefusesBadValues(t *testing.T) {
 	}
 	if _, err := try(t, "helm", "template", strings.Repeat("a", 45), chart); err == nil {
 		t.Error("a name that is too long for a pod's labels was accepted")
+	}
+	windows := write(t, dir+"/company.yaml", "company: {name: Caf\xe9}\n", 0o644)
+	if _, err := try(t, "helm", "template", "tenure", chart, "--set-file", "company="+windows); err == nil || !strings.Contains(err.Error(), "as UTF-8") {
+		t.Errorf("a company in Windows-1252: %v", err)
+	}
+}
+
+// manifests holds what the chart renders, by "kind/name".
+type manifests map[string]string
+
+func render(t *testing.T, flags ...string) manifests {
+	t.Helper()
+	m := manifests{}
+	for text := range strings.SplitSeq(run(t, append([]string{"helm", "template", "tenure", chart}, flags...)...), "\n---\n") {
+		m[field(t, text, "kind")+"/"+field(t, text, "metadata name")] = text
+	}
+	return m
+}
+
+// field returns the value at a path of a YAML document, or "" if there is none. Spaces separate the path's keys.
+func field(t *testing.T, document, path string) string {
+	t.Helper()
+	var value any
+	if err := yaml.Unmarshal([]byte(document), &value); err != nil {
+		t.Fatal(err)
+	}
+	for key := range strings.FieldsSeq(path) {
+		switch parent := value.(type) {
+		case map[string]any:
+			value = parent[key]
+		case []any: // the key is an element's name
+			value = nil
+			for _, element := range parent {
+				if named, ok := element.(map[string]any); ok && named["name"] == key {
+					value = named
+				}
+			}
+		default:
+			return ""
+		}
+	}
+	if value == nil {
+		return ""
+	}
+	return fmt.Sprint(value)
+}
+
+// TestChartRendersGuards checks the settings that a fleet needs, although Kubernetes accepts the chart without them.
+func TestChartRendersGuards(t *testing.T) {
+	workDir(t)
+	m := render(t, "--set", "servers.count=5")
+	servers := m["StatefulSet/tenure-server"]
+	for _, tt := range []struct{ document, path, want string }{
+		// No server of a new fleet is ready until it has reached the others, so none may wait for another to be.
+		{servers, "spec podManagementPolicy", "Parallel"},
+		{m["Service/tenure-server"], "spec publishNotReadyAddresses", "true"},
+		// By default, everybody may read a secret's file, and a node refuses that.
+		{servers, "spec template spec volumes fleet secret defaultMode", strconv.Itoa(0o400)},
+		{servers, "spec template spec volumes seats secret defaultMode", strconv.Itoa(0o400)},
+		// Otherwise a restart with an edited company file undoes what people have applied since.
+		{field(t, m["ConfigMap/tenure-server"], "data node.yaml"), "company keep_applied", "true"},
+		// Three servers lose their quorum with the second.
+		{m["PodDisruptionBudget/tenure-server"], "spec maxUnavailable", "1"},
+		{m["PodDisruptionBudget/tenure-server"], "spec selector", field(t, servers, "spec selector")},
+		// An upgrade compares servers.count with this. Only a cluster can show its refusal.
+		{servers, "metadata annotations tenure/servers", "5"},
+	} {
+		if got := field(t, tt.document, tt.path); got != tt.want {
+			t.Errorf("%s is %q, want %q", tt.path, got, tt.want)
+		}
+	}
+}
+
+// TestChartRendersTypedValues gives the chart values as people type and save them.
+func TestChartRendersTypedValues(t *testing.T) {
+	dir := workDir(t)
+	const company = "\ufeffcompany: {name: Café} # \\ \ufffd\r\nroles: [{handle: a, runner: {echo: {}}}]\r\n"
+	file := write(t, dir+"/company.yaml", company, 0o644)
+	t.Setenv("TENURE_NODE__ID", "tenure-server-0")
+	t.Setenv("TENURE_API__TOKENS", write(t, dir+"/tokens", "admin:"+token+" admin\n", 0o600))
+	t.Setenv("TENURE_SECRETS__DIR", t.TempDir())
+	t.Setenv("TENURE_STREAM__CLUSTER__ROUTES", "nats-route://node:0123456789abcdef@a:8422,nats-route://node:0123456789abcdef@b:8422,nats-route://node:0123456789abcdef@c:8422")
+	for _, tt := range []struct{ values, path, want string }{
+		{"proxies:", "web proxies", "[]"},
+		{"servers:\n  labels:", "node labels", "map[]"},
+		{"config:", "company keep_applied", "true"},
+		{"config:\n  company:\n  api:\n    tls:\n  logging:\n    format:", "company keep_applied", "true"},
+		{"config: {company: {keep_applied: false}}", "company keep_applied", "false"},
+		{"config: {tracing: {sample: 0.00001}}", "tracing sample", "0.000010000000000"},
+		{`servers: {labels: {rack: "010"}}`, "node labels rack", "010"},
+	} {
+		node := field(t, render(t, "-f", write(t, dir+"/values.yaml", tt.values, 0o644))["ConfigMap/tenure-server"], "data node.yaml")
+		if got := field(t, node, tt.path); got != tt.want {
+			t.Errorf("with %q, %s is %q, want %q", tt.values, tt.path, got, tt.want)
+		}
+		if _, err := try(t, "tenure", "config", "check", "--config", write(t, dir+"/node.yaml", node, 0o644)); err != nil {
+			t.Errorf("with %q: %v", tt.values, err)
+		}
+	}
+
+	m := render(t, "--set-file", "company="+file, "-f", write(t, dir+"/values.yaml", "terminationGracePeriodSeconds: 1000000", 0o644))
+	if got := field(t, m["ConfigMap/tenure-company"], "data company.yaml"); got != company {
+		t.Errorf("the company is %q, want %q", got, company)
+	}
+	if got := field(t, m["StatefulSet/tenure-server"], "spec template spec terminationGracePeriodSeconds"); got != "1000000" {
+		t.Errorf("the grace period is %s, want 1000000", got)
 	}
 }
 
