@@ -49,7 +49,7 @@ func (c *cli) companyShowCommand() *cobra.Command {
 	revision := noRevision
 	cmd := &cobra.Command{
 		Use:   "show",
-		Short: "the company document as it was applied",
+		Short: "the company file as it was applied",
 		Long: `Prints the document of the revision in force, or of --revision, byte for byte as it
 was applied. -o json adds the revision's number, position and
 author.`,

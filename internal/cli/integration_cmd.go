@@ -22,7 +22,7 @@ func (c *cli) integrationCommand() *cobra.Command {
 	return group(&cobra.Command{
 		Use:   "integration",
 		Short: "outside systems that are kept in line with the company",
-		Long: `An integration is a program in the company document, or the built-in check of the seats'
+		Long: `An integration is a program in the company file, or the built-in check of the seats'
 Slack apps. The fleet runs each one periodically and after every revision, one pass at a time.`,
 		Example: "  tenure integration ls\n  tenure integration run accounts",
 	}, &cobra.Command{

@@ -104,7 +104,8 @@ func (c *cli) jobListCommand() *cobra.Command {
 	var seat, to string
 	var all bool
 	open := []string{"RUNNING", "WAITING", "READY", "RESUMING", "STUCK"}
-	kind, state := word{words: []string{"SANDBOX", "QUESTION", "APPROVAL"}}, word{words: append(open, "ENDED")}
+	kind := word{words: []string{"SANDBOX", "QUESTION", "APPROVAL", "CONVERSATION"}}
+	state := word{words: append(open, "ENDED")}
 	cmd := withoutArgs(&cobra.Command{
 		Use:   "ls",
 		Short: "list open jobs, newest first",

@@ -30,8 +30,8 @@ func (c *cli) jobDecisionCommands() []*cobra.Command {
 		Use:   "answer ID TEXT",
 		Short: "answer a job's question",
 		Long: `Answers the question of an agent or of its sandbox. TEXT may have 64 KiB; - reads it from
-stdin. If the job is for a person, you need a token with that person's name, or an admin
-token.`,
+stdin. If the job is for a person, you need a token with that person's name or a deputy's,
+or an admin token.`,
 		Example: "  tenure job answer ID 'Use the staging database.'\n  cat answer.txt | tenure job answer ID -",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {
@@ -43,8 +43,8 @@ token.`,
 		Use:   "approve ID",
 		Short: "let a call be made",
 		Long: `Has the node make the call at most once, and resume the agent with its result. If the job is
-for a person, you need a token with that person's name, or an admin token. The first
-decision wins.
+for a person, you need a token with that person's name or a deputy's, or an admin token.
+The first decision wins.
 
 --set changes an argument first. If the argument is a string, VALUE is taken as it is.
 Otherwise VALUE is read as JSON. The agent is told of the change. If the seat's rules deny

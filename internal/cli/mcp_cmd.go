@@ -22,7 +22,7 @@ func (c *cli) mcpCommand() *cobra.Command {
 		Short: "give an agent the tools of its seat over stdin and stdout",
 		Long: `Serves the tools of a seat as an MCP server on stdin and stdout, for agents that can start
 such a server but cannot connect to a URL. The command needs the environment variables
-SEAT_MCP_URL and SEAT_MCP_TOKEN. In the company document, give them to the agent:
+SEAT_MCP_URL and SEAT_MCP_TOKEN. In the company file, give them to the agent:
 
   cli:
     command: [my-agent]
