@@ -106,7 +106,7 @@ func (h *Host) gateClaim(ctx context.Context, position uint64) error {
 // before any pass has judged that lease. If it were accepted, the source would release a seat that this node
 // must not run, and that no node may have room for.
 func (h *Host) gateOffer(offer Offer) events.DeclineReason {
-	ctx, cancel := context.WithTimeout(context.Background(), gateTimeout)
+	ctx, cancel := context.WithTimeout(h.life, gateTimeout)
 	defer cancel()
 	nodes, err := h.deps.Fleet.OlderNodes(ctx, 0)
 	if err != nil {

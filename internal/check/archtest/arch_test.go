@@ -314,7 +314,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/coreos/go-oidc/v3", []string{"internal/api/signin"}, nil, "ID tokens are checked in one place"},
 	{"github.com/spf13/", []string{"cmd", "internal/cli", "process"}, nil, "commands are parsed in cmd/ alone; what a flag says of the node file is decided beside it"},
 	{"github.com/mattn/go-isatty", []string{"plain"}, nil, "whether a person reads along is found out in one way"},
-	{"github.com/goccy/go-yaml", []string{"company", "cmd", "internal/cli"}, []string{"metrics", "internal/api/companyschema"}, "YAML is for files that people write: company.yaml and node.yaml"},
+	{"github.com/goccy/go-yaml", []string{"company", "cmd", "internal/cli"}, []string{"metrics", "internal/api/companyschema", "internal/check/containers"}, "YAML is for files that people write: company.yaml and node.yaml"},
 	{"github.com/prometheus/", []string{"metrics"}, nil, "what a metric is called is decided in one place; whoever is measured knows an interface"},
 	{"github.com/agnivade/levenshtein", []string{"company", "cmd", "internal/cli"}, nil, "did-you-mean is for people who write files and commands"},
 	{"golang.org/x/net/idna", []string{"process"}, nil, "people write a proxy's name in their own script, and browsers send it in ASCII"},
