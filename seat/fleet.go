@@ -28,8 +28,6 @@ type Offer struct {
 	Listed bool // the active company revision has it
 	Behind bool // the view is not level with the log (P10)
 	Unread bool // this node does not run the revision of the company that the view has (P10)
-	// Older has the seat's lease, if that is at a lower protocol (V1).
-	Older []Older
 }
 
 // Sight is the fleet as one node sees it at one moment.

@@ -3,7 +3,6 @@ package seat
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -102,20 +101,15 @@ func (h *Host) gateClaim(ctx context.Context, position uint64) error {
 	return h.gate.Judge(ctx, seen)
 }
 
-// gateOffer declines a seat while the view has an older lease that is not known to be over. An offer can come
-// before any pass has judged that lease. If it were accepted, the source would release a seat that this node
-// must not run, and that no node may have room for.
-func (h *Host) gateOffer(offer Offer) events.DeclineReason {
+// gateOpen reports whether the gate lets this node take a seat that a handoff offers. The last pass's verdict
+// decides, but an offer can come before any pass has one. If that counted as open, the source would release
+// a seat that this node must not run, and that no other may have room for.
+func (h *Host) gateOpen() bool {
+	if h.gateKnown.Load() {
+		return h.gated.Load() == nil
+	}
 	ctx, cancel := context.WithTimeout(h.life, gateTimeout)
 	defer cancel()
-	nodes, err := h.deps.Fleet.OlderNodes(ctx, 0)
-	if err != nil {
-		return events.DeclineBehind
-	}
-	for _, o := range slices.Concat(nodes, offer.Older) {
-		if _, over := h.gate.over.Load(o); !over {
-			return events.DeclineGated
-		}
-	}
-	return ""
+	sight, err := h.deps.Fleet.Look(ctx)
+	return err == nil && h.gate.Judge(ctx, sight.Older) == nil
 }

@@ -145,14 +145,17 @@ func TestOlderNodeIsNotForgotten(t *testing.T) {
 	})
 }
 
-// TestOlderNodeCountsBeforeItIsJudged proves that a node which has not yet learned whether the older one
-// lives declines its seats: it could not claim them, and the older node, at its share, would not take
-// them back (V1).
+// TestOlderNodeCountsBeforeItIsJudged proves that a node which has not yet learned whether an older lease
+// lives declines seats: it could not claim them, and their source, at its share, would not take them back (V1).
 func TestOlderNodeCountsBeforeItIsJudged(t *testing.T) {
 	for name, c := range map[string]struct {
-		source int  // the protocol of the node that offers its seats
-		third  bool // an older node is live beside it
-	}{"the source is older": {older, false}, "a third node is older": {seat.Protocol, true}} {
+		source int          // the protocol of the node that offers its seats
+		beside events.Lease // at the older protocol, and another process's
+	}{
+		"the source":                {source: older},
+		"another node":              {seat.Protocol, events.NodeLease("c")},
+		"a seat without a presence": {seat.Protocol, events.SeatLease("removed")},
+	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := seattest.New(t, ttl)
@@ -160,38 +163,26 @@ func TestOlderNodeCountsBeforeItIsJudged(t *testing.T) {
 				f.Seats(all...)
 				a := f.Start(seattest.Config{ID: "a", Protocol: c.source})
 				holds(f, []*seattest.Node{a}, 4)
-				if c.third {
-					f.Start(seattest.Config{ID: "c", Protocol: older, Watches: true})
-					f.Advance(time.Second)
+				if c.beside.ID != "" {
+					claim := commands.Claim{TTL: ttl, Protocol: older}
+					if c.beside.Kind == events.KindNode {
+						claim.Node = &events.NodeFacts{}
+					}
+					other := commands.New(seattest.NewLog(f.Conn), f.Subjects, f.Boot("c"))
+					if _, err := other.Claim(t.Context(), c.beside, claim, func(uint64) (time.Duration, bool) { return 0, false }); err != nil {
+						t.Fatal(err)
+					}
 				}
 				reads := &unread{}
 				reads.on.Store(true)
 				f.Start(seattest.Config{ID: "b", Leases: func(l seat.Leases) seat.Leases { reads.Leases = l; return reads }})
-				f.Advance(3 * ttl)
+				f.Advance(ttl / 2)
 				if n := len(a.Host.Held()); n != 4 || claimsOf(f, all) != 4 || causes(f)[events.DeclineGated] == 0 {
 					t.Errorf("a holds %d seats, after %d claims and the refusals %v; want all 4 declined and untouched", n, claimsOf(f, all), causes(f))
 				}
 			})
 		})
 	}
-}
-
-// TestDrainingOlderNodeCountsBeforeItIsJudged proves the same of an older node that has given up its presence.
-func TestDrainingOlderNodeCountsBeforeItIsJudged(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		f := seattest.New(t, ttl)
-		f.Seats("dev")
-		a := f.Start(seattest.Config{ID: "a", Protocol: older})
-		holds(f, []*seattest.Node{a}, 1)
-		reads := &unread{}
-		reads.on.Store(true)
-		f.Start(seattest.Config{ID: "b", Leases: func(l seat.Leases) seat.Leases { reads.Leases = l; return reads }})
-		f.Advance(time.Second)
-		a.Stop()
-		if claimsOf(f, []string{"dev"}) != 1 || causes(f)[events.DeclineGated] == 0 {
-			t.Errorf("claimed %d times, with the refusals %v; want it declined", claimsOf(f, []string{"dev"}), causes(f))
-		}
-	})
 }
 
 // comesUp starts an older node's presence right before the first claim of a seat.

@@ -110,6 +110,8 @@ func (h ends) Unfit(handle string) events.DeclineReason {
 		return events.DeclineBehind
 	case !offer.Listed || !offer.Seat.Fits(h.ownNode()):
 		return events.DeclineReplaced
+	case !h.gateOpen():
+		return events.DeclineGated
 	}
-	return h.gateOffer(offer)
+	return ""
 }

@@ -131,6 +131,7 @@ type Host struct {
 	lastPass  atomic.Pointer[Pass]
 	presences atomic.Pointer[rollCall]
 	gated     atomic.Pointer[OlderError] // why it might claim nothing (V1)
+	gateKnown atomic.Bool                // some pass has set gated
 }
 
 // New returns a host that holds nothing yet.

@@ -96,7 +96,6 @@ func (s *Sighting) Offer(handle string) (Offer, error) {
 	err := s.View(func(r projections.Reader) error {
 		seat, _, err := r.Seat(handle)
 		o.Seat, o.Listed = seat.Placement(), seat.Listed()
-		o.Older = appendOlder(nil, s.Protocol, events.SeatLease(handle), seat.Holder)
 		return err
 	})
 	return o, err

@@ -195,6 +195,7 @@ func (w *sweeper) gatePass(ctx context.Context, seen []Older) error {
 		return err
 	}
 	was := w.gated.Swap(older)
+	w.gateKnown.Store(true)
 	news := older != nil && (was == nil || was.Protocol != older.Protocol || was.Owner != older.Owner)
 	switch {
 	case news:
