@@ -21,7 +21,7 @@ func (c *cli) companyCommand() *cobra.Command {
 		Use:   "company",
 		Short: "the company file: who works there, and how it changes",
 		Long: `The company file says which seats there are, which nodes may run each of them, and
-what the seat's agent is. Each document that you apply becomes a revision in the log, from
+what the seat's agent is. Each version that you apply becomes a revision in the log, from
 which every node reads it.`,
 		Example: "  tenure company validate company.yaml\n  tenure company diff company.yaml\n  tenure company apply company.yaml --reason 'a second writer'",
 	}, c.companyValidateCommand(), c.companyDiffCommand(), c.companyApplyCommand(), c.companyShowCommand(), c.companyRevisionsCommand(),

@@ -125,12 +125,9 @@ func judgeLossAndReturn(t *testing.T, fleet []events.Recorded, node string, kill
 	if took := settled.Sub(returned); fleettest.Full && (worst > limit || took > time.Minute) {
 		t.Errorf("seats were claimed up to %v after their last renewal, want at most %v; the spread was even %v after the node's return", worst, limit, took)
 	}
-	if outlasted {
-		clear(lost)
-	}
 	for when, moved := range map[string]map[string]int{"loss": lost, "return": joined} {
 		for handle, n := range moved {
-			if n > 1 {
+			if n > 2 || n > 1 && (when == "return" || !outlasted) {
 				t.Errorf("%s was claimed %d times after the node's %s", handle, n, when)
 			}
 		}
