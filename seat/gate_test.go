@@ -150,7 +150,7 @@ func TestOlderNodeIsNotForgotten(t *testing.T) {
 func TestOlderNodeCountsBeforeItIsJudged(t *testing.T) {
 	for name, c := range map[string]struct {
 		source int          // the protocol of the node that offers its seats
-		beside events.Lease // at the older protocol, and another process's
+		beside events.Lease // a lease that another process holds at the older protocol
 	}{
 		"the source":                {source: older},
 		"another node":              {seat.Protocol, events.NodeLease("c")},
@@ -183,6 +183,30 @@ func TestOlderNodeCountsBeforeItIsJudged(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestOfferIsTakenBeforeTheFirstVerdict proves that, without an older lease, a handoff does not wait for
+// its target's first pass (V1).
+func TestOfferIsTakenBeforeTheFirstVerdict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := seattest.New(t, ttl)
+		f.Seats(handles(4)...)
+		a := f.Start(seattest.Config{ID: "a"})
+		holds(f, []*seattest.Node{a}, 4)
+		var asked atomic.Bool
+		goOn := make(chan struct{})
+		defer close(goOn)
+		b := f.Start(seattest.Config{ID: "b", Behind: func() bool {
+			if !asked.Swap(true) { // the first pass stalls here
+				<-goOn
+			}
+			return false
+		}})
+		f.Advance(ttl / 2)
+		if n := len(b.Host.Held()); n != 2 || b.Log.Count("seat_sweep") > 0 {
+			t.Errorf("b holds %d seats after %d passes, and declined for %v; want 2 without a pass", n, b.Log.Count("seat_sweep"), causes(f))
+		}
+	})
 }
 
 // comesUp starts an older node's presence right before the first claim of a seat.
