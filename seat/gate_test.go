@@ -203,8 +203,8 @@ func TestOfferIsTakenBeforeTheFirstVerdict(t *testing.T) {
 			return false
 		}})
 		f.Advance(ttl / 2)
-		if n := len(b.Host.Held()); n != 2 || b.Log.Count("seat_sweep") > 0 {
-			t.Errorf("b holds %d seats after %d passes, and declined for %v; want 2 without a pass", n, b.Log.Count("seat_sweep"), causes(f))
+		if n := len(b.Host.Held()); n != 2 || passes(b) > 0 {
+			t.Errorf("b holds %d seats after %d passes, and declined for %v; want 2 without a pass", n, passes(b), causes(f))
 		}
 	})
 }

@@ -69,7 +69,7 @@ func gap(fleet []events.Recorded, from, to time.Time) (longest time.Duration) {
 // the node that was killed, and had it back: each of its seats was claimed within
 // TTL + 2 s of the last renewal that the log has of it, nothing else moved; once
 // it was back the spread was even again within a minute; and no seat moved twice
-// for either of the two, unless an election outlasted the leases.
+// for either of the two. If an election outlasted the leases, the loss may move any seat, and twice.
 func judgeLossAndReturn(t *testing.T, fleet []events.Recorded, node string, killed time.Time, ttl time.Duration) {
 	t.Helper()
 	type tenure struct {
