@@ -24,6 +24,8 @@ const (
 	catchUpBegins = 6 * time.Second
 	// joinFor bounds how long a server waits for another one's restore.
 	joinFor = 24 * time.Hour
+	// noticeWithin is how long a running node takes to sample FLEET, with room for a busy machine.
+	noticeWithin = 3 * sampleEvery
 )
 
 // Restorer fills a broker with the streams of a backup. One server calls Begin, Load for each stream with FLEET
@@ -102,6 +104,7 @@ func (r *Restorer) notEmpty(stream string) error {
 }
 
 // Begin waits for all servers and removes what an unfinished restore left. It refuses any other log with NOT_EMPTY.
+// On an external broker, it then gives nodes that still run time to notice the restore.
 func (r *Restorer) Begin(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, restoreFor, errPeersMissing)
 	defer cancel()
@@ -121,7 +124,42 @@ func (r *Restorer) Begin(ctx context.Context) error {
 	if err := r.peers.await(ctx, peerPresent); err != nil {
 		return err
 	}
-	for _, name := range slices.Backward(names) { // FLEET last, because it marks the others as unfinished
+	if err := r.remove(ctx, names...); err != nil {
+		return err
+	}
+	if err := r.j.preflight(ctx, r.js, allSettings(r.j.subjects.Prefix()), r.j.replicas); err != nil {
+		return err
+	}
+	if r.j.conn.server != nil { // it was started for this restore, and no node can connect to it
+		return nil
+	}
+	return r.stopNodes(ctx)
+}
+
+// stopNodes makes nodes that were left running notice the restore before there is a log that they could write to.
+// Their connections to an external broker have not broken, so they notice only at their next sample of FLEET.
+// Until then a write of theirs would pass its check wherever the restored log has the sequence that it expects.
+func (r *Restorer) stopNodes(ctx context.Context) error {
+	// Without subjects, it stores none of their writes.
+	placeholder := jetstream.StreamConfig{
+		Name: r.fleetName(), Replicas: r.j.replicas,
+		Metadata: map[string]string{metaFormat: formatRestoring, metaRestoreID: token()},
+	}
+	if err := r.j.retry(ctx, placeholder.Name, func(ctx context.Context) error {
+		_, err := r.js.CreateStream(ctx, placeholder)
+		return err
+	}); err != nil {
+		return err
+	}
+	if !retry.Sleep(ctx, noticeWithin) {
+		return context.Cause(ctx)
+	}
+	return r.remove(ctx, placeholder.Name)
+}
+
+// remove deletes streams in reverse order, so that FLEET marks the others as unfinished until they are gone.
+func (r *Restorer) remove(ctx context.Context, names ...string) error {
+	for _, name := range slices.Backward(names) {
 		if err := r.j.retry(ctx, name, func(ctx context.Context) error {
 			if err := r.js.DeleteStream(ctx, name); !errors.Is(err, jetstream.ErrStreamNotFound) {
 				return err
@@ -136,7 +174,7 @@ func (r *Restorer) Begin(ctx context.Context) error {
 		// That shows only after the upload, which cannot be repeated.
 		retry.Sleep(ctx, openRetry)
 	}
-	return r.j.preflight(ctx, r.js, allSettings(r.j.subjects.Prefix()), r.j.replicas)
+	return nil
 }
 
 // Commit proves that every replica has every stream, and then opens the log to nodes.

@@ -1,22 +1,27 @@
 package broker_test
 
 import (
+	"context"
 	"errors"
 	"reflect"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/clock"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
 // A restore stops after each stream in turn. No store opens until one commits, and a store from before writes nothing.
 func TestInterruptedRestoreNeverOpens(t *testing.T) {
+	t.Parallel()
 	b, ctx := natstest.R1(t), t.Context()
 	check := func(err error) {
 		if t.Helper(); err != nil {
@@ -74,6 +79,44 @@ func TestInterruptedRestoreNeverOpens(t *testing.T) {
 	_, write := stale.Stream(events.StreamCursor).Append(ctx, events.Write{Subject: stale.Subjects().Cursor("x", events.Inbox)})
 	if !errors.Is(read, broker.ErrRestored) || !errors.Is(write, broker.ErrRestored) {
 		t.Errorf("the store from before: got %v and %v, want ErrRestored", read, write)
+	}
+}
+
+// The node's connection never breaks. It writes all the time, and samples FLEET as a node does.
+func TestNodeLeftRunningStopsBeforeTheLogIsLoaded(t *testing.T) {
+	t.Parallel()
+	b, ctx := natstest.R1(t), t.Context()
+	node := b.Store(0)
+	fleet := node.Stream(events.StreamFleet)
+	b.Delete(t, b.Config())
+
+	running, stop := context.WithCancel(ctx)
+	var loops sync.WaitGroup
+	defer loops.Wait()
+	defer stop()
+	loops.Go(func() { _ = broker.NewLogClock(fleet, clock.System, time.Minute).Run(running) })
+	renew := func() error {
+		_, err := fleet.Append(ctx, events.Write{Subject: natstest.Prefix + ".fleet.lease.seat.x.renewal"})
+		return err
+	}
+	loops.Go(func() {
+		for retry.Sleep(running, 10*time.Millisecond) {
+			if renew() == nil {
+				t.Error("a write of the node was stored")
+			}
+		}
+	})
+
+	r, err := broker.NewRestorer(b.Conn(0), b.Config())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	if err := r.Begin(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if err := renew(); !errors.Is(err, broker.ErrRestored) {
+		t.Errorf("a write before the first stream is loaded: got %v, want ErrRestored", err)
 	}
 }
 
