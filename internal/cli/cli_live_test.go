@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -32,13 +31,8 @@ func TestCLIAgainstARealNode(t *testing.T) {
 		t.Errorf("send to nobody: got code %d and %q", code, errs)
 	}
 
-	// The view has a seat after its log line, and a turn ends after its completion.
-	node.awaitOutput(t, exit.Fine, `5 of 5 held\nturns +0\nwaiting +0 `, "fleet")
-	var fleet apiFleet
-	node.must(&fleet, "fleet", "-o", "json")
-	if fleet.SeatCount != 5 || fleet.HeldCount != 5 || len(fleet.Nodes) != 1 || fleet.Nodes[0].State != "READY" || fleet.LeaseTTL != "PT45S" {
-		t.Errorf("fleet: got %+v", fleet)
-	}
+	// The view has a seat after its log line, a turn ends after its completion, and a node reports its revision
+	// after all mailboxes are registered.
 	for verb, want := range map[string]string{
 		"fleet":            `(?s)seats +5 of 5 held\nturns +0\nwaiting +0 conversations\nfailing +0\nunplaceable +-\nlease +45s\n\nNODE +STATE +SEATS +TURNS +WAITING +REVISION +ROLES +LABELS\ndev +READY +5 +0 +0 +1 `,
 		"node ls":          `(?m)^dev +READY +5 .* in \d+m?s +dev:[0-9a-f]{8}$`,
@@ -46,9 +40,12 @@ func TestCLIAgainstARealNode(t *testing.T) {
 		"seat show writer": `(?s)expires +in \d+m?s.*in force`,
 		"seat who writer":  `(?s)node +dev\nepoch +1\n.*ended +not yet`,
 	} {
-		if got := node.must(nil, strings.Fields(verb)...); !regexp.MustCompile(want).MatchString(got) {
-			t.Errorf("%s: got\n%swant %s", verb, got, want)
-		}
+		node.awaitOutput(t, exit.Fine, want, strings.Fields(verb)...)
+	}
+	var fleet apiFleet
+	node.must(&fleet, "fleet", "-o", "json")
+	if fleet.SeatCount != 5 || fleet.HeldCount != 5 || len(fleet.Nodes) != 1 || fleet.Nodes[0].State != "READY" || fleet.LeaseTTL != "PT45S" {
+		t.Errorf("fleet: got %+v", fleet)
 	}
 	if got := node.must(nil, "seat", "ls", "--state", "unowned", "-o", "jsonl"); got != "" {
 		t.Errorf("seats that nobody holds: got %s, want none", got)

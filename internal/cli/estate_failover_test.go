@@ -108,10 +108,17 @@ func deleteNewestTaskEvent(t *testing.T, broker string, replace func()) {
 // awaitOutput repeats a command until it exits with that code and prints the pattern.
 func (p *running) awaitOutput(t *testing.T, code int, pattern string, args ...string) (out string) {
 	t.Helper()
+	matched := false
+	defer func() {
+		if !matched {
+			t.Logf("%q last printed:\n%s", args, out)
+		}
+	}()
 	fleettest.Eventually(t, time.Minute, fmt.Sprintf("%q prints %q", args, pattern), func() bool {
 		stdout, stderr, got := p.tenure(args...)
 		out = stdout + stderr
-		return got == code && regexp.MustCompile(pattern).MatchString(out)
+		matched = got == code && regexp.MustCompile(pattern).MatchString(out)
+		return matched
 	})
 	return out
 }
