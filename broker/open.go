@@ -112,7 +112,7 @@ func (j *JetStream) open(ctx context.Context, cfg Config) error {
 // broker may cut their connection, or that other requests should not wait for.
 func (j *JetStream) Over(conn *Conn) *JetStream {
 	o := &JetStream{conn: conn, subjects: j.subjects, streams: map[events.Stream]*jsStream{}, timeout: j.timeout, ttl: j.ttl, replicas: j.replicas, clustered: j.clustered}
-	o.guard.opened = j.guard.opened
+	o.guard.opened, o.guard.parent = j.guard.opened, &j.guard
 	for st, s := range j.streams {
 		o.streams[st] = &jsStream{settings: s.settings, js: o, queue: s.queue}
 	}

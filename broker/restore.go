@@ -24,8 +24,6 @@ const (
 	catchUpBegins = 6 * time.Second
 	// joinFor bounds how long a server waits for another one's restore.
 	joinFor = 24 * time.Hour
-	// noticeWithin is how long a running node takes to sample FLEET, with room for a busy machine.
-	noticeWithin = 3 * sampleEvery
 )
 
 // Restorer fills a broker with the streams of a backup. One server calls Begin, Load for each stream with FLEET
@@ -104,7 +102,6 @@ func (r *Restorer) notEmpty(stream string) error {
 }
 
 // Begin waits for all servers and removes what an unfinished restore left. It refuses any other log with NOT_EMPTY.
-// On an external broker, it then gives nodes that still run time to notice the restore.
 func (r *Restorer) Begin(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, restoreFor, errPeersMissing)
 	defer cancel()
@@ -124,42 +121,7 @@ func (r *Restorer) Begin(ctx context.Context) error {
 	if err := r.peers.await(ctx, peerPresent); err != nil {
 		return err
 	}
-	if err := r.remove(ctx, names...); err != nil {
-		return err
-	}
-	if err := r.j.preflight(ctx, r.js, allSettings(r.j.subjects.Prefix()), r.j.replicas); err != nil {
-		return err
-	}
-	if r.j.conn.server != nil { // it was started for this restore, and no node can connect to it
-		return nil
-	}
-	return r.stopNodes(ctx)
-}
-
-// stopNodes makes nodes that were left running notice the restore before there is a log that they could write to.
-// Their connections to an external broker have not broken, so they notice only at their next sample of FLEET.
-// Until then a write of theirs would pass its check wherever the restored log has the sequence that it expects.
-func (r *Restorer) stopNodes(ctx context.Context) error {
-	// Without subjects, it stores none of their writes.
-	placeholder := jetstream.StreamConfig{
-		Name: r.fleetName(), Replicas: r.j.replicas,
-		Metadata: map[string]string{metaFormat: formatRestoring, metaRestoreID: token()},
-	}
-	if err := r.j.retry(ctx, placeholder.Name, func(ctx context.Context) error {
-		_, err := r.js.CreateStream(ctx, placeholder)
-		return err
-	}); err != nil {
-		return err
-	}
-	if !retry.Sleep(ctx, noticeWithin) {
-		return context.Cause(ctx)
-	}
-	return r.remove(ctx, placeholder.Name)
-}
-
-// remove deletes streams in reverse order, so that FLEET marks the others as unfinished until they are gone.
-func (r *Restorer) remove(ctx context.Context, names ...string) error {
-	for _, name := range slices.Backward(names) {
+	for _, name := range slices.Backward(names) { // FLEET last, because it marks the others as unfinished
 		if err := r.j.retry(ctx, name, func(ctx context.Context) error {
 			if err := r.js.DeleteStream(ctx, name); !errors.Is(err, jetstream.ErrStreamNotFound) {
 				return err
@@ -174,7 +136,7 @@ func (r *Restorer) remove(ctx context.Context, names ...string) error {
 		// That shows only after the upload, which cannot be repeated.
 		retry.Sleep(ctx, openRetry)
 	}
-	return nil
+	return r.j.preflight(ctx, r.js, allSettings(r.j.subjects.Prefix()), r.j.replicas)
 }
 
 // Commit proves that every replica has every stream, and then opens the log to nodes.
@@ -200,14 +162,19 @@ func (r *Restorer) Commit(ctx context.Context) error {
 		return errors.New("another restore has replaced this one; give --file to one server, and --join to the others")
 	}
 	fleet.Metadata[metaFormat] = formatRestored
-	if err := r.j.retry(ctx, fleet.Name, func(ctx context.Context) error {
-		_, err := r.js.UpdateStream(ctx, fleet)
-		return err
-	}); err != nil {
+	if err := r.update(ctx, fleet); err != nil {
 		return err
 	}
 	r.peers.leave(ctx)
 	return nil
+}
+
+// update replaces a stream's configuration.
+func (r *Restorer) update(ctx context.Context, cfg jetstream.StreamConfig) error {
+	return r.j.retry(ctx, cfg.Name, func(ctx context.Context) error {
+		_, err := r.js.UpdateStream(ctx, cfg)
+		return err
+	})
 }
 
 // checkReplicas has each replica lead once and compares its last sequence. A replica reports itself as current

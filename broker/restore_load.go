@@ -33,6 +33,9 @@ const (
 	restoreRate  = 10 << 20
 	restoreBurst = 2 * maxMessage
 
+	// noticeWithin is how long a running node takes to sample FLEET, with room for a busy machine.
+	noticeWithin = 3 * sampleEvery
+
 	chunkFor            = time.Minute
 	codeRestoreNameUsed = 10130
 )
@@ -47,7 +50,36 @@ func (r *Restorer) Load(ctx context.Context, from Restoration, st events.Stream,
 		metadata[metaFloor] = strconv.FormatUint(from.EpochFloor, 10)
 		metadata[metaTakenAt] = from.TakenAt.UTC().Format(time.RFC3339Nano)
 	}
-	subject, err := r.beginUpload(ctx, r.j.streams[st].config(r.j.replicas, metadata))
+	cfg := r.j.streams[st].config(r.j.replicas, metadata)
+	if st == events.StreamFleet && r.j.conn.server == nil { // no node can connect to an embedded server meanwhile
+		return r.uploadClosed(ctx, cfg, fill)
+	}
+	return r.upload(ctx, cfg, fill)
+}
+
+// uploadClosed uploads FLEET without its subjects, and adds them once nodes that were left running have noticed the
+// restore. Their connections to an external broker need not have broken, so they notice only at their next sample.
+// Until then a write of theirs would pass its check wherever the restored log has the sequence that it expects.
+func (r *Restorer) uploadClosed(ctx context.Context, cfg jetstream.StreamConfig, fill func(add func(events.Message) error) error) error {
+	closed := cfg
+	closed.Subjects = nil
+	if err := r.upload(ctx, closed, fill); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, restoreFor)
+	defer cancel()
+	if _, err := r.ledInfo(ctx, cfg.Name); err != nil { // only a leader's answer is a sample
+		return err
+	}
+	if !retry.Sleep(ctx, noticeWithin) {
+		return context.Cause(ctx)
+	}
+	return r.update(ctx, cfg)
+}
+
+// upload creates a stream from the messages that fill adds.
+func (r *Restorer) upload(ctx context.Context, cfg jetstream.StreamConfig, fill func(add func(events.Message) error) error) error {
+	subject, err := r.beginUpload(ctx, cfg)
 	if err != nil {
 		return err
 	}

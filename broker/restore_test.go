@@ -82,26 +82,30 @@ func TestInterruptedRestoreNeverOpens(t *testing.T) {
 	}
 }
 
-// The node's connection never breaks. It writes all the time, and samples FLEET as a node does.
-func TestNodeLeftRunningStopsBeforeTheLogIsLoaded(t *testing.T) {
+// The node's connections never break. It writes all the time, and samples FLEET as a node does.
+func TestNodeLeftRunningWritesNothingToARestore(t *testing.T) {
 	t.Parallel()
 	b, ctx := natstest.R1(t), t.Context()
 	node := b.Store(0)
-	fleet := node.Stream(events.StreamFleet)
+	bulk := node.Over(b.Conn(0))
+	defer bulk.Close()
 	b.Delete(t, b.Config())
 
+	renewal := natstest.Prefix + ".fleet.lease.seat.x.renewal"
+	renew := func(store broker.Store) error {
+		_, err := store.Stream(events.StreamFleet).Append(ctx, events.Write{Subject: renewal})
+		return err
+	}
 	running, stop := context.WithCancel(ctx)
 	var loops sync.WaitGroup
 	defer loops.Wait()
 	defer stop()
-	loops.Go(func() { _ = broker.NewLogClock(fleet, clock.System, time.Minute).Run(running) })
-	renew := func() error {
-		_, err := fleet.Append(ctx, events.Write{Subject: natstest.Prefix + ".fleet.lease.seat.x.renewal"})
-		return err
-	}
+	loops.Go(func() {
+		_ = broker.NewLogClock(node.Stream(events.StreamFleet), clock.System, time.Minute).Run(running)
+	})
 	loops.Go(func() {
 		for retry.Sleep(running, 10*time.Millisecond) {
-			if renew() == nil {
+			if renew(node) == nil {
 				t.Error("a write of the node was stored")
 			}
 		}
@@ -115,8 +119,18 @@ func TestNodeLeftRunningStopsBeforeTheLogIsLoaded(t *testing.T) {
 	if err := r.Begin(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if err := renew(); !errors.Is(err, broker.ErrRestored) {
-		t.Errorf("a write before the first stream is loaded: got %v, want ErrRestored", err)
+	if err := r.Load(ctx, broker.Restoration{ID: "one"}, events.StreamFleet, time.Now(), func(add func(events.Message) error) error {
+		return add(events.Message{Seq: 1, At: time.Now(), Subject: renewal})
+	}); err != nil {
+		t.Fatal(err)
+	}
+	for name, store := range map[string]broker.Store{"the node": node, "its second connection": bulk} {
+		if err := renew(store); !errors.Is(err, broker.ErrRestored) {
+			t.Errorf("a write of %s: got %v, want ErrRestored", name, err)
+		}
+	}
+	if err := renew(r); err != nil {
+		t.Errorf("a write of the restore: %v", err)
 	}
 }
 

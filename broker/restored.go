@@ -70,6 +70,7 @@ type restoreGuard struct {
 	opened     Restoration
 	superseded atomic.Bool
 	reconnects atomic.Uint64 // of the connection, when FLEET's metadata was last found unchanged
+	parent     *restoreGuard // of the store that Over was called on, which alone is sampled; else nil
 }
 
 func (j *JetStream) restoration() Restoration { return j.guard.opened }
@@ -93,7 +94,7 @@ func (s *jsStream) writable(ctx context.Context) (err error) {
 			}
 		}
 	}
-	if g.superseded.Load() {
+	if g.superseded.Load() || g.parent != nil && g.parent.superseded.Load() {
 		return fmt.Errorf("%w: %w", refuse("nothing was stored"), ErrRestored)
 	}
 	return err
