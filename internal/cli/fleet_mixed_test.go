@@ -61,6 +61,9 @@ func watchStreams(t *testing.T, url string, store broker.Store) *streamWatch {
 			if err := json.Unmarshal(m.Data, &told); err == nil && told.At.Before(began) {
 				return // the broker tells late of the streams that the test has just made
 			}
+			if strings.Contains(m.Subject, ".BATCH_ABANDONED.") {
+				return // a node was killed while it sent a batch, which changed nothing
+			}
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			w.changes = append(w.changes, fmt.Sprintf("%s: %s", m.Subject, m.Data))

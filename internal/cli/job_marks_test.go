@@ -78,6 +78,8 @@ func TestJobMarks(t *testing.T) {
 	writeFile(t, file, strings.NewReplacer("shop: {", "shop: {env: {DB: other}, ", "ada", "bob").Replace(doc))
 	p.must(nil, "company", "apply", file, "--reason", "test")
 	fleettest.Eventually(t, time.Minute, "the new supervisor has the job", func() bool { return *show(unread).To == "bob" })
+	// Mail is in neither the inbox nor the view of the ledger while the view lags.
+	p.must(nil, "send", "clerk", "--id", "wait", "--conversation", "e", "--wait")
 	want(unread, model.JobMarkKindServerChanged, model.JobMarkKindNewerMail)
 	p.must(nil, "job", "approve", unread)
 	if j := p.jobEnd(unread); *j.Outcome != model.JobOutcomeFailed || strings.Contains(read(t, dir+"/orders"), "buyC") {
