@@ -71,8 +71,13 @@ func (o *Operator) decideJobOnce(ctx context.Context, by graph.Act, op graph.Dec
 		}
 	}
 	done, err := o.recordOnHolder(ctx, by, cmdJob, busArgs{Handle: j.Handle, Job: &d})
-	if err == nil {
+	switch {
+	case err == nil:
 		done.Would = describeDecision(j, d.Verb)
+	case refusal.Is(err, refusal.UnknownJob):
+		// The log has a new job before its holder has the answer to the write. If the job was erased instead, the
+		// next try does not find it.
+		err = refusal.New(refusal.HolderUnavailable, "the holder of seat %q does not have job %s yet; repeat the decision", j.Handle, op.ID)
 	}
 	return done, err
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/operate"
+	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
@@ -73,6 +74,41 @@ func TestOnlyAChangedCallNeedsLevelFour(t *testing.T) {
 			done, err := o.Operate(t.Context(), graph.Act{Actor: "ann"}, graph.DecideJob{ID: "job-1", Verb: string(c.verb), Text: `{"eur":50}`})
 			if got := fmt.Sprint(done.Would, err); !strings.Contains(got, c.want) || jobs.decided != c.decided {
 				t.Errorf("%+v: got %s, after %d decisions", c, got, jobs.decided)
+			}
+		})
+	}
+}
+
+// unknownAtFirst is a job that the log has, and that its holder does not know at the first decision.
+type unknownAtFirst struct {
+	waitingApproval
+	erased bool // then the log lacks it from that decision on
+}
+
+var errUnknownJob = refusal.New(refusal.UnknownJob, "there is no such job")
+
+func (u *unknownAtFirst) Get(ctx context.Context, handle, id string) (job.Record, error) {
+	if u.erased && u.decided > 0 {
+		return job.Record{}, errUnknownJob
+	}
+	return u.waitingApproval.Get(ctx, handle, id)
+}
+
+func (u *unknownAtFirst) Decide(context.Context, string, uint64, job.Decision) (uint64, error) {
+	if u.decided++; u.decided == 1 {
+		return 0, errUnknownJob
+	}
+	return 1, nil
+}
+
+func TestADecisionWaitsUntilTheHolderHasANewJob(t *testing.T) {
+	for _, erased := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			o := holderOfDev(t, true)
+			o.Jobs = &unknownAtFirst{erased: erased}
+			_, err := o.Operate(t.Context(), graph.Act{Actor: "ann"}, graph.DecideJob{ID: "job-1", Verb: string(job.Approve)})
+			if erased && !refusal.Is(err, refusal.UnknownJob) || !erased && err != nil {
+				t.Errorf("erased: %t; got %v", erased, err)
 			}
 		})
 	}

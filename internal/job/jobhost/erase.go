@@ -55,8 +55,8 @@ func (h *Host) Erase(ctx context.Context, handle string, epoch uint64, erased fu
 			return err
 		}
 	}
-	if err := s.holdWrites(ctx); err != nil {
-		return err
+	if err := s.writes.Acquire(ctx, allWrites); err != nil {
+		return fmt.Errorf("%w: a job is still being stored: %w", events.ErrBusy, err)
 	}
 	defer s.writes.Release(allWrites)
 	return s.dropUnfinished(ctx, s.tenure, s.needs)

@@ -29,7 +29,6 @@ type floorHost struct {
 	t         *testing.T
 	fleet     *seattest.Fleet
 	stored    atomic.Pointer[job.Record] // by the newest write
-	begun     atomic.Pointer[job.Record] // the newest write, which may still wait
 	writes    atomic.Int32
 	mayWrite  chan struct{}
 	refuses   error        // every write
@@ -123,7 +122,6 @@ func (h *floorHost) StoreJob(ctx context.Context, j job.Record, _ string) (uint6
 	if h.refuses != nil {
 		return 0, h.refuses
 	}
-	h.begun.Store(&j)
 	select {
 	case <-h.mayWrite:
 	case <-ctx.Done():

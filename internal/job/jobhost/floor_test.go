@@ -60,21 +60,6 @@ func TestATakingWaitsForTheCallsThatAreBeingRecorded(t *testing.T) {
 	})
 }
 
-// Others read a new job in the log before its holder has the answer to its write.
-func TestADecisionWaitsForTheJobThatIsBeingStored(t *testing.T) {
-	withFloorHost(t, func(h *floorHost) {
-		taking := h.take(h.t.Context())
-		decided := beside(func() error {
-			_, err := h.Decide(h.t.Context(), "dev", 1, job.Decision{ID: h.begun.Load().ID(), Verb: job.Cancel, By: "ada"})
-			return err
-		})
-		close(h.mayWrite)
-		if err := errors.Join(<-taking, <-decided); err != nil {
-			h.t.Error(err)
-		}
-	})
-}
-
 // The write may still land after the person has stopped waiting for it.
 func TestACallWaitsForTheTakingThatIsBeingStored(t *testing.T) {
 	withFloorHost(t, func(h *floorHost) {

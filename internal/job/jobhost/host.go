@@ -217,12 +217,6 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 		return 0, changingHands(handle)
 	}
 	key, _ := events.JobKey(d.ID)
-	if s.get(key).Kind == "" { // others can read a new job in the log before its write has returned here
-		if err := s.holdWrites(ctx); err != nil {
-			return 0, err
-		}
-		s.writes.Release(allWrites)
-	}
 	if !d.DryRun && !commands.DryRuns(ctx) && s.lapse(ctx, key) != nil { // the deadline may have passed while no node held the seat
 		return 0, changingHands(handle)
 	}
@@ -330,14 +324,6 @@ func (s *seat) store(ctx context.Context, j job.Record, over string) (uint64, er
 		})
 	}
 	return position, err
-}
-
-// holdWrites waits for the writes that are under way, and takes all of s.writes. The caller releases that.
-func (s *seat) holdWrites(ctx context.Context) error {
-	if err := s.writes.Acquire(ctx, allWrites); err != nil {
-		return fmt.Errorf("%w: a job is still being stored: %w", events.ErrBusy, err)
-	}
-	return nil
 }
 
 func (s *seat) logState(j job.Record) {
