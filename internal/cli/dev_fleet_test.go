@@ -194,7 +194,8 @@ func TestFleetLosesANode(t *testing.T) {
 	}
 
 	const warnings = `level=(WARN|ERROR) msg=broker_server`
-	if n := p.Log.Count(warnings) - p.Log.Count(warnings+`.* NO quorum`); n > 0 { // on a slow machine a server can wait long for the others
+	// On a slow machine a server can wait long for the others, and one may be writing to the victim when it dies.
+	if n := p.Log.Count(warnings) - p.Log.Count(warnings+`.* (NO quorum|rid:\d+ - Error flushing)`); n > 0 {
 		t.Errorf("%d warnings of the embedded servers about what is routine in a cluster", n)
 	}
 

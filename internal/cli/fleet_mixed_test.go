@@ -284,9 +284,9 @@ func (f *mixedFleet) judgeSettings(watch *streamWatch, before map[events.Stream]
 		out, _, code := f.nodes["b"].tenure("mailbox", "show", gone, "-o", "json")
 		return code == 0 && json.Unmarshal([]byte(out), &m) == nil && m.Mailbox.Pending != nil
 	})
-	// What it worked on before it was removed may not be purged yet, and counts then.
+	// What it worked on before it was removed may not be purged yet, and counts then. So does that turn's reflection.
 	pending := *m.Mailbox.Pending
-	if at := m.Mailbox.RetiresAt; m.Mailbox.State != "ABSENT" || pending < 1 || pending > 2 || at == nil || time.Until(*at) < 47*time.Hour {
+	if at := m.Mailbox.RetiresAt; m.Mailbox.State != "ABSENT" || pending < 1 || pending > 3 || at == nil || time.Until(*at) < 47*time.Hour {
 		t.Errorf("the removed seat's mailbox is %+v with %d pending; want its mail kept for the longer grace", m.Mailbox, pending)
 	}
 
