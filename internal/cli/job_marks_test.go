@@ -78,7 +78,7 @@ func TestJobMarks(t *testing.T) {
 	writeFile(t, file, strings.NewReplacer("shop: {", "shop: {env: {DB: other}, ", "ada", "bob").Replace(doc))
 	p.must(nil, "company", "apply", file, "--reason", "test")
 	fleettest.Eventually(t, time.Minute, "the new supervisor has the job", func() bool { return *show(unread).To == "bob" })
-	// Mail is in neither the inbox nor the view of the ledger while the view lags.
+	// Repeating the send waits until the view has this mail's completion.
 	p.must(nil, "send", "clerk", "--id", "wait", "--conversation", "e", "--wait")
 	want(unread, model.JobMarkKindServerChanged, model.JobMarkKindNewerMail)
 	p.must(nil, "job", "approve", unread)

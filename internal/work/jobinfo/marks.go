@@ -94,7 +94,8 @@ func (r *Reader) MarkTexts(ctx context.Context, jobs []job.Record) ([][]string, 
 	return texts, nil
 }
 
-// Marks returns the warnings for the person who decides j. They are computed on each call, so they are never stale.
+// Marks returns the warnings for the person who decides j. They are computed on each call. NewerMail is missing for mail
+// that has left the inbox while the view still lacks its completion.
 func (r *Reader) Marks(ctx context.Context, j job.Record) (marks []outcome.Mark, err error) {
 	if !job.Summarize(j, "").Waits() { // an approved call that is not made yet can still be cancelled
 		return nil, nil
