@@ -62,7 +62,7 @@ func (r *Restorer) Load(ctx context.Context, from Restoration, st events.Stream,
 // Until then a write of theirs would pass its check wherever the restored log has the sequence that it expects.
 func (r *Restorer) uploadClosed(ctx context.Context, cfg jetstream.StreamConfig, fill func(add func(events.Message) error) error) error {
 	closed := cfg
-	closed.Subjects = nil // the server then takes the stream's name, to which no node writes
+	closed.Subjects = nil // the server then takes the stream's name as its only subject, to which no node writes
 	if err := r.upload(ctx, closed, fill); err != nil {
 		return err
 	}

@@ -284,10 +284,15 @@ func (f *mixedFleet) judgeSettings(watch *streamWatch, before map[events.Stream]
 		out, _, code := f.nodes["b"].tenure("mailbox", "show", gone, "-o", "json")
 		return code == 0 && json.Unmarshal([]byte(out), &m) == nil && m.Mailbox.Pending != nil
 	})
-	// What it worked on before it was removed may not be purged yet, and counts then. So does that turn's reflection.
+	// The count can include mail that is not purged yet, and a notice to the reflect mailbox for each lease that was lost.
 	pending := *m.Mailbox.Pending
-	if at := m.Mailbox.RetiresAt; m.Mailbox.State != "ABSENT" || pending < 1 || pending > 3 || at == nil || time.Until(*at) < 47*time.Hour {
+	if at := m.Mailbox.RetiresAt; m.Mailbox.State != "ABSENT" || pending < 1 || at == nil || time.Until(*at) < 47*time.Hour {
 		t.Errorf("the removed seat's mailbox is %+v with %d pending; want its mail kept for the longer grace", m.Mailbox, pending)
+	}
+	subjects := watch.store.Subjects()
+	last, err := watch.store.Stream(events.StreamMail).Last(t.Context(), subjects.Mail(gone, events.Inbox))
+	if mail, _ := events.DecodeMail(subjects, last); mail.ID != "kept" {
+		t.Errorf("the removed seat's newest mail is %q (%v), want the one that was sent after its removal", mail.ID, err)
 	}
 
 	// A file that needs other streams, last: it must not bend them to itself.
