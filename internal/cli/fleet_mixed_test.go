@@ -284,7 +284,7 @@ func (f *mixedFleet) judgeSettings(watch *streamWatch, before map[events.Stream]
 		out, _, code := f.nodes["b"].tenure("mailbox", "show", gone, "-o", "json")
 		return code == 0 && json.Unmarshal([]byte(out), &m) == nil && m.Mailbox.Pending != nil
 	})
-	// The count can include mail that is not purged yet, and a notice to the reflect mailbox for each lease that was lost.
+	// The count can include mail that is not purged yet, and notices to the reflect mailbox, which lost leases can add.
 	pending := *m.Mailbox.Pending
 	if at := m.Mailbox.RetiresAt; m.Mailbox.State != "ABSENT" || pending < 1 || at == nil || time.Until(*at) < 47*time.Hour {
 		t.Errorf("the removed seat's mailbox is %+v with %d pending; want its mail kept for the longer grace", m.Mailbox, pending)
