@@ -15,7 +15,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
-	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -104,9 +103,13 @@ func TestNodeLeftRunningWritesNothingToARestore(t *testing.T) {
 		_ = broker.NewLogClock(node.Stream(events.StreamFleet), clock.System, time.Minute).Run(running)
 	})
 	loops.Go(func() {
-		for retry.Sleep(running, 10*time.Millisecond) {
-			if renew(node) == nil {
+		for running.Err() == nil {
+			switch err := renew(node); {
+			case err == nil:
 				t.Error("a write of the node was stored")
+				return
+			case errors.Is(err, broker.ErrRestored):
+				return
 			}
 		}
 	})

@@ -85,7 +85,7 @@ type unknownAtFirst struct {
 	erased bool // then the log lacks it from that decision on
 }
 
-var errUnknownJob = refusal.New(refusal.UnknownJob, "there is no such job")
+var errUnknownJob = refusal.New(refusal.UnknownJob, "the job does not exist")
 
 func (u *unknownAtFirst) Get(ctx context.Context, handle, id string) (job.Record, error) {
 	if u.erased && u.decided > 0 {
