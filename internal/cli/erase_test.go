@@ -252,7 +252,7 @@ func (f *markedFleet) eraseAndCheckReceipts(visitor string) {
 		}
 	}
 	receipt := f.node.must(nil, "erasure", "show", *e.ID)
-	if !regexp.MustCompile(`(?s)seats +clerk, desk\n.*parked mails: 1\n.*reply addresses: until 2.*cannot reach.*backups and exports`).MatchString(receipt) {
+	if !regexp.MustCompile(`(?s)seats +clerk, desk\n.*parked mails: 1\n.*reply addresses: until 2.*cannot reach.*what an agent repeated.*backups and exports`).MatchString(receipt) {
 		f.t.Errorf("the receipt is\n%s", receipt)
 	}
 	if list := f.node.must(nil, "erasure", "ls"); !regexp.MustCompile(`(?s)request 2.*request 1`).MatchString(list) {

@@ -81,6 +81,7 @@ var Holdings = []Holding{
 	{"estate copies", Unreached, "each data node's copy of shared tasks, pages and files", "", "as long as those"},
 	{"shared memory", Unreached, "memory without a scope, into which turns of several customers were merged", "", "until `tenure memory forget`"},
 	{"mentions", Unreached, "other people's messages that name the customer in their text, To or Cc", "", "until those are erased or expire"},
+	{"quotes", Unreached, "what an agent repeated about the customer to somebody else in the same conversation or memory scope", "", "until that person or conversation is erased; the seat's memory keeps it after the turn's record expires"},
 	{"totals", Unreached, "what a verified user's calls add up to under a rule with a total, by a digest of the id", "", "until a node holds the seat a day after the total's period"},
 	{"blocks", Unreached, "a keyed digest of a sender who is or was blocked", "", "for good; the block stays in force until `tenure sender unblock`"},
 	{"mail ids", Unreached, "the ids that senders gave their mail", "", "7 days; for good if the mail was skipped or parked"},
