@@ -215,7 +215,8 @@ func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Pla
 
 func noteWait(w io.Writer, plan *backup.Plan, cfg config.Config) {
 	if wait := plan.Wait(cfg.TTL()); wait > 0 {
-		fmt.Fprintf(w, "note: once the nodes are started, seats wait about %v for the leases that were held at the backup to lapse; mail is accepted meanwhile\n", wait)
+		fmt.Fprintf(w, "note: once the nodes are started, seats wait about %v for the leases that were held at the backup to lapse\n", wait)
+		fmt.Fprintln(w, "note: nodes accept mail meanwhile, but may not be ready, so Kubernetes or a load balancer may send them no requests")
 	}
 }
 

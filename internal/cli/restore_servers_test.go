@@ -50,11 +50,16 @@ func TestRestoredFleetSaysThatItWaits(t *testing.T) {
 	p.Kill()
 
 	target := logServers{append(newLogServers(t, 1)[0], "--coordination-lease-ttl-seconds", "300")}
-	wantExits(t, target.restore(t, file), 0, "seats wait about 5m0s")
+	restores := target.restore(t, file)
+	wantExits(t, restores, 0, "seats wait about 5m0s")
+	wantExits(t, restores, 0, "may not be ready")
 	p = target.start(t)[0]
 	p.await(time.Minute, "msg=restored_seats_waiting .*wait=5m0s")
 	fleettest.Eventually(t, time.Minute, "seat explain names the wait", func() bool {
 		out, _, _ := p.tenure("seat", "explain", "s000")
 		return strings.Contains(out, "waits for that lease to lapse, about 5m0s")
 	})
+	// As the restore's note says, the node accepts mail while it is not ready.
+	fleettest.Eventually(t, time.Minute, "the node is not ready", func() bool { return !p.ready() })
+	p.must(nil, "send", "s000")
 }
