@@ -69,8 +69,7 @@ func seedOf(t *testing.T, n uint64) outcome {
 	if len(out.faults) == 0 {
 		return out
 	}
-	t.Log(strings.Join(out.log, "\n"))
-	t.Errorf("seed %d: %s", n, strings.Join(out.faults, "\n  "))
+	out.report(t)
 	if *minimise {
 		s = sim.Minimise(s, func(try sim.Script) bool {
 			for range tries {
@@ -89,6 +88,13 @@ func seedOf(t *testing.T, n uint64) outcome {
 		}
 	}
 	return out
+}
+
+// report fails t. The faults come first, since the log has thousands of lines and is often cut off.
+func (o outcome) report(t *testing.T) {
+	t.Helper()
+	t.Error(strings.Join(o.faults, "\n"))
+	t.Logf("log of the fleet:\n%s", strings.Join(o.log, "\n"))
 }
 
 // once plays a script in a bubble of its own.
@@ -116,7 +122,7 @@ func TestStories(t *testing.T) {
 				t.Fatalf("%s: %v", file, err)
 			}
 			if out := once(t, s); len(out.faults) > 0 {
-				t.Errorf("%s\n%s", strings.Join(out.log, "\n"), strings.Join(out.faults, "\n"))
+				out.report(t)
 			}
 		})
 	}

@@ -168,13 +168,7 @@ func caught(out string, err error) (string, error) {
 	case !strings.Contains(out, "--- FAIL: "):
 		return "", fmt.Errorf("no test failed, %w:\n%s", err, out)
 	}
-	all := because.FindAllString(out, -1)
-	for _, line := range all {
-		if !strings.Contains(line, "sim_test.go") || strings.Contains(line, "seed ") {
-			return strings.TrimSpace(line), nil
-		}
-	}
-	return "", nil
+	return strings.TrimSpace(because.FindString(out)), nil
 }
 
 // TestCaught: only a test that fails catches a fault.
