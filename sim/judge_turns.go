@@ -104,6 +104,24 @@ func (j *Judge) Running(seat string) (all []Deed) {
 	return all
 }
 
+// Working reports whether mail waits, and every seat for which it waits runs a turn other than a reflection.
+func (j *Judge) Working() bool {
+	j.mu.Lock()
+	waiting := map[string]bool{}
+	for _, m := range j.sent {
+		if !j.settled(m.letter) {
+			waiting[m.seat] = true
+		}
+	}
+	j.mu.Unlock()
+	for seat := range waiting {
+		if len(j.Running(seat)) == 0 {
+			return false
+		}
+	}
+	return len(waiting) > 0
+}
+
 // Superseded reports whether the seat was claimed again after the tenure of that deed.
 func (j *Judge) Superseded(d Deed) bool {
 	j.mu.Lock()

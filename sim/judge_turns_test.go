@@ -142,3 +142,27 @@ func TestTurnIsSupersededByTheNextClaim(t *testing.T) {
 		t.Error("the former holder's turn is not superseded")
 	}
 }
+
+// One seat's turns must not excuse another seat whose mail is stuck.
+func TestAFleetIsWorkingOnlyIfEverySeatWithMailRunsATurn(t *testing.T) {
+	c := newCourt()
+	check := func(when string, want bool) {
+		t.Helper()
+		if got := c.Working(); got != want {
+			t.Errorf("%s: Working() = %v, want %v", when, got, want)
+		}
+	}
+	check("without mail", false)
+	c.Sent("dev", "m2", 2, c.at(2))
+	check("before the turn", false)
+	d := c.begin(2, 2, "a")
+	check("during the turn", true)
+	c.Sent("qa", "m3", 3, c.at(3))
+	check("while another seat's mail has no turn", false)
+	c.log(4, events.StreamWork, events.TurnCompleted{Handle: "qa", EventID: "m3"})
+	check("once that mail is done", true)
+	c.Ended(d)
+	check("after a turn that left its mail open", false)
+	c.Did(sim.Deed{Seat: "dev", Epoch: 1, Owner: alpha, Reflection: true, Start: true, At: c.at(5)})
+	check("during a reflection", false)
+}

@@ -23,8 +23,11 @@ import (
 // How a fleet has to come to rest once nothing befalls it any more.
 const (
 	// restWithin bounds how long it may take until every seat is held once, all mail
-	// is done with, and nothing moves any more for as long as restFor.
+	// is done with, and nothing moves any more for as long as restFor. Time in which
+	// the agents work off a backlog counts against workWithin instead: the lengths of
+	// their turns are drawn, and say nothing about the fleet.
 	restWithin = 3 * time.Minute
+	workWithin = 10 * time.Minute
 	restFor    = 30 * time.Second
 	tick       = 500 * time.Millisecond
 )
@@ -326,6 +329,7 @@ func (w *world) heal() {
 func (w *world) rest() {
 	began, still := time.Now(), time.Now()
 	edges := -1
+	var worked time.Duration
 	for {
 		for _, id := range slices.Sorted(maps.Keys(w.nodes)) {
 			if !w.nodes[id].running() {
@@ -344,11 +348,14 @@ func (w *world) rest() {
 		if time.Since(still) >= restFor {
 			return
 		}
-		if time.Since(began) > restWithin {
+		if w.judge.Working() {
+			worked += tick
+		}
+		if time.Since(began)-worked > restWithin || worked > workWithin {
 			if why == "" {
 				why = "FLEET does not come to rest: it ends with " + w.lately()
 			}
-			w.fault("%v after all was well again: %s", restWithin, why)
+			w.fault("%v after all was well again, with %v of work on the backlog: %s", time.Since(began), worked, why)
 			return
 		}
 	}
