@@ -1,26 +1,21 @@
-# A person pauses seats, of which some are with one node, and some on their way to another:
-# the log answers slowly there, so the pause comes in the middle of an attach (H3).
+# A person pauses seats, of which some are with a node, and some were released to be claimed again:
+# the log answers slowly, so a pause comes before an attach or in the middle of one (H3).
 seed 5
 ttl 15s
 nodes a b
 seats s1 s2 s3 s4 s5 s6
-mail 150ms
-for 1m
-at 20s slow node=a times=40 for=700ms
-at 20s slow node=b times=40 for=700ms
-at 21s move seat=s1 to=b
-at 21s move seat=s2 to=a
-at 21s move seat=s3 to=b
-at 21s move seat=s4 to=a
-at 21s move seat=s5 to=b
-at 21s move seat=s6 to=a
-at 24s pause seat=s1 for=30s
-at 24.5s pause seat=s2 for=30s
-at 25s pause seat=s3 for=30s
-at 25.5s pause seat=s4 for=30s
-at 26s pause seat=s5 for=30s
-at 26.5s pause seat=s6 for=30s
-at 30s move seat=s1 to=a
-at 30s move seat=s2 to=b
-at 30s release seat=s3
-at 30s release seat=s4
+mail 400ms
+for 70s
+at 5s slow node=a times=45 for=700ms
+at 5s slow node=b times=45 for=700ms
+at 6s release seat=s1
+at 6s release seat=s2
+at 6s release seat=s3
+at 6s release seat=s4
+at 6s release seat=s5
+at 9s pause seat=s6 for=40s
+at 9s pause seat=s1 for=55s
+at 19s pause seat=s2 for=45s
+at 23s pause seat=s3 for=45s
+at 27s pause seat=s4 for=40s
+at 31s pause seat=s5 for=35s
