@@ -38,10 +38,8 @@ func (a *attempt) repeatable() bool {
 
 // takeUp returns proceed if the attempt may begin. Before that it deals with what the last attempt on its mail has left.
 func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
-	last, _ := aggregates.OpenMail(a.box.cursor().Open, a.todo[0].seq)    // an unfinished batch runs again as it was
-	if !lane.Unfinished(last) && leaseTTL(a.box.m.Tenure, a.agent) == 0 { // with the key, new mail may be a copy of unfinished mail
-		return proceed
-	}
+	last, _ := aggregates.OpenMail(a.box.cursor().Open, a.todo[0].seq) // an unfinished batch runs again as it was
+	// A seat without lease_ttl looks too, because the tenure that made a call may have had one.
 	pause := w.awaitCall(ctx, a)
 	a.box.gate.awaits(a.lane(), pause)
 	if pause > 0 {

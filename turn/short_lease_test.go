@@ -42,6 +42,8 @@ type till struct {
 	first *nodetest.Node
 	paid  chan struct{} // a call returns when this is closed
 
+	concurrency int
+
 	mu    sync.Mutex // guards what follows
 	stall bool       // the model does not finish its answer after the call
 	calls []string   // what became of each
@@ -60,13 +62,10 @@ func atTillIn(t *testing.T, conversation, keys string, test func(*testing.T, *ti
 	for name, concurrency := range map[string]int{"serial": 1, "lanes": 4} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := &till{Fleet: seattest.New(t, deskTTL), t: t, paid: make(chan struct{})}
+				s := &till{Fleet: seattest.New(t, deskTTL), t: t, paid: make(chan struct{}), concurrency: concurrency}
 				s.model = modeltest.New(openai.ChatCompletions, s.answer)
 				leveltest.Raise(t, s.Conn)
-				role := fmt.Sprintf("runner: {model: {prompt: Sell.}}, concurrency: %d%s", concurrency, keys)
-				if err := nodetest.ApplyRoles(t.Context(), s.Fleet, func(string) string { return role }, events.RosterSeat{Handle: "dev"}); err != nil {
-					t.Fatal(err)
-				}
+				s.apply(keys)
 				s.first = s.boot("a")
 				s.Until(func() bool { return len(s.first.Held()) == 1 })
 				sayIn(t, s.Fleet, conversation, "order")
@@ -81,6 +80,14 @@ func atTillIn(t *testing.T, conversation, keys string, test func(*testing.T, *ti
 }
 
 const withKey = ", lease_ttl: 6s"
+
+// apply gives the role these keys.
+func (s *till) apply(keys string) {
+	role := fmt.Sprintf("runner: {model: {prompt: Sell.}}, concurrency: %d%s", s.concurrency, keys)
+	if err := nodetest.ApplyRoles(s.t.Context(), s.Fleet, func(string) string { return role }, events.RosterSeat{Handle: "dev"}); err != nil {
+		s.t.Fatal(err)
+	}
+}
 
 func (s *till) boot(id string) *nodetest.Node {
 	pay := tool.Tool{Name: "shop__pay", Args: map[string]any{"type": "object"}, Outside: true, Hints: json.RawMessage(`{}`), Timeout: payTimeout}
