@@ -386,6 +386,28 @@ func TestRenewalsFallBackToSingles(t *testing.T) {
 	})
 }
 
+// A check on another subject lets every send be stored, so the receipt must tell that one is still under way.
+func TestReceiptWhileACopyMayStillLand(t *testing.T) {
+	for name, c := range map[string]struct {
+		slow      int // sends
+		firstHand bool
+	}{
+		"one send":                   {0, true},
+		"the repeat is answered":     {1, false},
+		"the first send is answered": {2, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, a, _ node) {
+				a.Faults.Slow(events.StreamFleet, anything, c.slow, 5*time.Second)
+				r, err := a.log.Append(t.Context(), events.StreamFleet, write(grammar.Host("ada"), "up", grammar.TenureCheck(ada, 0)))
+				if err != nil || r.FirstHand != c.firstHand {
+					t.Errorf("got %+v, %v, want FirstHand %v", r, err, c.firstHand)
+				}
+			})
+		})
+	}
+}
+
 func under(token string) string { return "crewlet." + token + ".>" }
 
 // TestSlowBroker proves that a write is settled by the first answer to any of its sends,

@@ -85,7 +85,7 @@ type Check struct {
 type Receipt struct {
 	Seq uint64
 	// FirstHand: the broker acknowledged a send, however late, and no other send got
-	// lost. Anything else was proven afterwards, and admits nothing (design §2, §4).
+	// lost or can still store a second copy. Any other receipt admits nothing (design §2, §4).
 	FirstHand bool
 }
 

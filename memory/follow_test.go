@@ -110,6 +110,23 @@ func TestMemoryChangeThatLandsLate(t *testing.T) {
 	})
 }
 
+// The first copy is slow, and no error says so. Its repeat is acknowledged while it is still on its way.
+func TestMemoryChangeThatItsRepeatOvertakes(t *testing.T) {
+	play(t, func(t *testing.T, f *seattest.Fleet) {
+		a := deskOf(t, f, "a").up()
+		row := f.Subjects.MemoryRow("dev", events.NewRowID(events.KindSkill, "deploy"))
+		a.conn.Faults.LandLate(events.StreamMemories, row, 1, 20*time.Second)
+		a.conn.Faults.Delay(10 * time.Second)
+		a.says("skill", `{"name":"deploy","body":"old","reason":"new"}`, "")
+		a.conn.Faults.Delay(0)
+		f.Advance(5 * time.Second)
+		a.says("skill", `{"name":"deploy","body":"new","reason":"better"}`, "")
+		a.conn.Faults.Settle()
+		a.down(part.Voluntary)
+		deskOf(t, f, "b").up().says("skill", `{"name":"deploy"}`, `"body":"new"`)
+	})
+}
+
 // TestMemoryIsRefusedWhole: a memory that cannot be read refuses the seat, and the next one who
 // tries has all of it.
 func TestMemoryIsRefusedWhole(t *testing.T) {
