@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/seat-tenure/tenure/badgerstore"
@@ -35,6 +36,7 @@ func TestEstateCopyThatIsBehindServesAndClaimsNothing(t *testing.T) {
 		o.disks["a"].fail(badgerstore.ErrFull)
 		o.seed(lag)
 		o.await("it is behind", func() bool { return o.at("a").State() == projections.CopyBehind })
+		synctest.Wait() // a sweep of this moment may have found the copy still level
 		o.revise("roles:\n", "roles:\n  - {handle: new, runner: {echo: {}}}\n")
 		o.await("it warns", func() bool { return o.logged("apply_lag") == 1 })
 		if res := o.do("a", onPage(records.Get, "p", 0)); *res.Lag != int64(lag) || !slices.Equal(o.nodes["a"].Held(), []string{"s0"}) {
