@@ -104,18 +104,21 @@ func (j *Judge) Running(seat string) (all []Deed) {
 	return all
 }
 
-// Working reports whether mail waits, and every seat for which it waits runs a turn other than a reflection.
-func (j *Judge) Working() bool {
+// Working reports whether mail waits, and every seat for which it waits makes progress: it has completed mail after
+// since, and its newest tenure runs a turn other than a reflection.
+func (j *Judge) Working(since time.Time) bool {
+	waiting, completed := map[string]bool{}, map[string]bool{}
 	j.mu.Lock()
-	waiting := map[string]bool{}
 	for _, m := range j.sent {
 		if !j.settled(m.letter) {
 			waiting[m.seat] = true
+		} else if j.done[m.letter].After(since) {
+			completed[m.seat] = true
 		}
 	}
 	j.mu.Unlock()
 	for seat := range waiting {
-		if len(j.Running(seat)) == 0 {
+		if !completed[seat] || len(slices.DeleteFunc(j.Running(seat), j.Superseded)) == 0 {
 			return false
 		}
 	}

@@ -143,26 +143,29 @@ func TestTurnIsSupersededByTheNextClaim(t *testing.T) {
 	}
 }
 
-// One seat's turns must not excuse another seat whose mail is stuck.
-func TestAFleetIsWorkingOnlyIfEverySeatWithMailRunsATurn(t *testing.T) {
-	c := newCourt()
-	check := func(when string, want bool) {
-		t.Helper()
-		if got := c.Working(); got != want {
-			t.Errorf("%s: Working() = %v, want %v", when, got, want)
+// Each case begins with a seat that has completed m1 at second 2, and runs a turn on m2.
+func TestAFleetIsWorkingOnlyIfEverySeatWithMailMakesProgress(t *testing.T) {
+	for name, story := range map[string]struct {
+		tell  func(c court, running sim.Deed)
+		since float64
+		want  bool
+	}{
+		"progress":             {func(court, sim.Deed) {}, 1, true},
+		"a stalled turn":       {func(court, sim.Deed) {}, 3, false},
+		"no turn":              {func(c court, d sim.Deed) { c.Ended(d) }, 1, false},
+		"another seat is idle": {func(c court, _ sim.Deed) { c.Sent("qa", "m3", 3, c.at(4)) }, 1, false},
+		"a former holder":      {func(c court, _ sim.Deed) { c.claim(60, 2, beta) }, 1, false},
+		"no mail waits": {func(c court, _ sim.Deed) {
+			c.log(4, events.StreamWork, events.TurnCompleted{Handle: "dev", EventID: "m2"})
+		}, 1, false},
+	} {
+		c := newCourt()
+		c.Sent("dev", "m1", 1, c.at(0))
+		c.Sent("dev", "m2", 2, c.at(0))
+		c.log(2, events.StreamWork, events.TurnCompleted{Handle: "dev", EventID: "m1"})
+		story.tell(c, c.begin(3, 2, "a"))
+		if got := c.Working(c.at(story.since)); got != story.want {
+			t.Errorf("%s: Working = %v, want %v", name, got, story.want)
 		}
 	}
-	check("without mail", false)
-	c.Sent("dev", "m2", 2, c.at(2))
-	check("before the turn", false)
-	d := c.begin(2, 2, "a")
-	check("during the turn", true)
-	c.Sent("qa", "m3", 3, c.at(3))
-	check("while another seat's mail has no turn", false)
-	c.log(4, events.StreamWork, events.TurnCompleted{Handle: "qa", EventID: "m3"})
-	check("once that mail is done", true)
-	c.Ended(d)
-	check("after a turn that left its mail open", false)
-	c.Did(sim.Deed{Seat: "dev", Epoch: 1, Owner: alpha, Reflection: true, Start: true, At: c.at(5)})
-	check("during a reflection", false)
 }

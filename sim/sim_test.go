@@ -93,7 +93,7 @@ func seedOf(t *testing.T, n uint64) outcome {
 // report fails t. The faults come first, since the log has thousands of lines and is often cut off.
 func (o outcome) report(t *testing.T) {
 	t.Helper()
-	t.Error(strings.Join(o.faults, "\n"))
+	t.Errorf("%s: %s", t.Name(), strings.Join(o.faults, "\n"))
 	t.Logf("log of the fleet:\n%s", strings.Join(o.log, "\n"))
 }
 

@@ -28,6 +28,7 @@ const (
 	// their turns are drawn, and say nothing about the fleet.
 	restWithin = 3 * time.Minute
 	workWithin = 10 * time.Minute
+	stallAfter = time.Minute // longer than any drawn turn
 	restFor    = 30 * time.Second
 	tick       = 500 * time.Millisecond
 )
@@ -348,7 +349,7 @@ func (w *world) rest() {
 		if time.Since(still) >= restFor {
 			return
 		}
-		if w.judge.Working() {
+		if w.unheld() == "" && w.judge.Working(time.Now().Add(-stallAfter)) {
 			worked += tick
 		}
 		if time.Since(began)-worked > restWithin || worked > workWithin {
@@ -361,8 +362,8 @@ func (w *world) rest() {
 	}
 }
 
-// unsettled says what the fleet still has to do.
-func (w *world) unsettled() string {
+// unheld describes a seat that does not have exactly the holder that the log names, or returns "".
+func (w *world) unheld() string {
 	for _, seat := range w.script.Seats {
 		var holders []*process
 		for _, p := range w.nodes {
@@ -377,6 +378,14 @@ func (w *world) unsettled() string {
 		if err != nil || lease.Status != aggregates.LeaseHeld || lease.Owner != holders[0].Self {
 			return fmt.Sprintf("%s holds %s, and the log says %+v (%v)", holders[0].Self, seat, lease, err)
 		}
+	}
+	return ""
+}
+
+// unsettled says what the fleet still has to do.
+func (w *world) unsettled() string {
+	if why := w.unheld(); why != "" {
+		return why
 	}
 	if id, _ := w.checkTriggers(); id != "" {
 		return id + " has no post"

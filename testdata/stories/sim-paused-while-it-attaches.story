@@ -1,5 +1,5 @@
-# A person pauses seats, of which some are with a node, and some were released to be claimed again:
-# the log answers slowly, so a pause comes before an attach or in the middle of one (H3).
+# A person pauses one seat that is held, and five that were just released.
+# The log answers slowly, so a pause comes before an attach or in the middle of one (H3).
 seed 5
 ttl 15s
 nodes a b
