@@ -12,7 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
-// This file takes up the turns that an earlier tenure left unfinished, on a seat with lease_ttl (ADR 0111).
+// This file takes up the turns and calls that an earlier tenure with lease_ttl left unfinished (ADR 0111).
 
 // LimitFormerCall is the name under which a Load tells that conversations wait for a former holder's outside call.
 const LimitFormerCall = "a former holder's outside call"
@@ -36,16 +36,17 @@ func (a *attempt) repeatable() bool {
 	return a.final != nil && leaseTTL(a.box.m.Tenure, a.agent) > 0 && (a.continues() || !a.result(nil).Unsafe)
 }
 
-// takeUp returns proceed if the attempt may begin. Before that it deals with what the last attempt on its mail has left.
+// takeUp returns proceed if the attempt may begin. Before that it deals with what earlier attempts have left, on its
+// mail or in its conversation.
 func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
-	last, _ := aggregates.OpenMail(a.box.cursor().Open, a.todo[0].seq) // an unfinished batch runs again as it was
-	// A seat without lease_ttl looks too, because the tenure that made a call may have had one.
+	// Check for a call even without lease_ttl: the tenure that made it may have had the key.
 	pause := w.awaitCall(ctx, a)
 	a.box.gate.awaits(a.lane(), pause)
 	if pause > 0 {
 		a.box.yield(a.todo, time.Now().Add(pause))
 		return w.record(ctx, a.box.m, commands.Settlement{Seen: slices.Concat(seqsOf(a.todo), a.batch.seen)}, held)
 	}
+	last, _ := aggregates.OpenMail(a.box.cursor().Open, a.todo[0].seq) // an unfinished batch runs again as it was
 	a.continued = lane.Unfinished(last) && a.continues()
 	if a.continued && last.Running && w.wasFenced(ctx, a, last.RanAt) {
 		if v := w.record(ctx, a.box.m, commands.Settlement{Nak: seqsOf(a.todo), Free: true, Interrupted: true}, proceed); v != proceed {
