@@ -70,6 +70,12 @@ func TestJudgeOfTakings(t *testing.T) {
 		}, "counts as answered"},
 		"a return in order":      {func(c court) { c.taking(3, events.JobEnded, m2, m3); c.again(4, 4, "m2"); c.again(5, 5, "m3") }, ""},
 		"a return that reorders": {func(c court) { c.taking(3, events.JobEnded, m2, m3); c.again(4, 4, "m3"); c.again(5, 5, "m2") }, "had been overtaken"},
+		"a repeat after its copy was parked": {func(c court) {
+			c.taking(3, events.JobEnded, m2, m3)
+			c.log(3, events.StreamDead, events.MailParked{Handle: "dev", EventID: "m2", MailSeq: 4, Reason: "dropped"})
+			c.again(4, 5, "m3")
+			c.again(5, 6, "m2")
+		}, ""},
 	} {
 		t.Run(strings.ReplaceAll(name, " ", "-"), func(t *testing.T) {
 			c := newCourt()
