@@ -142,6 +142,7 @@ func (s *seat) finish(c *change) {
 // written takes in the row that a change has stored.
 func (s *seat) written(c knowledge.Change, row events.Recorded) {
 	if c.Fenced {
+		s.heard = row.Seq
 		s.learn(row)
 	} else {
 		s.recorded(row)
@@ -249,7 +250,7 @@ func (s *seat) settle() error {
 	if err := s.Shell.Settle(s.life, s.fence); err != nil || s.settled == s.fence.Opened {
 		return err
 	}
-	rows, err := s.Rows.After(s.life, s.handle, s.settled, s.fence.Opened)
+	rows, err := s.Rows.After(s.life, s.handle, max(s.settled, s.heard), s.fence.Opened)
 	if errors.Is(err, broker.ErrTooMuch) {
 		rows, err = s.Rows.Read(s.life, s.handle, s.fence.Opened)
 	}
