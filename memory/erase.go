@@ -52,6 +52,19 @@ func (m *Memories) Reread(ctx context.Context, handle string, epoch uint64, eras
 		}
 	})
 	s.flush(ctx) // so that the erasure's next search sees what was decided before
+	return m.Settle(ctx, handle)
+}
+
+// Settle returns once no copy of an earlier fenced change can still reach the log, where it would bring back a row or a
+// job that was erased.
+func (m *Memories) Settle(ctx context.Context, handle string) error {
+	err := errDown
+	if s := m.of(handle); s != nil { // the writer settles before it decides, even if there is nothing to write
+		err = s.stored(ctx, func(*knowledge.Seat) (knowledge.Change, bool, error) { return knowledge.Change{}, true, nil })
+	}
+	if err != nil {
+		return refusal.New(refusal.HolderUnavailable, "a change to the memory of seat %q may still be under way (%v); try again in a few seconds", handle, err)
+	}
 	return nil
 }
 

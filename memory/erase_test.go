@@ -53,6 +53,24 @@ func TestRereadFollowsAnErasure(t *testing.T) {
 	})
 }
 
+func TestALateCopyRevivesNoErasedRow(t *testing.T) {
+	t.Parallel()
+	play(t, func(t *testing.T, f *seattest.Fleet) {
+		a := deskOf(t, f, "a").up()
+		a.conn.Faults.LandLate(events.StreamMemories, "acme.memories.dev.skill.*", 1, 20*time.Second)
+		a.says("skill", `{"name":"deploy","body":"Ask Zelda first.","reason":"she said so"}`, `"stored"`)
+		eraseRows(t, f, "skill.*")
+		f.Advance(time.Second)
+		if err := a.Reread(t.Context(), "dev", a.tenure.Epoch, anyKey); err != nil {
+			t.Fatal(err)
+		}
+		a.conn.Faults.Settle()
+		if n := found(t, f, "Zelda"); n > 0 {
+			t.Errorf("%d messages name her", n)
+		}
+	})
+}
+
 func TestReflectionOnAnErasedTurnStoresNothing(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {

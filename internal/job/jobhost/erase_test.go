@@ -234,6 +234,24 @@ func TestErasureRevivesNoJobOfASeatWithoutAHolder(t *testing.T) {
 	})
 }
 
+// Each record of the job is stored by its second send, and the first arrives after the erasure.
+func TestALateCopyRevivesNoErasedJob(t *testing.T) {
+	onOneNode(t, func(r *rig) {
+		faults, records := r.node().Conn.Faults, r.Subjects.Job("dev", "*")
+		for range 20 {
+			faults.LandLate(events.StreamMemories, records, 1, time.Minute)
+			faults.Slow(events.StreamMemories, records, 1, 0)
+		}
+		r.completion(r.writeAs("zelda", "c", callPay))
+		r.until("she is erased", r.erase("chat:zelda"))
+		faults.Settle()
+		r.wantGone("zelda")
+		if left := r.jobs(); len(left) > 0 {
+			t.Errorf("left: %+v", left)
+		}
+	})
+}
+
 // dev asks a colleague once for each customer, and the colleague answers both questions with one job.
 func TestErasureAnswersTheOtherQuestionOfASharedJob(t *testing.T) {
 	for _, order := range [][]string{{"zelda", "boris"}, {"boris", "zelda"}} {

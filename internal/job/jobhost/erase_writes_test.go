@@ -155,3 +155,42 @@ func TestErasureSparesAPartThatAnUnreadableRecordMayName(t *testing.T) {
 		}
 	})
 }
+
+// lateCopy is a memory with one ended job. A copy of its record lands at the last moment at which that is possible.
+type lateCopy struct {
+	*retrying
+	landed bool
+}
+
+func (c *lateCopy) Jobs(string) []*job.Record { return []*job.Record{&c.job} }
+
+func (*lateCopy) JobDropped(_, _ string) {}
+
+func (c *lateCopy) Settle(context.Context, string) error {
+	c.land()
+	return nil
+}
+
+func (c *lateCopy) land() {
+	if !c.landed {
+		storeAt(c.t, c.fleet, 2, c.job)
+	}
+	c.landed = true
+}
+
+func TestAForgottenJobIsSettledBeforeItIsDropped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &lateCopy{retrying: newRetrying(t)}
+		c.Deps.Records = c
+		c.job.Epoch, c.job.Owner, c.job.Change = 2, "a:00000000", "1"
+		c.job.State, c.job.Closed, c.job.Context = events.JobEnded, true, events.JobData{}
+		c.job.Mail = []events.JobMail{{EventIDs: []string{"m"}, Completed: true}}
+		if _, err := c.Forget(t.Context(), "dev", []string{"m"}); err != nil {
+			t.Fatal(err)
+		}
+		c.land()
+		if j, err := c.fleet.Op.Job(t.Context(), "dev", c.job.Key); err != nil || j.Kind != "" {
+			t.Errorf("the log has %+v (%v)", j, err)
+		}
+	})
+}

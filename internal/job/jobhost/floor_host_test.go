@@ -102,6 +102,8 @@ func (h *floorHost) put(j job.Record) {
 	}
 }
 
+func (*floorHost) Settle(context.Context, string) error { return nil }
+
 func (h *floorHost) JobDropped(_, key string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -160,4 +160,6 @@ func (rehearsedRecords) StoreJob(context.Context, job.Record, string) (uint64, e
 	return 0, errRehearsed
 }
 
+func (rehearsedRecords) Settle(context.Context, string) error { return nil }
+
 func (rehearsedRecords) JobDropped(_, _ string) {}

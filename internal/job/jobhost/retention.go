@@ -173,6 +173,9 @@ func eraseJob(ctx context.Context, store broker.Store, handle, key string) error
 
 // drop erases a job, and forgets it.
 func (s *seat) drop(ctx context.Context, key string) error {
+	if err := s.Records.Settle(ctx, s.handle()); err != nil {
+		return err
+	}
 	if err := eraseJob(ctx, s.Store, s.handle(), key); err != nil {
 		return err
 	}
