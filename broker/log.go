@@ -127,7 +127,7 @@ func (l *Log) repeat(sent *sends, st events.Stream, got answer) (events.Receipt,
 		err := got.err
 		switch {
 		case err == nil:
-			mayLandAgain := p.kind == proofBeside && sent.open > 0 // its check does not refuse a second copy
+			mayLandAgain := p.kind == proofBeside && sent.open > 0 // a check on another subject does not refuse a second copy
 			return events.Receipt{Seq: got.seq, FirstHand: !lost && !mayLandAgain}, nil
 		case isUnknown(err):
 			unknown, lost = true, lost || !errors.Is(err, errSilent)

@@ -84,8 +84,8 @@ type Check struct {
 // Receipt is the answer to an append that was stored.
 type Receipt struct {
 	Seq uint64
-	// FirstHand: the broker acknowledged a send, however late, and no other send got
-	// lost or can still store a second copy. Any other receipt admits nothing (design §2, §4).
+	// FirstHand: the broker acknowledged a send, however late. No other send was lost,
+	// and none can still store a second copy. Any other receipt admits nothing (design §2, §4).
 	FirstHand bool
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // checkOrder checks that no later mail of its conversation has had a turn without the mail of a turn. Only mail that
-// failed comes behind newer mail (D1), or that was parked and has been sent again.
+// failed comes behind newer mail (D1).
 func (j *Judge) checkOrder(d Deed) {
 	if !slices.IsSorted(d.Seqs) {
 		j.fault("%v, with its mail in the order %v", d, d.Seqs)
@@ -24,8 +24,9 @@ func (j *Judge) checkOrder(d Deed) {
 	d.Seqs = j.places(d)
 	for i, seq := range d.Seqs {
 		mail := letter{d.Seat, d.Mails[i]}
-		lostPlace := j.takings.kept[mail] && j.parked[mail] != "" // what runs now is its sender's repeat
-		if j.failed[mail] || j.unrecorded(mail) || lostPlace {
+		// What runs after kept mail was parked is its sender's repeat. That has a new place, or the old one if it was kept too.
+		eitherPlace := j.takings.kept[mail] && j.parked[mail] != ""
+		if j.failed[mail] || j.unrecorded(mail) || eitherPlace {
 			continue
 		}
 		if i > 0 && seq < d.Seqs[i-1] {
