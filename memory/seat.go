@@ -23,7 +23,7 @@ type seat struct {
 	scratch *Scratch              // nil unless changes stay in RAM
 	fence   *commands.MemoryFence // the writer's alone
 	settled uint64                // the writer's alone: the position of fence up to which the rows are read
-	heard   uint64                // the writer's alone: the position of its last fenced change; it has missed none before that
+	heard   uint64                // the writer's alone: the position of a recent fenced change; it has missed none before that
 	life    context.Context
 	end     context.CancelCauseFunc
 	writer  sync.WaitGroup // of the goroutines that write

@@ -9,7 +9,7 @@ import (
 )
 
 // checkOrder checks that no later mail of its conversation has had a turn without the mail of a turn. Only mail that
-// failed comes behind newer mail (D1).
+// failed comes behind newer mail (D1). A repeat of unrecorded or parked mail may do so too.
 func (j *Judge) checkOrder(d Deed) {
 	if !slices.IsSorted(d.Seqs) {
 		j.fault("%v, with its mail in the order %v", d, d.Seqs)

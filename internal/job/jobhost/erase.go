@@ -51,7 +51,7 @@ func (h *Host) Erase(ctx context.Context, handle string, epoch uint64, erased fu
 		if h.of(handle) != s { // then the job seemed to owe nothing because it is gone from here
 			return changingHands(handle)
 		}
-		if err := s.drop(ctx, key); err != nil {
+		if err := s.dropForGood(ctx, key); err != nil {
 			return err
 		}
 	}

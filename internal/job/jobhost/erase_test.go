@@ -240,7 +240,7 @@ func TestALateCopyRevivesNoErasedJob(t *testing.T) {
 		faults, records := r.node().Conn.Faults, r.Subjects.Job("dev", "*")
 		for range 20 {
 			faults.LandLate(events.StreamMemories, records, 1, time.Minute)
-			faults.Slow(events.StreamMemories, records, 1, 0)
+			faults.Slow(events.StreamMemories, records, 1, 0) // lets the repeat through
 		}
 		r.completion(r.writeAs("zelda", "c", callPay))
 		r.until("she is erased", r.erase("chat:zelda"))

@@ -32,7 +32,7 @@ import (
 type Records interface {
 	Jobs(handle string) []*job.Record
 	StoreJob(ctx context.Context, j job.Record, over string) (position uint64, err error)
-	// Settle returns once no copy of a record that was stored can still reach the log.
+	// Settle returns once no copy of a record that was sent can still reach the log.
 	Settle(ctx context.Context, handle string) error
 	JobDropped(handle, key string)
 	// Total returns the newest record of one of the seat's totals, which is zero if there is none.

@@ -173,9 +173,6 @@ func eraseJob(ctx context.Context, store broker.Store, handle, key string) error
 
 // drop erases a job, and forgets it.
 func (s *seat) drop(ctx context.Context, key string) error {
-	if err := s.Records.Settle(ctx, s.handle()); err != nil {
-		return err
-	}
 	if err := eraseJob(ctx, s.Store, s.handle(), key); err != nil {
 		return err
 	}
@@ -184,6 +181,16 @@ func (s *seat) drop(ctx context.Context, key string) error {
 	defer s.mu.Unlock()
 	delete(s.tracked, key)
 	return nil
+}
+
+// dropForGood is drop for a job that no late copy may bring back. It waits for the seat's writes, which pruning must not.
+func (s *seat) dropForGood(ctx context.Context, key string) error {
+	settling, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	if err := s.Records.Settle(settling, s.handle()); err != nil {
+		return err
+	}
+	return s.drop(ctx, key)
 }
 
 // Forget erases the ended jobs of the turn on some mail, and describes those that must stay.
@@ -199,7 +206,7 @@ func (h *Host) Forget(ctx context.Context, handle string, mail []string) (copies
 		case job.Open(*j) || len(job.Owed(*j)) > 0:
 			copies = append(copies, "the open job "+j.ID()+", until 7 days after it ends")
 		case !commands.DryRuns(ctx):
-			if err := s.drop(ctx, j.Key); err != nil {
+			if err := s.dropForGood(ctx, j.Key); err != nil {
 				return nil, err
 			}
 		}
