@@ -8,8 +8,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// checkOrder checks that no later mail of its conversation has had a turn without the mail of a turn. Only mail that
-// failed comes behind newer mail (D1). A repeat of unrecorded or parked mail may do so too.
+// checkOrder checks that no later mail of its conversation has had a turn without the mail of a turn. Mail comes behind
+// newer mail only if it failed (D1), went unrecorded, or was kept and then parked.
 func (j *Judge) checkOrder(d Deed) {
 	if !slices.IsSorted(d.Seqs) {
 		j.fault("%v, with its mail in the order %v", d, d.Seqs)
