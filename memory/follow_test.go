@@ -110,7 +110,7 @@ func TestMemoryChangeThatLandsLate(t *testing.T) {
 	})
 }
 
-// The first copy is slow, and no error says so. Its repeat is acknowledged while it is still on its way.
+// The first send is delayed without an error, and arrives after the retry is acknowledged.
 func TestMemoryChangeThatItsRepeatOvertakes(t *testing.T) {
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		a := deskOf(t, f, "a").up()

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
@@ -54,5 +55,13 @@ func TestASlowWriteRereadsOnlyWhatFollowsIt(t *testing.T) {
 		a.conn.Faults.Delay(0)
 		a.down(part.Voluntary)
 		deskOf(t, f, "b").up().says("skill", `{"name":"deploy"}`, args("version %d", quick+slow))
+	})
+}
+
+func TestSettleIsRefusedWithoutTheMemory(t *testing.T) {
+	play(t, func(t *testing.T, f *seattest.Fleet) {
+		if err := deskOf(t, f, "a").Settle(t.Context(), "dev"); !refusal.Is(err, refusal.HolderUnavailable) {
+			t.Errorf("got %v", err)
+		}
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 // retrying is a holder at epoch 2. The holder before it died after it had stored the context of job, so a write of job
@@ -160,6 +161,7 @@ func TestErasureSparesAPartThatAnUnreadableRecordMayName(t *testing.T) {
 type lateCopy struct {
 	*retrying
 	landed bool
+	err    error // of Settle
 }
 
 func (c *lateCopy) Jobs(string) []*job.Record { return []*job.Record{&c.job} }
@@ -168,7 +170,7 @@ func (*lateCopy) JobDropped(_, _ string) {}
 
 func (c *lateCopy) Settle(context.Context, string) error {
 	c.land()
-	return nil
+	return c.err
 }
 
 func (c *lateCopy) land() {
@@ -178,19 +180,30 @@ func (c *lateCopy) land() {
 	c.landed = true
 }
 
-func TestAForgottenJobIsSettledBeforeItIsDropped(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := &lateCopy{retrying: newRetrying(t)}
-		c.Deps.Records = c
-		c.job.Epoch, c.job.Owner, c.job.Change = 2, "a:00000000", "1"
-		c.job.State, c.job.Closed, c.job.Context = events.JobEnded, true, events.JobData{}
-		c.job.Mail = []events.JobMail{{EventIDs: []string{"m"}, Completed: true}}
-		if _, err := c.Forget(t.Context(), "dev", []string{"m"}); err != nil {
-			t.Fatal(err)
+func TestAJobIsSettledBeforeItIsDroppedForGood(t *testing.T) {
+	for name, drop := range map[string]func(*lateCopy) error{
+		"Erase": func(c *lateCopy) error { return c.Erase(c.t.Context(), "dev", 2, func(string) bool { return true }) },
+		"Forget": func(c *lateCopy) error {
+			_, err := c.Forget(c.t.Context(), "dev", []string{"m"})
+			return err
+		},
+	} {
+		for _, failure := range []error{nil, events.ErrBusy} {
+			synctest.Test(t, func(t *testing.T) {
+				c := &lateCopy{retrying: newRetrying(t), err: failure}
+				c.Deps.Records, c.Worker = c, &turn.Worker{}
+				c.job.Epoch, c.job.Owner, c.job.Change = 2, "a:00000000", "1"
+				c.job.State, c.job.Closed, c.job.Context = events.JobEnded, true, events.JobData{}
+				c.job.Mail = []events.JobMail{{EventIDs: []string{"m"}, Completed: true}}
+				if err := drop(c); !errors.Is(err, failure) {
+					t.Fatalf("%s returned %v, want %v", name, err, failure)
+				}
+				c.land()
+				j, err := c.fleet.Op.Job(t.Context(), "dev", c.job.Key)
+				if gone := j.Kind == ""; err != nil || gone != (failure == nil) {
+					t.Errorf("after %s returned %v, the log has %+v (%v)", name, failure, j, err)
+				}
+			})
 		}
-		c.land()
-		if j, err := c.fleet.Op.Job(t.Context(), "dev", c.job.Key); err != nil || j.Kind != "" {
-			t.Errorf("the log has %+v (%v)", j, err)
-		}
-	})
+	}
 }
