@@ -57,7 +57,7 @@ func (p *process) serverTool() tool.Tool {
 		d := ctx.Value(turnKey{}).(*deeds).Deed
 		d.At = time.Now()
 		takes := 150 * time.Millisecond
-		// Slow calls end with the script, or else their backlog could outlast the time in which the fleet has to come to rest.
+		// Slow calls end with the script, as all other faults do.
 		if draw := drawFor(p.w.script.Seed, "server", order.Mail); draw.IntN(4) == 0 && time.Since(p.w.began) < p.w.script.For {
 			takes = time.Duration(draw.IntN(12_000)) * time.Millisecond
 		}
