@@ -75,6 +75,7 @@ func TestTargetThatTakesNothing(t *testing.T) {
 // spread over the nodes that there are by then, not over those of the pass that began it.
 func TestQueuedMovesFollowTheFleet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		const slow = 3 * time.Second
 		f := seattest.New(t, ttl)
 		all := handles(16)
 		f.Seats(all...)
@@ -84,14 +85,16 @@ func TestQueuedMovesFollowTheFleet(t *testing.T) {
 		nodes := []*seattest.Node{a}
 		for _, id := range []string{"b", "c"} {
 			n := f.Start(seattest.Config{ID: id, Limits: limits})
-			n.Conn.Faults.Slow(events.StreamFleet, f.Subjects.Families(events.KindSeat), 1000, 3*time.Second)
+			n.Conn.Faults.Slow(events.StreamFleet, f.Subjects.Families(events.KindSeat), 1000, slow)
 			nodes = append(nodes, n)
 			f.Advance(11 * time.Second) // a hands seats to b, two at a time, before c comes
 		}
 		holds(f, nodes, 6, 5, 5)
 		f.Advance(time.Minute)
 		onlyOne(t, all, nodes...)
-		if dark, releases := darkest(f); dark > 5*time.Second || releases != 10 {
+		// A pass of the target may try a seat just before its release. Its batch then keeps the seat's lock for one slow
+		// write, and the handoff's claim takes another.
+		if dark, releases := darkest(f); dark > 2*slow+time.Second || releases != 10 {
 			t.Errorf("%d seats were moved, the longest dark for %v", releases, dark)
 		}
 	})
