@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -139,15 +140,21 @@ func (w *Worker) jobFailed(b *mailbox, err error) disposition {
 	return unasked
 }
 
-// holder returns the job that holds the seat, or in a lane its conversation, or "".
+// holder returns the job that holds the seat, or in a lane its conversation, or "". A job that has ended counts until
+// the loop has seen that, so that newer mail does not overtake the mail that is still held behind it.
 func (w *Worker) holder(b *mailbox) string {
 	if b.run != nil {
 		return b.run.Holder
 	}
+	return cmp.Or(w.holding(b.seat()), b.observed)
+}
+
+// holding returns the job that holds the whole seat at this moment, or "".
+func (w *Worker) holding(handle string) string {
 	if w.Runs == nil {
 		return ""
 	}
-	return w.Runs.Holding(b.seat())
+	return w.Runs.Holding(handle)
 }
 
 // JobsChanged tells a seat's loop that it has control mail, or that the job that holds it may have changed.

@@ -44,7 +44,7 @@ func withWide(t *testing.T, n int, test func(*wide), changes ...func(*turn.Worke
 // sit gives the seat to a new process.
 func (w *wide) sit(t *testing.T, f *seattest.Fleet, changes ...func(*turn.Worker)) {
 	t.Helper()
-	w.person = personAt(sit(t, f, w.a, append(changes, func(worker *turn.Worker) {
+	w.person = personAt(sit(t, f, w.a, slices.Insert(changes, 0, func(worker *turn.Worker) {
 		worker.Runs, worker.Concurrency = nil, func(string) int { return int(w.n.Load()) }
 	})...))
 }

@@ -64,6 +64,7 @@ type mailbox struct {
 	full     bool                 // the cursor is full, and that was logged
 	leftover bool                 // processes of its last turn were alive when that ended
 	heldBy   string               // the job behind which it holds mail; "" for none
+	observed string               // without lanes: the job that held the seat when the loop chose its action
 	backoff  time.Time
 
 	level    level

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -145,5 +146,48 @@ func TestOrderOfMail(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// endingJob holds the seat until the worker examines the mail with the id last.
+type endingJob struct {
+	decidedJobs
+	last  string
+	ended atomic.Bool
+}
+
+func (j *endingJob) Holding(string) string {
+	if j.ended.Load() {
+		return ""
+	}
+	return "job"
+}
+
+func (j *endingJob) Take(_ context.Context, _ uint64, m events.Mail) (bool, error) {
+	j.ended.CompareAndSwap(false, m.ID == j.last)
+	return false, nil
+}
+
+func (j *endingJob) Receive(ctx context.Context, seq uint64, m events.Mail) (turn.DueJob, error) {
+	j.ended.CompareAndSwap(false, m.ID == j.last)
+	return j.decidedJobs.Receive(ctx, seq, m)
+}
+
+// TestHeldMailKeepsItsPlace: the job that holds the seat ends while newer mail is being read.
+func TestHeldMailKeepsItsPlace(t *testing.T) {
+	for _, c := range []struct{ held, newer, want string }{
+		{"a1", "a2", "a1+a2"},
+		{"a!", "b!", "a! b!"},
+		{"a!", "a1", "a! a1"},
+	} {
+		t.Run(c.want, func(t *testing.T) {
+			job := &endingJob{last: c.newer}
+			withWide(t, 1, func(w *wide) {
+				w.play(c.held + " " + c.newer + " 1m")
+				if got := strings.Join(w.began(), " "); got != c.want {
+					w.t.Errorf("ran %s, want %s", got, c.want)
+				}
+			}, func(w *turn.Worker) { w.Jobs, w.Runs = job, job })
+		})
 	}
 }

@@ -15,9 +15,10 @@ func (serial) drain(context.Context) {}
 
 func (m serial) observe(s *loopState, now time.Time) {
 	main := m.inbox.main
-	holder := main.worker.holder(main)
+	holder := main.worker.holding(main.seat())
 	s.Lanes, s.Start, s.Held = false, time.Time{}, holder != ""
 	for i, box := range m.inbox.foreground() {
+		box.observed = holder
 		s.Boxes[i] = box.state(holder, now)
 	}
 }
