@@ -95,3 +95,25 @@ func TestSocketModeOnTwoNodes(t *testing.T) {
 		}
 	})
 }
+
+// TestReplyWaitsForTheRevisionWithItsChannel: a node that is ahead of the seat's holder has taken the message.
+func TestReplyWaitsForTheRevisionWithItsChannel(t *testing.T) {
+	withRoleKeys(t, "    placement: {node: n1}\n", func(t *testing.T, d *frontDesk) {
+		holder := d.node
+		holder.apply(t, []byte(strings.Replace(d.doc, "slack: {", "# slack: {", 1)))
+		d.boot(nil, "BOT", "signing")
+		d.Advance(time.Minute)
+		holder.twin.Conn.Faults.Deafen(true)
+		d.node.apply(t, []byte(d.doc))
+		d.Advance(time.Second)
+		thread := d.mention("U1", "C1", "", "hi")
+		if len(d.ran()) != 1 {
+			t.Fatalf("%d turns ran on the old revision, want 1", len(d.ran()))
+		}
+		d.expectPosts("C1", thread)
+		holder.twin.Conn.Faults.Deafen(false)
+		d.Advance(10 * time.Second)
+		d.expectPosts("C1", thread, "re: hi")
+		d.expectEmptyInbox()
+	})
+}

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/channel/slack"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/fleettest"
 	"github.com/seat-tenure/tenure/turn"
@@ -155,5 +156,29 @@ func TestNodeBacksOffFromABrokerThatRefuses(t *testing.T) {
 			t.Errorf("%d passes failed, want at most one per interval", n)
 		}
 		h.wantAnswer(t, `mutation{releaseSeat(handle:"s000",reason:"r"){... on Refused{message}}}`, 200, "the account is full")
+	})
+}
+
+// TestIsolatedNodeWaitsForNoChannel: a reply that cannot be posted must not block its conversation for good.
+func TestIsolatedNodeWaitsForNoChannel(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t)
+		var broken atomic.Bool
+		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) {
+			rejectWhile(&broken)(g)
+			g.Runner = func(company.Role) turn.Runner { return &frontDesk{} }
+		})
+		awaitShares(t, time.Minute, []*hosted{a}, 1)
+		broken.Store(true)
+		a.apply(t, fleettest.Echoes(2, ""))
+		m := events.Mail{Handle: "s000", Mailbox: events.Inbox, ID: "m", Type: events.TaskAssigned, Data: []byte("1")}
+		m.Baggage.ReplyTo = slack.Address{Channel: "C1"}.String()
+		if _, err := f.Op.Send(t.Context(), m); err != nil {
+			t.Fatal(err)
+		}
+		f.Advance(20 * time.Second)
+		a.wantAnswer(t, "/health", 200, `"posture":"isolated"`)
+		a.wantAnswer(t, `{waitingMail(handle: "s000") {edges {node {position}}}}`, 200, `"edges":[]`)
 	})
 }

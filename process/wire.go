@@ -23,7 +23,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	transcripts, transcriptsModule := n.wireTranscripts()
 	previews, previewsModule := n.wirePreviews()
 	sandboxes, sandboxesModule := n.wireSandboxes()
-	channels, channelsModule := n.wireChannels()
+	channels, channelsModule := n.wireChannels(posture)
 	memories, asker, memoryModule := n.wireMemory(ctx, meter, providers)
 	steps, recordsModule := n.wireRecords(memories)
 	conversations, conversationsModule := n.wireConversations()

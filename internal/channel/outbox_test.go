@@ -129,3 +129,42 @@ func TestEachConversationHearsOfALongDelayOnce(t *testing.T) {
 		})
 	}
 }
+
+// webOnly is a channel that only a role with the key web has.
+type webOnly struct{ channel.Channel }
+
+func (c webOnly) Audience(role company.Role, to string) string {
+	if role.Web == nil {
+		return ""
+	}
+	return c.Channel.Audience(role, to)
+}
+
+func TestPostWithoutAChannelWaitsForTheNewestRevision(t *testing.T) {
+	for name, c := range map[string]struct {
+		lag   time.Duration
+		web   *company.WebChat // of the newest revision
+		sends int
+	}{
+		"it adds the channel":       {time.Minute, &company.WebChat{}, 1},
+		"it comes during the check": {0, &company.WebChat{}, 1},
+		"it has no channel either":  {time.Minute, nil, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f, sends, began := newFake(channel.SameID), 0, time.Now()
+			f.fail = func(channel.Post) error { sends++; return nil }
+			r, role := newRouter(t, webOnly{f}), desk
+			r.Role = func(context.Context, string) (company.Role, bool) { return role, true }
+			r.Behind = func(context.Context) bool {
+				if time.Since(began) < c.lag {
+					return true
+				}
+				role.Web = c.web
+				return false
+			}
+			if err := post(t, r, channel.Post{Seat: "desk", ID: "m", To: "fake:ada", Text: "hi"}); err != nil || sends != c.sends {
+				t.Errorf("%s: sent %d times, and %v; want %d", name, sends, err, c.sends)
+			}
+		})
+	}
+}

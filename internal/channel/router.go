@@ -31,6 +31,8 @@ type Router struct {
 	Self   events.Incarnation
 	Role   func(ctx context.Context, handle string) (_ company.Role, known bool) // see LastRole
 	Fence  func(handle string, epoch uint64) error
+	// Behind, if not nil, reports whether this node may have yet to apply a revision that other nodes run.
+	Behind func(context.Context) bool
 	// Erased, if not nil, reports whether the work of a chain is that of an erased customer, who gets no more posts.
 	Erased func(chain string) bool
 	// MailErased, if not nil, reports the same of a message that was refused, and so has no chain.
@@ -204,7 +206,7 @@ func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
 	if machine := c.Traits().Machine; machine && !ends || !machine && p.Text == "" && p.Notice == "" {
 		return nil, true
 	}
-	if p.Role, known = r.Role(ctx, p.Seat); !known || c.Audience(p.Role, p.To) == "" {
+	if p.Role, known = r.roleFor(ctx, c, *p); !known || c.Audience(p.Role, p.To) == "" {
 		return nil, known
 	}
 	if p.Notice != "" {
@@ -219,6 +221,19 @@ func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
 		}
 	}
 	return c, true
+}
+
+// roleFor returns the role that posts p. A role that cannot reach the address counts only once the node is up to date,
+// because the mail may have come through a node whose newer revision gives the seat that channel.
+func (r *Router) roleFor(ctx context.Context, c Channel, p Post) (_ company.Role, known bool) {
+	role, known := r.Role(ctx, p.Seat)
+	if !known || r.Behind == nil || c.Audience(role, p.To) != "" {
+		return role, known
+	}
+	if r.Behind(ctx) {
+		return role, false
+	}
+	return r.Role(ctx, p.Seat) // the node may have caught up just now
 }
 
 // LastRole returns a seat's role. A removed seat still owes apologies, so it has that of its last revision.
