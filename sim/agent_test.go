@@ -61,7 +61,7 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 		return turn.Reply{}, err
 	}
 	pause := 400 // a few turns take long: they are the ones that outlive their tenure
-	if draw.IntN(8) == 0 {
+	if draw.IntN(8) == 0 && !a.p.w.punctual(req.Seat) {
 		pause = 6000
 	}
 	for i := range 1 + draw.IntN(5) {
@@ -96,6 +96,10 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	}
 	return turn.Reply{JSON: json.RawMessage(`{"text":"done"}`)}, nil
 }
+
+// punctual reports whether a story expects something of the seat at a set time. Such a seat draws no long turns and no
+// sandboxes: draws depend on ids that differ from run to run, and one of these can delay the story's next step by 30 s.
+func (w *world) punctual(seat string) bool { return w.has(sim.Holds, seat) || w.has(sim.Runs, seat) }
 
 // deed describes the turn to the judge.
 func (a agent) deed(req turn.Request) sim.Deed {

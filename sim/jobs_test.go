@@ -42,7 +42,9 @@ func (a agent) maybeSuspend(ctx context.Context, req turn.Request, calls turn.Ca
 	a.p.gate.wait()
 	switch draw.IntN(24) {
 	case 0:
-		err = a.call(ctx, calls, "j", "run_sandbox", fmt.Sprintf(`{"brief":"task %d"}`, draw.Int()))
+		if !a.p.w.punctual(req.Seat) {
+			err = a.call(ctx, calls, "j", "run_sandbox", fmt.Sprintf(`{"brief":"task %d"}`, draw.Int()))
+		}
 	case 1:
 		err = a.call(ctx, calls, "j", tool.NameAsk, `{"to":"`+person+`","question":"Shall I?"}`)
 	}
