@@ -178,6 +178,9 @@ func TestIsolatedNodeWaitsForNoChannel(t *testing.T) {
 			t.Fatal(err)
 		}
 		f.Advance(20 * time.Second)
+		if done, _, err := f.Op.Completed(t.Context(), "s000", "m"); string(done.Reply) != `"in stock"` {
+			t.Errorf("the turn ended with %+v, %v", done, err)
+		}
 		a.wantAnswer(t, "/health", 200, `"posture":"isolated"`)
 		a.wantAnswer(t, `{waitingMail(handle: "s000") {edges {node {position}}}}`, 200, `"edges":[]`)
 	})

@@ -16,8 +16,11 @@ func (n *Node) wireChannels(monitor *posture.Monitor) (*channel.Router, module) 
 			return channel.LastRole(ctx, scheduledFleet{n}, handle)
 		},
 		Fence: func(handle string, epoch uint64) error { return n.host.Fence(handle, epoch) },
-		Behind: func(ctx context.Context) bool { // an isolated node may never apply the newest revision, so it must not wait for it
-			return monitor.State() != posture.Isolated && monitor.Confirm(ctx, n.roster.Applied()) != nil
+		Behind: func(ctx context.Context) bool {
+			if state := monitor.State(); state != posture.Current {
+				return state != posture.Isolated // that node may never apply the newest revision, so it must not wait for it
+			}
+			return monitor.Confirm(ctx, n.roster.Applied()) != nil
 		},
 	}
 	tellOfDelays := func(ctx context.Context) error { return router.TellOfDelays(ctx, n.inboxes) }

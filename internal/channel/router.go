@@ -31,7 +31,8 @@ type Router struct {
 	Self   events.Incarnation
 	Role   func(ctx context.Context, handle string) (_ company.Role, known bool) // see LastRole
 	Fence  func(handle string, epoch uint64) error
-	// Behind, if not nil, reports whether this node may have yet to apply a revision that other nodes run.
+	// Behind, if not nil, reports whether this node may have yet to apply a revision that other nodes run. It may ask
+	// the broker, and is true if that fails.
 	Behind func(context.Context) bool
 	// Erased, if not nil, reports whether the work of a chain is that of an erased customer, who gets no more posts.
 	Erased func(chain string) bool
@@ -73,6 +74,17 @@ func (r *Router) Audience(role company.Role, to string) string {
 		return c.Audience(role, to)
 	}
 	return ""
+}
+
+// Readers is Audience for a reply that is yet to be written. On a node that is behind, the reply may be posted after all.
+func (r *Router) Readers(ctx context.Context, role company.Role, to string) string {
+	if c := r.of(to); c != nil && r.Behind != nil && c.Audience(role, to) == "" {
+		var known bool
+		if role, known = r.roleFor(ctx, c, role.Handle, to); !known {
+			return "a chat or an e-mail, which people outside the company may read"
+		}
+	}
+	return r.Audience(role, to)
 }
 
 // Overhears reports whether the message with this reply address may have been written to somebody else than the seat.
@@ -153,8 +165,8 @@ func kindOf(d turn.Delivery) string {
 	return KindReply
 }
 
-// Post is Outbox.Deliver for the channel of p.To. It fills in the role, and the text of a notice. A post that has no
-// channel or nothing to say ends at once.
+// Post is Outbox.Deliver for the channel of p.To. It fills in the role, and the text of a notice. A post that has
+// nothing to say ends at once. So does one without a channel, unless the node is behind.
 func (r *Router) Post(ctx context.Context, p Post) (again time.Time, failed error) {
 	switch c, known := r.route(ctx, &p); {
 	case !known:
@@ -206,7 +218,7 @@ func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
 	if machine := c.Traits().Machine; machine && !ends || !machine && p.Text == "" && p.Notice == "" {
 		return nil, true
 	}
-	if p.Role, known = r.roleFor(ctx, c, *p); !known || c.Audience(p.Role, p.To) == "" {
+	if p.Role, known = r.roleFor(ctx, c, p.Seat, p.To); !known || c.Audience(p.Role, p.To) == "" {
 		return nil, known
 	}
 	if p.Notice != "" {
@@ -223,17 +235,19 @@ func (r *Router) route(ctx context.Context, p *Post) (_ Channel, known bool) {
 	return c, true
 }
 
-// roleFor returns the role that posts p. A role that cannot reach the address counts only once the node is up to date,
-// because the mail may have come through a node whose newer revision gives the seat that channel.
-func (r *Router) roleFor(ctx context.Context, c Channel, p Post) (_ company.Role, known bool) {
-	role, known := r.Role(ctx, p.Seat)
-	if !known || r.Behind == nil || c.Audience(role, p.To) != "" {
+// roleFor is Role, except that known is also false if the role cannot reach the address and the node is behind: the mail
+// may have come through a node whose newer revision gives the seat that channel.
+func (r *Router) roleFor(ctx context.Context, c Channel, seat, to string) (_ company.Role, known bool) {
+	role, known := r.Role(ctx, seat)
+	if !known || r.Behind == nil || c.Audience(role, to) != "" {
 		return role, known
 	}
-	if r.Behind(ctx) {
+	brief, cancel := context.WithTimeout(ctx, journalTimeout)
+	defer cancel()
+	if r.Behind(brief) {
 		return role, false
 	}
-	return r.Role(ctx, p.Seat) // the node may have caught up just now
+	return r.Role(ctx, seat) // the node may have caught up just now
 }
 
 // LastRole returns a seat's role. A removed seat still owes apologies, so it has that of its last revision.
