@@ -92,7 +92,7 @@ type lane struct {
 	index  int
 	kind   Kind
 	at     time.Time
-	ticket uint64 // among equal times
+	ticket uint64 // among equal times; 0 if it has given up its place
 }
 
 // serves reports whether a run of that kind may take the message.

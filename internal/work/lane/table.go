@@ -106,8 +106,10 @@ func (t *Table) update(l *lane) {
 		heap.Remove(&t.queues[l.kind], l.index)
 	}
 	if ok && !l.queued {
-		t.tickets++
-		l.kind, l.at, l.ticket = kind, at, t.tickets
+		if l.ticket == 0 || kind != l.kind || !at.Equal(l.at) {
+			t.tickets++
+			l.kind, l.at, l.ticket = kind, at, t.tickets
+		}
 		heap.Push(&t.queues[kind], l)
 	}
 	if len(l.mail) == 0 && l.post.IsZero() && t.lanes[l.key] == l {
@@ -234,6 +236,9 @@ func (t *Table) Finish(r *Run, after time.Time, refresh func(*Mail) bool) {
 	defer t.mu.Unlock()
 	l := t.lanes[r.Key]
 	l.run, l.after = nil, timing.Later(l.after, after)
+	if !after.IsZero() {
+		l.ticket = 0
+	}
 	t.count(r, -1)
 	for _, m := range r.Mail {
 		delete(t.working, m.ID)

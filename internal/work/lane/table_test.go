@@ -205,3 +205,20 @@ func TestAnAnswerWaitsForATurnThatWasCutOff(t *testing.T) {
 		table.Finish(r, now, func(*lane.Mail) bool { return false })
 	}
 }
+
+// TestPlaceAmongEqualWaits: after a takeover, all open mail is due at the same time.
+func TestPlaceAmongEqualWaits(t *testing.T) {
+	now, gate := time.Now(), lane.Gate{Concurrency: 2, Mail: true, Turns: true}
+	for want, after := range map[string]time.Time{"a": {}, "b": now} {
+		var table lane.Table
+		for i, conversation := range []string{"a", "b"} {
+			table.Add(lane.Key{Conversation: conversation}, &lane.Mail{OpenMail: events.OpenMail{Seq: uint64(i + 1)}, ID: conversation, Due: now})
+		}
+		first := table.Next(now, gate)
+		table.Start(first)
+		table.Finish(first, after, func(*lane.Mail) bool { return true })
+		if got := table.Next(now, gate).Key.Conversation; got != want {
+			t.Errorf("after a run of a whose wait counts from %v, %s is next, want %s", after, got, want)
+		}
+	}
+}
