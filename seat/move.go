@@ -108,9 +108,9 @@ func (h *Host) wantedAgain(handle string, reason events.Reason) bool {
 // beginMove marks the seat as being moved and returns the epoch of its tenure. It returns false if the
 // seat does not run here or is being moved already. epoch 0 means the present tenure.
 func (h *Host) beginMove(handle string, epoch uint64) (uint64, bool) {
-	_, open := h.handoffs.Open(handle)
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	_, open := h.handoffs.Open(handle) // under mu: a move opens its handoff before it clears moving, so one of the two shows
 	s, ok := h.held[handle]
 	if !ok || open || s.phase != held || s.over || s.moving || epoch != 0 && epoch != s.tenure.Epoch {
 		return 0, false
