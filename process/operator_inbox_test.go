@@ -48,6 +48,7 @@ func TestReplayOfAllLeavesOutWhatIsNotWhole(t *testing.T) {
 		}
 		// It cannot be read this time either, and is parked again.
 		fleettest.Eventually(t, 30*time.Second, "the small one was sent again", func() bool { return len(parked(t)) == 3 })
+		synctest.Wait() // the replay may be recorded after its mail is parked
 		for _, p := range parked(t) {
 			if p.Clipped {
 				continue

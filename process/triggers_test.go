@@ -112,6 +112,9 @@ func (d *frontDesk) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 	d.mu.Lock()
 	d.turns = append(d.turns, req)
 	d.mu.Unlock()
+	if strings.HasPrefix(req.Events[0].ID, "web:") { // an answer in no time could overtake the transcript's entry of its message
+		d.Advance(time.Millisecond)
+	}
 	var data struct{ Text, Reply string }
 	json.Unmarshal(req.Events[len(req.Events)-1].Data, &data)
 	switch verb, to, _ := strings.Cut(data.Text, " "); {
