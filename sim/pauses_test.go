@@ -19,6 +19,21 @@ type pauses struct {
 	newest uint64               // position of the newest pause that it has heard of; guarded by mu
 }
 
+// resuming takes in events that the process is about to be told of: a turn may begin before it has handled all of them.
+func (p *pauses) resuming(s events.Subjects, batch []events.Message) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.since) == 0 {
+		return
+	}
+	for _, msg := range batch {
+		r, _ := events.Decode(s, msg) // the world's own reader reports errors
+		if e, is := r.Event.(events.SeatResumed); is {
+			delete(p.since, e.Handle)
+		}
+	}
+}
+
 // heard takes in events that the process was told of, and returns the seats whose turns are to stop now.
 func (p *pauses) heard(s events.Subjects, batch []events.Message) (stop []string) {
 	p.mu.Lock()

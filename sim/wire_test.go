@@ -290,6 +290,7 @@ func (l *lane) Follow(ctx context.Context, from uint64, filters []string, fn fun
 	return l.to.Follow(ctx, from, filters, func(batch []events.Message, caughtUp bool) error {
 		l.w.p.gate.wait()
 		if l.st == events.StreamFleet {
+			l.w.p.resuming(l.w.p.w.f.Subjects, batch)
 			defer func() {
 				for _, seat := range l.w.p.heard(l.w.p.w.f.Subjects, batch) {
 					l.w.p.w.judge.ToldToStop(l.w.p.Self, seat, time.Now())
