@@ -48,6 +48,7 @@ type Host interface {
 	// Lapsed says whether the presence of that process has lapsed.
 	Lapsed(ctx context.Context, process events.Incarnation) bool
 	// Over is called when a handoff has ended, perhaps without moving the seat.
+	// It is called under the Runner's lock, so it must not block or take the host's lock.
 	Over()
 }
 

@@ -110,9 +110,10 @@ func TestReplyWaitsForTheRevisionWithItsChannel(t *testing.T) {
 		if len(d.ran()) != 1 {
 			t.Fatalf("%d turns ran on the old revision, want 1", len(d.ran()))
 		}
-		if readers := d.ran()[0].Briefing.Readers; !strings.Contains(readers, "without notes to yourself") {
+		if readers := d.ran()[0].Briefing.Readers; !strings.Contains(readers, "a chat or an e-mail") {
 			t.Errorf("the agent was told %q", readers)
 		}
+		d.Advance(10 * time.Second) // by now its posture says that it is behind
 		d.expectPosts("C1", thread)
 		holder.twin.Conn.Faults.Deafen(false)
 		d.Advance(10 * time.Second)

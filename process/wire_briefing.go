@@ -18,7 +18,7 @@ func briefing(inForce func() company.Company, channels *channel.Router) func(con
 	return func(ctx context.Context, t *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
 		c := inForce()
 		role, _ := c.Role(t.Seat)
-		t.Brief(t.Began.In(c.Location()), channels.Readers(ctx, role, t.Baggage.ReplyTo), func(handle string) bool {
+		t.Brief(t.Began.In(c.Location()), channels.Readers(ctx, t.Seat, role, t.Baggage.ReplyTo), func(handle string) bool {
 			sender, known := c.Role(handle)
 			return known && sender.Kind == company.Agent
 		})

@@ -162,6 +162,10 @@ func TestPostWithoutAChannelWaitsForTheNewestRevision(t *testing.T) {
 				role.Web = c.web
 				return false
 			}
+			if r.Readers(t.Context(), "desk", desk, "fake:ada") == "" {
+				t.Errorf("%s: the agent is told that its reply is not posted", name)
+			}
+			role = desk
 			if err := post(t, r, channel.Post{Seat: "desk", ID: "m", To: "fake:ada", Text: "hi"}); err != nil || sends != c.sends {
 				t.Errorf("%s: sent %d times, and %v; want %d", name, sends, err, c.sends)
 			}

@@ -76,11 +76,12 @@ func (r *Router) Audience(role company.Role, to string) string {
 	return ""
 }
 
-// Readers is Audience for a reply that is yet to be written. On a node that is behind, the reply may be posted after all.
-func (r *Router) Readers(ctx context.Context, role company.Role, to string) string {
+// Readers is Audience for a reply that is yet to be written. It may ask the broker. If the node cannot tell whether the
+// seat has that channel, it returns a description that is safe for any channel.
+func (r *Router) Readers(ctx context.Context, seat string, role company.Role, to string) string {
 	if c := r.of(to); c != nil && r.Behind != nil && c.Audience(role, to) == "" {
 		var known bool
-		if role, known = r.roleFor(ctx, c, role.Handle, to); !known {
+		if role, known = r.roleFor(ctx, c, seat, to); !known {
 			return "a chat or an e-mail, which people outside the company may read"
 		}
 	}
@@ -166,7 +167,7 @@ func kindOf(d turn.Delivery) string {
 }
 
 // Post is Outbox.Deliver for the channel of p.To. It fills in the role, and the text of a notice. A post that has
-// nothing to say ends at once. So does one without a channel, unless the node is behind.
+// nothing to say ends at once. So does one whose role lacks the channel, unless the node is behind.
 func (r *Router) Post(ctx context.Context, p Post) (again time.Time, failed error) {
 	switch c, known := r.route(ctx, &p); {
 	case !known:

@@ -206,7 +206,8 @@ func TestAnAnswerWaitsForATurnThatWasCutOff(t *testing.T) {
 	}
 }
 
-// TestPlaceAmongEqualWaits: after a takeover, all open mail is due at the same time.
+// TestPlaceAmongEqualWaits: after a takeover, all open mail is due at the same time. A lane keeps its place if its run
+// finishes with the zero time, and gives it up otherwise.
 func TestPlaceAmongEqualWaits(t *testing.T) {
 	now, gate := time.Now(), lane.Gate{Concurrency: 2, Mail: true, Turns: true}
 	for want, after := range map[string]time.Time{"a": {}, "b": now} {
