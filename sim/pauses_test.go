@@ -19,7 +19,8 @@ type pauses struct {
 	newest uint64               // position of the newest pause that it has heard of; guarded by mu
 }
 
-// resuming takes in events that the process is about to be told of: a turn may begin before it has handled all of them.
+// resuming ends the pauses that the batch resumes before the process sees it, because a turn may begin while the process
+// is still handling the batch.
 func (p *pauses) resuming(s events.Subjects, batch []events.Message) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -52,7 +53,7 @@ func (p *pauses) heard(s events.Subjects, batch []events.Message) (stop []string
 				stop = append(stop, e.Handle)
 			}
 			p.newest = max(p.newest, msg.Seq)
-		case events.SeatResumed:
+		case events.SeatResumed: // its pause may be in the same batch
 			delete(p.since, e.Handle)
 		}
 	}

@@ -154,7 +154,7 @@ func TestPostWithoutAChannelWaitsForTheNewestRevision(t *testing.T) {
 			f, sends, began := newFake(channel.SameID), 0, time.Now()
 			f.fail = func(channel.Post) error { sends++; return nil }
 			r, role := newRouter(t, webOnly{f}), desk
-			r.Role = func(context.Context, string) (company.Role, bool) { return role, true }
+			r.Role = func(_ context.Context, seat string) (company.Role, bool) { return role, seat == "desk" }
 			r.Behind = func(context.Context) bool {
 				if time.Since(began) < c.lag {
 					return true
@@ -162,8 +162,12 @@ func TestPostWithoutAChannelWaitsForTheNewestRevision(t *testing.T) {
 				role.Web = c.web
 				return false
 			}
-			if r.Readers(t.Context(), "desk", desk, "fake:ada") == "" {
-				t.Errorf("%s: the agent is told that its reply is not posted", name)
+			want := "a chat or an e-mail"
+			if c.lag == 0 {
+				want = f.Audience(desk, "fake:ada")
+			}
+			if got := r.Readers(t.Context(), "desk", company.Role{}, "fake:ada"); !strings.HasPrefix(got, want) {
+				t.Errorf("%s: the readers are %q, want %q", name, got, want)
 			}
 			role = desk
 			if err := post(t, r, channel.Post{Seat: "desk", ID: "m", To: "fake:ada", Text: "hi"}); err != nil || sends != c.sends {

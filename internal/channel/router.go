@@ -77,7 +77,7 @@ func (r *Router) Audience(role company.Role, to string) string {
 }
 
 // Readers is Audience for a reply that is yet to be written. It may ask the broker. If the node cannot tell whether the
-// seat has that channel, it returns a description that is safe for any channel.
+// seat has that channel, it returns a description that is safe for any channel. role is zero if the seat has left the company.
 func (r *Router) Readers(ctx context.Context, seat string, role company.Role, to string) string {
 	if c := r.of(to); c != nil && r.Behind != nil && c.Audience(role, to) == "" {
 		var known bool
@@ -167,7 +167,7 @@ func kindOf(d turn.Delivery) string {
 }
 
 // Post is Outbox.Deliver for the channel of p.To. It fills in the role, and the text of a notice. A post that has
-// nothing to say ends at once. So does one whose role lacks the channel, unless the node is behind.
+// nothing to say ends at once. So does one whose role lacks the channel, unless r.Behind reports true.
 func (r *Router) Post(ctx context.Context, p Post) (again time.Time, failed error) {
 	switch c, known := r.route(ctx, &p); {
 	case !known:
