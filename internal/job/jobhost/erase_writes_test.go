@@ -168,7 +168,10 @@ func (c *lateCopy) Jobs(string) []*job.Record { return []*job.Record{&c.job} }
 
 func (*lateCopy) JobDropped(_, _ string) {}
 
-func (c *lateCopy) Settle(context.Context, string) error {
+func (c *lateCopy) Settle(ctx context.Context, _ string) error {
+	if _, bounded := ctx.Deadline(); !bounded {
+		c.t.Error("the wait for the seat's writes has no limit")
+	}
 	c.land()
 	return c.err
 }
