@@ -1,6 +1,6 @@
 # Everything that is built, tested or released goes through here; CI runs
 # `make ci` and nothing else. Needs Go and gcc (for the race detector); the
-# other tools are pinned, here or in tools/, and installed once into .cache/bin.
+# other tools are pinned, here or in tools/, and installed once into the user's cache folder.
 
 .DEFAULT_GOAL := help
 SHELL := /bin/bash
@@ -8,17 +8,31 @@ SHELL := /bin/bash
 
 # A workspace file above the checkout would silently change what is built.
 export GOWORK := off
-# Vet is part of `make lint`; go test would run it again, over every dependency.
-export GOFLAGS := $(shell go env GOFLAGS) -vet=off
-export GOLANGCI_LINT_CACHE := $(CURDIR)/.cache/golangci-lint
+# One set of flags for the program, the tests, the linter and the releases, so that they share what is compiled. With
+# -trimpath, so do all checkouts. Vet is part of `make lint`; go test would run it again, over every dependency.
+BUILD_FLAGS := -trimpath -buildvcs=false -vet=off
+export GOFLAGS := $(filter-out $(BUILD_FLAGS),$(shell go env GOFLAGS)) $(BUILD_FLAGS)
+export CGO_ENABLED := 0
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unversioned)
-BIN     := $(CURDIR)/.cache/bin
-LINT    := $(BIN)/golangci-lint
-GQLGEN  := $(BIN)/gqlgen
-TEMPORAL := $(BIN)/temporal
-VULNCHECK := $(BIN)/govulncheck
-TOOLMOD := tools/go.mod tools/go.sum
+
+# BIN has what is built from this checkout. All checkouts share CACHE, so each name in it includes a version.
+BIN   := $(CURDIR)/.cache/bin
+CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/tenure
+
+LINT_VERSION      := 2.12.2
+TEMPORAL_VERSION  := v1.5.1
+VULNCHECK_VERSION := v1.10.0
+GO_VERSION        := $(firstword $(shell go env GOVERSION))
+GO_TOOLS          := $(CACHE)/tools-$(GO_VERSION)-$(firstword $(shell cksum tools/go.mod))
+
+LINT      := $(CACHE)/golangci-lint-$(LINT_VERSION)/golangci-lint
+TEMPORAL  := $(CACHE)/temporal-$(TEMPORAL_VERSION)/temporal
+VULNCHECK := $(CACHE)/govulncheck-$(VULNCHECK_VERSION)-$(GO_VERSION)/govulncheck
+GQLGEN    := $(GO_TOOLS)/gqlgen
+APIDIFF   := $(GO_TOOLS)/apidiff
+export GOLANGCI_LINT_CACHE := $(dir $(LINT))cache
+
 STAGE   := tools/stage
 
 # Per package: a test that hangs must die with its stacks printed, before the
@@ -67,15 +81,13 @@ GO_SOURCES     = $$(find . \( -name '.?*' -o -name node_modules -o -path ./data 
 help: ## this list
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-# Without cgo and path trimming, as lint does it, so that the two share every
-# compiled dependency: on cold caches that is half a minute of the stage.
 .PHONY: build
 build: ## the program, into bin/tenure
-	CGO_ENABLED=0 go build -buildvcs=false -ldflags '-X main.version=$(VERSION)' -o bin/tenure ./cmd/tenure
+	go build -ldflags '-X main.version=$(VERSION)' -o bin/tenure ./cmd/tenure
 
 .PHONY: install
 install: ## the program, into Go's bin folder
-	CGO_ENABLED=0 go install -buildvcs=false -ldflags '-X main.version=$(VERSION)' ./cmd/tenure
+	go install -ldflags '-X main.version=$(VERSION)' ./cmd/tenure
 
 ARCHES ?= amd64 arm64
 
@@ -90,8 +102,8 @@ package-test: ## as root, on a machine without Tenure: installs the package, use
 
 .PHONY: portable
 portable: ## compiles for macOS, and tests its process handling here
-	CGO_ENABLED=0 GOOS=darwin GOARCH=arm64 go build -buildvcs=false -o /dev/null ./cmd/tenure
-	CGO_ENABLED=0 go test -tags tenure_portable -timeout 2m -v -run Portable ./child | tools/expect '^--- PASS: TestPortableEnds'
+	GOOS=darwin GOARCH=arm64 go build -o /dev/null ./cmd/tenure
+	go test -tags tenure_portable -timeout 2m -v -run Portable ./child | tools/expect '^--- PASS: TestPortableEnds'
 
 .PHONY: run
 run: build ## build, then one node on this machine with its data in ./data
@@ -106,13 +118,13 @@ RACE_PARALLEL ?= 3
 # Packages whose tests wait the longest, to begin with: others compute meanwhile.
 LONGEST := ./internal/cli ./broker ./process ./sim ./turn ./internal/job/jobhost ./seat ./duty
 
-# Without cgo, to share what `make build` compiled. Compiling and linking yield to running tests, whose leases are short.
+# Compiling and linking yield to running tests, whose leases are short.
 .PHONY: test
 test: export GOGC := 200
 test: ## every package, with long tests in their short forms; in CI, NO_CONFINE='reason' lets it pass where programs cannot be kept apart
 	$(if $(NO_CONFINE),@echo 'test: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test: compiling and testing; with a cold cache the first result takes minutes'
-	@CGO_ENABLED=0 go test -toolexec=nice -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
+	@go test -toolexec=nice -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
 # Tests whose short form is skipped or misses their point, and their packages. CI runs them without -short.
 SLOW_TESTS    := TestDocsAreTrue TestTutorial TestCase7ShortOfProcessors TestBackupOntoOneServerAndThree TestContract \
@@ -122,7 +134,7 @@ SLOW_PACKAGES := ./internal/cli ./broker ./turn ./internal/channel/email ./inter
 # One package at a time, since a test in internal/cli takes the processors from all others.
 .PHONY: test-slow
 test-slow: ## slow tests without -short: the commands in the manual, contracts and restores on three servers, very large mail
-	@CGO_ENABLED=0 go test -count=1 -v -p 1 -parallel $(PARALLEL) -timeout 8m -run "^($$(tr ' ' '|' <<<'$(SLOW_TESTS)'))$$" \
+	@go test -count=1 -v -p 1 -parallel $(PARALLEL) -timeout 8m -run "^($$(tr ' ' '|' <<<'$(SLOW_TESTS)'))$$" \
 		$(SLOW_PACKAGES) | $(QUIET) | tools/expect $(foreach test,$(SLOW_TESTS),'^--- PASS: $(test) ')
 
 # By default, each program would sleep for a second before it ends.
@@ -165,7 +177,7 @@ cases: ## every package, with field cases, schedules and fleets at their full co
 # sim-race` plays a few seeds with it. Of -v only the sum and what failed is shown.
 # A panic in a fleet ends them all: then it is one of the last seeds that began.
 SIM_SHOWS = awk '/^=== RUN/ {began[n++ % 2] = $$3; next} /^(=== |    --- PASS)/ {next} {print} /^panic:/ {print "in one of", began[0], began[1]}'
-SIM = CGO_ENABLED=0 GOGC=400 go test -count=1 -v -timeout 120m -run '^TestSeeds$$' ./sim
+SIM = GOGC=400 go test -count=1 -v -timeout 120m -run '^TestSeeds$$' ./sim
 
 .PHONY: sim
 sim: ## whole fleets broken on purpose, in virtual time: SEEDS=200 from SEED=1 on; SAVE=dir keeps what fails as a story
@@ -187,7 +199,7 @@ proof: ## puts each fault of internal/check/proof/ into a build of its own, and 
 	@GOGC=400 go test -count=1 -v -parallel $(PROOF_PARALLEL) -timeout 120m ./internal/check/proof -proof.run -proof.only="$$FAULT" | $(QUIET)
 
 ROBUST_RUN = $(BIN)/robust -test.run '^TestRobust$$' -test.timeout 0 2>&1 | tools/expect '[0-9] violations'
-ROBUST = CGO_ENABLED=0 go test -c -o $(BIN)/robust ./internal/check/robust && ROBUST_SEED=$(SEED) ROBUST_KEEP=$(if $(KEEP),$(abspath $(KEEP)))
+ROBUST = go test -c -o $(BIN)/robust ./internal/check/robust && ROBUST_SEED=$(SEED) ROBUST_KEEP=$(if $(KEEP),$(abspath $(KEEP)))
 
 .PHONY: robust
 robust: ## real processes killed, stopped, cut off, with clocks stepped and disks full: SEED=1; LONG=1 for half an hour; KEEP=dir; LESS=1 without a network (Debian: iproute2, nftables)
@@ -203,7 +215,7 @@ agents: ## Claude Code, Codex and the agents of the how-to pages at work, with a
 
 .PHONY: sdk
 sdk: ## lints, type-checks, packages and tests the Python and TypeScript SDKs (Debian: python3-venv, nodejs, npm); NO_AGENTS leaves them out
-	@$(if $(NO_AGENTS),echo 'sdk: left out because: $(NO_AGENTS)',tools/sdk/run .cache/sdk)
+	@$(if $(NO_AGENTS),echo 'sdk: left out because: $(NO_AGENTS)',tools/sdk/run $(CACHE)/sdk-$(firstword $(shell { python3 --version; cat tools/sdk/requirements.txt; } | cksum)))
 
 .PHONY: interop-frameworks
 interop-frameworks:
@@ -211,15 +223,15 @@ interop-frameworks:
 
 .PHONY: mail
 mail: build ## real nodes against Dovecot and Mailpit (Debian: dovecot-imapd, dovecot-submissiond; micromamba); ARGS='-run=^$$ -bench=.' measures
-	@tools/mail $(CURDIR)/.cache/mail $(CURDIR)/bin/tenure $(ARGS)
+	@tools/mail $(CACHE) $(CURDIR)/bin/tenure $(ARGS)
 
 .PHONY: shop
 shop: build web/ui/node_modules ## a day of examples/shop on three nodes: 50 customers, a kill, an approval, an erasure (as mail and web-test; bubblewrap)
-	@tools/mail $(CURDIR)/.cache/mail $(CURDIR)/bin/tenure -run '^TestShop$$'
+	@tools/mail $(CACHE) $(CURDIR)/bin/tenure -run '^TestShop$$'
 
 .PHONY: erasure
 erasure: ## erasures with a node killed after each of their writes, and under seeded faults
-	@CGO_ENABLED=0 TENURE_CASES=full go test -count=1 -v -run '^TestErasure(SurvivesAKillAtEachStep|sUnderFaults)$$' ./process | $(QUIET) | tools/expect '^--- PASS: TestErasureSurvives'
+	@TENURE_CASES=full go test -count=1 -v -run '^TestErasure(SurvivesAKillAtEachStep|sUnderFaults)$$' ./process | $(QUIET) | tools/expect '^--- PASS: TestErasureSurvives'
 
 # Each part is a target interop-NAME. They take too long for CI.
 INTEROP := adapters agents frameworks acp webhooks openapi proxies containers howto portable web install race
@@ -272,7 +284,7 @@ OLLAMA ?= ollama
 # Outside CI: it downloads models from Hugging Face, and computes for a long time.
 .PHONY: real-model
 real-model: ## a small open model in Tenure and in a bare loop, and recall with embeddings (Ollama, or OLLAMA=path); ONLY=Conversations, Protocols, Cache or Recall; ARGS='-real.threads=1 -real.loops=bare,chat -real.part=tuning -real.requests=/path'
-	@CGO_ENABLED=0 go test -count=1 -v -timeout 0 $(if $(ONLY),-run '$(ONLY)') ./internal/model/realmodel \
+	@go test -count=1 -v -timeout 0 $(if $(ONLY),-run '$(ONLY)') ./internal/model/realmodel \
 		-real.cache=$(CURDIR)/.cache/real-model -real.ollama='$(if $(findstring /,$(OLLAMA)),$(abspath $(OLLAMA)),$(OLLAMA))' $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
 
 .PHONY: sdk-check
@@ -282,15 +294,20 @@ sdk-check: ## the model client against the makers' Go SDKs
 # Outside CI, since a new advisory would fail a commit that changed nothing.
 .PHONY: govulncheck
 govulncheck: $(VULNCHECK) ## known vulnerabilities in the code that the program calls; asks vuln.go.dev, or VULNDB=url
-	CGO_ENABLED=0 $(VULNCHECK) $(if $(VULNDB),-db '$(VULNDB)') ./...
+	$(VULNCHECK) $(if $(VULNDB),-db '$(VULNDB)') ./...
 
+# The program comes from the released import path; TestInstallFromGit builds cmd/tenure. Several of the tests wait for
+# nodes, so more run at once than there are processors.
 .PHONY: compat
-compat: ## this build against the released ones: Go API, commands, data, rolling upgrades (needs the git history); ONLY=pattern
-	@tools/compat .cache/compat $(if $(ONLY),-run '$(ONLY)',-skip InstallFromGit) | tools/expect '^--- PASS: $(if $(ONLY),,TestRollingUpgrade)'
+compat: releases ## this build against the released ones: Go API, commands, data, rolling upgrades (needs the git history); SHORT=1 upgrades only the newest; ONLY=pattern
+	@go build -o .cache/compat/current/tenure ./cmd/node
+	@go test -count=1 -v -parallel 4 -timeout 20m $(if $(SHORT),-short) $(if $(ONLY),-run '$(ONLY)',-skip InstallFromGit) \
+		./internal/check/compat -compat.builds=$(CURDIR)/.cache/compat | $(QUIET) | tools/expect '^--- PASS: $(if $(ONLY),,TestRollingUpgrade)'
 
 .PHONY: releases
-releases:
-	@nice -n 19 tools/releases .cache/compat
+releases: $(APIDIFF)
+	@tools/releases $(CACHE) .cache/compat
+	@ln -sf $(APIDIFF) .cache/compat/apidiff
 
 .PHONY: fuzz
 fuzz: ## each fuzz target in turn, FUZZTIME (30s) each
@@ -340,11 +357,11 @@ FAILOVER = -tenure $(CURDIR)/bin/tenure $(ARGS)
 
 .PHONY: bench-failover
 bench-failover: build .cache/restate/node_modules ## the wait for a reply after a machine is lost, beside Restate, into docs/bench/failover.json (Node.js 22, iproute2); ONLY=0ms, 20ms, tenure or restate chooses
-	CGO_ENABLED=0 go build -o $(BIN)/bench-failover ./bench/failover
+	go build -o $(BIN)/bench-failover ./bench/failover
 	unshare -rn $(BIN)/bench-failover -restate $(CURDIR)/.cache/restate/node_modules \
 		$(if $(SHORT),-rounds 1,-out $(BENCH_OUT)/failover.json) $(if $(ONLY),-only $(ONLY)) $(FAILOVER)
 
-TRIAL = CGO_ENABLED=0 go test -c -o $(BIN)/$@ ./bench/failover && unshare -rn $(BIN)/$@ -test.v -test.timeout 0
+TRIAL = go test -c -o $(BIN)/$@ ./bench/failover && unshare -rn $(BIN)/$@ -test.v -test.timeout 0
 
 .PHONY: trial-failover
 trial-failover: build ## 200 web chats with short leases through 20 kills, freezes and cuts (iproute2); ARGS=-faults=3 for fewer
@@ -360,7 +377,7 @@ trial-load: build ## ten minutes of full load move no seat with the shortest lea
 
 # Later versions have replace directives, which `go install` refuses.
 $(TEMPORAL):
-	GOBIN=$(BIN) go install github.com/temporalio/cli/cmd/temporal@v1.5.1
+	GOBIN=$(@D) go install github.com/temporalio/cli/cmd/temporal@$(TEMPORAL_VERSION)
 
 .PHONY: bench-docs
 bench-docs: ## brings docs/bench/*.json into docs/benchmarks.md, README.md and the charts
@@ -427,7 +444,7 @@ lint: export GOGC := 200
 lint: $(LINT) ## gofmt, then golangci-lint with .golangci.yml
 	@unformatted="$$(gofmt -l $(GO_SOURCES))"; if [[ -n "$$unformatted" ]]; then \
 		printf 'not gofmt-ed, run `make fmt`:\n%s\n' "$$unformatted" >&2; exit 1; fi
-	CGO_ENABLED=0 $(LINT) run ./...
+	$(LINT) run ./...
 
 .PHONY: fmt
 fmt: ## gofmt every Go file
@@ -457,16 +474,17 @@ ci-race:
 		$(MAKE) --no-print-directory -j1 test-race sim-race SHORT=1 RACE_TIMEOUT=$(TEST_TIMEOUT) RACE_EXCEPT="$$except"
 
 .PHONY: clean
-clean: ## remove what was built, tools and lint cache too; ./data stays
+clean: ## remove what was built in this checkout; ./data and the user's cache folder stay
 	rm -rf bin dist .cache
 
-$(LINT): tools/linter
-	tools/linter $(BIN)
-	@touch $@
+$(LINT):
+	tools/linter $(LINT_VERSION) $(@D)
 
-$(GQLGEN): $(TOOLMOD)
-	cd tools && CGO_ENABLED=0 GOBIN=$(BIN) go install github.com/99designs/gqlgen
-	@touch $@
+$(GQLGEN):
+	GOBIN=$(@D) go install -C tools github.com/99designs/gqlgen
+
+$(APIDIFF):
+	GOBIN=$(@D) go install -C tools golang.org/x/exp/cmd/apidiff
 
 $(VULNCHECK):
-	CGO_ENABLED=0 GOBIN=$(BIN) go install golang.org/x/vuln/cmd/govulncheck@v1.10.0
+	GOBIN=$(@D) go install golang.org/x/vuln/cmd/govulncheck@$(VULNCHECK_VERSION)
