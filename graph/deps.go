@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/api/apihooks"
 	"github.com/seat-tenure/tenure/internal/api/signin"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	jobrules "github.com/seat-tenure/tenure/internal/job/rules"
@@ -101,6 +102,9 @@ type Deps struct {
 	// Now is the wall clock, for people's eyes; nil is the system's.
 	Now func() time.Time
 	Log *slog.Logger
+
+	// Hooks is set by the node, and takes every new hook. Other programs leave it out: its fields may change.
+	Hooks apihooks.Hooks
 }
 
 // clocked is d with a clock and a level.

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/work/turnhooks"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -136,6 +137,9 @@ type Worker struct {
 	// SinceTenure, if not nil, returns how long ago a seat's tenure at epoch has ended at least, by the log clock; 0 if that
 	// is not known.
 	SinceTenure func(handle string, epoch uint64) time.Duration
+
+	// Hooks is set by the node, and takes every new hook. Other programs leave it out: its fields may change.
+	Hooks turnhooks.Hooks
 
 	trace func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) // see Trace
 }

@@ -1,6 +1,7 @@
 package archtest_test
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/token"
@@ -9,10 +10,14 @@ import (
 	"strings"
 )
 
+// Blank lines and comments count towards neither limit.
 const (
-	maxLines     = 500 // of a file
-	maxFuncLines = 70  // of a function: a screen
+	maxLines      = 500 // of a file
+	maxStatements = 60  // of a function, with those of the function literals in it
 )
+
+// longFunctions are older than maxStatements. They may not grow.
+var longFunctions = map[string]int{"audit.judgeFleet": 65, "company.readRole": 62, "graph.costs": 87}
 
 // eachFile runs a rule over the hand-written Go files of a tree.
 func eachFile(whole tree, rule func(goFile) []string) []string {
@@ -228,7 +233,9 @@ func encloses(node ast.Node, pos token.Pos) bool { return node.Pos() <= pos && p
 func checkBackground(whole tree) []string {
 	return eachFile(whole, func(file goFile) []string {
 		// A program has no caller to cut off.
-		if file.test || file.path == "internal/job/sandbox/keeper.go" || slices.Contains(commandLine, file.folder()) || file.folder() == "bench" && file.ast.Name.Name == "main" {
+		tool := file.ast.Name.Name == "main" && slices.Contains([]string{"bench", "internal/check/retest"}, file.folder())
+		program := tool || file.path == "internal/job/sandbox/keeper.go" || slices.Contains(commandLine, file.folder())
+		if file.test || program {
 			return nil
 		}
 		var violations []string
@@ -246,7 +253,7 @@ func checkFileSize(whole tree) []string {
 	var violations []string
 	for _, text := range whole.texts {
 		if text.lines > maxLines && !text.generated {
-			violations = append(violations, fmt.Sprintf("%s: %d lines, at most %d: split it by idea before it grows into a second program", text.path, text.lines, maxLines))
+			violations = append(violations, fmt.Sprintf("%s: %d lines of code, at most %d: split it by idea before it grows into a second program", text.path, text.lines, maxLines))
 		}
 	}
 	return violations
@@ -262,14 +269,28 @@ func checkFuncSize(whole tree) []string {
 			if !is || file.test {
 				continue
 			}
-			first, last := file.fset.Position(function.Pos()).Line, file.fset.Position(function.End()).Line
-			if lines := last - first + 1; lines > maxFuncLines {
+
+			limit := cmp.Or(longFunctions[path.Dir(file.path)+"."+function.Name.Name], maxStatements)
+			if count := countStatements(function); count > limit {
 				violations = append(violations, fmt.Sprintf(
-					"%s: %s has %d lines, at most %d: keep the control flow here and move the leaves out", file.at(function), function.Name.Name, lines, maxFuncLines))
+					"%s: %s has %d statements, at most %d: keep the control flow here and move the leaves out", file.at(function), function.Name.Name, count, limit))
 			}
 		}
 		return violations
 	})
+}
+
+// countStatements also counts a statement in the header of an if, for or switch, so that moving one there gains nothing.
+func countStatements(function *ast.FuncDecl) (count int) {
+	for node := range ast.Preorder(function) {
+		switch node.(type) {
+		case *ast.BlockStmt, *ast.LabeledStmt: // these only wrap others
+		case ast.Stmt:
+			count++
+		}
+	}
+
+	return count
 }
 
 // checkPackageDocs: a package says what it guarantees before it is used.

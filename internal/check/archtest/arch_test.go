@@ -34,7 +34,7 @@ var shell = []string{
 	"openai", "internal/budget/meter", "internal/support/retry",
 	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
 	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/check/robust",
-	"internal/check/launcher", "internal/check/poll",
+	"internal/check/launcher", "internal/check/poll", "internal/check/retest",
 	"internal/work/live", "internal/work/intake",
 	"internal/api/chatapi", "internal/api/mcpapi",
 	"internal/agent/mcpclient", "internal/support/oauth", "internal/support/tracing", "internal/model/provider",
@@ -127,8 +127,10 @@ var folders = map[string]folderRule{
 	"secret":                  {[]string{"company"}, "whatever needs a secret, it is read in one way, and no error tells it"},
 	"child":                   {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
 	"internal/work/requester": {[]string{"events"}, "who asked for a mail follows from the mail and the fleet's key"},
+	"internal/work/turnhooks": {nil, "turn imports it, so a hook can name only types from below turn"},
+	"internal/api/apihooks":   {nil, "graph imports it, so a hook can name only types from below graph"},
 	"internal/work/lane":      {[]string{"events"}, "which conversation runs next follows from the mail that waits"},
-	"turn": {[]string{"internal/model/chatstyle", "internal/model/toolresult", "internal/support/egress", "internal/job/rules", "internal/agent/session", "internal/agent/acp", "internal/work/attach", "internal/model/provider", "internal/work/lane", "internal/support/tracing", "internal/job", "internal/budget", "internal/budget/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
+	"turn": {[]string{"internal/work/turnhooks", "internal/model/chatstyle", "internal/model/toolresult", "internal/support/egress", "internal/job/rules", "internal/agent/session", "internal/agent/acp", "internal/work/attach", "internal/model/provider", "internal/work/lane", "internal/support/tracing", "internal/job", "internal/budget", "internal/budget/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
 		"a turn asks for admission through an interface; it may not reach into the host"},
 	"internal/support/identity": {nil, "who may do what is decided in one place, whichever way they came in"},
 	"internal/work/live":        {[]string{"events", "secret", "internal/fleet/peer"}, "previews pass between nodes, and nothing that is true depends on them"},
@@ -191,7 +193,7 @@ var folders = map[string]folderRule{
 		"a seat's memory is told about tenures; it may not reach into the host"},
 	"transcript": {[]string{"internal/fleet/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
 		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
-	"graph": {[]string{"internal/rehearsal", "internal/work/flags", "internal/model/promptpatch", "internal/channel/dialogue", "internal/job/rules", "internal/work/jobinfo", "internal/work/outcome", "internal/api/companyschema", "internal/work/conversation", "internal/api/adapter", "internal/api/chatapi", "internal/api/mcpapi", "internal/api/signin", "internal/work/attach", "internal/support/identity", "internal/work/intake", "internal/work/live", "internal/work/steps", "internal/job/approval", "internal/work/explain", "internal/support/spool", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/budget", "internal/fleet/posture", "internal/channel/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
+	"graph": {[]string{"internal/api/apihooks", "internal/rehearsal", "internal/work/flags", "internal/model/promptpatch", "internal/channel/dialogue", "internal/job/rules", "internal/work/jobinfo", "internal/work/outcome", "internal/api/companyschema", "internal/work/conversation", "internal/api/adapter", "internal/api/chatapi", "internal/api/mcpapi", "internal/api/signin", "internal/work/attach", "internal/support/identity", "internal/work/intake", "internal/work/live", "internal/work/steps", "internal/job/approval", "internal/work/explain", "internal/support/spool", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/budget", "internal/fleet/posture", "internal/channel/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
 		"the API reads views and sends commands; broker, store and host come as interfaces"},
 	"internal/estate/records": {[]string{"events", "refusal"},
 		"the rules of tasks, pages and files are pure, and the same for tools, API and command line"},
@@ -262,7 +264,7 @@ var folders = map[string]folderRule{
 	"internal/rehearsal": {[]string{"events", "refusal", "company", "commands", "broker", "projections", "knowledge", "memory", "servers", "tool", "turn", "internal/budget", "internal/job", "internal/estate",
 		"internal/budget/meter", "internal/model/provider", "internal/job/jobhost", "internal/job/rules", "internal/channel/webchat", "internal/work/outcome", "internal/work/steps"},
 		"it runs the code of a live turn, and knows no host, no inbox and no outbox"},
-	"process": {[]string{"internal/rehearsal", "internal/work/flags", "internal/work/conversation", "internal/erasure/erased", "internal/erasure/blocklist", "internal/erasure/dossier", "internal/job/rules", "internal/work/jobinfo", "internal/work/outcome", "internal/support/identity", "internal/budget/parties", "internal/erasure/eraser", "internal/erasure", "internal/notify/alert", "internal/notify", "internal/api/signin", "internal/job/links", "internal/fleet/fleetstate", "internal/channel/email", "internal/channel/webchat", "internal/agent/session", "internal/fleet/blob", "internal/work/attach", "internal/model/provider", "internal/backup", "internal/estate", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/job/jobhost", "internal/budget/meter", "internal/fleet/posture", "internal/channel/integration", "internal/fleet/upgrade", "internal/job/sandbox", "internal/channel/hook", "internal/channel/schedule", "internal/channel/slack", "internal/channel", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore", "internal/channel/callback",
+	"process": {[]string{"internal/work/turnhooks", "internal/api/apihooks", "internal/rehearsal", "internal/work/flags", "internal/work/conversation", "internal/erasure/erased", "internal/erasure/blocklist", "internal/erasure/dossier", "internal/job/rules", "internal/work/jobinfo", "internal/work/outcome", "internal/support/identity", "internal/budget/parties", "internal/erasure/eraser", "internal/erasure", "internal/notify/alert", "internal/notify", "internal/api/signin", "internal/job/links", "internal/fleet/fleetstate", "internal/channel/email", "internal/channel/webchat", "internal/agent/session", "internal/fleet/blob", "internal/work/attach", "internal/model/provider", "internal/backup", "internal/estate", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/job/jobhost", "internal/budget/meter", "internal/fleet/posture", "internal/channel/integration", "internal/fleet/upgrade", "internal/job/sandbox", "internal/channel/hook", "internal/channel/schedule", "internal/channel/slack", "internal/channel", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore", "internal/channel/callback",
 		"internal/model/chatstyle", "internal/agent/isolation", "internal/fleet/restart", "internal/job/asktimeout", "internal/fleet/borrow", "internal/agent/preflight", "internal/fleet/replicas", "internal/support/coalesce", "internal/fleet/peer", "lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir", "internal/work/intake", "internal/work/live"},
 		"a node runs without a command line, and asks no other through its API"},
 	"bench":                     {[]string{everything}, "measures whatever there is"},
@@ -272,6 +274,7 @@ var folders = map[string]folderRule{
 	"internal/check/launcher":   {[]string{"internal/check/poll"}, "runs any build of the program from outside, for tests and benchmarks"},
 	"internal/check/poll":       {nil, "the tests of every package use it"},
 	"internal/check/proof":      {nil, "puts faults into the source and runs what must notice; it knows files, not packages"},
+	"internal/check/retest":     {nil, "runs go test for the Makefile, and in CI repeats a failed test once"},
 	"internal/check/robust":     {[]string{everything}, "breaks whatever there is"},
 }
 
@@ -279,7 +282,7 @@ var folders = map[string]folderRule{
 var commandLine = []string{"cmd", "internal/cli"}
 
 // nobodyImports are folders that only the outside runs.
-var nobodyImports = []string{"cmd", "internal/cli", "bench", "sim", "internal/check/proof", "internal/check/robust"}
+var nobodyImports = []string{"cmd", "internal/cli", "bench", "sim", "internal/check/proof", "internal/check/retest", "internal/check/robust"}
 
 // thirdPartyRule says which folders may import the modules under a prefix.
 type thirdPartyRule struct {
@@ -364,6 +367,7 @@ var checks = map[string]func(tree) []string{
 	"core wiring":  checkCoreWiring,
 	"modules":      checkModules,
 	"module needs": checkModuleNeeds,
+	"closed types": checkClosedStructs,
 	"reading up":   checkReadingUp,
 	"channels":     checkChannels,
 	"copies":       checkCopies,

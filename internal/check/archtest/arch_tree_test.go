@@ -41,7 +41,7 @@ type goFile struct {
 // textFile is a source file of any language, for the rules about size.
 type textFile struct {
 	path      string
-	lines     int
+	lines     int // without blank lines and comments
 	generated bool
 }
 
@@ -87,9 +87,9 @@ func parseFile(path, source string) (goFile, error) {
 	return goFile{path: path, test: test, fset: fset, ast: parsed}, nil
 }
 
-// isTestHelper tells packages named for what they give a test (natstest).
+// isTestHelper tells packages named for what they give a test (natstest). The command retest is none.
 func isTestHelper(path string) bool {
-	return strings.HasSuffix(path, "test") && path != "test"
+	return strings.HasSuffix(path, "test") && path != "test" && path != "internal/check/retest"
 }
 
 type listedPackage struct {
@@ -128,6 +128,8 @@ func goList(t *testing.T) []listedPackage {
 
 var (
 	sourceExt       = []string{".go", ".ts", ".tsx", ".sh"}
+	slashComment    = regexp.MustCompile(`^(//|/\*|\*( |/|$))`)
+	hashComment     = regexp.MustCompile(`^#`)
 	generatedMarker = regexp.MustCompile(`(?m)^(//|/\*|#) .*(Code generated .* DO NOT EDIT|@generated)`)
 )
 
@@ -170,7 +172,24 @@ func newTextFile(path, source string) textFile {
 	if len(head) > 1024 {
 		head = head[:1024]
 	}
-	return textFile{path: path, lines: strings.Count(source, "\n"), generated: generatedMarker.MatchString(head)}
+	return textFile{path: path, lines: linesOfCode(path, source), generated: generatedMarker.MatchString(head)}
+}
+
+// linesOfCode counts the lines that are neither blank nor a comment. It knows a comment by how its line begins.
+func linesOfCode(file, source string) (count int) {
+	comment := slashComment
+	if path.Ext(file) == ".sh" {
+		comment = hashComment
+	}
+
+	for line := range strings.Lines(source) {
+		line = strings.TrimSpace(line)
+		if line != "" && !comment.MatchString(line) {
+			count++
+		}
+	}
+
+	return count
 }
 
 // folder is the row of the table a package belongs to: its first path element, or
@@ -180,7 +199,7 @@ func (p goPackage) folder() string {
 	switch {
 	case elements[0] != "internal":
 		return elements[0]
-	case len(elements) < 3 || isTestHelper(elements[2]):
+	case len(elements) < 3 || isTestHelper(path.Join(elements[:3]...)):
 		return path.Join(elements[:min(2, len(elements))]...)
 	}
 	return path.Join(elements[:3]...)

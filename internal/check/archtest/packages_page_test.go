@@ -27,6 +27,9 @@ const layersIntro = `
 A package imports only from lower layers; ` + "`internal/check/archtest`" + ` enforces both orders. *Pure* packages use no
 clock, context, I/O, goroutine or third-party module, except the mirror of Go 1.27's JSON decoder.
 ` + "`tools/`" + ` holds the build's scripts and pinned tools, in modules of their own.
+
+` + "`turn.Worker` and `graph.Deps`" + ` get no more exported fields. A new hook goes into the struct in
+[turnhooks](../internal/work/turnhooks) or [apihooks](../internal/api/apihooks), which they hold as ` + "`Hooks`" + `.
 `
 
 // areaRows is the table that the page opens with.

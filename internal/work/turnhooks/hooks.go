@@ -1,0 +1,10 @@
+// Package turnhooks holds the hooks of turn.Worker that are not part of the released API.
+//
+// An exported field of turn.Worker must be kept for good, so a new hook is a field of [Hooks] instead.
+package turnhooks
+
+// Hooks are what the modules of a node add to its turns. They are set before the worker starts, and only read after
+// that. A worker must run without any of them, because a program outside this module leaves them all out.
+type Hooks struct {
+	_ [0]func() // forbids ==, which a field of a function type would otherwise take away from callers
+}
