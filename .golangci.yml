@@ -4,7 +4,6 @@
 version: "2"
 
 run:
-  timeout: 18m # on a busy machine; the stages of make ci have limits of their own
   modules-download-mode: readonly
 
 linters:

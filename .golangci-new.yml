@@ -1,0 +1,30 @@
+# Rules of readability that hold for new lines only. .golangci.yml has those for all code.
+# These linters read syntax and need no types, which keeps a second run cheap. The rules for
+# which there is no linter are in internal/check/archtest/readable_test.go.
+version: "2"
+
+run:
+  modules-download-mode: readonly
+
+linters:
+  default: none
+  enable:
+    - nestif
+    - nlreturn
+
+  settings:
+    nestif:
+      min-complexity: 8
+
+    nlreturn:
+      # A return after more lines than this is a step of its own, and follows a blank line.
+      block-size: 12
+
+  exclusions:
+    generated: strict
+
+issues:
+  # Lines are new if they were added or changed after this commit. archtest reads it from here.
+  new-from-rev: 552f964ad0a76a753e463ead32d7d708f973e889
+  max-issues-per-linter: 0
+  max-same-issues: 0
