@@ -28,7 +28,12 @@ func TestEveryKeyDeclaresItsLevel(t *testing.T) {
 			t.Errorf("declare `key %s`, without which %s matches nothing", parent, key)
 		}
 	}
-	for _, key := range slices.Concat(level.Names(level.Key, level.Base), level.Names(level.Key, level.Two), level.Names(level.Key, level.Three)) {
+
+	var released []string
+	for l := level.Base; l < level.Max; l++ {
+		released = append(released, level.Names(level.Key, l)...)
+	}
+	for _, key := range released {
 		if !strings.HasSuffix(key, "*") && !slices.Contains(keys, key) {
 			t.Errorf("the released key %s is gone", key)
 		}

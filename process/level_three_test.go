@@ -52,7 +52,7 @@ func TestAGivenToolNeedsNoUpgrade(t *testing.T) {
 			t.Fatal(err)
 		}
 		fleettest.Eventually(t, time.Minute, "the tool is called", called.Load)
-		a.wantLevels(t, "", "{3 [{4}]}")
+		a.wantLevels(t, "", "{3 [{5}]}")
 	})
 }
 
@@ -72,7 +72,7 @@ func TestAnAllowanceNeedsLevelFour(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := apply(); err != nil {
-			t.Errorf("at level 4: %v", err)
+			t.Errorf("after the upgrade: %v", err)
 		}
 	})
 }

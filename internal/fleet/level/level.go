@@ -17,9 +17,10 @@ const (
 	Base  = 1 // builds up to b510d6b4, which report no level
 	Two   = 2 // 630c4d3c
 	Three = 3 // bbfdbda0
-	Four  = 4
+	Four  = 4 // 552f964a
+	Five  = 5
 
-	Max = Four // the highest that this build supports
+	Max = Five // the highest that this build supports
 )
 
 // Reported returns the level that a stored field stands for. Builds of the base level leave the field out.

@@ -25,12 +25,19 @@ func TestEveryEventDeclaresItsLevel(t *testing.T) {
 
 // A feature that is added to a released level would reach nodes that cannot read it.
 func TestReleasedLevelIsFrozen(t *testing.T) {
-	for released, want := range map[int]string{level.Base: "8bfb62d7fcbbcc0a", level.Two: "d76debac39189df5", level.Three: "4fccd5cce2a4b47c"} {
+	digests := map[int]string{
+		level.Base:  "8bfb62d7fcbbcc0a",
+		level.Two:   "d76debac39189df5",
+		level.Three: "4fccd5cce2a4b47c",
+		level.Four:  "b453dd1757d00f29",
+	}
+
+	for released := level.Base; released < level.Max; released++ {
 		var all []string
 		for _, kind := range []level.FeatureKind{level.Event, level.Mail, level.Tool, level.Key} {
 			all = append(all, level.Names(kind, released)...)
 		}
-		if got := events.DigestAll(all...)[:16]; got != want {
+		if got := events.DigestAll(all...)[:16]; got != digests[released] {
 			t.Errorf("the features of level %d changed (digest %s): declare new ones at level %d", released, got, level.Max)
 		}
 	}
