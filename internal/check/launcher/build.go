@@ -25,7 +25,7 @@ func Build(ctx context.Context, dir string, flags ...string) (program string, er
 	if err != nil {
 		return "", err
 	}
-	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-trimpath", "-buildvcs=false", "-o", program}, flags, []string{"./cmd/tenure"})...)
+	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-buildvcs=false", "-o", program}, flags, []string{"./cmd/tenure"})...)
 	cmd.Dir = source
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off") // shares what `make build` compiled
 	_, err = Output(cmd)
